@@ -101,6 +101,7 @@ const NO_STATUS = constant<StoreStatus>({
   offlineReason: null,
   pending: [],
   waiting: [],
+  lost: [],
   failed: [],
   error: null,
 });

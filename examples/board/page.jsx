@@ -236,19 +236,15 @@ function TaskPage({ range, onMore }) {
 
 /** Takes the fields as props. Each answer makes a new object of a task with pending edits, and `memo` still skips it. */
 const Task = memo(function Task({ board, id, title, done, author, likes, isNew, isPending }) {
-  const store = useStore();
   const [edit, write] = [useUpdate('editTask'), useUpdate('writeNote')];
   const [like, remove] = [useUpdate('likeTask'), useUpdate('removeTask')];
   const [isOpen, setOpen] = useState(false);
   // Each control sends only its own field, so concurrent edits of other fields survive.
   function send(update, changes = {}) {
-    // Two edits of one field must not overtake each other.
-    const isRival = ({ args }) => args.id === id && Object.keys(changes).some((field) => field in args);
-    const earlier = store.status.get().pending.findLast(isRival);
     // A task has the id of the update that added it. If that update fails, the task's edits fail too.
-    return update({ board, id, ...changes }, { dependsOn: earlier?.id ?? (isNew ? id : undefined) });
+    return update({ board, id, ...changes }, { edits: id, dependsOn: isNew ? id : undefined });
   }
-  // The service would refuse an empty title, and the next title would fail with it.
+  // The service would refuse an empty title.
   const draft = useDraft(title, async (text) => text.trim() && send(edit, { title: text }));
   return (
     <li id={id}>

@@ -143,7 +143,8 @@ export function drawPlan(seed: number): Plan {
     // No seed that a test names draws tenants from this stream.
     hasTenants: random.child('tenants-3').chance(1, 6),
     devices,
-    awayDays: devices > 0 ? offline.pick([0, 0, 2, 30]) : 0,
+    awayDays:
+      devices > 0 ? offline.pick([0, 0, 2, offline.child('weeks').pick([14, 30, 90, 130])]) : 0,
     hasRestore: devices > 0 && offline.chance(1, 3),
     // Small bounds on counts would hide a missing bound on bytes.
     ...(hasLargeValues ? { snapshotEvery: 50_000, logLimit: null } : {}),

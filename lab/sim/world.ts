@@ -338,7 +338,7 @@ export class World {
 
   /** Returns another world with its own machines, whose time begins at this world's present. */
   successor(init: WorldInit): World {
-    return new World({ ...init, wallStartMs: this.scheduler.wallMs() }, this.#components);
+    return new World({ wallStartMs: this.scheduler.wallMs(), ...init }, this.#components);
   }
 
   /** Adds a machine of another kind. The caller ends its process. */

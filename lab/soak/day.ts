@@ -14,12 +14,14 @@ export interface Sizes {
   readonly queued: number;
 }
 
+const WEEK_MS = 7 * 24 * 3_600_000;
+const WEEKS_AWAY = 2;
 const PAGES = 10;
 /** Each tab fills its share of the outbox in this many bursts. */
 const OFFLINE_BURSTS = 5;
 
 export class Day {
-  readonly counts = { rounds: 0, dropped: 0, serverKills: 0, lostMajorities: 0 };
+  readonly counts = { rounds: 0, dropped: 0, serverKills: 0, lostMajorities: 0, weeks: 0 };
   /** The starts of a killed browser, offline and with a full outbox. */
   readonly openings: Opening[] = [];
   readonly desk: Desk;
@@ -56,6 +58,7 @@ export class Day {
   async playRound(): Promise<void> {
     await this.#workOffline();
     await this.#sendUnderFaults();
+    if (this.counts.rounds < WEEKS_AWAY) await this.#stayAway(this.counts.rounds === 0);
     await this.#loseMajority();
     await this.#retryRefused();
     await this.#compare();
@@ -90,6 +93,19 @@ export class Day {
       await faults.splice(this.#random.below(faults.length), 1)[0]?.();
     }
     await desk.untilSent(0);
+  }
+
+  /** The device is off for a week. Its last batch `arrives` or not, and gets no reply. */
+  async #stayAway(arrives: boolean): Promise<void> {
+    await this.desk.leaveUnanswered(arrives);
+    await this.#site.agreed();
+    await this.#site.goOffline();
+    await this.#site.skip(WEEK_MS);
+    await this.#site.goOnline();
+    await logInAgain(this.#site, this.desk.device);
+    await this.desk.open();
+    await this.desk.untilSent(0);
+    this.counts.weeks++;
   }
 
   async #dropConnections(): Promise<void> {
@@ -162,5 +178,21 @@ async function register(site: Site, device: Device): Promise<void> {
   }`);
   await untilShown('nav');
   await page.evaluate('navigator.serviceWorker.ready.then(() => true)');
+  await device.quit();
+}
+
+/** A login lasts for a week. */
+async function logInAgain(site: Site, device: Device): Promise<void> {
+  const page = await device.newPage();
+  await page.goto(site.url);
+  const hasForm = (): Promise<boolean> =>
+    page.evaluate("document.querySelector('#login') !== null");
+  await until('the login form', hasForm);
+  await page.evaluate(`{
+    const form = document.querySelector('#login');
+    form.elements.password.value = 'secret of ${USER}';
+    form.requestSubmit();
+  }`);
+  await until('the login', async () => !(await hasForm()));
   await device.quit();
 }

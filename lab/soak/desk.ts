@@ -37,7 +37,7 @@ export class Desk {
     kills: 0,
   };
   readonly work: Work;
-  readonly #device: Device;
+  readonly device: Device;
   readonly #address: string;
   readonly #random: Random;
   #tabs: Tab[] = [];
@@ -46,7 +46,7 @@ export class Desk {
   readonly #forbidden = new Set<string>();
 
   constructor(device: Device, address: string, work: Work, random: Random) {
-    this.#device = device;
+    this.device = device;
     this.#address = address;
     this.#random = random;
     this.work = work;
@@ -63,7 +63,7 @@ export class Desk {
     this.#tabs = [];
     const openings: Opening[] = [];
     for (let tab = 0; tab < TABS; tab++) {
-      const page = await this.#device.newPage();
+      const page = await this.device.newPage();
       this.#tabs.push(page);
       openings.push(await this.#load(tab, () => page.goto(this.#address)));
     }
@@ -84,9 +84,19 @@ export class Desk {
 
   /** Kills the browser while every tab stores a burst, and starts the browser again. */
   async crash(): Promise<Opening> {
-    await this.#interrupt([...this.#tabs.keys()], () => this.#device.kill());
+    await this.#interrupt([...this.#tabs.keys()], () => this.device.kill());
     this.counts.kills++;
     return this.open();
+  }
+
+  /** Switches the device off while a batch has no reply. */
+  async leaveUnanswered(arrives: boolean): Promise<void> {
+    await Promise.all(this.#tabs.map((page) => ask(page, 'cutAtNextUpdate', arrives)));
+    await this.type();
+    const isCut = async (): Promise<boolean> =>
+      (await Promise.all(this.#tabs.map((page) => ask(page, 'isCut')))).includes(true);
+    await until('an unanswered batch', isCut, WAIT_MS.betweenLooks);
+    await this.device.kill();
   }
 
   /** `isStruck` says whether a failure is the fault of the test, which has ended the tab. */

@@ -45,7 +45,7 @@ function figureLines({ counts, desk, openings, sizes }: Day): string[] {
     desk.counts;
   return [
     `updates: ${stored} stored (${notes} of 100 kB, ${forced} forced, ${withdrawn} withdrawn, ${refused} refused by the rule, ${retried} retried), ${uncertain} interrupted in the call`,
-    `faults: ${counts.rounds} outages, ${reloads} reloads, ${kills} killed browsers, ${counts.dropped} dropped connections, ${counts.serverKills} killed servers, ${counts.lostMajorities} lost majorities`,
+    `faults: ${counts.rounds} outages, ${reloads} reloads, ${kills} killed browsers, ${counts.dropped} dropped connections, ${counts.serverKills} killed servers, ${counts.lostMajorities} lost majorities, ${counts.weeks} weeks away`,
     `opening a store with ${sizes.tasks} rows and ${sizes.queued} pending updates: ${spread(openings.map(({ storeMs }) => storeMs))}`,
     `loading the page with that store: ${spread(openings.map(({ pageMs }) => pageMs))}`,
   ];

@@ -16,6 +16,15 @@ interface Element {
 
 declare const document: Element & { getElementById(id: string): Element | null };
 
+interface Socket {
+  send: (this: Socket, frame: Uint8Array) => void;
+  close(): void;
+}
+
+declare const WebSocket: { readonly prototype: Socket };
+
+let isCut = false;
+
 export interface Update {
   readonly operation: string;
   readonly args: Readonly<Record<string, string | boolean>>;
@@ -24,25 +33,33 @@ export interface Update {
 const probeOf = (store: Store, openMs: number) => ({
   openMs: () => openMs,
 
-  /** Resolves with the updates' ids. Like the page, it chains the edits of one value, and those of an unsent task. */
+  /** Resolves with the updates' ids. Like the page, it names the edited task, and depends on an unsent task. */
   queue(updates: readonly Update[]): Promise<string[]> {
-    const { pending } = store.status.get();
+    const unsent = new Set(store.status.get().pending.map(({ id }) => id));
     return Promise.all(
       updates.map(({ operation, args }) => {
-        const isChained = operation === 'editTask' || operation === 'writeNote';
-        const earlier = pending.findLast(
-          (each) =>
-            each.id === args.id ||
-            (isChained && each.operation === operation && each.args.id === args.id),
-        );
-        return store.update(
-          operation,
-          args,
-          earlier === undefined ? {} : { dependsOn: earlier.id },
-        );
+        const { id } = args;
+        if (typeof id !== 'string') return store.update(operation, args);
+        return store.update(operation, args, {
+          edits: id,
+          ...(unsent.has(id) && { dependsOn: id }),
+        });
       }),
     );
   },
+
+  /** Cuts the tab's network for good at its next update, which `arrives` or not. */
+  cutAtNextUpdate(arrives: boolean): void {
+    const { prototype } = WebSocket;
+    const { send } = prototype;
+    prototype.send = function (frame) {
+      const hasUpdate = /(add|edit|like)Task/.test(new TextDecoder().decode(frame));
+      if (!isCut && (arrives || !hasUpdate)) send.call(this, frame);
+      isCut ||= hasUpdate;
+      if (isCut) this.close();
+    };
+  },
+  isCut: () => isCut,
 
   status() {
     const { connection, pending, failed, error } = store.status.get();

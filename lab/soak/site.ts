@@ -2,7 +2,7 @@
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
@@ -22,12 +22,16 @@ export const SERVERS = ['rm-1', 'rm-2', 'rm-3'];
 /** Tabs renew their tokens several times in each round. */
 const TOKEN_SECONDS = 15;
 const LOOK_MS = 100;
+const LEAD_FILE = 'lead-ms';
+/** The test's own clock does not jump, so its tokens outlast the jumps. */
+const OWN_TOKEN_DAYS = 30;
 
 export class Site {
   readonly url: string;
   readonly cluster: ProcessCluster;
   readonly proxies: readonly Proxy[];
   readonly #folder: string;
+  #leadMs = 0;
   #loginServer: ChildProcess | null = null;
 
   /** Installs the board in `folder`. Nothing runs yet. */
@@ -41,6 +45,9 @@ export class Site {
     for (const name of ['kysely', 'react', 'react-dom', 'zod'])
       symlinkSync(join(PACKAGE, 'node_modules', name), join(folder, 'node_modules', name));
     execFileSync(process.execPath, [PROGRAM, 'key', 'make', 'tokens.key'], { cwd: folder });
+    process.env.SOAK_LEAD_FILE = join(folder, LEAD_FILE);
+    writeFileSync(process.env.SOAK_LEAD_FILE, '0');
+    process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --import ${new URL('clock-main.js', import.meta.url).href}`;
     const url = `http://127.0.0.1:${await reservePort()}`;
     const cluster = await ProcessCluster.open({
       replicas: SERVERS.length,
@@ -108,6 +115,15 @@ export class Site {
     if (this.#loginServer?.kill('SIGKILL') === true) await once(this.#loginServer, 'exit');
   }
 
+  /** Moves the clocks of all servers ahead, and waits until the replicas have forgotten the earlier sessions. */
+  async skip(ms: number): Promise<void> {
+    this.#leadMs += ms;
+    writeFileSync(join(this.#folder, LEAD_FILE), String(this.#leadMs));
+    const hasForgotten = async (): Promise<boolean> =>
+      (await this.#select('1', 'hearsay_writes', 'true')).length === 0;
+    await until('the horizon to advance', hasForgotten, LOOK_MS);
+  }
+
   /** Connects past the proxies. */
   connect(user: string, role: 'user' | 'admin' = 'user'): Promise<Client> {
     const token = (): Promise<string> => this.#token(user, role);
@@ -168,7 +184,12 @@ export class Site {
   }
 
   #token(user: string, role: 'user' | 'admin'): Promise<string> {
-    return createToken({ keyFile: join(this.#folder, 'tokens.key'), user, role });
+    return createToken({
+      keyFile: join(this.#folder, 'tokens.key'),
+      user,
+      role,
+      ttlSeconds: OWN_TOKEN_DAYS * 86_400,
+    });
   }
 
   /** Returns all rows, in several requests if an answer is truncated. The first column must be unique. */

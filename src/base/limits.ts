@@ -101,7 +101,7 @@ export const LIMITS = {
   /** Pending and failed updates, and their arguments as JSON. Beyond: TOO_LARGE. */
   outboxUpdates: 10_000,
   outboxBytes: 16 * 1024 * 1024,
-  /** Updates sent at once. After an outage of over a day, their outcome can be unknown. Beyond: later ones wait. */
+  /** Updates sent at once. Beyond: later ones wait. */
   outboxBatch: 64,
   /** Sent updates of unknown outcome (rule A28). Beyond: later ones wait. */
   soughtUpdates: 256,
@@ -111,6 +111,14 @@ export const LIMITS = {
    */
   doneUpdates: 5000,
   doneBytes: 8 * 1024 * 1024,
+  /** Runs of consecutive ids that a store keeps of earlier done updates. Beyond: a loss of the oldest is not reported. */
+  doneRuns: 1000,
+  /** Time for which replicas remember an idle store (rule A39). Beyond: its unanswered updates are unknown. */
+  storeMemoryMs: 100 * 24 * 3_600_000,
+  /** Stores of one user that replicas remember for that time. Beyond: further stores are remembered for a day. */
+  userStores: 100_000,
+  /** Unconfirmed forced results of one store, as JSON. Beyond: after a day a value is null, and a refusal unknown. */
+  storeResultsBytes: 4096,
   /** Cached answers, as JSON. Beyond: the oldest is dropped. */
   cachedAnswers: 1000,
   cachedBytes: 32 * 1024 * 1024,

@@ -47,13 +47,45 @@ export function newSessionId(random: Random, owner: Owner): SessionId {
   return sessionFor(owner === '' ? unowned : shortDigestOf(unowned, NONCE_LENGTH), owner);
 }
 
+/** A store's session has 6 characters for the store, 5 for the opening, `_`, and a digest of the store and its user. */
+const STORE_LENGTH = 6;
+
+const storeDigestOf = (nonce: string, user: string): string =>
+  shortDigestOf(`${nonce.slice(0, STORE_LENGTH)} ${user}`, DIGEST_LENGTH);
+
+/** Returns the name that all sessions of one offline store share (rule A39), or null for any other session. */
+export const storeOf = (session: SessionId): string | null =>
+  session.length === NONCE_LENGTH + 1 + DIGEST_LENGTH && session[NONCE_LENGTH] === '_'
+    ? session.slice(0, STORE_LENGTH) + session.slice(-DIGEST_LENGTH)
+    : null;
+
+export const openingOf = (session: SessionId): string => session.slice(STORE_LENGTH, NONCE_LENGTH);
+
+/** Returns the session for the next opening of the store whose last session was `earlier`. */
+export function newStoreSession(
+  random: Random,
+  user: string,
+  earlier: SessionId | null,
+): SessionId {
+  const nonce = shortDigestOf(random.nonce(21), NONCE_LENGTH);
+  if (earlier !== null && storeOf(earlier) !== null)
+    return `${earlier.slice(0, STORE_LENGTH)}${nonce.slice(STORE_LENGTH)}${earlier.slice(NONCE_LENGTH)}` as SessionId;
+  // Very many stores may have no user, so their names need more chance.
+  return `${nonce}_${storeDigestOf(nonce, user || nonce)}` as SessionId;
+}
+
+const mayUse = (session: SessionId, user: string): boolean =>
+  storeOf(session) === null
+    ? !OWNED.test(session) || session === ownedSession(nonceOf(session), user)
+    : session.endsWith(storeDigestOf(session, user));
+
 /** Returns the part of a session's id that does not depend on its owner. */
 export const nonceOf = (session: SessionId): string =>
   OWNED.test(session) ? session.slice(0, NONCE_LENGTH) : session;
 
 /** Throws HearsayError UNAUTHORIZED if the session has another owner than this authenticated user. */
 export function expectOwnSession(session: SessionId, user: string): void {
-  if (!OWNED.test(session) || session === ownedSession(nonceOf(session), user)) return;
+  if (mayUse(session, user)) return;
   const cause = `the update ids of session ${session} do not belong to user ${show(user)}`;
   const remedy = "get the key, or prepare the update, with this user's token";
   throw new HearsayError('UNAUTHORIZED', `${cause}: ${remedy}`);

@@ -23,6 +23,17 @@ export const WOULD_ADD_DATA = 'would add data, and';
 export const isLackOfRoom = ({ code, message }: Failure): boolean =>
   code === 'TOO_LARGE' && message.includes(WOULD_ADD_DATA);
 
+/** A replica of any release rejects a stamp that is ahead of its time with these words (rule A8). */
+export const STAMP_IS = "the update's stamp is";
+
+export const isStampAhead = ({ code, message }: Failure): boolean =>
+  code === 'INVALID' && message.startsWith(STAMP_IS);
+
+/** A front end that knows no primary explains the wait of a forced update with these words. */
+export const FORCED_NEEDS = 'a forced operation needs';
+
+export const isLackOfMajority = ({ message }: Failure): boolean => message.includes(FORCED_NEEDS);
+
 /** A front end of any release returns a follower with these words (rule A27). They say nothing about the update itself. */
 export const OUT_OF_TURN =
   'the update could not follow its predecessor; retry it after the predecessor';

@@ -4,6 +4,7 @@
  * primary.
  */
 
+import { FORCED_NEEDS } from '../compat/wording.js';
 import { traceRequest } from '../base/followed-requests.js';
 import type { Name } from '../base/ids.js';
 import { asShown } from '../compat/stored-errors.js';
@@ -101,7 +102,7 @@ export const whyNoPrimary = (state: FrontendState, nowMs: number): string | null
   reportedPrimary(state, nowMs) === null ? describeNeed({ state, nowMs }) : null;
 
 const describeNeed = (turn: Pick<Turn, 'state' | 'nowMs'>): string =>
-  `a forced operation needs ${majorityWords(turn.state)} that reach each other; ${describeReach(turn)}`;
+  `${FORCED_NEEDS} ${majorityWords(turn.state)} that reach each other; ${describeReach(turn)}`;
 
 /** How long a replica's report of the primary stays valid. */
 const HINT_MS = 2000;

@@ -72,6 +72,7 @@ export function deliver(
       value: outcome.kind === 'value' ? outcome.value : null,
       ...(includes === undefined ? {} : { includes }),
       ...(answer.found === undefined ? {} : { found: answer.found }),
+      ...(answer.receipts === undefined ? {} : { receipts: answer.receipts }),
       ...(request.tracks === undefined || request.caller === undefined
         ? {}
         : { claimsDigest: digestOf(request.caller.claims) }),

@@ -116,14 +116,23 @@ export function keepUnstored(earlier: StoreState, state: StoreState, predict: Pr
   }
 }
 
+export function withLaterDone(
+  state: StoreState,
+  given: CachedAnswer,
+  predict: Predict,
+): CachedAnswer {
+  let answer = given;
+  for (const done of doneAfter(state, given.includes)) answer = withDone(answer, done, predict);
+  return answer;
+}
+
 function replaceAnswer(
   state: StoreState,
   key: string,
   given: CachedAnswer,
   predict: Predict,
 ): void {
-  let answer = given;
-  for (const done of doneAfter(state, given.includes)) answer = withDone(answer, done, predict);
+  const answer = withLaterDone(state, given, predict);
   dropAnswer(state, key);
   // The cache holds the answers of one set of claims, so that an earlier tenant's data never show offline.
   const [oldest] = state.answers.values();

@@ -63,6 +63,19 @@ export interface StoreOptions<Known extends Operations = AnyOperations>
   readonly order?: 'queue' | 'dependencies';
   /** Change it when the shape of an answer changes. The store shows no answer that was cached with another value. */
   readonly cacheVersion?: string | number;
+  /**
+   * For each query, a pure function that gives an answer of another `cacheVersion` the current shape. The result shows
+   * until the query has its own answer. Return undefined to show nothing.
+   */
+  readonly convert?: {
+    readonly [Query in keyof Known['queries']]?: (
+      value: unknown,
+      context: {
+        readonly cacheVersion: string | number | undefined;
+        readonly query: Known['queries'][Query]['args'];
+      },
+    ) => Known['queries'][Query]['value'] | undefined;
+  };
   /** The queries whose answers a full cache drops last. */
   readonly keep?: readonly (keyof Known['queries'] & string)[];
   readonly reconnect?: Omit<ReconnectOptions, 'giveUpMs'>;
@@ -129,6 +142,15 @@ export type WaitingUpdate<Known extends Operations = AnyOperations> = QueuedUpda
 
 export type FailedUpdate<Known extends Operations = AnyOperations> = QueuedUpdate<Known> & Failure;
 
+/** Consecutive done updates that a restore has lost. The device no longer has their contents. */
+export interface LostUpdates {
+  /** The id of the first update. */
+  readonly id: string;
+  readonly count: number;
+  /** The updates were sent within a day from this time. */
+  readonly timeMs: number;
+}
+
 export type Outcome<Result = unknown> =
   | { readonly outcome: 'done'; readonly result: Result | null; readonly copies: number }
   | Failure;
@@ -144,13 +166,17 @@ export interface StoreStatus<Known extends Operations = AnyOperations> {
   readonly waiting: readonly WaitingUpdate<Known>[];
   /** The refused and unknown updates, until the application dismisses or retries them. */
   readonly failed: readonly FailedUpdate<Known>[];
-  /** Why the storage fails or the queue pauses. Being offline is no error. */
+  /** The losses that `failed` cannot list, until the application dismisses them or calls `erase`. */
+  readonly lost: readonly LostUpdates[];
+  /** Why the storage fails or the queue pauses, or that `lost` has entries. Being offline is no error. */
   readonly error: HearsayError | null;
 }
 
 export interface QueueOptions {
   /** The id of an earlier update, which must be done first. If that update fails, this update is listed as refused and never sent. */
   readonly dependsOn?: string;
+  /** Names what the update edits, such as a row. The update never wins over a later update with the same name. */
+  readonly edits?: string;
 }
 
 declare const resultType: unique symbol;
@@ -189,11 +215,11 @@ export interface Store<Known extends Operations = AnyOperations> {
 
   /**
    * Moves an update from the list `failed` back to the queue, once however many tabs call this. Resolves with the
-   * update's id, which may be new, or with null if the update is not listed.
+   * update's id, which may be new. Resolves with null if the update is not listed, or depends on a failed update.
    */
   retry<Result>(id: UpdateId<Result>): Promise<UpdateId<Result> | null>;
 
-  /** Removes an update from the list `failed`. */
+  /** Removes an update from the list `failed`, or an entry from `lost`. */
   dismiss(id: string): Promise<void>;
 
   /**

@@ -1,5 +1,6 @@
 /** Chooses the updates that a tab sends together (rules A27, A29). */
 
+import { isLackOfRoom } from '../compat/wording.js';
 import { type Pending, sizeOf, type StoreState } from './state.js';
 
 /** A batch ends once its arguments are this large. */
@@ -11,20 +12,30 @@ interface Choice {
   /** Whether the update may have followers, and be one. */
   readonly mayFollow: (pending: Pending) => boolean;
   readonly size: number;
+  /** The queue is stalled, so every update may overtake. */
+  readonly passes: boolean;
 }
 
 /** Returns the oldest accepted update that no earlier update holds back, with its followers. */
 export function nextBatch(
-  { pending }: StoreState,
-  { accepts, mayFollow, size }: Choice,
+  { pending, waiting }: StoreState,
+  { accepts, mayFollow, size, passes }: Choice,
 ): Pending[] {
   const batch: Pending[] = [];
   const passed = new Set<string | null>();
+  const edited = new Set<string | undefined>();
   let bytes = 0;
   for (const next of pending) {
-    const isHeldBack = next.mayOvertake === true ? passed.has(next.dependsOn) : passed.size > 0;
+    const isHeldBack =
+      passes || next.mayOvertake === true
+        ? passed.has(next.dependsOn) || (next.body === null && edited.has(next.edits))
+        : passed.size > 0;
     if (isHeldBack || !accepts(next)) {
       passed.add(next.update.id);
+      const reason = waiting.get(next.n);
+      // A later edit may be the removal that makes room.
+      if (next.edits !== undefined && !passes && !(reason && isLackOfRoom(reason)))
+        edited.add(next.edits);
       continue;
     }
     bytes += sizeOf(next.update);
@@ -39,5 +50,10 @@ function fits(batch: readonly Pending[], next: Pending): boolean {
   // A stamp starts an update's last day, so a retry stamps no further update.
   const isLike = next.session === session && (next.body === null) === (body === null);
   const isFree = next.claim === undefined || next.claim === claim;
-  return isLike && isFree && !batch.some(({ update }) => update.id === next.dependsOn);
+  return (
+    isLike &&
+    isFree &&
+    next.isOrphan !== true &&
+    !batch.some(({ update }) => update.id === next.dependsOn)
+  );
 }

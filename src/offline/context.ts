@@ -1,12 +1,13 @@
 /** What the sender and the watches of one tab share. */
 
+import type { OperationDescription } from '../base/operation-description.js';
 import type { ClientOptions } from '../client/api.js';
 import type { Past } from '../timestamp/past.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { Answered, Updated } from '../wire/messages.js';
 import type { StoreLog } from './journal.js';
 import type { StoreLink } from './link.js';
-import { type CachedAnswer, plainPast, type Seen } from './state.js';
+import { type CachedAnswer, type Pending, plainPast, type Seen } from './state.js';
 
 export interface TabContext {
   readonly scheduler: Scheduler;
@@ -41,3 +42,9 @@ export function seenIn(reply: Answered | Updated, asked: Past | null): Seen {
     ...(hasClosedOrigins ? { asked: plainPast(asked) } : {}),
   };
 }
+
+export const operationOf = (
+  { link }: TabContext,
+  { update }: Pending,
+): OperationDescription | undefined =>
+  link.frontend?.operations.find(({ name }) => name === update.operation);

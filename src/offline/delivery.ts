@@ -1,14 +1,15 @@
 /** Sends one batch (rule A29). The tab stamps the batch, stores its claim, sends each update once, and stores the replies. */
 
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
-import type { OperationDescription } from '../base/operation-description.js';
+import { LIMITS } from '../base/limits.js';
 import { errorOf } from '../client/link.js';
-import { isLackOfRoom, isOutOfTurn } from '../compat/wording.js';
-import { stampAfter } from '../platform/runtime/update-issuer.js';
+import { isLackOfMajority, isLackOfRoom, isOutOfTurn, isStampAhead } from '../compat/wording.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { durabilityOf, updateMessage } from '../wire/client-update.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
-import { seenIn, type TabContext } from './context.js';
+import { BEHIND_RIVAL, stampsFor, SUPERSEDED } from './call-order.js';
+import { operationOf, seenIn, type TabContext } from './context.js';
+import { withReceipts } from './receipts.js';
 import {
   type Attempt,
   type Body,
@@ -18,6 +19,7 @@ import {
   type Pending,
   pendingWith,
   plainPast,
+  type Reason,
   type StoreState,
 } from './state.js';
 
@@ -26,13 +28,14 @@ export interface Setback {
   readonly error: HearsayError;
   /** The update is listed as waiting, so later updates can go first. */
   readonly isSetAside: boolean;
+  /** The number of the batch's last update that has met an obstacle, or 0 if the trouble concerns every update. */
+  readonly triedUpTo: number;
 }
 
-export const operationOf = (
-  { link }: TabContext,
-  { update }: Pending,
-): OperationDescription | undefined =>
-  link.frontend?.operations.find(({ name }) => name === update.operation);
+export const BEHIND_FORCED: Reason = {
+  code: 'UNAVAILABLE',
+  message: 'an earlier forced update of this store must be ordered first',
+};
 
 export class Delivery {
   readonly #context: TabContext;
@@ -41,8 +44,11 @@ export class Delivery {
   readonly #first: Pending;
   readonly #era: number;
   readonly #connection: number;
+  /** The batch passes a stalled queue. */
+  readonly #passes: boolean;
 
-  constructor(context: TabContext, batch: readonly Pending[]) {
+  constructor(context: TabContext, batch: readonly Pending[], passes: boolean) {
+    this.#passes = passes;
     this.#context = context;
     this.#batch = batch.map((pending) => ({ ...pending }));
     this.#first = this.#batch[0] as Pending;
@@ -58,7 +64,12 @@ export class Delivery {
 
   /** Throws HearsayError for a trouble that concerns every update. */
   async run(): Promise<Setback | null> {
-    const isRetry = this.#first.body !== null;
+    const { isOrphan, doubts, update, body } = this.#first;
+    if (isOrphan === true && doubts === 0) {
+      await this.#context.journal.append({ kind: 'withdraw', id: update.id });
+      return null;
+    }
+    const isRetry = body !== null;
     const lookups = isRetry ? [] : await Promise.all(this.#batch.map((each) => this.#lookUp(each)));
     const [lookup] = lookups;
     if (lookup?.kind === 'failed') return this.#onLookupFailed(lookup);
@@ -68,9 +79,32 @@ export class Delivery {
       if (isForced && time.code === 'UNAVAILABLE') return this.#wait(time);
       throw errorOf(time);
     }
-    return this.#claimAndSend(
-      isRetry ? this.#batch.map(() => null) : this.#bodiesOf(lookups, time),
-    );
+    if (isForced && !isRetry && this.#followsForced()) return this.#wait(BEHIND_FORCED);
+    // Another tab may have sent or settled an update meanwhile.
+    if (!this.#batch.every((each) => this.#isUntouched(each))) return null;
+    const bodies = isRetry ? this.#batch.map(() => null) : this.#bodiesOf(lookups, time, isForced);
+    if (bodies.length > 0) return this.#claimAndSend(bodies, time.clockMs);
+    return this.#first.rank?.hasRival === true
+      ? this.#refuse(SUPERSEDED)
+      : this.#wait(BEHIND_RIVAL);
+  }
+
+  #isUntouched({ n, claim, attempts }: Pending): boolean {
+    const current = pendingWith(this.#context.journal.state, n);
+    return current?.attempts === attempts && current.claim === claim;
+  }
+
+  /** No stamp orders forced updates, so they overtake only a forced update that has an obstacle of its own. */
+  #followsForced(): boolean {
+    const { pending, waiting } = this.#context.journal.state;
+    return pending.some((each) => {
+      const reason = each.n < this.#first.n ? waiting.get(each.n) : undefined;
+      if (reason === undefined || operationOf(this.#context, each)?.ordering !== 'forced')
+        return false;
+      const { code, message } = reason;
+      if (each.doubts > 0 && code !== 'EXPIRED' && !isLackOfRoom(reason)) return true;
+      return code === 'OVERLOADED' || message === BEHIND_FORCED.message || isLackOfMajority(reason);
+    });
   }
 
   async #lookUp(pending: Pending): Promise<Pick<LookedUp, 'kind' | 'args'> | Failed | null> {
@@ -85,11 +119,15 @@ export class Delivery {
   }
 
   async #onLookupFailed(failed: Failed): Promise<Setback | null> {
-    const { code, message } = failed;
-    if (mayRetryRequest(code)) return this.#wait(failed);
+    if (mayRetryRequest(failed.code)) return this.#wait(failed);
     // The refusal counts only if the token is this user's.
     const time = await this.#askTime(false);
     if (time.kind === 'failed') throw errorOf(time);
+    return this.#refuse(failed);
+  }
+
+  async #refuse({ code, message }: Reason): Promise<Setback | null> {
+    if (this.#passes) return this.#wait({ code, message });
     await this.#context.journal.append({ kind: 'lookup-refused', n: this.#first.n, code, message });
     return null;
   }
@@ -110,54 +148,70 @@ export class Delivery {
     throw new HearsayError('TIMEOUT', `no answer within ${timeoutMs} ms`);
   }
 
-  /** Returns the bodies of the updates before the first failed lookup. */
+  /** Returns the bodies of the updates before the first that has a failed lookup or no stamp. */
   #bodiesOf(
     lookups: readonly (Pick<LookedUp, 'kind' | 'args'> | Failed | null)[],
     time: MessageOf<'time'>,
+    isForced: boolean,
   ): Body[] {
+    const { state } = this.#context.journal;
+    const current = this.#batch.map(({ n }) => pendingWith(state, n) as Pending);
     const bodies: Body[] = [];
-    let { stamp } = this.#context.journal.state;
-    for (const lookup of lookups) {
+    for (const [index, stamp] of stampsFor(state, current, time, isForced).entries()) {
+      const lookup = lookups[index];
       if (lookup?.kind === 'failed') break;
-      stamp = stampAfter(stamp, time);
-      bodies.push(lookup === null ? { stamp } : { stamp, args: lookup.args });
+      bodies.push({ stamp, ...(lookup && { args: lookup.args }), ...(isForced && { isForced }) });
     }
     return bodies;
   }
 
   /** A body is null for an update that has one. */
-  async #claimAndSend(bodies: readonly (Body | null)[]): Promise<Setback | null> {
+  async #claimAndSend(bodies: readonly (Body | null)[], clockMs: number): Promise<Setback | null> {
     const { journal } = this.#context;
     const era = this.#era;
     const batch = this.#batch.slice(0, bodies.length);
-    const isUntouched = ({ n, claim, attempts }: Pending): boolean => {
-      const current = pendingWith(journal.state, n);
-      return current?.attempts === attempts && current.claim === claim;
-    };
-    if (!batch.every(isUntouched)) return null;
+    const passing = this.#passes ? ({ passes: true } as const) : {};
     const claim = journal.state.claims + 1;
     const updates = batch.map(({ n }, index) => ({ n, body: bodies[index] ?? null }));
-    if (!(await journal.append({ kind: 'claim', era, claim, updates }))) return null;
+    if (!(await journal.append({ kind: 'claim', era, claim, updates, ...passing }))) return null;
     const claimed = batch.flatMap(({ n }) => pendingWith(journal.state, n) ?? []);
     // During the write, the connection may have ended, or another tab may have settled an update.
     const isUnchanged =
       this.isConnected && journal.state.era === era && claimed.length === batch.length;
     const answered = answeredOf(journal.state);
-    const replies: Attempt[] = isUnchanged
+    const sent = claimed.map((pending) => ({ ...pending }));
+    const direct: Attempt[] = isUnchanged
       ? await Promise.all(
           claimed.map((pending, index) => this.#attempt(pending, claimed[index - 1], answered)),
         )
       : batch.map(({ n }) => ({ kind: 'unsent', n }));
+    const replies = (await withReceipts(this.#context, sent, direct, clockMs)).map((each, at) =>
+      this.#unlessPremature(each, sent[at] as Pending, clockMs),
+    );
     const obstacles = obstaclesIn(replies);
     const isSetAside = this.#setsAside(obstacles);
     const attempts = withoutStamps(journal.state, replies, isSetAside ? obstacles : []);
     await Promise.all([
       isSetAside && this.#listAsWaiting(obstacles),
-      journal.append({ kind: 'report', era, claim, attempts }),
+      journal.append({ kind: 'report', era, claim, attempts, ...passing }),
     ]);
     const [first] = obstacles;
     if (first === undefined) return null;
-    return { error: new HearsayError(first.code, first.message), isSetAside };
+    return {
+      error: new HearsayError(first.code, first.message),
+      isSetAside,
+      triedUpTo: obstacles.at(-1)?.n ?? 0,
+    };
+  }
+
+  /** A refusal does not count if it may be due to the passed updates, or to a replica whose time is behind (rule A31). */
+  #unlessPremature(attempt: Attempt, pending: Pending, clockMs: number): Attempt {
+    if (attempt.kind !== 'rejected') return attempt;
+    const isTimely = (pending.body as Body).stamp.physicalMs <= clockMs + LIMITS.stampAheadMs;
+    const isPremature =
+      (this.#passes && attempt.hadNoEffect && pending.doubts === 1) ||
+      (isTimely && isStampAhead(attempt));
+    return isPremature ? { ...attempt, kind: 'interrupted' } : attempt;
   }
 
   async #attempt(
@@ -186,12 +240,13 @@ export class Delivery {
     return { kind: 'done', n, result: reply.result ?? null, copies: reply.copies, seen };
   }
 
-  async #wait(failed: Failed): Promise<Setback> {
+  async #wait(failed: Failed | Reason): Promise<Setback> {
     const { code, message } = failed;
     const obstacles = [{ n: this.#first.n, code, message }];
     const isSetAside = this.#setsAside(obstacles);
     if (isSetAside) await this.#listAsWaiting(obstacles);
-    return { error: errorOf(failed), isSetAside };
+    const error = 'kind' in failed ? errorOf(failed) : new HearsayError(code, message);
+    return { error, isSetAside, triedUpTo: this.#first.n };
   }
 
   /** Unless some update may overtake, an obstacle pauses the whole queue. */

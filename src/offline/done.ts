@@ -4,13 +4,17 @@ import { bytesOf } from '../base/bytes.js';
 import { countBelow } from '../base/count-below.js';
 import { LIMITS } from '../base/limits.js';
 import type { Failure } from './api.js';
+import { overtakerOf, rankerOf } from './call-order.js';
 import { list, removeWithDependants } from './failures.js';
 import {
   type Done,
+  type DoneRun,
   type EntryOf,
   frozen,
   MEMORY_MS,
   type Pending,
+  numberIn,
+  sessionIn,
   settledOf,
   sizeOf,
   type StoreState,
@@ -31,11 +35,12 @@ export function remember(
   pending: Pending,
   { result, copies }: Pick<Done, 'result' | 'copies'>,
 ): Done {
-  const { update, n, dependsOn, body, isOvertaken } = pending;
+  const { update, n, dependsOn, edits, body, isOvertaken } = pending;
   const serial = Math.max(settledOf(state) + 1, n);
   const stampMs = body?.stamp.physicalMs ?? 0;
   const done: Done = frozen({
-    ...{ update, n, result, copies, stampMs },
+    ...{ update, n, result, copies, stampMs, logical: body?.stamp.logical ?? 0 },
+    ...(edits === undefined ? {} : { edits }),
     ...(serial === n ? {} : { serial }),
     ...(dependsOn === null ? {} : { dependsOn }),
     ...(body?.args === undefined ? {} : { completed: body.args }),
@@ -55,6 +60,7 @@ export function remember(
     const oldest = state.done.shift() as Done;
     state.doneBytes -= bytesOf(oldest);
     state.forgotten = serialOf(oldest);
+    keepId(state, oldest);
   }
   return done;
 }
@@ -64,7 +70,21 @@ const isOverfull = ({ done, doneBytes }: StoreState, nowMs: number): boolean =>
   doneBytes > LIMITS.doneBytes ||
   (done.length > LATEST_UPDATES && (done[0]?.stampMs ?? 0) < nowMs - MEMORY_MS);
 
+/** Keeps enough of a done update to notice its loss, and nothing of its contents. */
+function keepId({ doneRuns }: StoreState, { update, n, stampMs = 0 }: Done): void {
+  const session = sessionIn(update.id);
+  const run = doneRuns.at(-1);
+  const isNext = run?.session === session && run.last === n - 1;
+  if (isNext && run.stampMs <= stampMs && stampMs < run.stampMs + MEMORY_MS) run.last = n;
+  else if (doneRuns.push({ session, first: n, last: n, stampMs }) > LIMITS.doneRuns)
+    doneRuns.shift();
+}
+
+export const isInRun = ({ session, first, last }: DoneRun, id: string): boolean =>
+  session === sessionIn(id) && first <= numberIn(id) && numberIn(id) <= last;
+
 export function forgetDone(state: StoreState): void {
+  for (const done of state.done) keepId(state, done);
   const last = state.done.at(-1);
   if (last !== undefined) state.forgotten = serialOf(last);
   state.done = [];
@@ -87,21 +107,43 @@ const PERHAPS_LOST: Failure = {
 };
 
 /** Lists the updates that a restored cluster lacks as failed. Only the first entry after a restore counts. */
-export function listLost(state: StoreState, { era, lost, doubtful }: EntryOf<'lost'>): void {
+export function listLost(
+  state: StoreState,
+  { era, lost, doubtful, runs = [] }: EntryOf<'lost'>,
+): void {
   if (era !== state.era || !state.isRestored) return;
   state.isRestored = false;
   const [certain, all] = [new Set(lost), new Set([...lost, ...doubtful])];
   const removed = state.done.filter(({ n }) => all.has(n));
   state.done = state.done.filter(({ n }) => !all.has(n));
+  const rankOf = rankerOf(state.done.map(overtakerOf));
+  for (const run of runs) reportRun(state, run);
   for (const done of removed) {
-    const { update, n, dependsOn = null, completed } = done;
+    const { update, n, dependsOn = null, completed, edits } = done;
+    const rank = rankOf(n, done) ?? {};
     const keepsId = certain.has(n);
     state.doneBytes -= bytesOf(done);
     state.bytes += sizeOf(update);
-    list(state, update, keepsId ? LOST : PERHAPS_LOST, { dependsOn, completed, keepsId });
+    list(state, update, keepsId ? LOST : PERHAPS_LOST, {
+      dependsOn,
+      completed,
+      edits,
+      rank,
+      keepsId,
+    });
   }
-  removeWithDependants(
-    state,
-    removed.map(({ update }) => update),
+  const unlisted = state.pending.flatMap(({ dependsOn: id }) =>
+    id !== null && runs.some((run) => isInRun(run, id))
+      ? [{ id, operation: 'of an earlier visit' }]
+      : [],
   );
+  removeWithDependants(state, [...removed.map(({ update }) => update), ...unlisted]);
+}
+
+function reportRun(state: StoreState, { session, first, last, stampMs }: DoneRun): void {
+  const lost = { id: `${session}:${first}`, count: last - first + 1, timeMs: stampMs };
+  state.lost = [...state.lost, lost].slice(-LIMITS.doneRuns);
+  for (const run of state.doneRuns)
+    if (run.session === session && run.last === last) run.last = first - 1;
+  state.doneRuns = state.doneRuns.filter((run) => run.first <= run.last);
 }

@@ -4,6 +4,7 @@ export { HearsayError } from '../base/errors.js';
 export type {
   FailedUpdate,
   Failure,
+  LostUpdates,
   Operations,
   OperationsOf,
   Optimistic,

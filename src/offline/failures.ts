@@ -15,7 +15,9 @@ import {
 /** `outcome` knows of so many withdrawn updates. */
 const WITHDRAWN_UPDATES = 256;
 
-const describe = ({ operation, id }: QueuedUpdate): string => `${operation} (${id})`;
+type Cause = Pick<QueuedUpdate, 'id' | 'operation'>;
+
+const describe = ({ operation, id }: Cause): string => `${operation} (${id})`;
 
 /** An update that is neither pending nor done has failed, even if it was dismissed since. */
 export function describeIfFailed(state: StoreState, id: string | null): string | null {
@@ -45,30 +47,40 @@ export function list(
 
 /** Moves a pending update to the failed updates, with all updates that depend on it. */
 export function fail(state: StoreState, failed: Pending, failure: Failure, keepsId: boolean): void {
-  const { update, dependsOn, completed } = failed;
-  list(state, update, failure, { dependsOn, completed, keepsId });
+  const { update, dependsOn, completed, edits } = failed;
+  list(state, update, failure, { dependsOn, completed, edits, keepsId });
   removeWithDependants(state, [update]);
 }
 
 /** Removes these updates from the queue, and lists the updates that depend on them as failed. */
-export function removeWithDependants(state: StoreState, removed: readonly QueuedUpdate[]): void {
-  const causes = new Map<string | null, QueuedUpdate>(removed.map((each) => [each.id, each]));
-  state.pending = state.pending.filter(({ update, n, dependsOn, completed, doubts }) => {
-    const cause = causes.get(dependsOn);
-    if (cause === undefined && !causes.has(update.id)) return true;
-    state.waiting.delete(n);
-    if (cause === undefined) return false;
-    causes.set(update.id, update);
-    const failure = doubts === 0 ? failureOfDependant(describe(cause)) : sentBefore(cause);
-    list(state, update, failure, { dependsOn, completed, keepsId: doubts === 0 });
-    return false;
-  });
+export function removeWithDependants(state: StoreState, removed: readonly Cause[]): void {
+  const causes = new Map<string | null, Cause>(removed.map((each) => [each.id, each]));
+  state.pending = state.pending.filter(
+    ({ update, n, dependsOn, completed, edits, rank = {}, doubts }) => {
+      const cause = causes.get(dependsOn);
+      if (cause === undefined && !causes.has(update.id)) return true;
+      state.waiting.delete(n);
+      if (cause === undefined) return false;
+      causes.set(update.id, update);
+      const failure = doubts === 0 ? failureOfDependant(describe(cause)) : sentBefore(cause);
+      // The dependants of a lost update keep their order too.
+      const kept = state.repeats.get(cause.id)?.rank && rank;
+      list(state, update, failure, {
+        dependsOn,
+        completed,
+        edits,
+        rank: kept,
+        keepsId: doubts === 0,
+      });
+      return false;
+    },
+  );
   state.changes++;
   state.rollbacks++;
 }
 
 /** Only a restore can fail an update after its dependant was sent. */
-const sentBefore = (cause: QueuedUpdate): Failure => ({
+const sentBefore = (cause: Cause): Failure => ({
   outcome: 'unknown',
   code: 'UNAVAILABLE',
   message: `the update was sent before a restore, and depends on the failed update ${describe(cause)}`,
@@ -88,6 +100,10 @@ export function failAll(state: StoreState, message: string): void {
 
 export function dismiss(state: StoreState, id: string): void {
   const at = state.failed.findIndex((update) => update.id === id);
+  if (state.lost.some((each) => each.id === id)) {
+    state.lost = state.lost.filter((each) => each.id !== id);
+    state.changes++;
+  }
   if (at === -1) return;
   for (const update of state.failed.splice(at, 1)) state.bytes -= sizeOf(update);
   state.repeats.delete(id);

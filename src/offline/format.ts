@@ -20,17 +20,19 @@ import {
   type StoreState,
 } from './state.js';
 
-const NEWEST_FORMAT = 2;
+export const NEWEST_FORMAT = 3;
 
-/** Release 3ff2e899 reads format 1. Its tabs keep working until an entry needs format 2, and then ask for a reload. */
+/** Release 3ff2e899 reads format 1, and 0.2.0 format 2. Their tabs work until an entry needs more, and then ask for a reload. */
 export function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'summary') return entry.format ?? 1;
+  if ('passes' in entry || (entry.kind === 'lost' && entry.runs?.[0] !== undefined)) return 3;
+  if (entry.kind === 'report') return entry.attempts.some(({ kind }) => kind === 'void') ? 3 : 1;
   if (entry.kind === 'queue') return entry.mayOvertake === true ? 2 : 1;
   return ['wait', 'withdraw', 'retry', 'lost'].includes(entry.kind) ? 2 : 1;
 }
 
 /** The fields that an earlier release omits. */
-type LaterField = 'format' | 'isRestored' | 'withdrawn' | 'settled';
+type LaterField = 'format' | 'isRestored' | 'withdrawn' | 'settled' | 'doneRuns' | 'lost';
 
 interface Summary
   extends Omit<StoreState, 'past' | 'answers' | 'answerBytes' | 'waiting' | 'repeats' | LaterField>,
@@ -101,7 +103,7 @@ export function readEntry(text: string): (Entry | Summary) & Authorship {
       'the offline storage is damaged: save a copy, then delete the storage, which loses its unsent updates';
     throw new HearsayError('UNAVAILABLE', message, { cause, retriable: false });
   }
-  if (format === 1 || format === NEWEST_FORMAT) {
+  if (format === 1 || format === 2 || format === NEWEST_FORMAT) {
     const isFromOlderTab = writer === undefined && entry.kind !== 'summary';
     return isFromOlderTab ? { ...entry, isFromOlderTab } : (difference ?? entry);
   }

@@ -2,25 +2,54 @@
 
 import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
+import type { Answered } from '../wire/messages.js';
 import { doneAfter } from './done.js';
-import { type EntryOf, inDoubt, type Pending, sessionIn, type StoreState } from './state.js';
+import { fateIn, isOld } from './receipts.js';
+import {
+  type EntryOf,
+  inDoubt,
+  MEMORY_MS,
+  type Pending,
+  sessionIn,
+  type StoreState,
+} from './state.js';
 
 export interface Question {
   readonly tracks: SessionId;
-  readonly seeks: readonly Pick<Pending, 'session' | 'n'>[];
+  readonly seeks: readonly Pending[];
+  readonly clockMs: number;
 }
 
 /** A query tracks the session that is being sent. It seeks the updates about which that session's number says nothing. */
-export function questionOf(state: StoreState): Question {
+export function questionOf(state: StoreState, clockMs: number): Question {
   const next = state.pending.find(({ n }) => !state.waiting.has(n));
   const tracks = (next?.session ?? state.session) as SessionId;
   const seeks = inDoubt(state)
-    .filter(({ session, n, isOvertaken }) => {
-      return session !== tracks || isOvertaken === true || state.waiting.has(n);
+    .filter((pending) => {
+      const { session, n, isOvertaken } = pending;
+      return (
+        session !== tracks ||
+        isOvertaken === true ||
+        state.waiting.has(n) ||
+        isOld(pending, clockMs)
+      );
     })
     .slice(0, LIMITS.soughtUpdates)
-    .map(({ session, n }) => ({ session, n }));
-  return { tracks, seeks };
+    .map((pending) => ({ ...pending }));
+  return { tracks, seeks, clockMs };
+}
+
+/** Returns whether the answer includes each sought update. A forgotten update counts as included, so it never shows twice. */
+export function foundIn(reply: Answered, { seeks, clockMs }: Question): Record<number, boolean> {
+  const found: Record<number, boolean> = {};
+  for (const [at, { n, body }] of seeks.entries()) {
+    const stampMs = body?.stamp.physicalMs ?? clockMs;
+    const fate = fateIn(reply, at, stampMs);
+    const isForgotten = fate === 'unknown' && stampMs < clockMs - MEMORY_MS;
+    const isFound = fate === 'executed' || isForgotten || reply.found?.[at];
+    if (isFound !== undefined) found[n] = isFound;
+  }
+  return found;
 }
 
 /**

@@ -14,7 +14,7 @@ import type { StoreOptions, UnsentOptions } from './api.js';
 
 const OPTIONS = [
   ...['storage', 'user', 'optimistic', 'order', 'cacheVersion', 'keep', 'reconnect', 'token', 'ca'],
-  ...['consistency', 'timeoutMs', 'minCopies', 'minZones', 'copies'],
+  ...['convert', 'consistency', 'timeoutMs', 'minCopies', 'minZones', 'copies'],
 ];
 
 function expectKnown(call: string, given: object, names: readonly string[]): void {
@@ -46,13 +46,16 @@ export function expectUnsentOptions(options: UnsentOptions): void {
 export function settingsOf(options: StoreOptions): Required<ClientOptions> {
   expectStorage('openStore', options?.storage);
   expectKnown('openStore', options, OPTIONS);
-  const { order = 'queue', cacheVersion = '', keep = [] } = options;
+  const { order = 'queue', cacheVersion = '', keep = [], convert = {} } = options;
   if (!['queue', 'dependencies'].includes(order))
     throw wrong('order', "'queue' or 'dependencies'", order);
   if (typeof cacheVersion !== 'string' && !Number.isFinite(cacheVersion))
     throw wrong('cacheVersion', 'a text or a number', cacheVersion);
   if (!Array.isArray(keep) || keep.some((name) => typeof name !== 'string'))
     throw wrong('keep', 'a list with the names of queries', keep);
+  const isTable = typeof convert === 'object' && (convert as unknown) !== null;
+  if (!isTable || Object.values(convert).some((each) => typeof each !== 'function'))
+    throw wrong('convert', 'an object with a function for each query', convert);
   expectKnown('openStore', options.reconnect ?? {}, ['firstPauseMs', 'longestPauseMs']);
   reconnectOf(options.reconnect);
   const { token = '' } = options;
@@ -74,6 +77,11 @@ export function argumentsOf(operation: string, given: Arguments): Arguments {
     'TOO_LARGE',
     'the arguments are too large for one message: send less at a time',
   );
+}
+
+export function expectEdits(edits: unknown): void {
+  if (typeof edits !== 'string' || edits.length > LIMITS.stringLength)
+    throw wrong('edits', `a text of at most ${LIMITS.stringLength} characters`, edits);
 }
 
 export function expectId(name: string, id: unknown): void {

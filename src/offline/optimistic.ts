@@ -50,7 +50,7 @@ function functionsOf(
 
 /** Returns an error if an option has no effect, because the service lacks the query or update that it names. */
 export function misnamedIn(
-  { optimistic = {}, keep = [] }: StoreOptions,
+  { optimistic = {}, keep = [], convert = {} }: StoreOptions,
   operations: readonly OperationDescription[],
 ): HearsayError | null {
   const has = (kind: string, name: string): boolean =>
@@ -64,11 +64,11 @@ export function misnamedIn(
       `the service has no ${missing}: name each function optimistic.QUERY.UPDATE`,
     );
   }
-  const kept = keep.find((name) => !has('query', name));
-  if (kept === undefined) return null;
+  const query = [...keep, ...Object.keys(convert)].find((name) => !has('query', name));
+  if (query === undefined) return null;
   return new HearsayError(
     'INVALID',
-    `the service has no query ${show(kept)}: correct the option keep`,
+    `the service has no query ${show(query)}: correct the option ${keep.includes(query) ? 'keep' : 'convert'}`,
   );
 }
 

@@ -3,15 +3,18 @@
 import { assert } from '../base/assert.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { QueuedUpdate } from './api.js';
+import { noteDone } from './call-order.js';
 import { remember } from './done.js';
 import { describeIfFailed, fail, failureOfDependant, list } from './failures.js';
 import {
   type Attempt,
+  type Authorship,
   type Body,
   claimedOf,
   type Done,
   type EntryOf,
   frozen,
+  noPast,
   type Pending,
   pendingWith,
   see,
@@ -20,8 +23,10 @@ import {
 } from './state.js';
 
 /** Returns the id of the new update. */
-export function queue(state: StoreState, entry: EntryOf<'queue'>): string {
-  const { operation, args, timeMs, dependsOn, mayOvertake } = entry;
+export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
+  const { operation, args, timeMs, dependsOn, mayOvertake, edits } = entry;
+  const { reads = entry.isFromOlderTab === true ? 1 : 2 } = entry;
+  const isOrphan = reads < state.format || undefined;
   const { session } = state;
   assert(session !== null, 'an update was queued before its store was opened');
   const n = ++state.n;
@@ -29,8 +34,10 @@ export function queue(state: StoreState, entry: EntryOf<'queue'>): string {
   state.bytes += sizeOf(update);
   state.changes++;
   const cause = describeIfFailed(state, dependsOn);
-  if (cause !== null) list(state, update, failureOfDependant(cause), { dependsOn, keepsId: true });
-  else state.pending.push({ update, session, n, dependsOn, mayOvertake, ...UNSENT });
+  if (cause !== null)
+    list(state, update, failureOfDependant(cause), { dependsOn, edits, keepsId: true });
+  else
+    state.pending.push({ update, session, n, dependsOn, mayOvertake, edits, isOrphan, ...UNSENT });
   return update.id;
 }
 
@@ -39,13 +46,15 @@ export const UNSENT = { body: null, attempts: 0, doubts: 0 } as const;
 /** Returns whether the claim holds. A claim that another claim has overtaken changes nothing. */
 export function claim(
   state: StoreState,
-  { era, claim: serial, updates }: EntryOf<'claim'>,
+  { era, claim: serial, updates, passes }: EntryOf<'claim'>,
 ): boolean {
   if (era !== state.era || serial !== state.claims + 1) return false;
   const claimed = updates.flatMap(({ n, body }, index) => {
     const pending = pendingWith(state, n);
     if (pending === undefined || (pending.body ?? body) === null) return [];
-    return pending.mayOvertake === true || pending === state.pending[index] ? [pending] : [];
+    return (passes ?? pending.mayOvertake) === true || pending === state.pending[index]
+      ? [pending]
+      : [];
   });
   const last = claimed.at(-1);
   if (last === undefined || claimed.length < updates.length) return false;
@@ -71,26 +80,36 @@ export function claim(
 /** Applies the attempts of one claim, and passes each acknowledged update to `onDone`. */
 export function report(
   state: StoreState,
-  { era, claim: serial, attempts }: EntryOf<'report'>,
+  { era, claim: serial, attempts, passes }: EntryOf<'report'>,
   onDone: (done: Done) => void,
 ): void {
   for (const pending of claimedOf(state)) if (pending.claim === serial) pending.claim = undefined;
   if (era !== state.era) return;
   let isBehind = false;
+  const done: Pending[] = [];
   for (const attempt of attempts) {
     const pending = pendingWith(state, attempt.n);
     if (attempt.seen !== undefined) see(state, attempt.seen);
-    if (pending === undefined) continue;
+    if (pending === undefined || serial <= (pending.renewedAt ?? 0)) continue;
+    if (attempt.kind === 'void') {
+      Object.assign(pending, UNSENT, { claim: undefined, renewedAt: state.claims });
+      isBehind = true;
+      continue;
+    }
     if (attempt.kind === 'unsent' || ('hadNoEffect' in attempt && attempt.hadNoEffect))
       pending.doubts--;
     // No replica can have this stamp, and the stamp would expire.
     if (attempt.kind === 'unsent' && --pending.attempts === 0) pending.body = null;
     // An update behind an unsettled update is sent again. The replicas then repeat their answer.
-    const isInTurn = pending.mayOvertake === true ? !isBehind : pending === state.pending[0];
+    const isInTurn =
+      (passes ?? pending.mayOvertake) === true ? !isBehind : pending === state.pending[0];
     if (!isInTurn || attempt.kind === 'unsent' || attempt.kind === 'interrupted') isBehind = true;
-    else if (attempt.kind === 'done') onDone(remember(state, pending, attempt));
-    else refuse(state, pending, attempt);
+    else if (attempt.kind === 'done') {
+      done.push(pending);
+      onDone(remember(state, pending, attempt));
+    } else refuse(state, pending, attempt);
   }
+  noteDone(state, done, passes === true);
 }
 
 function refuse(
@@ -125,6 +144,8 @@ export function eraseUpdates(state: StoreState): void {
   state.pending = [];
   state.waiting.clear();
   state.failed = [];
+  state.doneRuns = [];
+  state.past = noPast();
   state.repeats.clear();
   state.bytes = 0;
   state.changes++;

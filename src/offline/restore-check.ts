@@ -3,14 +3,20 @@
 import { HearsayError } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
-import { NOW } from '../base/operation-description.js';
 import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
-import type { Answered } from '../wire/messages.js';
+import type { StoreReceipt } from '../wire/receipts.js';
 import { isConnected, type TabContext } from './context.js';
-import { type Done, MEMORY_MS, noPast, sessionIn } from './state.js';
+import { fateIn, seek } from './receipts.js';
+import { type DoneRun, MEMORY_MS, noPast, sessionIn } from './state.js';
 
 const RETRY_MS = 1000;
+
+interface Sought {
+  readonly session: SessionId;
+  readonly n: number;
+  readonly stampMs: number;
+}
 
 export class RestoreCheck {
   readonly #context: TabContext;
@@ -59,45 +65,68 @@ export class RestoreCheck {
   }
 
   async #check(): Promise<void> {
-    const { scheduler, journal, link } = this.#context;
+    const { journal, link } = this.#context;
     const { era } = journal.state;
-    const done = [...journal.state.done];
     const { connections } = link;
-    const found: (boolean | undefined)[] = [];
-    for (let at = 0; at < done.length; at += LIMITS.soughtUpdates)
-      found.push(...(await this.#seek(done.slice(at, at + LIMITS.soughtUpdates))));
+    const done = journal.state.done.map(({ update, n, stampMs = 0 }) => ({
+      session: sessionIn(update.id),
+      n,
+      stampMs,
+    }));
+    const runs = await this.#lostEndsOf(journal.state.doneRuns);
+    const fates = await this.#seek(done);
     // The link may have moved to yet another cluster.
     if (link.connections !== connections) return;
-    const forgottenMs = (link.clockMs ?? scheduler.wallMs()) - MEMORY_MS;
     const lastFoundMs = Math.max(
       0,
-      ...done.map(({ stampMs = 0 }, at) => (found[at] ? stampMs : 0)),
+      ...done.map(({ stampMs }, at) => (fates[at] === 'executed' ? stampMs : 0)),
     );
     const [lost, doubtful]: [number[], number[]] = [[], []];
-    for (const [at, { n, stampMs = 0 }] of done.entries()) {
-      if (found[at] === false && stampMs > forgottenMs) lost.push(n);
+    for (const [at, { n, stampMs }] of done.entries()) {
+      if (fates[at] === 'absent') lost.push(n);
       // Replicas forget old ids. A backup that has a later update of the store also has the earlier updates.
-      else if (found[at] !== true && stampMs >= lastFoundMs) doubtful.push(n);
+      else if (fates[at] === 'unknown' && stampMs >= lastFoundMs) doubtful.push(n);
     }
-    await journal.append({ kind: 'lost', era, lost, doubtful });
+    await journal.append({ kind: 'lost', era, lost, doubtful, runs });
   }
 
-  /** Every replica began with the backup, so any replica can answer. An earlier release reports nothing. */
-  async #seek(updates: readonly Done[]): Promise<(boolean | undefined)[]> {
-    const { journal, link, options } = this.#context;
-    const reply = await link.ask<Answered>((requestId) => ({
-      kind: 'client-query',
-      requestId,
-      session: journal.state.session as SessionId,
-      ...noPast(),
-      consistency: 'causal',
-      operation: NOW.name,
-      args: {},
-      user: options.user,
-      timeoutMs: options.timeoutMs,
-      seeks: updates.map(({ update, n }) => ({ session: sessionIn(update.id), n })),
-    }));
-    if (reply.kind === 'failed') throw errorOf(reply);
-    return updates.map((_, at) => reply.found?.[at]);
+  /** Bisects all runs together. Each update of a run has followed its predecessor, so a backup has the run's start. */
+  async #lostEndsOf(runs: readonly DoneRun[]): Promise<DoneRun[]> {
+    const searches = runs.map((run) => ({ ...run, lostFrom: run.last + 1, n: run.last }));
+    for (
+      let open = searches;
+      open.length > 0;
+      open = open.filter(({ first, lostFrom }) => first < lostFrom)
+    ) {
+      const fates = await this.#seek(open);
+      for (const [at, search] of open.entries()) {
+        if (fates[at] === 'absent') search.lostFrom = search.n;
+        else search.first = search.n + 1;
+        search.n = Math.floor((search.first + search.lostFrom) / 2);
+      }
+    }
+    return searches.flatMap(({ session, first, last, stampMs }) =>
+      first <= last ? [{ session, first, last, stampMs }] : [],
+    );
+  }
+
+  /** Every replica began with the backup, so any replica can answer. */
+  async #seek(updates: readonly Sought[]): Promise<StoreReceipt['kind'][]> {
+    const { link, scheduler } = this.#context;
+    const fates: StoreReceipt['kind'][] = [];
+    while (fates.length < updates.length) {
+      const part = updates.slice(fates.length, fates.length + LIMITS.soughtUpdates);
+      const reply = await seek(this.#context, part, noPast());
+      if (reply.kind === 'failed') throw errorOf(reply);
+      const forgottenMs = (link.clockMs ?? scheduler.wallMs()) - MEMORY_MS;
+      for (const [at, { stampMs }] of part.entries()) {
+        const isFound = reply.found?.[at];
+        const fate = isFound === true ? 'executed' : fateIn(reply, at, stampMs);
+        fates.push(
+          fate === 'unknown' && isFound === false && stampMs > forgottenMs ? 'absent' : fate,
+        );
+      }
+    }
+    return fates;
   }
 }

@@ -1,6 +1,9 @@
 /** Returns a failed update to the queue. The first entry takes the update off the list, so further entries do nothing. */
 
 import { countBelow } from '../base/count-below.js';
+import { LIMITS } from '../base/limits.js';
+import { storeOf } from '../base/session-owner.js';
+import { isInRun } from './done.js';
 import { describeIfFailed, dismiss } from './failures.js';
 import { queue, UNSENT } from './outbox.js';
 import {
@@ -18,12 +21,27 @@ import {
 /** An earlier release has listed the update, and has not recorded whether its id is unused. */
 const UNRECORDED: Repeat = { dependsOn: null, keepsId: false };
 
-/** Returns the update's id in the queue, or false if the update is not listed. */
+/**
+ * Whether a listed update depends on an update that is gone without success. After an erasure, the log takes such an
+ * update as done, and must do so like the tabs of earlier releases.
+ */
+export function hasLostItsBasis(state: StoreState, id: string): boolean {
+  const { repeats, done, doneRuns } = state;
+  const basis = repeats.get(id)?.dependsOn ?? null;
+  if (basis === null || repeats.has(basis) || pendingWithId(state, basis) !== undefined)
+    return false;
+  if (storeOf(sessionIn(basis)) === null || doneRuns.length >= LIMITS.doneRuns) return false;
+  return (
+    !done.some(({ update }) => update.id === basis) && !doneRuns.some((run) => isInRun(run, basis))
+  );
+}
+
+/** Returns the update's id in the queue, or false if nothing was queued. */
 export function retry(state: StoreState, { id, mayOvertake }: EntryOf<'retry'>): string | false {
   const failed = state.failed.find((update) => update.id === id);
   if (failed === undefined) return false;
-  const { dependsOn, completed, keepsId } = state.repeats.get(id) ?? UNRECORDED;
-  if (describeIfFailed(state, dependsOn) !== null) return id;
+  const { dependsOn, completed, edits, rank, keepsId } = state.repeats.get(id) ?? UNRECORDED;
+  if (describeIfFailed(state, dependsOn) !== null) return false;
   const { operation, args, timeMs } = failed;
   const n = numberIn(id);
   dismiss(state, id);
@@ -33,12 +51,23 @@ export function retry(state: StoreState, { id, mayOvertake }: EntryOf<'retry'>):
     const pending = { update, session: sessionIn(id), n, dependsOn, mayOvertake, completed };
     state.settled = settledOf(state);
     const at = countBelow(state.pending, n, (each) => each.n);
-    state.pending.splice(at, 0, { ...pending, ...UNSENT, isOvertaken: true });
+    state.pending.splice(at, 0, {
+      ...pending,
+      ...UNSENT,
+      edits,
+      rank,
+      renewedAt: state.claims,
+      isOvertaken: true,
+    });
     state.bytes += sizeOf(update);
     state.rollbacks++;
     return id;
   }
-  const newId = queue(state, { kind: 'queue', operation, args, timeMs, dependsOn, mayOvertake });
+  const call = { operation, args, timeMs, dependsOn, mayOvertake, edits };
+  const newId = queue(state, { kind: 'queue', reads: state.format, ...call });
+  const queued = pendingWithId(state, newId);
+  if (queued !== undefined && rank?.most !== undefined)
+    Object.assign(queued, { rank, isOvertaken: true });
   for (const [dependant, repeat] of state.repeats)
     if (repeat.dependsOn === id) state.repeats.set(dependant, { ...repeat, dependsOn: newId });
   return newId;

@@ -8,11 +8,13 @@ import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { mayFollowAt } from '../compat/older-peers.js';
+import { isLackOfRoom } from '../compat/wording.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { Backoff } from '../platform/runtime/retry.js';
 import { nextBatch } from './batches.js';
-import { isConnected, type TabContext } from './context.js';
-import { Delivery, operationOf, type Setback } from './delivery.js';
+import { BEHIND_RIVAL } from './call-order.js';
+import { isConnected, operationOf, type TabContext } from './context.js';
+import { BEHIND_FORCED, Delivery, type Setback } from './delivery.js';
 import { inDoubt, type Pending } from './state.js';
 
 /** A tab sends updates that another tab has claimed after this long. That tab may be frozen or closed. */
@@ -30,6 +32,8 @@ export class Sender {
   readonly #pauses = new Backoff(RETRY_FIRST_MS, RETRY_LONGEST_MS);
   /** The kinds of waiting updates that have had their attempt in this round. */
   readonly #tried = new Set<string>();
+  /** The number of the last update that a probe has tried: in this pass over the queue, and in any pass. */
+  readonly #probed = { last: 0, ever: 0 };
   #batchSize: number = LIMITS.outboxBatch;
   #sending: Promise<void> | null = null;
   #timer: TimerHandle | null = null;
@@ -78,41 +82,78 @@ export class Sender {
     const { state } = this.#context.journal;
     const isForWaiting = this.#role === 'waiting';
     if ((isForWaiting ? state.waiting.size : state.pending.length) === 0) return [];
-    // A query must be able to seek all updates in doubt, also if both senders stamp a batch.
-    const mayStamp = inDoubt(state).length + 2 * LIMITS.outboxBatch <= LIMITS.soughtUpdates;
-    const batch = nextBatch(state, {
-      accepts: (pending) =>
-        state.waiting.has(pending.n) === isForWaiting &&
-        (mayStamp || pending.body !== null) &&
-        !(isForWaiting && this.#tried.has(this.#kindOf(pending))),
-      mayFollow: (pending) => mayFollow(this.#context, operationOf(this.#context, pending)),
-      size: this.#batchSize,
-    });
+    const isDue = (pending: Pending): boolean =>
+      !isForWaiting || !this.#tried.has(this.#kindOf(pending));
+    const batch = this.#batchOf(isDue, this.#batchSize, false);
     if (batch.length > 0 || this.#tried.size === 0) return batch;
     this.#tried.clear();
     return this.#nextBatch();
   }
 
-  /** The updates of one operation mostly wait for one reason, so the oldest goes first. A lookup may fail for one update. */
+  #batchOf(isDue: (pending: Pending) => boolean, size: number, passes: boolean): Pending[] {
+    const { state } = this.#context.journal;
+    // A query must be able to seek all updates in doubt, also if both senders stamp a batch.
+    const mayStamp = inDoubt(state).length + 2 * LIMITS.outboxBatch <= LIMITS.soughtUpdates;
+    return nextBatch(state, {
+      accepts: (pending) =>
+        state.waiting.has(pending.n) === (this.#role === 'waiting') &&
+        (mayStamp || pending.body !== null) &&
+        isDue(pending),
+      mayFollow: (pending) => mayFollow(this.#context, operationOf(this.#context, pending)),
+      size,
+      passes,
+    });
+  }
+
+  /** Updates of one operation with one error mostly wait together, so the oldest goes first. A lookup may fail alone. */
   #kindOf(pending: Pending): string {
     const { id, operation } = pending.update;
-    return asksOutside(operationOf(this.#context, pending)) ? id : operation;
+    if (asksOutside(operationOf(this.#context, pending))) return id;
+    return `${operation} ${this.#context.journal.state.waiting.get(pending.n)?.code}`;
+  }
+
+  /**
+   * Tries some of the updates behind an update that has just met its obstacle again. That obstacle may not concern them,
+   * and one of them may free space. Returns whether more is to be gained at once.
+   */
+  async #probeBehind({ error, isSetAside, triedUpTo }: Setback): Promise<boolean> {
+    const passes = this.#role === 'queue';
+    const isStalled = passes
+      ? !isSetAside && (isLackOfRoom(error) || error.code === 'EXPIRED')
+      : isSetAside && error.code !== 'OVERLOADED' && error.code !== 'TIMEOUT';
+    if (!isStalled || this.#context.journal.state.isRestored) return false;
+    const probed = this.#probed;
+    const needsOutcome = error.message === BEHIND_RIVAL.message;
+    const after = (number: number, size: number): Pending[] =>
+      this.#batchOf(
+        ({ n, doubts }) => n > Math.max(number, triedUpTo) && (doubts > 0 || !needsOutcome),
+        size,
+        passes,
+      );
+    const untried = after(probed.ever, LIMITS.outboxBatch);
+    const batch = untried.length > 0 ? untried : after(probed.last, 1);
+    if (batch.length === 0) {
+      probed.last = 0;
+      return false;
+    }
+    const setback = await setbackOf(new Delivery(this.#context, batch, passes));
+    if (setback === null) return true;
+    if (setback.triedUpTo === 0 || setback.error.code === 'OVERLOADED') return false;
+    probed[untried.length > 0 ? 'ever' : 'last'] = setback.triedUpTo;
+    return passes && untried.length > 0;
   }
 
   async #send(batch: readonly Pending[]): Promise<void> {
-    const delivery = new Delivery(this.#context, batch);
-    const kind = this.#kindOf(batch[0] as Pending);
-    const setback = await delivery.run().catch((error: unknown) => {
-      if (error instanceof HearsayError) return { error, isSetAside: false };
-      throw error;
-    });
+    const delivery = new Delivery(this.#context, batch, false);
+    const setback = await setbackOf(delivery);
     if (setback === null) {
       this.#error = null;
       this.#pauses.reset();
       this.#batchSize = Math.min(LIMITS.outboxBatch, 4 * this.#batchSize);
     } else {
-      if (this.#role === 'waiting') this.#tried.add(kind);
+      if (this.#role === 'waiting') this.#tried.add(this.#kindOf(batch[0] as Pending));
       if (delivery.isConnected) this.#onRejected(setback);
+      if (delivery.isConnected && (await this.#probeBehind(setback))) this.#pauses.reset();
       this.#slowDown(setback);
     }
     this.#sending = null;
@@ -124,7 +165,9 @@ export class Sender {
     const nowMs = scheduler.monotonicMs();
     this.#error = isSetAside ? null : error;
     const isEverywhere =
-      error === journal.error || error.code === 'OVERLOADED' || error.code === 'TOO_LARGE';
+      error === journal.error ||
+      ['OVERLOADED', 'TOO_LARGE', 'EXPIRED'].includes(error.code) ||
+      error.message === BEHIND_FORCED.message;
     if (isEverywhere || nowMs < this.#mayMoveAtMs) return;
     // Another front end may reach more replicas.
     this.#mayMoveAtMs = nowMs + MOVE_PAUSE_MS[this.#role];
@@ -138,6 +181,12 @@ export class Sender {
     this.#batchSize = 1;
   }
 }
+
+const setbackOf = (delivery: Delivery): Promise<Setback | null> =>
+  delivery.run().catch((error: unknown) => {
+    if (error instanceof HearsayError) return { error, isSetAside: false, triedUpTo: 0 };
+    throw error;
+  });
 
 const asksOutside = (operation: OperationDescription | undefined): boolean =>
   operation?.hasLookup === true && operation.onlyGenerates !== true;

@@ -14,7 +14,7 @@ import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { learnFrom } from '../wire/client-update.js';
 import type { Answered, Arguments } from '../wire/messages.js';
-import type { FailedUpdate, QueuedUpdate } from './api.js';
+import type { FailedUpdate, LostUpdates, QueuedUpdate } from './api.js';
 
 /** Replicas may have forgotten whether they executed an update with an older stamp (rules A32, B6). */
 export const MEMORY_MS = 24 * 3_600_000;
@@ -24,6 +24,15 @@ export interface Body {
   readonly stamp: Stamp;
   /** The arguments that a lookup has completed. */
   readonly args?: Arguments;
+  readonly isForced?: true;
+}
+
+/** Bounds the stamp of an update that is sent after later updates. */
+export interface Rank {
+  readonly least?: Stamp | undefined;
+  readonly most?: Stamp;
+  /** One of those updates may have edited the same thing. */
+  readonly hasRival?: boolean;
 }
 
 export interface Pending {
@@ -31,6 +40,12 @@ export interface Pending {
   readonly session: SessionId;
   readonly n: number;
   readonly dependsOn: string | null;
+  readonly edits?: string | undefined;
+  rank?: Rank | undefined;
+  /** The update's tab could not read the log, so its call was rejected. */
+  readonly isOrphan?: true | undefined;
+  /** The claims up to this one had an earlier body, so their reports do not count. */
+  renewedAt?: number;
   /** The update may be sent while earlier updates wait. */
   readonly mayOvertake?: true | undefined;
   /** The arguments with which a lost update once took effect. */
@@ -56,14 +71,25 @@ export interface Done {
   readonly serial?: number;
   /** The time of the update's stamp. An earlier release omits it. */
   readonly stampMs?: number;
+  readonly logical?: number;
+  readonly edits?: string;
   readonly dependsOn?: string;
   /** The arguments that a lookup has completed. */
   readonly completed?: Arguments;
   readonly isOvertaken?: true;
 }
 
-/** How `retry` returns a failed update to the queue. */
-export interface Repeat extends Pick<Pending, 'dependsOn' | 'completed'> {
+/** All that remains of consecutive done updates after their first day, or after an erasure. */
+export interface DoneRun {
+  readonly session: SessionId;
+  readonly first: number;
+  last: number;
+  /** The time of the first update's stamp. No stamp of the run is earlier. */
+  readonly stampMs: number;
+}
+
+/** How `retry` returns a failed update to the queue. Without a `rank`, the retry counts as a new call. */
+export interface Repeat extends Pick<Pending, 'dependsOn' | 'completed' | 'edits' | 'rank'> {
   /** No replica knows the id. The update then keeps it, because it may be the key of a row. */
   readonly keepsId: boolean;
 }
@@ -115,7 +141,7 @@ export interface CachedAnswer {
 
 export interface StoreState {
   /** The highest format among the entries so far. */
-  format: 1 | 2;
+  format: 1 | 2 | 3;
   clusterId: string | null;
   /** Counts changes of the cluster. Replies from an earlier cluster are ignored. */
   era: number;
@@ -143,6 +169,9 @@ export interface StoreState {
   /** The latest acknowledged updates, in the order of their serials. */
   done: Done[];
   doneBytes: number;
+  /** The updates that have left `done`, oldest first. */
+  doneRuns: DoneRun[];
+  lost: LostUpdates[];
   /** A lower bound of `settledOf`, which must never fall. */
   settled: number;
   /** The serial of the last update that has left `done` for its age. */
@@ -185,6 +214,8 @@ export type Attempt = { readonly n: number; readonly seen?: Seen } & (
   | { readonly kind: 'done'; readonly result: unknown; readonly copies: number }
   /** The attempt has not left its tab, or was turned away for now without any effect. */
   | { readonly kind: 'unsent' }
+  /** No attempt with this body has had an effect, or ever will. */
+  | { readonly kind: 'void' }
   /** A refusal in the order of forced updates is the result of all attempts. */
   | ({ readonly kind: 'ordered-refusal' } & Reason)
   /** After `rejected`, another attempt would fail too. `hadNoEffect` refers to this attempt only. */
@@ -207,21 +238,29 @@ export type Entry =
   /** Each start uses a new session, so a copy of the storage gives no two updates one id. */
   | { readonly kind: 'open'; readonly session: SessionId }
   | { readonly kind: 'cluster'; readonly clusterId: string }
-  | ({ readonly kind: 'queue' } & Pick<Pending, 'dependsOn' | 'mayOvertake'> &
+  | ({
+      readonly kind: 'queue';
+      /** The newest format that the tab reads. Earlier releases omit it. */
+      readonly reads?: number;
+    } & Pick<Pending, 'dependsOn' | 'mayOvertake' | 'edits'> &
       Omit<QueuedUpdate, 'id'>)
   /** A tab may send these updates once, if no other claim came first. */
   | {
       readonly kind: 'claim';
       readonly era: number;
       readonly claim: number;
+      /** The updates pass a stalled queue, although they may not overtake. */
+      readonly passes?: true;
       readonly updates: readonly { readonly n: number; readonly body: Body | null }[];
     }
   | {
       readonly kind: 'report';
       readonly era: number;
       readonly claim: number;
+      readonly passes?: true;
       readonly attempts: readonly Attempt[];
     }
+  /** The update fails before its first attempt, as when its lookup is refused. */
   | ({ readonly kind: 'lookup-refused'; readonly n: number } & Reason)
   | { readonly kind: 'wait'; readonly updates: readonly Obstacle[] }
   | { readonly kind: 'dismiss'; readonly id: string }
@@ -233,6 +272,8 @@ export type Entry =
       readonly era: number;
       readonly lost: readonly number[];
       readonly doubtful: readonly number[];
+      /** The lost ends of `doneRuns`. */
+      readonly runs?: readonly DoneRun[];
     }
   | ({
       readonly kind: 'answer';
@@ -278,6 +319,8 @@ export const emptyStore = (): StoreState => ({
   rollbacks: 0,
   done: [],
   doneBytes: 0,
+  doneRuns: [],
+  lost: [],
   settled: 0,
   forgotten: 0,
   claims: 0,

@@ -29,7 +29,8 @@ export function stepStore(
   predict: Predict,
 ): Applied {
   if (entry.isFromOlderTab === true) onOlderTabWrote(state);
-  if (formatOf(entry) === 2) state.format = 2;
+  const format = formatOf(entry);
+  if (format > state.format) state.format = format;
   switch (entry.kind) {
     case 'queue':
       return queue(state, entry);
@@ -73,9 +74,9 @@ export function stepStore(
       state.era++;
       dropAnswers(state);
       forgetDone(state);
+      state.lost = [];
+      state.changes++;
       if (entry.updates) eraseUpdates(state);
-      // Pending updates must still follow the earlier ones.
-      if (state.pending.length === 0) state.past = noPast();
       break;
     default:
       unreachable(entry);
@@ -92,11 +93,12 @@ function changeCluster(state: StoreState, clusterId: string): void {
   state.past = noPast();
   dropAnswers(state);
   if (!isContinued(earlier, clusterId)) replaceCluster(state, earlier, clusterId);
-  state.isRestored = state.done.length > 0;
+  state.isRestored = state.done.length + state.doneRuns.length > 0;
 }
 
 function replaceCluster(state: StoreState, earlier: string, clusterId: string): void {
   forgetDone(state);
+  state.doneRuns = [];
   state.stamp = ZERO_STAMP;
   failAll(state, `the update was queued for cluster ${earlier}, which ${clusterId} has replaced`);
 }

@@ -5,7 +5,7 @@
 
 import { describeBytes } from '../base/bytes.js';
 import { HearsayError, thrownText } from '../base/errors.js';
-import { newSessionId } from '../base/session-owner.js';
+import { newStoreSession } from '../base/session-owner.js';
 import { LIMITS } from '../base/limits.js';
 import type { ClientOptions } from '../client/api.js';
 import type { ClientComponents } from '../client/frontend-connection.js';
@@ -24,13 +24,16 @@ import type {
   UpdateId,
 } from './api.js';
 import { isConnected, ownAnswer, type TabContext } from './context.js';
+import { converterOf } from './converted-answers.js';
+import { NEWEST_FORMAT } from './format.js';
 import { StoreLog } from './journal.js';
 import { StoreLink } from './link.js';
 import { misnamedIn, predictorOf, project, type Projection } from './optimistic.js';
-import { argumentsOf, expectId, settingsOf } from './input.js';
+import { argumentsOf, expectEdits, expectId, settingsOf } from './input.js';
 import { Outcomes } from './outcomes.js';
 import { Readables } from './readables.js';
 import { RestoreCheck } from './restore-check.js';
+import { hasLostItsBasis } from './retry.js';
 import { Sender } from './sender.js';
 import { numberIn, type Pending, sizeOf } from './state.js';
 import { UpdateLists } from './update-lists.js';
@@ -137,7 +140,10 @@ export class OfflineStore implements Store {
     const { journal, link } = this.#context;
     // Reading first leaves a newer format untouched.
     await journal.read();
-    await journal.append({ kind: 'open', session: newSessionId(random, this.user) });
+    await journal.append({
+      kind: 'open',
+      session: newStoreSession(random, this.user, journal.state.session),
+    });
     this.#erasures = journal.state.erasures;
     this.#openedAt = journal.position;
     this.#refreshLater();
@@ -149,11 +155,13 @@ export class OfflineStore implements Store {
     const { cacheVersion: version, keep } = this.#options;
     const key = keyOf(operation, args, version);
     const query = { key, operation, args, version, isKept: keep?.includes(operation) || undefined };
+    const readConverted = converterOf(this.#context, query, this.#options, this.#predict);
     let projection: Projection | null = null;
     const read = (): QueryState => {
       const { journal } = this.#context;
       const watch = this.#watches.get(key);
-      const answer = ownAnswer(this.#context, key) ?? watch?.evicted;
+      const found = ownAnswer(this.#context, key) ?? watch?.evicted ?? readConverted();
+      const [answer, failure] = found instanceof HearsayError ? [undefined, found] : [found, null];
       if (answer !== undefined && answer.position > 0 && answer.position < this.#openedAt)
         this.#watches.refresh(query);
       projection =
@@ -164,7 +172,7 @@ export class OfflineStore implements Store {
           answer === undefined ? null : watch?.isLive === true ? answer.guarantee : 'cached',
         isOptimistic: projection?.isOptimistic ?? false,
         answeredAtMs: answer?.answeredAtMs ?? null,
-        error: watch?.error ?? projection?.error ?? null,
+        error: watch?.error ?? projection?.error ?? failure,
       };
     };
     return this.#readables.of(read, () => this.#watches.subscribe(query));
@@ -176,9 +184,10 @@ export class OfflineStore implements Store {
     options: QueueOptions = {},
   ): Promise<UpdateId> {
     const { scheduler, journal } = this.#context;
-    const { dependsOn = null } = options;
+    const { dependsOn = null, edits } = options;
     const args = argumentsOf(operation, given);
     if (dependsOn !== null) expectId('dependsOn', dependsOn);
+    if (edits !== undefined) expectEdits(edits);
     this.#expectOpen();
     const bytes = sizeOf({ args });
     this.#expectRoom(bytes);
@@ -192,6 +201,8 @@ export class OfflineStore implements Store {
         args,
         timeMs,
         dependsOn,
+        edits,
+        reads: NEWEST_FORMAT,
         ...this.#order,
       });
       // A controlled input loses its cursor and later keys unless its value changes within the event.
@@ -224,6 +235,7 @@ export class OfflineStore implements Store {
   async retry<Result>(id: UpdateId<Result>): Promise<UpdateId<Result> | null> {
     expectId('retry', id);
     this.#expectOpen();
+    if (hasLostItsBasis(this.#context.journal.state, id)) return null;
     const applied = await this.#context.journal.append({ kind: 'retry', id, ...this.#order });
     return typeof applied === 'string' ? applied : null;
   }
@@ -310,7 +322,8 @@ export class OfflineStore implements Store {
         link.error ??
         this.#restoreCheck.error ??
         this.#sender.error ??
-        this.#misnamed,
+        this.#misnamed ??
+        this.#lists.error,
     };
   }
 

@@ -1,15 +1,22 @@
 /** The lists of a store's status, which keep their identity while the queue is unchanged. */
 
+import { HearsayError } from '../base/errors.js';
 import type { StoreStatus } from './api.js';
-import type { StoreState } from './state.js';
+import { frozen, type StoreState } from './state.js';
 
-type Lists = Pick<StoreStatus, 'pending' | 'waiting' | 'failed'>;
+type Lists = Pick<StoreStatus, 'pending' | 'waiting' | 'failed' | 'lost'>;
 
 export class UpdateLists {
   #changes = 0;
-  #lists: Lists = { pending: [], waiting: [], failed: [] };
+  #lists: Lists = { pending: [], waiting: [], failed: [], lost: [] };
+  #error: HearsayError | null = null;
 
-  of({ changes, pending, waiting, failed }: StoreState): Lists {
+  /** Reports the list `lost` to a page that does not read that list. */
+  get error(): HearsayError | null {
+    return this.#error;
+  }
+
+  of({ changes, pending, waiting, failed, lost }: StoreState): Lists {
     if (changes === this.#changes) return this.#lists;
     this.#changes = changes;
     const withReasons = (waiting.size === 0 ? [] : pending).flatMap(({ update, n }) => {
@@ -20,7 +27,12 @@ export class UpdateLists {
       pending: Object.freeze(pending.map(({ update }) => update)),
       waiting: Object.freeze(withReasons),
       failed: Object.freeze([...failed]),
+      lost: frozen([...lost]),
     };
+    const count = lost.reduce((sum, each) => sum + each.count, 0);
+    const message = `the cluster was restored from a backup that lacks ${count} of this user's earlier updates, whose contents this device no longer has: check the data, and enter them again`;
+    if (count === 0) this.#error = null;
+    else if (message !== this.#error?.message) this.#error = new HearsayError('EXPIRED', message);
     return this.#lists;
   }
 }

@@ -8,13 +8,13 @@ import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { POLL_MS, QueryPace } from '../platform/runtime/query-pace.js';
 import type { Answered, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
-import { type Question, questionOf } from './inclusion.js';
+import { keysInAllVersions } from './converted-answers.js';
+import { foundIn, type Question, questionOf } from './inclusion.js';
 import { writtenForm } from './logged-values.js';
 import {
   type Asked,
   type CachedAnswer,
   claimedOf,
-  MEMORY_MS,
   type Pending,
   type Seen,
   settledOf,
@@ -95,7 +95,7 @@ export class Watch {
   }
 
   get #canAsk(): boolean {
-    return isConnected(this.#context) && !hasOldUpdate(this.#context);
+    return isConnected(this.#context);
   }
 
   onAnswerChanged(): void {
@@ -161,7 +161,7 @@ export class Watch {
     const after = state.answers.get(key)?.position ?? 0;
     const settled = settledOf(state);
     const asked = { key, era: state.era, after, readUpTo: journal.position, settled };
-    const question = questionOf(state);
+    const question = questionOf(state, link.clockMs ?? scheduler.wallMs());
     const { tracks, seeks } = question;
     const past = { ...state.past };
     const base = this.#held ?? state.answers.get(key)?.logged ?? NOTHING_HELD;
@@ -185,7 +185,7 @@ export class Watch {
       ...(options.copies === 1 ? { acceptsOneCopy: true } : {}),
       watch: { id: this.id, waitedMs, base: base.digest },
       tracks,
-      ...(seeks.length === 0 ? {} : { seeks }),
+      ...(seeks.length === 0 ? {} : { seeks: seeks.map(({ session, n }) => ({ session, n })) }),
     }));
     if (this.#isStopped) return;
     const atMs = scheduler.monotonicMs();
@@ -222,16 +222,16 @@ export class Watch {
   /** Returns whether the log has used the answer, or the error of a storage that cannot be read. */
   async #cache(
     asked: Asked,
-    { tracks, seeks }: Question,
+    question: Question,
     written: WrittenValue,
-    { includes, found, guarantee, claimsDigest }: Answered,
+    reply: Answered,
     seen: Seen,
   ): Promise<boolean | HearsayError> {
     const { scheduler, journal } = this.#context;
+    const { tracks, seeks } = question;
+    const { includes, guarantee, claimsDigest } = reply;
     const tracked = includes === undefined ? null : { session: tracks, n: includes };
-    const sought = found && {
-      found: Object.fromEntries(seeks.map(({ n }, at) => [n, found[at] === true])),
-    };
+    const sought = seeks.length === 0 ? {} : { found: foundIn(reply, question) };
     const answer = { ...this.#query, ...written, guarantee, answeredAtMs: scheduler.wallMs() };
     const entry = {
       kind: 'answer',
@@ -258,11 +258,10 @@ export class Watch {
 
   async #onFailed({ code }: Failed): Promise<void> {
     const { journal } = this.#context;
-    const { key } = this.#query;
     if (mayRetryRequest(code)) this.#askLater();
     else if (code === 'REFUSED' || code === 'UNAUTHORIZED') {
       // The user may not see this answer, offline either.
-      if (journal.state.answers.has(key))
+      for (const key of keysInAllVersions(journal.state, this.#query))
         await journal.appendAnswer({ kind: 'query-refused', key });
       this.#last = null;
       this.#held = null;
@@ -276,15 +275,4 @@ function sendsBacklog(state: StoreState, settled: number): boolean {
   if (pending.length - waiting.size <= BACKLOG_UPDATES) return false;
   const isUnderWay = ({ n, claim }: Pending): boolean => claim !== undefined && !waiting.has(n);
   return settledOf(state) > settled || claimedOf(state).some(isUnderWay);
-}
-
-/**
- * Whether a pending update was stamped so long ago that no answer can report whether it includes the update.
- * The update may still take effect, so queries wait for its outcome.
- */
-function hasOldUpdate({ journal, link, scheduler }: TabContext): boolean {
-  const forgottenMs = (link.clockMs ?? scheduler.wallMs()) - MEMORY_MS;
-  return claimedOf(journal.state).some(
-    ({ body }) => body !== null && body.stamp.physicalMs < forgottenMs,
-  );
 }

@@ -98,6 +98,7 @@ function stateOf(state: ReplicaState): Omit<SnapshotState, 'forced' | 'log'> {
   return {
     valueTimestamp: value.value(),
     executed: executed.entries(),
+    stores: state.stores.kept(),
     latest,
     results: forced.results.kept(),
     membership: membership.isForming ? null : membership.kept(),

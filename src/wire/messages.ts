@@ -52,6 +52,7 @@ import { MEMBERSHIP_MESSAGES } from './membership-messages.js';
 import { HISTORY_MESSAGES } from './history-messages.js';
 import { PACING_MESSAGES } from './pacing-messages.js';
 import { OVERRUN_MESSAGES } from './overrun-messages.js';
+import { receiptsField } from './receipts.js';
 
 const STATUS_VALUES = ['ACTIVE', 'OVERLOADED', 'OFFLINE'] as const;
 
@@ -88,6 +89,7 @@ const burst = fields({
 });
 const seeks = since(6, optional(list(fields({ session, n: whole(1) }), LIMITS.soughtUpdates)));
 const found = since(6, optional(list(flag, LIMITS.soughtUpdates)));
+const receipts = since(7, optional(receiptsField));
 const rangeNames = list(text(), LIMITS.watchedTables);
 const tables = optional(rangeNames);
 /** What an `answer` reports about the run of a lone query, for one call of a group. */
@@ -223,6 +225,8 @@ export const MESSAGES = {
     difference: since(6, optional(text(LIMITS.messageBytes))),
     /** For each update that the query seeks, whether the answer includes the update. */
     found,
+    /** What the replica remembers of those updates beyond a day (rule A39). */
+    receipts,
   }),
 
   failed: message(14, 'frontend > client', {
@@ -456,6 +460,7 @@ export const MESSAGES = {
     found,
     /** How many leading followers of the `burst` have passed their checks. */
     cleared: since(7, optional(whole())),
+    receipts,
   }),
 
   /** A report without an answer, from a replica that has to wait, or that stands by. */

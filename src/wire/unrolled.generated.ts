@@ -358,7 +358,9 @@ export const UNROLLED: {
         to.version >= 6 && shape.details.encode(message.details, to),
         to.version >= 6 && shape.found.encode(message.found, to),
         to.version >= 7 && shape.cleared.encode(message.cleared, to),
+        to.version >= 7 && shape.receipts.encode(message.receipts, to),
       ];
+      if (to.version < 7) encoded.pop();
       if (to.version < 7) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
@@ -371,7 +373,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 18);
+      const count = from.fieldsBetween(9, 19);
       const requestId = shape.requestId.read(from);
       const valueTimestamp = shape.valueTimestamp.read(from);
       const replicaTimestamp = shape.replicaTimestamp.read(from);
@@ -390,6 +392,7 @@ export const UNROLLED: {
       const details = count > 15 ? shape.details.read(from) : undefined;
       const found = count > 16 ? shape.found.read(from) : undefined;
       const cleared = count > 17 ? shape.cleared.read(from) : undefined;
+      const receipts = count > 18 ? shape.receipts.read(from) : undefined;
       const message: Writable<MessageOf<'answer'>> = {
         kind: 'answer',
         requestId,
@@ -411,6 +414,7 @@ export const UNROLLED: {
       if (details !== undefined) message.details = details;
       if (found !== undefined) message.found = found;
       if (cleared !== undefined) message.cleared = cleared;
+      if (receipts !== undefined) message.receipts = receipts;
       return message;
     },
   }),
@@ -464,7 +468,9 @@ export const UNROLLED: {
         to.version >= 6 && shape.digest.encode(message.digest, to),
         to.version >= 6 && shape.difference.encode(message.difference, to),
         to.version >= 6 && shape.found.encode(message.found, to),
+        to.version >= 7 && shape.receipts.encode(message.receipts, to),
       ];
+      if (to.version < 7) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
@@ -473,7 +479,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(5, 10);
+      const count = from.fieldsBetween(5, 11);
       const requestId = shape.requestId.read(from);
       const guarantee = shape.guarantee.read(from);
       const timestamp = shape.timestamp.read(from);
@@ -484,6 +490,7 @@ export const UNROLLED: {
       const digest = count > 7 ? shape.digest.read(from) : undefined;
       const difference = count > 8 ? shape.difference.read(from) : undefined;
       const found = count > 9 ? shape.found.read(from) : undefined;
+      const receipts = count > 10 ? shape.receipts.read(from) : undefined;
       const message: Writable<MessageOf<'answered'>> = {
         kind: 'answered',
         requestId,
@@ -497,6 +504,7 @@ export const UNROLLED: {
       if (digest !== undefined) message.digest = digest;
       if (difference !== undefined) message.difference = difference;
       if (found !== undefined) message.found = found;
+      if (receipts !== undefined) message.receipts = receipts;
       return message;
     },
   }),

@@ -156,6 +156,14 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
     whole.nullable(),
     whole.nullable(),
   ),
+  receipts: tuple(
+    whole,
+    whole,
+    whole,
+    z
+      .array(tuple(z.enum(['executed', 'absent', 'unknown']), result.nullable(), whole))
+      .max(LIMITS.soughtUpdates),
+  ),
   ending: z.union([answered, tuple(z.literal('declined'), tuple(code, longText))]),
   reply: z.union([tuple(result, whole, whole, stamp), tuple(code, longText)]),
   mark: tuple(session, count, digest, whole),

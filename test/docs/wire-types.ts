@@ -88,6 +88,21 @@ const NAMED: Readonly<Record<string, Samples>> = {
     ],
     bad: [[null], ['items', null, null], [null, -1, null], [null, null, -1], null],
   },
+  receipts: {
+    good: [
+      [0, 0, 1, []],
+      [
+        1,
+        2,
+        3,
+        [
+          ['executed', ['value', 1], 2],
+          ['absent', null, 0],
+        ],
+      ],
+    ],
+    bad: [[0, 0, 1], [0, 0, 1, [['lost', null, 0]]], [-1, 0, 1, []], null],
+  },
   ending: {
     good: [
       ['value', 1],

@@ -2,6 +2,8 @@
 
 import type * as answers from '../../src/offline/answers.js';
 import type * as batches from '../../src/offline/batches.js';
+import type * as callOrder from '../../src/offline/call-order.js';
+import type * as receipts from '../../src/replica/gossip/receipts.js';
 import type * as done from '../../src/offline/done.js';
 import type * as failures from '../../src/offline/failures.js';
 import type * as format from '../../src/offline/format.js';
@@ -185,6 +187,39 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: SIMULATED,
+  },
+  {
+    id: 'late-update-wins',
+    rule: 'A29',
+    about: 'an update that is sent after later updates gets a later stamp',
+    wrappers: [wrap<typeof callOrder>('src/offline/call-order.ts', { noteDone: () => () => {} })],
+    test: SIMULATED,
+  },
+  {
+    id: 'absent-above-horizon',
+    rule: 'A39',
+    about: 'a store stamps an update again that another replica may have',
+    wrappers: [
+      wrap<typeof receipts>('src/replica/gossip/receipts.ts', {
+        receiptsFor:
+          (real) =>
+          (...given) => ({ ...real(...given), horizonMs: 2 ** 50 }),
+      }),
+    ],
+    test: { file: 'test/offline/holiday.test.ts', title: 'that a cut-off replica may have' },
+  },
+  {
+    id: 'forgotten-counts-as-absent',
+    rule: 'A39',
+    about: 'a store sends an update again that the cluster has forgotten',
+    wrappers: [
+      wrap<typeof receipts>('src/replica/gossip/receipts.ts', {
+        receiptsFor:
+          (real) =>
+          (...given) => ({ ...real(...given), sinceMs: 0 }),
+      }),
+    ],
+    test: { file: 'test/offline/holiday.test.ts', title: 'once the cluster has forgotten them' },
   },
   {
     id: 'quota-refuses-update',

@@ -78,6 +78,35 @@ describe('an answer of an earlier visit', function () {
       }));
   }
 
+  it('shows in another cacheVersion through convert, until the service refuses the query', () =>
+    Scene.play(async (scene) => {
+      const first = await scene.open({ options: { cacheVersion: 1 } });
+      const answers = first.watch();
+      await scene.becomes('an answer', () => answers.at(-1)?.guarantee === 'fresh');
+      await first.store.close();
+      const openWith = (item: (value: unknown, context: { cacheVersion: unknown }) => unknown) =>
+        scene.open({ isOffline: true, options: { cacheVersion: 2, convert: { item } as never } });
+      const faulty = await openWith(() => JSON.parse('{'));
+      expect(faulty.watch()[0]?.error?.message).to.contain('convert.item failed');
+      const tab = await openWith((value, { cacheVersion }) => ({
+        ...(value as object),
+        label: cacheVersion,
+      }));
+      const sender = await scene.open({ options: { cacheVersion: 2 } });
+      await sender.store.outcome(await sender.store.update('sell', { item: 'tea' }));
+      await sender.store.close();
+      await tab.store.update('sell', { item: 'tea' });
+      const shown = tab.watch();
+      expect(shown[0]).to.deep.include({
+        value: { label: 1, sold: 2, tickets: 0 },
+        guarantee: 'cached',
+      });
+      await (await scene.client()).update('label', { item: 'tea', label: 'secret' });
+      tab.goOnline();
+      await scene.becomes('the refusal', () => shown.at(-1)?.error?.code === 'REFUSED');
+      expect(shown.at(-1)?.value).to.equal(undefined);
+    }));
+
   it('reports a kept query that the service lacks', () =>
     Scene.play(async (scene) => {
       const { store } = await scene.open({ options: { keep: ['sell' as 'item'] } });

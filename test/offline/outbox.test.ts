@@ -219,7 +219,7 @@ describe('the outbox', function () {
       expect(await tab.store.outcome(id)).to.include({ outcome: 'done' });
     }));
 
-  it('sends unsent updates after 30 days, and lists an unanswered update as unknown', async () => {
+  it('sends unsent updates after 30 days, and learns that an unanswered update is done', async () => {
     const scene = await Scene.start({ snapshotEvery: 1 });
     const { world } = scene;
     const tab = await world.until(scene.open());
@@ -241,11 +241,11 @@ describe('the outbox', function () {
     tab.loses = ['time'];
     tab.goOnline();
     await world.run(10_000);
-    expect(shown.at(-1)?.guarantee).to.equal('cached');
+    expect(shown.at(-1)?.guarantee).to.equal('fresh');
     tab.loses = [];
     await world.until(scene.drained(tab));
     await world.until(scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh'));
-    expect(tab.failed).to.deep.equal(['sell unknown EXPIRED']);
+    expect(tab.failed).to.deep.equal([]);
     expect(await world.until(scene.item())).to.deep.equal({
       label: 'offline',
       sold: 11,
@@ -544,8 +544,8 @@ describe('the outbox', function () {
 
   it('refuses a storage of a newer format by name, and leaves it unchanged', () =>
     Scene.play(async (scene) => {
-      await scene.device.open().exchange(0, ['[3,{}]']);
-      expect(await errorOf(scene.open())).to.match(/^VERSION: the offline storage has format 3/);
+      await scene.device.open().exchange(0, ['[4,{}]']);
+      expect(await errorOf(scene.open())).to.match(/^VERSION: the offline storage has format 4/);
       expect(scene.device.entries).to.have.length(1);
     }));
 });

@@ -49,7 +49,7 @@ describe('a retry of a failed update', function () {
       const sale = await store.update('sell', { ...TEA, count: 200 });
       const label = await store.update('label', { ...TEA, label: 'sold' }, { dependsOn: sale });
       await store.outcome(await store.update('sell', TEA));
-      expect(await store.retry(label)).to.equal(label);
+      expect(await store.retry(label)).to.equal(null);
       expect(tabs[0].failed).to.deep.equal(['sell refused INVALID', 'label refused REFUSED']);
       for (const host of [...world.replicas, ...world.frontends]) {
         await host.crash();
@@ -139,7 +139,7 @@ describe('a store whose cluster was restored', function () {
     );
   });
 
-  it('lists an update as unknown if the cluster may have forgotten it, unless a later update is there', async () => {
+  it('knows for months which updates the backup has', async () => {
     async function sell(scene: Scene): Promise<void> {
       const { store } = await scene.open();
       await store.outcome(await store.update('sell', TEA));
@@ -147,7 +147,7 @@ describe('a store whose cluster was restored', function () {
     }
     for (const [laterMs, failed] of [
       [0, ['sell refused UNAVAILABLE']],
-      [2 * DAY_MS, ['sell unknown EXPIRED']],
+      [80 * DAY_MS, ['sell refused UNAVAILABLE']],
     ] as const) {
       await acrossRestore(
         [sell, 2 * DAY_MS, sell, takeBackup, sell],
@@ -160,6 +160,59 @@ describe('a store whose cluster was restored', function () {
       );
     }
   });
+
+  it('lets a correction win over the lost edits, in whatever order they are retried', () =>
+    acrossRestore(
+      [
+        takeBackup,
+        async (scene) => {
+          const tab = await scene.open();
+          for (const item of ['tea', 'milk'])
+            for (const label of ['1', '2']) await tab.store.update('label', { item, label });
+          await scene.drained(tab);
+        },
+      ],
+      async (scene, device) => {
+        const tab = await scene.open({ device });
+        const { store } = tab;
+        await store.outcome(await store.update('label', { ...TEA, label: '3' }));
+        for (const id of lostIn(tab).reverse())
+          await store.outcome((await store.retry(id)) as string);
+        expect([(await scene.item()).label, (await scene.item('milk')).label]).to.deep.equal([
+          '3',
+          '2',
+        ]);
+      },
+      3 * DAY_MS,
+    ));
+
+  it('reports the losses from before a logout, of which it has kept no contents', () =>
+    acrossRestore(
+      [
+        async (scene) => {
+          const tab = await scene.open();
+          for (const length of [300, 77]) {
+            await takeBackup(scene);
+            await Promise.all(
+              Array.from({ length }, () => tab.store.update('sell', { item: 'private' })),
+            );
+            await scene.drained(tab);
+          }
+          await tab.store.erase();
+          expect(JSON.stringify(scene.device.entries)).not.to.match(/private|sell/);
+        },
+      ],
+      async (scene, device) => {
+        const { store } = await scene.open({ device });
+        await store.outcome(await store.update('sell', TEA));
+        const { lost, error } = store.status.get();
+        expect(lost.map(({ id, count }) => [id.split(':')[1], count])).to.deep.equal([['301', 77]]);
+        expect(error?.message).to.contain('lacks 77');
+        await store.dismiss(lost[0]?.id as string);
+        expect(store.status.get()).to.deep.include({ lost: [], error: null });
+      },
+      3 * DAY_MS,
+    ));
 
   it('keeps a bounded number of done updates, for a day', () => {
     let store: Tab['store'];

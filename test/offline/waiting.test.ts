@@ -189,17 +189,51 @@ describe('an update that must wait', function () {
       expect((await scene.item()).sold).to.equal(400);
     }));
 
+  for (const code of ['OVERLOADED', 'UNAVAILABLE'] as const) {
+    it(`starves no update of its operation that has once met ${code}`, () =>
+      Scene.play(async (scene) => {
+        const tab = await scene.open(OVERTAKING);
+        let isBusy = true;
+        tab.change = (message) => {
+          if (message.kind !== 'updated') return message;
+          const { requestId } = message;
+          const isFirst = tab.sentUpdates.findLast((each) => each.requestId === requestId)?.n === 1;
+          const failed = { kind: 'failed', requestId, message: 'later', definite: false } as const;
+          return isFirst || isBusy ? { ...failed, code: isFirst ? 'UNAVAILABLE' : code } : message;
+        };
+        for (let left = 8; left > 0; left--) await tab.store.update('sell', TEA);
+        await scene.becomes('eight reasons', () => waitingIn(tab).length === 8);
+        isBusy = false;
+        await scene.becomes('one reason', () => waitingIn(tab).length === 1);
+      }));
+  }
+
+  it('sends no update whose call an older tab has rejected, because it could not read the log', () =>
+    Scene.play(async (scene) => {
+      const tab = await scene.open(OVERTAKING);
+      const entry = { kind: 'queue', operation: 'sell', timeMs: 0, dependsOn: null };
+      const queueInOlderTab = (count: number) =>
+        scene.device
+          .open()
+          .exchange(0, [JSON.stringify([1, { ...entry, args: { ...TEA, count } }])]);
+      await queueInOlderTab(10);
+      await tab.store.update('sell', TEA);
+      await queueInOlderTab(50);
+      await tab.store.update('sell', TEA);
+      await scene.drained(tab);
+      expect([(await scene.item()).sold, tab.failed]).to.deep.equal([12, []]);
+    }));
+
   it('leaves the log in format 1 until the application uses something new', () =>
     Scene.play(
       async (scene) => {
         const { store } = await scene.open({ options: { cacheVersion: 2, keep: ['item'] } });
         const formats = () => new Set(scene.device.entries.map(({ text }) => text[1]));
         store.query('item', TEA).subscribe(() => {});
-        await store.update('sell', TEA);
-        const second = await store.update('sell', TEA);
+        const sale = await store.update('sell', TEA, { edits: 'tea' });
         await scene.world.pause(3000);
         expect([...formats()]).to.deep.equal(['1']);
-        await store.withdraw(second);
+        await store.withdraw(sale);
         await store.erase();
         expect([...formats()]).to.deep.equal(['2']);
       },

@@ -12,18 +12,24 @@ const PLAN: Partial<Plan> = {
   ...{ service: 'kv', workloads: [freshKeys], hasBursts: false, hasWatches: false, sites: null },
   ...{ members: 'founded', replicas: 2, frontends: 2, serves: false, hasPages: false, minZones: 1 },
   ...{ clients: 1, thinkMs: 100, loadMs: 4000, healsInTwoSteps: false, hasLargeValues: false },
-  ...{ devices: 4, awayDays: 2, hasRestore: true },
+  ...{ devices: 4, awayDays: 21, hasRestore: true },
   faults: FAULT_KINDS.filter(({ name }) => /^(lost frames|slow network)$/.test(name)),
 };
 
 const SEEDS = { least: 5, most: 20 };
 
 const EVENTS = [
-  ...['done', 'rejected', 'refused (service)', 'refused (dependant)', 'unknown (expired)'],
+  ...['done', 'rejected', 'refused (service)', 'refused (dependant)', 'logouts'],
   ...['frozen with a claim', 'sent again', 'summaries', 'opened offline', 'prepared and done'],
   ...['waited, then done', 'waited, then withdrawn', 'withdrawn', 'too late to withdraw'],
   ...['retried', 'retried with a new id', 'refused (lost)', 'retried after a restore'],
-  'met a full quota',
+  ...[
+    'met a full quota',
+    'passed a stalled queue',
+    'stamped again after days',
+    'lost after a logout',
+  ],
+  'overtaken, and lost to the later call',
   ...['queue', 'claim', 'report', 'answer'].flatMap((step) => [
     `crash before ${step}`,
     `crash after ${step}`,
@@ -33,7 +39,7 @@ const EVENTS = [
 describe('simulated devices', function () {
   this.timeout(240_000);
 
-  it('give each update one effect, through crashes, days offline and a restore', async () => {
+  it('give each update one effect, through crashes, weeks offline, logouts and a restore', async () => {
     const components = await makeComponents();
     const summary = new Summary();
     const hasAllEvents = () => EVENTS.every((event) => event in summary.figures.offline);

@@ -93,6 +93,24 @@ function of<Kind extends MessageKind>(
   return all as unknown as fc.Arbitrary<MessageOf<Kind>>;
 }
 
+const receipts = fc.record({
+  sinceMs: whole,
+  horizonMs: whole,
+  members: whole,
+  updates: fc.array(
+    fc.record({
+      kind: fc.constantFrom('executed', 'absent', 'unknown'),
+      result: fc.constantFrom(
+        null,
+        { kind: 'value', value: 1 },
+        { kind: 'refused', message: 'no' },
+      ),
+      copies: whole,
+    }),
+    { maxLength: 3 },
+  ),
+});
+
 export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<Kind>> } = {
   hello,
   rejected: of('rejected', { code, message: text }),
@@ -154,6 +172,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     digest: maybe(fc.stringMatching(/^[0-9a-f]{32}$/)),
     difference: maybe(fc.string()),
     found: maybe(fc.array(fc.boolean(), { maxLength: 3 })),
+    receipts: maybe(receipts),
   }),
   failed: of('failed', {
     requestId,
@@ -292,6 +311,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   answer: of('answer', {
     cleared: maybe(whole),
     found: maybe(fc.array(fc.boolean(), { maxLength: 3 })),
+    receipts: maybe(receipts),
     includes: maybe(whole),
     requestId,
     valueTimestamp: aTimestamp,

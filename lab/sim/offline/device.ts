@@ -34,8 +34,13 @@ export class Device implements TabDevice {
   readonly #random: Random;
   readonly #tabs: (Tab | null)[];
   readonly #faultOneIn: number;
-  /** The updates whose ids the application knows, oldest first. */
-  readonly #resolved: { readonly id: string; readonly update: MarkUpdate }[] = [];
+  readonly #logsOut: boolean;
+  /** The updates whose ids the application knows until the next logout, oldest first. */
+  readonly #resolved: {
+    readonly id: string;
+    readonly update: MarkUpdate;
+    readonly logouts: number;
+  }[] = [];
   #lives = 0;
   #calls = 0;
   #hasFaults = false;
@@ -51,11 +56,16 @@ export class Device implements TabDevice {
     this.#faultOneIn = random.pick([6, 15, 40]);
     this.padding = random.pick([0, 0, 30_000]);
     this.order = random.pick(['queue', 'dependencies', 'dependencies']);
+    this.#logsOut = random.chance(1, 2);
     this.#log = new LogReader(ledger);
   }
 
   get queue(): readonly MarkUpdate[] {
     return this.#log.queue;
+  }
+
+  get logouts(): number {
+    return this.#log.state.erasures;
   }
 
   get namesLostCluster(): boolean {
@@ -136,6 +146,7 @@ export class Device implements TabDevice {
   onStored(entries: readonly StoredEntry[]): void {
     const { namesLostCluster } = this;
     for (const entry of entries) this.#log.read(entry, this.world.scheduler.wallMs());
+    if (entries.some(({ kind }) => kind === 'erase')) this.confirmed = null;
     // The store drops its answers when it meets the restored cluster.
     if (namesLostCluster && !this.namesLostCluster) this.confirmed = null;
   }
@@ -210,6 +221,7 @@ export class Device implements TabDevice {
     else if (draw === 29) void this.#goOfflineBriefly();
     else if (draw < 32) tab.withdrawOne();
     else if (draw < 35) this.#retryOne();
+    else if (draw === 35 && this.#logsOut) tab.logOut();
   }
 
   /** All tabs retry the same update at once. */
@@ -229,7 +241,7 @@ export class Device implements TabDevice {
   #queueUpdate(tab: Tab): void {
     const random = this.#random;
     const operation = random.pick(OPERATIONS);
-    const recent = this.#resolved.slice(-4);
+    const recent = this.#resolved.slice(-4).filter(({ logouts }) => logouts === this.logouts);
     const pickRecent = (oneIn: number) =>
       recent.length > 0 && random.chance(1, oneIn) ? random.pick(recent) : undefined;
     const [parent, obstacle] = [pickRecent(4), pickRecent(2)];
@@ -242,6 +254,7 @@ export class Device implements TabDevice {
       isRefusable: isInvalid || (isGuarded && obstacle !== undefined),
       dependsOn: parent?.update ?? null,
       mayOvertake,
+      edits: random.pick([undefined, undefined, undefined, 'price', 'offer']),
       isBlocked: mayOvertake && operation === 'lookedUpMark' && random.chance(1, 2),
     });
     const args = {
@@ -251,7 +264,7 @@ export class Device implements TabDevice {
     };
     this.#calls++;
     void tab.queue({ operation, args, update, dependsOn: parent?.id }).then((id) => {
-      if (id !== null) this.#resolved.push({ id, update });
+      if (id !== null) this.#resolved.push({ id, update, logouts: tab.logouts });
     });
   }
 }

@@ -7,7 +7,7 @@ import { HearsayError } from '../../../src/base/errors.js';
 import { isLackOfRoom } from '../../../src/compat/wording.js';
 import type { Failure, Outcome } from '../../../src/offline/api.js';
 import type { Database, StatementDatabase } from '../../../src/platform/ports/database.js';
-import { compareStamps } from '../../../src/timestamp/stamp.js';
+import { compareStamps, type Stamp } from '../../../src/timestamp/stamp.js';
 import type { ClientUpdate, Message } from '../../../src/wire/messages.js';
 import type { MarkedService } from '../marks.js';
 import type { Tap } from '../tapped-transport.js';
@@ -25,6 +25,7 @@ export interface MarkUpdate {
   readonly dependsOn: MarkUpdate | null;
   /** The update's store has `order: 'dependencies'`. */
   readonly mayOvertake: boolean;
+  readonly edits: string | undefined;
   /** The outside service of the update's lookup is down. */
   isBlocked: boolean;
   /** After `doubtful`, the update may be stored or executed all the same. */
@@ -44,6 +45,16 @@ export interface MarkUpdate {
   hasWaited: boolean;
   /** The device's log has the update's success. */
   isDone: boolean;
+  /** A logout has erased the done update from the device. */
+  isErased: boolean;
+  /** An attempt has met a full quota, or had an expired stamp. */
+  metStall: boolean;
+  /** Later updates have passed this update in a stalled queue. */
+  wasPassed: boolean;
+  /** The stamps that the store has given up, because the cluster will never execute them. */
+  readonly voidStamps: Stamp[];
+  /** The stamp that `apply` got last. The greater stamp wins. */
+  writeTime: string | null;
   isWithdrawn: boolean;
   /** Null again after a retry. */
   failure: Failure | null;
@@ -62,7 +73,7 @@ export interface Suspicion {
 }
 
 type NewUpdate = Pick<MarkUpdate, 'device' | 'isForced' | 'isRefusable' | 'dependsOn'> &
-  Partial<Pick<MarkUpdate, 'mayOvertake' | 'isBlocked'>>;
+  Partial<Pick<MarkUpdate, 'mayOvertake' | 'isBlocked' | 'edits'>>;
 
 export class Ledger {
   readonly updates = new Map<string, MarkUpdate>();
@@ -83,7 +94,8 @@ export class Ledger {
 
   add(init: NewUpdate): MarkUpdate {
     const update: MarkUpdate = {
-      ...{ mayOvertake: false, isBlocked: false, ...init },
+      ...{ mayOvertake: false, isBlocked: false, edits: undefined, ...init },
+      ...{ isErased: false, metStall: false, wasPassed: false, voidStamps: [], writeTime: null },
       ...{ doubts: new Set(), hasWaited: false, isDone: false, isWithdrawn: false, failures: [] },
       key: `${KEY_PREFIX}${this.updates.size + 1}`,
       ...{ call: 'open', position: 0, claimsAtMs: [], sent: null, copies: 0 },
@@ -123,11 +135,11 @@ export class Ledger {
       },
       apply: (db, operation, args, context) => {
         service.apply(db, operation, args, context);
-        this.#noteExecuted(db, this.find(args));
+        this.#noteExecuted(db, this.find(args), context.stamp);
       },
       applyForced: (db, operation, args, context) => {
         const decision = service.applyForced(db, operation, args, context);
-        if (decision.kind === 'value') this.#noteExecuted(db, this.find(args));
+        if (decision.kind === 'value') this.#noteExecuted(db, this.find(args), context.stamp);
         return decision;
       },
       forget: (db, before) => {
@@ -151,6 +163,8 @@ export class Ledger {
         if (attempt === undefined) return;
         const update = this.find(attempt.args) as MarkUpdate;
         if (message.kind === 'failed' && isLackOfRoom(message)) this.count('met a full quota');
+        if (message.kind === 'failed' && (isLackOfRoom(message) || message.code === 'EXPIRED'))
+          update.metStall = true;
         if (message.kind === 'updated') update.copies = Math.max(update.copies, message.copies);
         else if (message.definite) update.doubts.delete(attempt);
         else update.hasIndefiniteError = true;
@@ -168,6 +182,8 @@ export class Ledger {
     const id = idOf(message);
     if ((this.#byId.get(id) ?? update) !== update) this.suspect(`${id} names two updates`);
     this.#byId.set(id, update);
+    // A tab that has slept may still send such a stamp. A second effect would show in the marks.
+    if (update.voidStamps.some((stamp) => compareStamps(stamp, message.stamp) === 0)) return;
     if (update.isWithdrawn) this.suspect(`the withdrawn ${key} was sent`);
     if (dependsOn?.isDone === false)
       this.suspect(`${key} was sent before ${dependsOn.key} was done, on which it depends`);
@@ -182,9 +198,10 @@ export class Ledger {
     doubts.add(message);
   }
 
-  #noteExecuted(db: StatementDatabase, update: MarkUpdate | undefined): void {
+  #noteExecuted(db: StatementDatabase, update: MarkUpdate | undefined, stamp: string): void {
     // At the quota, a replica tries an update and rolls it back (rule A18).
     if (update === undefined || db.isInTrial === true) return;
+    update.writeTime = stamp;
     this.executions.set(db, (this.executions.get(db) ?? new Set<MarkUpdate>()).add(update));
   }
 }

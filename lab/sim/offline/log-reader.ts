@@ -1,9 +1,17 @@
 /** Reads a device's log as it is written, and records in the ledger what each entry does to the updates. */
 
-import type { FailedUpdate } from '../../../src/offline/api.js';
+import type { FailedUpdate, LostUpdates } from '../../../src/offline/api.js';
 import type { readEntry } from '../../../src/offline/format.js';
-import { emptyStore, pendingWith, pendingWithId } from '../../../src/offline/state.js';
+import {
+  emptyStore,
+  type EntryOf,
+  numberIn,
+  pendingWith,
+  pendingWithId,
+  sessionIn,
+} from '../../../src/offline/state.js';
 import { stepStore } from '../../../src/offline/step.js';
+import type { Stamp } from '../../../src/timestamp/stamp.js';
 import type { Ledger, MarkUpdate } from './ledger.js';
 
 export type StoredEntry = ReturnType<typeof readEntry>;
@@ -13,6 +21,7 @@ export class LogReader {
   readonly queue: MarkUpdate[] = [];
   readonly state = emptyStore();
   readonly #ledger: Ledger;
+  readonly #erased = new Map<string, MarkUpdate>();
   readonly #noted = new WeakSet<FailedUpdate>();
 
   constructor(ledger: Ledger) {
@@ -25,7 +34,14 @@ export class LogReader {
     if (entry.kind === 'summary') return ledger.count('summaries');
     if (entry.kind === 'answer') return;
     const named = 'id' in entry ? this.#updateWithId(entry.id) : undefined;
+    if (entry.kind === 'erase') this.#onLogout();
+    const before = state.pending.map((pending) => ({ ...pending }));
     const applied = stepStore(state, entry, 1, (_, value) => value);
+    for (const { n, update, body, renewedAt } of before)
+      if (body !== null && (pendingWith(state, n)?.renewedAt ?? renewedAt) !== renewedAt)
+        this.#onVoid(ledger.find(update.args) as MarkUpdate, body.stamp);
+    if (entry.kind === 'claim' && entry.passes === true && applied === true) this.#onPassed(entry);
+    if (entry.kind === 'lost') for (const lost of state.lost) this.#onReported(lost);
     if (entry.kind === 'queue') this.#onQueued(ledger.find(entry.args) as MarkUpdate);
     if (entry.kind === 'withdraw' && applied === true && named) named.isWithdrawn = true;
     if (entry.kind === 'retry' && named && pendingWithId(state, String(applied)))
@@ -39,6 +55,44 @@ export class LogReader {
     }
     for (const { update } of state.done) (ledger.find(update.args) as MarkUpdate).isDone = true;
     for (const failed of state.failed) this.#onListed(failed);
+  }
+
+  #onLogout(): void {
+    this.#ledger.count('logouts');
+    for (const { update } of this.state.done) {
+      const erased = this.#ledger.find(update.args) as MarkUpdate;
+      erased.isErased = true;
+      this.#erased.set(update.id, erased);
+    }
+  }
+
+  #onReported({ id, count }: LostUpdates): void {
+    for (let n = numberIn(id); n < numberIn(id) + count; n++) {
+      const update = this.#erased.get(`${sessionIn(id)}:${n}`);
+      if (update === undefined)
+        this.#ledger.suspect(`update ${n} is reported as lost, but was not erased`);
+      else if (update.failure === null) {
+        this.#ledger.count('lost after a logout');
+        update.failure = { outcome: 'refused', code: 'EXPIRED', message: 'erased', isLost: true };
+        update.failures.push(update.failure);
+        update.isDone = false;
+      }
+    }
+  }
+
+  #onVoid(update: MarkUpdate, stamp: Stamp): void {
+    this.#ledger.count('stamped again after days');
+    update.voidStamps.push(stamp);
+    update.sent = null;
+  }
+
+  #onPassed({ updates }: EntryOf<'claim'>): void {
+    this.#ledger.count('passed a stalled queue');
+    if (!this.queue.some(({ metStall }) => metStall))
+      this.#ledger.suspect('an update has passed a queue that never stalled');
+    for (const { n, update } of this.state.pending)
+      if (n < (updates.at(-1)?.n ?? 0) && !updates.some((each) => each.n === n))
+        (this.#ledger.find(update.args) as MarkUpdate).wasPassed = true;
   }
 
   #updateWithId(id: string): MarkUpdate | undefined {

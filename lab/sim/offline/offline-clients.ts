@@ -120,14 +120,24 @@ export class OfflineClients {
   /** The devices work on after a backup, and then move to a cluster that was restored from it. The run's own world stays. */
   async #meetRestore(): Promise<void> {
     const [ledger, lost] = [this.#ledger, this.#world];
-    checkExecutions(ledger);
+    checkExecutions(ledger, lost.clockSkewMs);
     const backup = await lost.until(backUp(lost));
     const { service } = lost.replicas[0] ?? lost;
     await this.#playBriefly();
     await this.#playBriefly();
+    // The devices are switched off until the restore, which may come weeks later.
+    for (const { host } of this.#tabs) host.crash();
+    const wallStartMs = lost.scheduler.wallMs() + this.#random.pick([0, 0, 3, 21]) * DAY_MS;
     const size = { replicas: 1 + this.#random.below(2), frontends: 1 };
     const tuning = { quotaBytes: this.#random.pick([1, LIMITS.quotaBytes]) };
-    const world = lost.successor({ seed: this.#plan.seed, service, tuning, ...size, ...backup });
+    const world = lost.successor({
+      seed: this.#plan.seed,
+      service,
+      tuning,
+      wallStartMs,
+      ...size,
+      ...backup,
+    });
     this.#world = world;
     for (const device of this.#devices) device.moveTo(world);
     ledger.executions.clear();
@@ -177,7 +187,12 @@ export class OfflineClients {
     for (const { name, queue, tabs } of this.#devices) {
       const listed = new Set(tabs[0]?.shown?.status.failed.map(({ args }) => ledger.find(args)));
       for (const update of queue) {
-        if (update.failure !== null && !update.isDismissed && !listed.has(update))
+        if (
+          update.failure !== null &&
+          !update.isDismissed &&
+          !update.isErased &&
+          !listed.has(update)
+        )
           ledger.suspect(`${name} has lost the failed ${update.key} from its list`);
       }
     }
@@ -188,10 +203,19 @@ export class OfflineClients {
   /** While an outside service is down, every update must end that does not depend on its lookups. */
   async #endOutage(): Promise<void> {
     const ledger = this.#ledger;
-    const isHeldBack = (update: MarkUpdate | null | undefined): boolean =>
-      update != null && (update.isBlocked || isHeldBack(update.dependsOn));
-    const hasOnlyHeldBack = ({ shown }: Tab): boolean =>
-      shown?.status.pending.every(({ args }) => isHeldBack(ledger.find(args))) === true;
+    const hasOnlyHeldBack = ({ shown }: Tab): boolean => {
+      const pending = shown?.status.pending.map(({ args }) => ledger.find(args) as MarkUpdate);
+      const isHeldBack = (
+        { isBlocked, dependsOn, edits }: MarkUpdate,
+        at: number,
+        all: MarkUpdate[],
+      ): boolean =>
+        isBlocked ||
+        all
+          .slice(0, at)
+          .some((each) => each === dependsOn || (edits !== undefined && each.edits === edits));
+      return pending?.every(isHeldBack) === true;
+    };
     const isQuiet = (): boolean =>
       this.#areAll(hasOnlyHeldBack) && !this.#devices.some((device) => device.isAheadOfCluster);
     if (!(await this.#becomes(isQuiet)))

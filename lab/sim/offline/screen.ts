@@ -12,11 +12,13 @@ export interface DeviceRecord {
   confirmed: Set<MarkUpdate> | null;
   /** The cluster was restored, and no tab of the device has met the restored cluster yet. */
   readonly namesLostCluster: boolean;
+  readonly logouts: number;
 }
 
 export class Screen {
   /** The storage has failed to keep an answer of this tab, so later tabs need not show that answer. */
   hasUnstoredAnswer = false;
+  logouts: number;
   readonly #name: string;
   readonly #ledger: Ledger;
   readonly #device: DeviceRecord;
@@ -31,8 +33,14 @@ export class Screen {
     this.#ledger = ledger;
     this.#device = device;
     this.#mayStepBack = device.namesLostCluster;
+    this.logouts = device.logouts;
     this.#known = device.queue.length;
     this.#confirmed = device.confirmed && new Set(device.confirmed);
+  }
+
+  onOpened(): void {
+    if (this.logouts < this.#device.logouts) this.#confirmed = null;
+    this.logouts = this.#device.logouts;
   }
 
   onQueued({ position }: MarkUpdate): void {
@@ -64,6 +72,7 @@ export class Screen {
       if (!isOptimistic || update.device !== this.#device.name) confirmed.add(update);
     }
     if (this.hasUnstoredAnswer || (isOutdated && this.#mayStepBack)) return;
+    if (this.logouts < this.#device.logouts) return;
     const stored = (this.#device.confirmed ??= new Set());
     for (const update of confirmed) stored.add(update);
   }

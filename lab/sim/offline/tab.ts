@@ -82,7 +82,11 @@ export class Tab {
   async queue({ operation, args, update, dependsOn }: MarkCall): Promise<string | null> {
     const store = this.#store as Store;
     try {
-      const stored = store.update(operation, args, dependsOn === undefined ? {} : { dependsOn });
+      const { edits } = update;
+      const stored = store.update(operation, args, {
+        ...(dependsOn && { dependsOn }),
+        ...(edits && { edits }),
+      });
       this.#expectShown(update, true);
       const id = await stored;
       this.#note(`has queued ${operation} ${JSON.stringify(args)} as ${id}`);
@@ -97,6 +101,16 @@ export class Tab {
       if (error.definite) this.#expectShown(update, false);
       return null;
     }
+  }
+
+  /** The device's logouts before this tab opened the store. */
+  get logouts(): number {
+    return this.#screen.logouts;
+  }
+
+  logOut(): void {
+    this.#note('logs out');
+    this.#store?.erase().catch(ignoreHearsayError);
   }
 
   dismissOne(): void {
@@ -201,7 +215,8 @@ export class Tab {
 
   #onChange(state: QueryState, status: StoreStatus): void {
     if (!this.host.isUp || (state === this.shown?.state && status === this.shown.status)) return;
-    const { ledger } = this.#device;
+    const { ledger, logouts } = this.#device;
+    if (status.connection === 'closed' && logouts > this.logouts) return this.host.crash();
     if (state !== this.shown?.state) this.#note(`shows ${describeState(state)}`);
     this.shown = { state, status };
     for (const { args, outcome } of status.failed) {
@@ -223,6 +238,7 @@ export class Tab {
       after: () => {
         for (const entry of entries) this.#note(`stores ${describeEntry(entry)}`);
         this.#device.onStored(entries);
+        if (entries.some(({ kind }) => kind === 'open')) this.#screen.onOpened();
         return this.#meetFaults('after', entries);
       },
       notify: (notice) => {

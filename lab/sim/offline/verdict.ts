@@ -1,12 +1,17 @@
 /** Judges the ledger against the marks that the replicas hold at the end. */
 
 import type { Failure } from '../../../src/offline/api.js';
+import { SUPERSEDED } from '../../../src/offline/call-order.js';
 import { compareStamps } from '../../../src/timestamp/stamp.js';
 import type { Exemption } from '../../check/exemptions.js';
 import type { Loss } from '../../check/history.js';
+import { checkLastCalls, mayBeSuperseded, predecessorsOf } from './last-calls.js';
 import { idOf, type Ledger, type MarkUpdate } from './ledger.js';
 
 const DAY_MS = 86_400_000;
+
+/** For this long, the cluster must report what became of an update. */
+const PROMISED_MS = 90 * DAY_MS + 3_600_000;
 
 export interface FinalState {
   /** How often each key has taken effect. */
@@ -29,7 +34,7 @@ export function judgeLedger(ledger: Ledger, final: FinalState): Verdict {
     checkEffect(ledger, update, final.marks[update.key] ?? 0);
     for (const failure of update.failures) checkFailure(ledger, { ...update, failure }, final);
   }
-  checkExecutions(ledger);
+  checkExecutions(ledger, final.clockSkewMs);
   const problems: string[] = [];
   const exempted = new Map<MarkUpdate, Loss>();
   for (const { words, mayBeLost, isExcused } of ledger.suspicions.values()) {
@@ -43,8 +48,15 @@ export function judgeLedger(ledger: Ledger, final: FinalState): Verdict {
 }
 
 /** Judges what each replica has executed so far. */
-export function checkExecutions(ledger: Ledger): void {
-  for (const executed of ledger.executions.values()) checkOrder(ledger, executed);
+export function checkExecutions(ledger: Ledger, clockSkewMs: number): void {
+  for (const executed of ledger.executions.values()) {
+    checkOrder(ledger, executed);
+    checkLastCalls(
+      ledger,
+      [...executed].filter(({ isDone }) => isDone),
+      clockSkewMs,
+    );
+  }
 }
 
 /** As in a history, a forced update and an update with two copies are never lost. */
@@ -73,8 +85,10 @@ function checkEffect(ledger: Ledger, update: MarkUpdate, effects: number): void 
   const outcomes = [
     fate === 'withdrawn' ? 'refused' : fate,
     ...failures.map((failure) => (failure.isLost === true ? 'done' : failure.outcome)),
-    // A store forgets the outcome of an id that was dismissed or replaced.
-    ...(update.isDismissed || failures.length > Number(update.failure !== null) ? ['unknown'] : []),
+    // A store forgets the outcome of an id that was dismissed, erased or replaced.
+    ...(update.isDismissed || update.isErased || failures.length > Number(update.failure !== null)
+      ? ['unknown']
+      : []),
   ];
   if (outcome !== null && !outcomes.includes(outcome))
     ledger.suspect(`${key} is ${fate}, but its outcome was ${outcome}`);
@@ -91,17 +105,18 @@ function checkFailure(ledger: Ledger, update: Failed, final: FinalState): void {
   const cause =
     failure.isLost === true
       ? causeOfLoss(ledger, update, final)
-      : (outcome === 'refused' ? causeOfRefusal : causeOfDoubt)(update, final);
+      : message === SUPERSEDED.message && mayBeSuperseded(ledger, update)
+        ? 'superseded'
+        : (outcome === 'refused' ? causeOfRefusal : causeOfDoubt)(update, final);
   if (cause === null) ledger.suspect(`${key} is ${outcome} without a cause: ${code}: ${message}`);
   else ledger.count(`${outcome} (${cause})`);
 }
 
-/** A restored cluster cannot report an update that is over a day old. */
 function causeOfLoss({ backedUp }: Ledger, update: Failed, final: FinalState): string | null {
   const { key, failure, claimsAtMs } = update;
   if (backedUp === null) return null;
   if (failure.outcome === 'refused') return key in backedUp ? null : 'lost';
-  return (claimsAtMs[0] as number) < final.nowMs - DAY_MS ? 'too old at a restore' : null;
+  return (claimsAtMs[0] as number) < final.nowMs - PROMISED_MS ? 'too old at a restore' : null;
 }
 
 const hasFailedParent = ({ dependsOn }: MarkUpdate): boolean =>
@@ -118,7 +133,7 @@ function causeOfDoubt(update: MarkUpdate, final: FinalState): string | null {
   if (hasFailedParent(update) && failure?.message.includes('before a restore') === true)
     return 'dependant';
   // An update that had no claim before the days passed must not expire.
-  if (failure?.code === 'EXPIRED' && (claimsAtMs[0] ?? Infinity) < final.nowMs - DAY_MS)
+  if (failure?.code === 'EXPIRED' && (claimsAtMs[0] ?? Infinity) < final.nowMs - PROMISED_MS)
     return 'expired';
   if (claimsAtMs.length < 2 && !hasIndefiniteError) return null;
   if (isRejectedByService(update)) return 'refused retry';
@@ -135,8 +150,11 @@ const hasWrongStamp = ({ failure }: MarkUpdate, { clockSkewMs }: FinalState): bo
     : clockSkewMs > 0 && failure?.message.includes("update's stamp is") === true;
 
 /** Whether later updates may overtake this update. */
-const mayBeLate = ({ hasWaited, failures, dependsOn }: MarkUpdate): boolean =>
-  hasWaited || failures.length > 0 || (dependsOn !== null && mayBeLate(dependsOn));
+function mayBeLate(ledger: Ledger, update: MarkUpdate): boolean {
+  const isLate = ({ hasWaited, wasPassed, failures }: MarkUpdate): boolean =>
+    hasWaited || wasPassed || failures.length > 0;
+  return [update, ...predecessorsOf(ledger, update)].some(isLate);
+}
 
 /** An unknown update may execute after later updates (rule A27). */
 function checkOrder(ledger: Ledger, executed: ReadonlySet<MarkUpdate>): void {
@@ -148,7 +166,7 @@ function checkOrder(ledger: Ledger, executed: ReadonlySet<MarkUpdate>): void {
     const fate = fateOf(update);
     if (fate !== 'done' && fate !== 'unknown')
       ledger.suspect(`${key} is ${fate}, but was executed`);
-    if (device === null || fate !== 'done' || mayBeLate(update)) continue;
+    if (device === null || fate !== 'done' || mayBeLate(ledger, update)) continue;
     const last = lastOfDevice.get(device);
     lastOfDevice.set(device, update);
     if (last?.sent == null || sent === null) continue;

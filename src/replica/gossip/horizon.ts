@@ -146,6 +146,7 @@ export function forgetOld(turn: Turn): void {
   if (beforeMs < compaction.horizonMs + STEP_MS) return;
   compaction.horizonMs = beforeMs;
   executed.forgetBefore(beforeMs);
+  state.stores.forgetIdle(beforeMs);
   turn.effects.push({ kind: 'forget', beforeMs });
 }
 

@@ -14,6 +14,7 @@ import type { Collected, Query, QueryCall } from '../../wire/messages.js';
 import type { AnswerBasis } from '../interface/effects.js';
 import type { LinkId } from '../interface/events.js';
 import { isCountedNow, toldEpoch } from './label.js';
+import { receiptsFor } from './receipts.js';
 import { executedDigest } from './repeats.js';
 import { isDistant, type Peer } from './state.js';
 import { unsharedRecords } from './timestamp-table.js';
@@ -112,16 +113,17 @@ function reportOf(turn: Turn, { requestId }: Query, standsByAt?: VectorTimestamp
   };
 }
 
-function basisFor(turn: Turn, { tracks, seeks }: Query): AnswerBasis {
+function basisFor(turn: Turn, { tracks, seeks, user }: Query): AnswerBasis {
   const known =
     tracks === undefined ? basis(turn) : { includes: lastIncluded(turn, tracks), ...basis(turn) };
   if (seeks === undefined) return known;
-  return { found: seeks.map((id) => executedDigest(turn.state, id) !== null), ...known };
+  const found = seeks.map((id) => executedDigest(turn.state, id) !== null);
+  return { found, receipts: receiptsFor(turn.state, user, seeks), ...known };
 }
 
 /** Returns how far the state includes the updates of a session that a query tracks (rule A28). */
-const lastIncluded = ({ state: { executed, forced } }: Turn, session: SessionId): number =>
-  Math.max(executed.lastOf(session), forced.results.lastOf(session));
+const lastIncluded = ({ state: { executed, forced, stores } }: Turn, session: SessionId): number =>
+  Math.max(executed.lastOf(session), forced.results.lastOf(session), stores.lastOf(session));
 
 function traceCall(
   turn: Turn,

@@ -69,6 +69,7 @@ function execute(turn: Turn, record: LogRecord): void {
     if (isRepeat) repeats?.push(body);
     if (isRepeat) continue;
     state.executed.add(body.session, body.n, body.stamp);
+    state.stores.addCausal(body);
     state.latest = laterStamp(state.latest, body.stamp);
     turn.effects.push({ kind: 'apply', body });
   }

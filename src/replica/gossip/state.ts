@@ -15,6 +15,7 @@ import { FollowedRequests } from '../../base/followed-requests.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import { CausalQueue } from '../../log/causal-queue.js';
 import { type ExecutedEntries, ExecutedTable } from '../../log/executed-table.js';
+import { type KeptStores, StoreTable } from '../../log/store-table.js';
 import type { Membership } from '../../log/membership.js';
 import {
   bytesOfRecord,
@@ -266,6 +267,7 @@ export interface GossipState {
   /** Records that wait only for their dependencies to execute. */
   readonly unexecuted: CausalQueue<LogRecord>;
   readonly executed: ExecutedTable;
+  readonly stores: StoreTable;
   /** The greatest stamp applied. */
   latest: Stamp;
   readonly waiting: WaitIndex<Ticket>;
@@ -314,6 +316,8 @@ export interface GossipState {
 export interface GossipSnapshot {
   readonly valueTimestamp: VectorTimestamp;
   readonly executed: ExecutedEntries;
+  /** Absent in a snapshot of an earlier release. */
+  readonly stores?: KeptStores;
   readonly latest: Stamp;
   /** The start of the update log. The journal has the rest. */
   readonly log: KeptLog;
@@ -341,6 +345,7 @@ export function emptyGossipState(
     early: new CausalQueue(received, bytesOfRecord),
     unexecuted: new CausalQueue(value),
     executed: new ExecutedTable(snapshot.executed),
+    stores: new StoreTable(snapshot),
     latest: snapshot.latest,
     waiting: new WaitIndex(),
     waitingById: new MeasuredMap(([ticket]) => (ticket ? bytesOfWaiting(ticket.waiting) : 0)),

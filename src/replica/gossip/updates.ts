@@ -9,6 +9,7 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { STAMP_IS } from '../../compat/wording.js';
 import {
   bodyOfAll,
   isGroup,
@@ -205,7 +206,7 @@ export function stampAhead(
   const isAhead = physicalMs > timeMs + LIMITS.stampAheadMs;
   if (!isAhead || physicalMs <= stampToExceed(state).physicalMs) return null;
   const ahead = Math.round((physicalMs - timeMs) / 1000);
-  return `the update's stamp is ${ahead} s ahead of ${state.self.name}'s clock; correct the client's clock`;
+  return `${STAMP_IS} ${ahead} s ahead of ${state.self.name}'s clock; correct the client's clock`;
 }
 
 /** Rejects a stamp below this replica's floor, because what the update would undo may be forgotten (rule A32). */

@@ -67,6 +67,7 @@ export function onExecuted(turn: OrderTurn, result: ForcedResult): Ticket[] {
   forced.executing = 0;
   const answer = { outcome: result, timestamp: placeOf(state, entry) };
   forced.results.add(entry, answer);
+  state.stores.addForced(entry.body, result, entry.seq, entry.answered);
   state.latest = laterStamp(state.latest, entry.body.stamp);
   return conclude(turn, entry, answer, true);
 }

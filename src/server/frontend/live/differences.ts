@@ -109,6 +109,7 @@ export class Differences {
       ...(difference === undefined ? null : { difference }),
       ...(includes === undefined ? null : { includes }),
       ...(answer.found === undefined ? null : { found: answer.found }),
+      ...(answer.receipts === undefined ? null : { receipts: answer.receipts }),
       ...(claimsDigest === undefined ? null : { claimsDigest }),
     };
   }

@@ -11,7 +11,7 @@ import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeSnapshot, encodeSnapshot } from './snapshot.js';
 
 /** Encodes the history for the initial state of the new cluster. */
-export function pastOf({ executed, latest, results, forced }: SnapshotState): Uint8Array {
+export function pastOf({ executed, latest, results, stores, forced }: SnapshotState): Uint8Array {
   const sessions = results.sessions.map(
     ([session, last, intervals, kept]) =>
       [
@@ -24,6 +24,7 @@ export function pastOf({ executed, latest, results, forced }: SnapshotState): Ui
   const past: SnapshotState = {
     ...EMPTY_SNAPSHOT,
     ...{ executed, latest, results: { latest: results.latest, sessions } },
+    ...(stores && { stores }),
     forced: {
       ...{ ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT },
       // Updates below the floor are forgotten, and must not be executed again (rule A32).
@@ -35,10 +36,11 @@ export function pastOf({ executed, latest, results, forced }: SnapshotState): Ui
 
 /** The first state of a cluster, with the past of the earlier one. */
 export function withPast(begun: SnapshotState, past: Uint8Array): SnapshotState {
-  const { executed, latest, results, forced } = decodeSnapshot(past).state;
+  const { executed, latest, results, stores, forced } = decodeSnapshot(past).state;
   const floorMs = forced?.floorMs ?? 0;
   return {
     ...{ ...begun, executed, latest, results },
+    ...(stores && { stores }),
     forced: begun.forced === null ? null : { ...begun.forced, floorMs },
   };
 }

@@ -15,6 +15,7 @@ import {
   encodeResults,
   type Executed,
 } from '../../../wire/snapshot-parts.js';
+import { joinTables, splitTables } from '../../../wire/stored-stores.js';
 import { shown } from '../../../wire/unpack.js';
 
 /** The version of the format. Raise it with any change, and keep reading the previous format. */
@@ -43,7 +44,7 @@ export function packSnapshot(
 ): ByteSource {
   const isLarge = database.length >= LARGE_DATABASE_BYTES;
   const before = [isLarge ? LARGE_FORMAT : FORMAT, ...encodeExecuted(state)];
-  const after = [encodeResults(state.results), encodeKept(state), pack(transitions)];
+  const after = [encodeResults(joinTables(state)), encodeKept(state), pack(transitions)];
   const parts = [
     Uint8Array.of(FIXED_ARRAY + PARTS),
     ...before.map(pack),
@@ -77,12 +78,12 @@ export function decodeSnapshot(bytes: ByteSource): DecodedSnapshot {
   const { start, end, ...front } = readFront(bytes);
   if (end > bytes.length) throw wrong('with parts missing');
   const from = readerOf(bytes.subarray(end, bytes.length));
-  const results = decodeResults(from);
+  const tables = splitTables(decodeResults(from));
   const kept = decodeKept(from);
   const transitions = whole().read(from);
   from.end();
   return {
-    state: { ...front, results, ...kept },
+    state: { ...front, ...tables, ...kept },
     database: rangeOf(bytes, start, end),
     transitions,
   };

@@ -13,6 +13,7 @@ import type { FeedUpdate } from '../../../wire/history/batch.js';
 import { ExecutedTable } from '../../../log/executed-table.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import { type ForcedResult, ResultsTable } from '../../../log/results-table.js';
+import { StoreTable } from '../../../log/store-table.js';
 import type { KeptState, StateDatabase } from '../../../platform/ports/database.js';
 import type { Watchdog } from '../../../platform/ports/watchdog.js';
 import { DEFAULT_TUNING, type SnapshotState } from '../../../replica/state.js';
@@ -49,6 +50,7 @@ export class Replay {
   readonly #engine: Engine;
   readonly #executed: ExecutedTable;
   readonly #results: ResultsTable;
+  readonly #stores: StoreTable;
   #latest: Stamp;
   #floorMs: number;
   #recovering: { resolve(): void; reject(error: unknown): void } | null = null;
@@ -73,6 +75,7 @@ export class Replay {
     this.#engine = new Engine({ service, database, supervision });
     this.#executed = new ExecutedTable(state.executed);
     this.#results = new ResultsTable(resultTtlMs, state.results);
+    this.#stores = new StoreTable(state);
     this.#latest = state.latest;
     this.#floorMs = state.forced?.floorMs ?? 0;
   }
@@ -109,6 +112,7 @@ export class Replay {
         ...state,
         executed: this.#executed.entries(),
         results: this.#results.kept(),
+        stores: this.#stores.kept(),
         latest: this.#latest,
         forced: state.forced && { ...state.forced, floorMs: this.#floorMs },
       },
@@ -126,6 +130,8 @@ export class Replay {
     if (objection !== null) throw unexecutable(body, objection);
     if (isForced) return this.#executeForced(update);
     this.#executeCausal(update);
+    this.#stores.addCausal(body);
+    if (this.#engine.failed.errorOf(body) !== undefined) this.#stores.noteFailure(body);
     this.#executed.add(body.session, body.n, body.stamp);
     this.#latest = laterStamp(this.#latest, body.stamp);
   }
@@ -167,6 +173,7 @@ export class Replay {
 
   #noteResult({ body, answered = 0 }: FeedUpdate, outcome: ForcedResult): void {
     this.#results.add({ body, answered }, { outcome, timestamp: VectorTimestamp.zero });
+    this.#stores.addForced(body, outcome, 0, answered);
     this.#latest = laterStamp(this.#latest, body.stamp);
   }
 

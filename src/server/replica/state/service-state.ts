@@ -257,6 +257,7 @@ export class ServiceState {
         ...(basis.committed === undefined ? {} : { committed: basis.committed }),
         ...(basis.includes === undefined ? {} : { includes: basis.includes }),
         ...(basis.found === undefined ? {} : { found: basis.found }),
+        ...(basis.receipts === undefined ? {} : { receipts: basis.receipts }),
       };
     } catch (error) {
       if (error instanceof HearsayError) return declined(requestId, error);

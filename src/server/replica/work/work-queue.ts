@@ -6,6 +6,7 @@
 
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
+import { storeOf } from '../../../base/session-owner.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
@@ -32,7 +33,7 @@ export const REPLAY_MARGIN = 8;
 
 export interface WorkQueueInit {
   readonly state: ReplicaState;
-  readonly service: Pick<ServiceState, 'apply' | 'execute' | 'fail' | 'onWritten'>;
+  readonly service: Pick<ServiceState, 'apply' | 'execute' | 'fail' | 'failed' | 'onWritten'>;
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly supervisor: Supervisor;
   readonly queries: QueryRunner;
@@ -187,6 +188,10 @@ export class WorkQueue {
     if (work.kind === 'apply') this.#next++;
     else this.#forced = null;
     this.#unexecuted--;
+    const { state, service } = this.#init;
+    const isFromStore = work.kind === 'apply' && storeOf(work.body.session) !== null;
+    if (isFromStore && service.failed.errorOf(work.body) !== undefined)
+      state.stores.noteFailure(work.body);
     this.#init.onExecuted(result, work.body, isGivenUp);
   }
 

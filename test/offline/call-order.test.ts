@@ -1,0 +1,87 @@
+/** Of one user's edits, the later call wins, also if the earlier update has had to wait (rule A29). */
+
+import { expect } from 'chai';
+import { kv } from '../../src/services/kv/kv.js';
+import type { QueueOptions, Store } from '../../src/offline/api.js';
+import { between, cut, mend } from '../world/crowd.js';
+import { DAY_MS, errorOf, Scene, type Tab } from './scene.js';
+
+describe("a user's last call", function () {
+  this.timeout(60_000);
+
+  for (const [order, options, waitMs, failed] of [
+    ['queue', {}, 0, []],
+    ['dependencies', {}, DAY_MS / 2, []],
+    ['queue', { edits: 'offer' }, 21 * DAY_MS, ['set refused EXPIRED']],
+    ['dependencies', { edits: 'offer' }, 21 * DAY_MS, ['set refused EXPIRED']],
+  ] as const) {
+    it(`passes a full quota, and wins ${waitMs / DAY_MS} days later (${order})`, () => {
+      const tuning = { quotaBytes: 2 ** 30 };
+      let tab: Tab;
+      async function restart({ world }: Scene, quotaBytes: number): Promise<void> {
+        tuning.quotaBytes = quotaBytes;
+        await world.crash('rm-1');
+        await world.startReplica('rm-1');
+      }
+      async function open(scene: Scene): Promise<Store> {
+        tab = await scene.open({ options: { order, optimistic: {} } });
+        return tab.store as unknown as Store;
+      }
+      async function writeAndDelete(scene: Scene): Promise<void> {
+        await (await scene.client()).update('set', { key: 'offer', value: 'none at present' });
+        await restart(scene, 1);
+        const store = await open(scene);
+        const other: QueueOptions = 'edits' in options ? { edits: 'count' } : {};
+        await store.update('set', { key: 'offer', value: 'half price '.repeat(40) }, options);
+        await Promise.all(
+          Array.from({ length: 200 }, (_, value) =>
+            store.update('set', { key: 'count', value }, other),
+          ),
+        );
+        const removal = await store.update('delete', { key: 'offer' }, options);
+        expect(await store.outcome(removal)).to.include({ outcome: 'done' });
+        await store.erase();
+      }
+      async function makeRoom(scene: Scene): Promise<void> {
+        await restart(scene, 2 ** 30);
+        await open(scene);
+        await scene.drained(tab);
+        const client = await scene.client();
+        const get = async (key: string) => (await client.query('get', { key })).value;
+        expect([await get('offer'), await get('count'), tab.failed]).to.deep.equal([
+          null,
+          199,
+          failed,
+        ]);
+      }
+      return Scene.play([writeAndDelete, waitMs, makeRoom], {
+        service: kv,
+        replicas: 1,
+        frontends: 1,
+        tuning,
+      });
+    });
+  }
+
+  it('is ordered last among forced updates when the majority returns, and waits for the same edits', () =>
+    Scene.play(async (scene) => {
+      const site = between(['fe-1', 'fe-2', 'rm-1'], ['rm-2', 'rm-3']);
+      cut(scene.world, site, 0);
+      await scene.world.pause(8000);
+      const tab = await scene.open({ options: { order: 'dependencies' } });
+      const { store } = tab;
+      const first = await store.update('ticket', {}, { edits: 'tea' });
+      await store.update('sell', { item: 'tea' }, { edits: 'tea' });
+      await scene.world.pause(10_000);
+      expect(tab.sentUpdates).to.deep.equal([]);
+      mend(scene.world, site);
+      while (store.status.get().pending[0]?.id === first) {
+        await store.update('ticket');
+        await scene.world.pause(100);
+      }
+      expect(await store.outcome(first)).to.include({ result: 1 });
+      expect(await errorOf(store.update('ticket', {}, { edits: 1 as never }))).to.contain(
+        'edits must be a text',
+      );
+    }));
+});
