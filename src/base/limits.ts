@@ -168,7 +168,7 @@ export const LIMITS = {
   /** Messages in a frame. Beyond: closed with TOO_LARGE. */
   frameMessages: 4096,
   /** A frame that one server sends to another as a delta. Beyond: sent whole. */
-  deltaBytes: 32 * 1024,
+  deltaBytes: 64 * 1024,
   /** Depth in a frame, which wraps answers and arguments. Beyond: closed with TOO_LARGE. */
   frameNesting: 128,
   /**

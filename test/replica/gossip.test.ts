@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Name } from '../../src/base/ids.js';
+import { isWriteAwaited } from '../../src/replica/gossip/stability.js';
 import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
 import type { Gossip } from '../../src/wire/messages.js';
 import {
@@ -167,6 +168,26 @@ describe('the pause after gossip (A11)', () => {
     expect(gossip(write(3))).to.deep.equal(['13: rm-1:2 rm-1:3']);
     expect(gossip([...write(4), ...write(5)]), 'acknowledgements set the pace').to.deep.equal([]);
     expect(gossip(acknowledge(2))).to.deep.equal(['13: rm-1:4 rm-1:5']);
+  });
+
+  it('is skipped without acknowledgements while messages are sparse', () => {
+    write(2);
+    fetch(2);
+    replica.wait(10);
+    for (const n of [3, 4, 5]) {
+      replica.wait(10);
+      expect(gossip(write(n))).to.include(`13: rm-1:${n}`);
+    }
+    expect(replica.state.peerByLink.get(13)?.inFlight).to.deep.equal([]);
+  });
+
+  it('also ends the delay of writes only if the peer fetches records of another origin', () => {
+    write(2);
+    fetch(2);
+    expect(isWriteAwaited(replica.state, replica.nowMs)).to.equal(false);
+    const ranges = [{ origin: origin('rm-2'), from: 1, to: 1 }];
+    replica.message(13, { kind: 'fetch', serial: 2, ranges });
+    expect(isWriteAwaited(replica.state, replica.nowMs)).to.equal(true);
   });
 
   it('stays for a peer that fetches a record which was already sent', () => {

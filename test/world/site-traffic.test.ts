@@ -2,6 +2,8 @@
 
 import { expect } from 'chai';
 import { measureSiteTraffic } from '../../lab/sim/site-traffic.js';
+import { TappedTransport } from '../../lab/sim/tapped-transport.js';
+import { startWorld } from './world.js';
 
 describe('twelve distant sites', () => {
   it('each use under 100 MB in an idle day, and together under 12 kB for an update', async () => {
@@ -14,5 +16,30 @@ describe('twelve distant sites', () => {
     expect(((2 * idleSecond.bytes) / sites) * 86_400).to.be.within(10e6, 100e6);
     expect(update.bytes).to.be.within(80 * (sites - 1), 12_000);
     expect(update.frames).to.be.below(100);
+  });
+});
+
+describe('a steady stream of gossip', () => {
+  it("replaces a backup's frequent heartbeats, but not the primary's", async () => {
+    const counts = new Map<string, number>();
+    const world = await startWorld({
+      replicas: 2,
+      wrapTransport: (host, inner) =>
+        new TappedTransport(inner, {
+          onReceive: (messages) => {
+            const { length } = messages.filter(({ kind }) => kind === 'heartbeat');
+            counts.set(host, (counts.get(host) ?? 0) + length);
+            return true;
+          },
+        }),
+    });
+    const client = await world.client();
+    await world.run(3000);
+    counts.clear();
+    for (let value = 0; value < 120; value++)
+      await world.until(Promise.all([client.update('set', { key: 'a', value }), world.pause(50)]));
+    expect(counts.get('rm-1'), 'from the backup in 6 s').to.be.within(6, 8);
+    expect(counts.get('rm-2'), 'from the primary').to.be.within(19, 21);
+    await world.close();
   });
 });

@@ -104,10 +104,11 @@ function gossipTo(turn: Turn, peer: Peer): void {
   // A pause after a full message would gather nothing, and the peer would fall behind a stream of large values.
   const isFull = position < state.durableLength;
   const pauseMs = isDistant(peer) ? STREAM_PAUSE_MS : state.tuning.gossipPauseMs;
+  const isDense = nowMs - (peer.gossipAtMs - pauseMs) < STREAM_PAUSE_MS;
   peer.gossipAtMs = isFull ? nowMs : nowMs + pauseMs;
   peer.unacknowledgedBytes += bytes;
-  // Without the pause, only the acknowledgement paces the messages.
-  const isPaused = peer.gossipAtMs > nowMs && !isHurried && !isDistant(peer);
+  // Without the pause, only the acknowledgement paces messages that follow each other closely.
+  const isPaused = peer.gossipAtMs > nowMs && !(isHurried && isDense) && !isDistant(peer);
   // Compaction waits for the peer's timestamp, which the acknowledgement carries.
   const isLogShort = state.log.sizeFrom(state.log.base) < state.tuning.logLimit / 2;
   const needsNoAcknowledgement =

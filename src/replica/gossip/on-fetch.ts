@@ -42,6 +42,8 @@ export function onFetch(
   // A peer also fetches an alias whose body is late. Earlier aliases would only make it wait and fetch more often.
   if (!isPull && !ranges.every((range) => wasGossiped(turn, peer, range)))
     peer.hurriesUntilMs = turn.nowMs + HURRY_MS;
+  if (!isPull && ranges.some(({ origin }) => origin !== state.self.origin))
+    peer.needsRelayUntilMs = turn.nowMs + HURRY_MS;
   const mostWeight = batchWeightFor(peer);
   const source = segment?.length ? fromSegment(state, ranges, segment) : fromLog(state, ranges);
   const { records, entries, weight } = isPull

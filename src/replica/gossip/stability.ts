@@ -24,12 +24,12 @@ export function recordsDurable({ state }: Turn, length: number): void {
 }
 
 /**
- * Whether a process waits for the next disk write. A front end waits for its acknowledgement. A peer that fetched
- * recently also waits, because peers get only durable records.
+ * Whether a process waits for the next disk write. A front end waits for its acknowledgement. A peer that recently
+ * fetched records of another origin also waits, because peers get only durable records.
  */
 export function isWriteAwaited({ unacknowledged, peers }: GossipState, nowMs: number): boolean {
   if (unacknowledged.size > 0) return true;
-  for (const { hurriesUntilMs } of peers.values()) if (nowMs < hurriesUntilMs) return true;
+  for (const { needsRelayUntilMs } of peers.values()) if (nowMs < needsRelayUntilMs) return true;
   return false;
 }
 

@@ -76,6 +76,8 @@ export interface Peer {
   gossipAtMs: number;
   /** Until this time the peer gets gossip without pauses, because it fetched recently. */
   hurriesUntilMs: number;
+  /** Until this time received records are written at once, because the peer recently fetched such records. */
+  needsRelayUntilMs: number;
   nextSerial: number;
   /** The peer's gossip message that is not acknowledged yet, because too many out-of-order records wait. */
   owedSerial: number | null;
@@ -412,6 +414,7 @@ export const unknownPeer = (name: Name, address: string): Peer => ({
   unacknowledgedBytes: 0,
   gossipAtMs: 0,
   hurriesUntilMs: 0,
+  needsRelayUntilMs: 0,
   nextSerial: 1,
   owedSerial: null,
   acknowledgeAtMs: 0,
