@@ -238,6 +238,10 @@ export interface MemberStatus extends ProcessVersions {
   readonly rebuildsFrom?: string | null;
   /** Why the member cannot stop service code that exceeds its limits, or null if it can. */
   readonly limitsOff?: string | null;
+  /** The member's processor and Node.js, with checksums of how they round. Null for a built-in service. */
+  readonly arithmetic?: string | null;
+  /** Why the service may compute other last digits here than at a peer, or than before a replay. */
+  readonly mathWarnings?: readonly string[];
 }
 
 /** The result of a change of the members. */

@@ -11,6 +11,8 @@ export const services: ReadonlyMap<string, Service> = new Map(
   [movies, kv, hungry].map((service) => [service.name, service]),
 );
 
+export const isBuiltIn = (service: Service): boolean => services.get(service.name) === service;
+
 /** Throws HearsayError INVALID, naming those there are, when there is no service of that name. */
 export function serviceByName(name: string): Service {
   const service = services.get(name);

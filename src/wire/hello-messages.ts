@@ -155,6 +155,8 @@ const replica = z.object({
   joins: z.enum(['add', 'replace']).nullable(),
   signature: signature.optional(),
   known: knownSignatures.optional(),
+  /** How the sender's machine rounds (rule A35). */
+  arithmetic: text.optional(),
   /** An index into the frame's table of timestamps. */
   replicaTimestamp: whole,
 });

@@ -57,6 +57,7 @@ import { impossibleSchemaWarnings } from './impossible-schemas.js';
 import { ignoredRuleWarnings, Permissions, type PermissionsOutline } from './permissions.js';
 import { shareableQueries, type Sharing } from './sharing.js';
 import type { JsonOperations, Returned } from './returned-types.js';
+import { noteCallers } from './source-files.js';
 import { isPlain } from './schema-parts.js';
 import {
   expectFinished,
@@ -118,6 +119,8 @@ export interface Service {
   readonly warnings: readonly string[];
   /** Finds the mistakes that only an existing cluster tolerates. This may run `apply` on samples. */
   foundingFaults(): readonly string[];
+  /** Returns the files from which all code of the service is imported. Absent if they are unknown. */
+  readonly sourceFiles?: () => readonly string[];
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
   readonly sharing: Sharing;
@@ -361,6 +364,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       ...impossibleSchemaWarnings(definition),
       ...repeated.warnings,
     ],
+    sourceFiles: noteCallers(defineService),
     foundingFaults: () => repeated.proven(),
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) =>

@@ -16,7 +16,7 @@ const accessorsOf = (fields: readonly string[]): string[] =>
   fields.flatMap((field) => membersOf('Date.prototype', `get${field} set${field}`));
 
 export const GLOBALS = {
-  /** The result depends only on the arguments. For `Math.pow`, see powers.ts. */
+  /** The result depends only on the arguments. */
   pure: [
     ...names(`
       undefined NaN Infinity isFinite isNaN parseFloat parseInt eval console structuredClone
@@ -34,9 +34,8 @@ export const GLOBALS = {
       Object.prototype.toLocaleString Buffer.prototype.toLocaleString Date.UTC`),
     ...membersOf(
       'Math',
-      `E LN10 LN2 LOG10E LOG2E PI SQRT1_2 SQRT2 abs acos acosh asin asinh atan atan2 atanh cbrt ceil clz32 cos cosh exp
-      expm1 f16round floor fround hypot imul log log10 log1p log2 max min pow round sign sin sinh sqrt sumPrecise tan
-      tanh trunc`,
+      `E LN10 LN2 LOG10E LOG2E PI SQRT1_2 SQRT2 abs ceil clz32 f16round floor fround imul max min round sign sqrt
+      sumPrecise trunc`,
     ),
     ...accessorsOf(['Time', ...DATE_FIELDS.map((field) => `UTC${field}`)]),
     ...membersOf(
@@ -46,6 +45,12 @@ export const GLOBALS = {
     ...membersOf('Intl', 'Locale getCanonicalLocales supportedValuesOf'),
     ...TEMPORAL_TYPES,
   ],
+
+  /** The last digit depends on the processor. See arithmetic.ts, whose checksums cover this list, and powers.ts. */
+  rounded: membersOf(
+    'Math',
+    'exp expm1 log log10 log1p log2 pow cbrt hypot sin sinh cos cosh tan tanh asin asinh acos acosh atan atanh atan2',
+  ),
 
   /** Shows the update's write time, or numbers that follow from the update. See followers.ts. */
   update: [

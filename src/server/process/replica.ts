@@ -20,6 +20,8 @@ import { MemoryPlace } from '../storage/memory-place.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
 import { spaceOfReplica } from '../../platform/files/disk-space.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { Arithmetic } from '../../engine/environment/arithmetic.js';
+import { isBuiltIn } from '../../services/registry.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { ReplicaMeter } from '../replica/meter.js';
@@ -95,6 +97,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         ...stateStorage(options, (warning, topic) => sinks.sink.say('warn', warning, topic)),
         service,
         watchdog: threadWatchdog(),
+        arithmetic: isBuiltIn(options.service) ? undefined : new Arithmetic(service),
         loopDelayMs: () => loopDelay.sampleMs(),
         ...(options.followDisturbance === undefined
           ? {}

@@ -22,6 +22,7 @@ import { Rejections } from './rejections.js';
 import type { Rollout } from './rollout.js';
 import { withFailures } from '../../engine/execution/failed-updates.js';
 import type { SlowOperations } from '../../engine/limits/slow-operations.js';
+import type { MathWarnings } from './state/math-warnings.js';
 import { Quota } from './state/quota.js';
 import { StateComparison } from './state/comparison.js';
 import { TableNotices } from './state/table-notices.js';
@@ -37,6 +38,7 @@ export interface Recovery {
   readonly backlog: StoredBacklog;
   readonly standings: Standings;
   readonly rollout: Rollout;
+  readonly math: MathWarnings;
   readonly history: RecoveredHistory;
 }
 
@@ -53,7 +55,7 @@ export type Assembly = ReturnType<typeof assemble>;
 export function assemble(
   components: ReplicaComponents,
   context: ReplicaContext,
-  { recovered, backlog, standings, rollout, history }: Recovery,
+  { recovered, backlog, standings, rollout, math, history }: Recovery,
   { troubles, operations, address, report }: Driver,
 ) {
   const { init, state, service, loop, links, scheduler, sink } = context;
@@ -67,6 +69,7 @@ export function assemble(
       cluster: foundedCluster(components.service, clusterId, generation),
       initialHash: init.initialHash,
       zone: init.zone,
+      arithmetic: components.arithmetic?.own,
       address,
       signatures: () => rollout.peers.introduction,
     },
@@ -154,6 +157,7 @@ export function assemble(
     unsettled,
     rejections,
     rollout.peers,
+    math,
     eventLog,
     eventRelay,
     { eachSecond: () => clockWarning.check(clockAheadMs(state)) },
@@ -161,7 +165,7 @@ export function assemble(
   ];
   return {
     ...context,
-    ...{ parts, partByKind: partsByKind(parts), address, troubles, updates, rollout },
+    ...{ parts, partByKind: partsByKind(parts), address, troubles, updates, rollout, math },
     ...{ admission, work, meetings, disk, feed, status, comparison, notices, wholeTables },
     ...{ rebuilder, rejections, resubmission, unsettled, eventLog },
   };

@@ -13,6 +13,7 @@ import type { SegmentStore } from '../../platform/ports/segment-store.js';
 import type { Journal } from '../../platform/ports/journal.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
+import type { Arithmetic } from '../../engine/environment/arithmetic.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { ReplicaEvent } from '../../replica/interface/events.js';
@@ -56,6 +57,8 @@ export interface ReplicaComponents {
   readonly followDisturbance?: FollowDisturbance;
   /** A watchdog that can stop SQLite needs a database with `recovery`. @default service code has no limits */
   readonly watchdog?: Watchdog | undefined;
+  /** @default the service uses no function that machines round differently */
+  readonly arithmetic?: Arithmetic | undefined;
   /** Absent if metrics are off. */
   readonly meter?: ReplicaMeter;
 }

@@ -38,6 +38,7 @@ import { isForCore, refusalOfMessage } from './messages.js';
 import { obstacleOf, type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
 import { Rollout } from './rollout.js';
 import { SlowOperations } from '../../engine/limits/slow-operations.js';
+import { MathWarnings } from './state/math-warnings.js';
 import { ServiceState } from './state/service-state.js';
 import { Standings } from './work/standings.js';
 
@@ -81,7 +82,12 @@ export class ReplicaDriver {
     const { state, effects } = startReplica(identity, tuning, found, nowMs, random);
     const history = await recoverHistory(components, init, state, recovered.snapshot);
     const rollout = await Rollout.open(components, state, effects);
-    const recovery = { recovered, backlog, standings, rollout, history };
+    const math = new MathWarnings(components);
+    const hasForced = state.forced.log.op > state.forced.executed;
+    await math.onStart(
+      hasForced || effects.some(({ kind }) => kind === 'apply' || kind === 'execute'),
+    );
+    const recovery = { recovered, backlog, standings, rollout, math, history };
     const driver = new ReplicaDriver(components, init, state, recovery);
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
@@ -286,6 +292,7 @@ export class ReplicaDriver {
     const refusal = meetings.onHello(link, hello);
     if (refusal === null && hello.role === 'joiner') disk.onJoiner(link, hello.name);
     if (refusal === null) rollout.peers.onHello(link, hello);
+    if (refusal === null) this.#replica.math.onHello(link, hello);
     reviewRollout(this.#replica);
     return refusal;
   }

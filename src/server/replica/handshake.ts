@@ -29,6 +29,8 @@ export interface ReplicaIntroduction {
   readonly cluster: ClusterIdentity;
   readonly initialHash: string;
   readonly zone?: string | undefined;
+  /** How this machine rounds (rule A35). */
+  readonly arithmetic?: string | undefined;
   /** The founders in `--members`, or empty. */
   readonly listed: readonly MemberAddress[];
   /** The advertised address. */
@@ -40,7 +42,7 @@ export interface ReplicaIntroduction {
 }
 
 export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
-  const { state, cluster, initialHash, listed, address, zone } = introduction;
+  const { state, cluster, initialHash, listed, address, zone, arithmetic } = introduction;
   const { name, memberId, origin, boot, versions, joins } = state.self;
   return {
     kind: 'hello',
@@ -50,6 +52,7 @@ export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
     ...{ name, memberId, origin, boot, versions, initialHash },
     address: address(),
     ...(zone === undefined ? {} : { zone }),
+    ...(arithmetic === undefined ? {} : { arithmetic }),
     cluster: { ...cluster, generation: state.membership.generation, epoch: state.label.epoch },
     plan: state.membership.plan,
     members: state.membership.isForming ? listed : membersOf(state),

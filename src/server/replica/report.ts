@@ -48,6 +48,8 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     failedUpdates: service.failedCount,
     disk: replica.disk.reserve.reading,
     limitsOff: watchdog?.whyOff ?? null,
+    arithmetic: replica.arithmetic?.own ?? null,
+    mathWarnings: replica.math.current,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),
     clockDoubtedMs: clockDoubtedMs(state, loop.nowMs()),

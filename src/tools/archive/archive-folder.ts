@@ -39,6 +39,8 @@ export interface ArchivePosition {
   readonly cursor: string;
   /** The archive holds all updates that were acknowledged before this time. */
   readonly completeMs: number;
+  /** How the members' machines have rounded so far (rule A35). */
+  readonly arithmetics?: readonly string[];
 }
 
 export interface ArchiveIndex extends ArchivePosition {

@@ -46,7 +46,7 @@ export async function beginArchive(
 export interface ArchiverInit {
   readonly writer: Pick<ArchiveWriter, 'folder' | 'append'>;
   readonly position: ArchivePosition;
-  readonly connect: () => Promise<Pick<BackupClient, 'changeBatches' | 'close'>>;
+  readonly connect: () => Promise<Pick<BackupClient, 'changeBatches' | 'status' | 'close'>>;
   readonly scheduler: Scheduler;
   readonly log: (line: string) => void;
   readonly signal: AbortSignal;
@@ -54,6 +54,7 @@ export interface ArchiverInit {
 
 export class Archiver {
   readonly #init: ArchiverInit;
+  readonly #arithmetics: Set<string>;
   #position: ArchivePosition;
   #client: Awaited<ReturnType<ArchiverInit['connect']>> | null = null;
   /** When the present failure was last logged; null if there is none. */
@@ -62,6 +63,7 @@ export class Archiver {
   constructor(init: ArchiverInit) {
     this.#init = init;
     this.#position = init.position;
+    this.#arithmetics = new Set(init.position.arithmetics);
   }
 
   /** Runs until the signal, and returns the archive's end. Rejects if the feed cannot continue without a gap. */
@@ -78,10 +80,18 @@ export class Archiver {
     }
   }
 
+  async #connect(): ReturnType<ArchiverInit['connect']> {
+    const client = await this.#init.connect();
+    // The archive must continue even without a status.
+    const { members } = await client.status().catch(() => ({ members: [] }));
+    for (const { arithmetic } of members) if (arithmetic) this.#arithmetics.add(arithmetic);
+    return client;
+  }
+
   /** Reads to the feed's end instead of following, because only an end proves up to when the archive is complete. */
   async #catchUp(): Promise<void> {
-    const { connect, scheduler, signal, log } = this.#init;
-    this.#client ??= await connect();
+    const { scheduler, signal, log } = this.#init;
+    this.#client ??= await this.#connect();
     const beganMs = Math.floor(scheduler.wallMs());
     let { cursor, completeMs } = this.#position;
     let batches: Uint8Array[] = [];
@@ -115,7 +125,7 @@ export class Archiver {
     const { writer, scheduler, signal } = this.#init;
     for (;;) {
       try {
-        await writer.append(batches, position);
+        await writer.append(batches, { ...position, arithmetics: [...this.#arithmetics] });
         this.#position = position;
         return;
       } catch (error) {

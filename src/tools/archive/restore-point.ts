@@ -17,6 +17,7 @@ import { writeFileAtomically } from '../../platform/files/atomic-file.js';
 import type { Backup } from '../../server/storage/backup-file.js';
 import { openPagedDatabase, UNSAVED_LIMITS } from '../../engine/sqlite/pages/paged-database.js';
 import { ScratchStore } from '../../engine/sqlite/pages/scratch-store.js';
+import { Arithmetic } from '../../engine/environment/arithmetic.js';
 import { shieldProcess } from '../../engine/limits/process-state.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { inputName, loadBackup, writing } from '../cli/backups.js';
@@ -124,13 +125,25 @@ async function replayArchive(
   const snapshot = packSnapshot(state, image);
   const { header, hash } = archive.backup;
   const { schemaHash } = service;
+  const warnings = report.replayed === 0 ? [] : await mathWarnings(archive, service);
   const takenAt = isoTime(untilMs ?? archive.index.completeMs);
   return {
     header: { ...header, schemaHash, takenAt, bytes: snapshot.length },
     snapshot,
     hash: digestOf(`${hash} ${schemaHash} ${takenAt} ${report.replayed}`),
-    report: report.lines().map(printable).join('\n'),
+    report: [...report.lines(), ...warnings].map(printable).join('\n'),
   };
+}
+
+async function mathWarnings(
+  { index: { arithmetics = [] } }: Archive,
+  service: Service,
+): Promise<string[]> {
+  const own = new Arithmetic(service);
+  const warnings = await Promise.all(
+    arithmetics.map((other) => own.warningAbout(other, 'the archived cluster')),
+  );
+  return warnings.flatMap((warning) => (warning === null ? [] : [`  warning: ${warning}`]));
 }
 
 /** Opens the backup's state in place, so that the state need not fit into memory. */

@@ -47,6 +47,7 @@ export function statusTable(service: string, status: ClusterStatus): string {
     ...failures(members),
     ...diskWarnings(members),
     ...limitWarnings(status),
+    ...mathLines(members),
     ...absenceNotes(members),
     ...clockWarnings(members),
     ...divergenceLines(members),
@@ -139,6 +140,13 @@ function diskWarnings(members: readonly MemberStatus[]): string[] {
 function limitWarnings({ members, frontends }: ClusterStatus): string[] {
   const lines = [...members, ...frontends].flatMap(({ name, limitsOff = null }) =>
     limitsOff === null ? [] : [`LIMITS OFF: ${name} cannot stop service code: ${limitsOff}`],
+  );
+  return lines.length === 0 ? [] : ['', ...lines];
+}
+
+function mathLines(members: readonly MemberStatus[]): string[] {
+  const lines = members.flatMap(({ name, mathWarnings = [] }) =>
+    mathWarnings.map((warning) => `MATH DIFFERS at ${name}: ${warning}`),
   );
   return lines.length === 0 ? [] : ['', ...lines];
 }

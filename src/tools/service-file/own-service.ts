@@ -34,7 +34,9 @@ const COMPILER_HELPS: readonly unknown[] = [
   'ERR_IMPORT_ATTRIBUTE_MISSING',
 ];
 
-const MEMBERS: Readonly<Record<Exclude<keyof ReleasedService, 'permissions'>, string>> = {
+const MEMBERS: Readonly<
+  Record<Exclude<keyof ReleasedService, 'permissions' | 'sourceFiles'>, string>
+> = {
   name: 'string',
   version: 'number',
   oldestVersion: 'number',
@@ -174,7 +176,7 @@ async function load(url: string, file: string): Promise<Service> {
       `the service in ${file} is called ${service.name}, like a built-in service: rename it`,
     );
   }
-  return withLoggedLeftovers(service);
+  return withLoggedLeftovers({ ...service, sourceFiles: () => [file] });
 }
 
 async function importModule(url: string, file: string): Promise<Readonly<Record<string, unknown>>> {

@@ -127,6 +127,7 @@ describe("an archive's folder", () => {
         if (++connections === 2) throw new HearsayError('UNAVAILABLE', 'no front end');
         return {
           close: async () => {},
+          status: () => Promise.reject(new HearsayError('TIMEOUT', 'no status')),
           async *changeBatches({ after = '' } = {}) {
             const cursor = feed[feed.indexOf(after) + 1];
             if (cursor === undefined) throw new HearsayError('EXPIRED', 'the cursor is too old');
