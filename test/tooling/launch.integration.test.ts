@@ -211,7 +211,6 @@ describe('launch.sh', () => {
   });
 
   it('says that it cannot write where it has to install or build', async function () {
-    if (process.platform === 'win32') this.skip();
     chmodSync(project.folder, 0o555);
     const isRoot = process.getuid?.() === 0;
     const { status, stderr } = await project.run(project.path('launch.sh'), [], {

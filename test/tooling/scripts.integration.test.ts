@@ -8,6 +8,7 @@ const TOOL_FILES = [
   ...['tsconfig.json', 'package.json', '.mocharc.json', 'scripts/property-seed.mjs'],
   ...['scripts/build.mjs', 'scripts/program.mjs', 'scripts/test.mjs', 'scripts/mocha-reporter.mjs'],
   'scripts/isolate-tests.mjs',
+  'scripts/other-systems.mjs',
 ];
 
 const PASSES = "it('passes', () => undefined);\n";

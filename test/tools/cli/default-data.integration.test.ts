@@ -134,7 +134,6 @@ describe("data in a package's folder", function () {
   });
 
   it('survive an update by npm', function () {
-    if (process.platform === 'win32') this.skip();
     const modules = join(folder, 'prefix/lib/node_modules');
     const home = join(folder, 'home');
     const source = join(folder, 'source');

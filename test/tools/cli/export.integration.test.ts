@@ -93,7 +93,6 @@ describe('hearsay export', () => {
   });
 
   it('leaves nothing behind where the disk is full, and the backup can be restored elsewhere', async function () {
-    if (process.platform === 'win32') this.skip();
     await made(serviceByName('kv'), []);
     const to = join(folder, 'new');
     const words = [process.execPath, PROGRAM, 'restore', backup, '--data', to];

@@ -9,7 +9,7 @@ import { type Cluster, startCluster } from '../../../src/index.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { PROGRAM } from './hearsay-process.js';
 
-(process.platform === 'win32' ? describe.skip : describe)('the files of commands', () => {
+describe('the files of commands', () => {
   let folder: string;
   let cluster: Cluster;
 

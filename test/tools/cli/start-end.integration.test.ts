@@ -123,7 +123,6 @@ describe('parts that end under load', function () {
   });
 
   it('a replica whose disk takes no more ends with 4 and says so; the others go on', async function () {
-    if (process.platform === 'win32') this.skip();
     const part = cluster.part('rm-2');
     await part.end();
     // A file that would grow beyond 256 KiB cannot be written, as on a full disk.
