@@ -5,7 +5,7 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { realProcess } from '../environment/real-process.js';
-import { type Method, replaceMember } from '../environment/replace-global.js';
+import { intercepted, type Method, replaceMember } from '../environment/replace-global.js';
 
 /** Runs `work`, which returns false if code inside it was stopped. No value of an `AsyncLocalStorage` outlives it. */
 export const inAsyncScope = (work: () => boolean): boolean =>
@@ -18,10 +18,17 @@ export const inAsyncScope = (work: () => boolean): boolean =>
 
 /** Node.js empties the stack only after a handled uncaught error, so this reports one that no listener sees. */
 function emptyStack(): void {
-  const undo = replaceMember(realProcess, 'emit', () => () => true);
+  const stop = new Error('hearsay has stopped service code that exceeded its limit');
+  const undo = replaceMember(realProcess, 'emit', (real: Method) =>
+    intercepted(real, (proceed, [event, error]) => {
+      // Async hooks run next, and may wrap the `emit` that they find.
+      if (event === 'uncaughtException') undo();
+      return error === stop || proceed();
+    }),
+  );
   try {
     const onUncaught = Reflect.get(realProcess, '_fatalException') as Method;
-    onUncaught(new Error('hearsay has stopped service code that exceeded its limit'), false);
+    onUncaught(stop, false);
   } finally {
     undo();
   }

@@ -155,10 +155,11 @@ describe('a program that embeds hearsay', () => {
         await client.update('open', {});
         await cluster.kill('rm-1');
         endlessRun = runs + 1;
+        const { emit } = process;
         await cluster.start('rm-1');
-        console.log((await client.query('read', {})).value, runs >= endlessRun);
+        console.log((await client.query('read', {})).value, runs >= endlessRun, process.emit === emit);
         process.exit();`);
-      expect(lines).to.deep.equal(['answer true']);
+      expect(lines).to.deep.equal(['answer true true']);
     } finally {
       rmSync(dataDir, { recursive: true, force: true });
     }
