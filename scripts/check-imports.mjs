@@ -40,6 +40,8 @@ const MAY_IMPORT = {
   engine: `${FORMATS} platform node zod sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string`,
   // Kysely is optional, so only `hearsay/kysely` may load it.
   'engine/typed': 'base platform/ports engine zod kysely',
+  // The compiler loads only if two machines round differently.
+  'engine/environment/math-uses': 'engine node esbuild',
   services: 'base platform/ports engine zod postcode',
 
   'server/metrics': 'platform/ports',

@@ -8,8 +8,7 @@ describe('bench memory', () => {
     expect(mebibytesIn(status, 'most')).to.equal(200);
   });
 
-  it('forgets how large a process once was', function () {
-    if (process.platform !== 'linux') this.skip();
+  it('forgets how large a process once was', () => {
     const self = [{ name: 'test', role: 'client', pid: process.pid, address: null }] as const;
     const large = new Uint8Array(64 << 20).fill(1);
     const [before = 0] = memoryOf(self, 'most');

@@ -15,8 +15,7 @@ describe('the limits of connections', () => {
     ]);
   });
 
-  it('follow the limit that Linux reports', function () {
-    if (process.platform !== 'linux') this.skip();
+  it('follow the limit that Linux reports', () => {
     const inherited = execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' });
     expect(openFilesAllowed()).to.equal(Number(inherited));
   });
