@@ -15,7 +15,7 @@ import type { Fixture } from './fixture.js';
 const TEN_YEARS_MS = 3650 * 86_400_000;
 
 /** Data remember their old addresses, at which another cluster may run. This sends those dials to a closed port. */
-function confineDials(ports: readonly number[], closedPort: number): () => void {
+export function confineDials(ports: readonly number[], closedPort: number): () => void {
   const connect = Reflect.get(Socket.prototype, 'connect');
   Socket.prototype.connect = function (this: Socket, ...given: unknown[]): Socket {
     const [target] = given.flat() as [{ port?: unknown }];

@@ -5,12 +5,15 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { reservePort } from '../../../lab/processes/ports.js';
 import { type Service, startCluster } from '../../../src/index.js';
 import { serviceByName } from '../../../src/services/registry.js';
+import { firstPortsOf } from '../../../src/tools/cli/ports.js';
 import { ROOT } from '../../docs/pages.js';
 import { HearsayProcess } from '../../tools/cli/hearsay-process.js';
 import { postcodesIo } from '../../services/hungry/small-data.js';
 import { PostcodeSite } from '../../integration/support/postcode-site.js';
+import { confineDials } from './cluster.js';
 
 const RELEASED = join(ROOT, 'test/compat/releases/12d5f3d1');
 
@@ -37,14 +40,19 @@ describe('the data of 12d5f3d1', function () {
   this.timeout(180_000);
   let data: string;
   let site: PostcodeSite;
+  let releaseDials: () => void;
 
   beforeEach(async () => {
     data = mkdtempSync(join(tmpdir(), 'hearsay-released-'));
     site = await PostcodeSite.open();
     site.reply = postcodesIo.found({ latitude: 51.50354, longitude: -0.127695 });
+    const first = firstPortsOf(process.env).frontend;
+    const ownPorts = Array.from({ length: 200 }, (_, index) => first + index);
+    releaseDials = confineDials([...ownPorts, Number(new URL(site.url).port)], await reservePort());
   });
 
   afterEach(async () => {
+    releaseDials();
     await HearsayProcess.endAll();
     await site.close();
     rmSync(data, { recursive: true, force: true });
