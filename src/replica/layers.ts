@@ -134,7 +134,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       state.proposals.commonVersion = event.version;
       return;
     case 'resubmit':
-      return resubmit(turn, event.records);
+      return resubmit(turn, event.records, event.hasMore);
     case 'clock':
       onOwnClock(turn, event.wallMs);
       return compact(turn);

@@ -65,7 +65,14 @@ describe('sites that restart every night', function () {
     await world.until(operator.retire('rm-3'));
     await world.until(operator.close());
     for (let day = 0; day < DAYS; day++) await calendar.play({ cutOff: ['rm-3'] });
-    await calendar.play({ afternoonMs: 10_000 });
+    // The site's front end redials while the slow switch to the new identity is under way.
+    const site = world.replica('rm-3');
+    site.diskSpeed = { leastMs: 300, spreadMs: 1 };
+    await calendar.play({ afternoonMs: 20_000 });
+    site.setNormalSpeed();
+    const { members } = await world.until((await world.client(['rm-3'])).status());
+    expect(members.map(({ id }) => id)).to.deep.equal(world.replicas.map((each) => each.memberId));
+    world.clients.at(-1)?.vanish();
     expect(await calendar.audit()).to.deep.equal([]);
   });
 });

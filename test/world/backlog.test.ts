@@ -150,9 +150,17 @@ describe('the backlog (A38)', function () {
       await expectMerged();
     });
 
-    it('is resubmitted if an operator has retired its holder', async () => {
-      await add(local, 3 * LOG_LIMIT);
+    it('is resubmitted in parts if an operator has retired its holder, also across a crash', async () => {
+      await add(local, 8 * LOG_LIMIT);
       await world.until(remote.retire('rm-3'));
+      const host = world.replica('rm-3');
+      const { memberId } = host;
+      const held = (): number =>
+        host.memberId === memberId ? 0 : (host.driver?.figures.logRecords ?? 0);
+      world.network.mendAll();
+      await world.until(world.becomes('the first parts', 30_000, () => held() > LOG_LIMIT));
+      expect(held()).to.be.below(4 * LOG_LIMIT);
+      await restart('rm-3');
       await expectMerged({ retired: 1 });
     });
 

@@ -34,11 +34,13 @@ export class WireAudit {
   readonly leftUnheard = new Set<MemberId>();
   readonly #disks: LogAudit;
   readonly #groups: GroupFeatures;
+  readonly #features: Set<string>;
   /** By identity. */
   readonly #told = new Map<MemberId, Told>();
 
   constructor(disks: LogAudit, features: Set<string>) {
     this.#groups = new GroupFeatures(features);
+    this.#features = features;
     this.#disks = disks;
   }
 
@@ -74,6 +76,7 @@ export class WireAudit {
             self = { member: message.memberId, boot: message.boot };
           }
           if (message.kind === 'prepare') this.#noteUnheard(message.entries, self?.member, reports);
+          if (this.#disks.book.membership?.seals.all.length) this.#features.add('seals');
           const epoch = epochOf(message);
           if (self === null || epoch === 0) continue;
           const { member } = self;

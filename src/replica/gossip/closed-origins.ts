@@ -7,7 +7,7 @@
 import type { Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Membership } from '../../log/membership.js';
-import type { MissingRange } from '../../timestamp/vector-timestamp.js';
+import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { isMemberIn } from './label.js';
 import type { GossipState, Peer } from './state.js';
 
@@ -24,6 +24,12 @@ export function followMembership(state: GossipState, next: Membership): void {
     state.log.forget(origin);
     state.fetches.delete(origin);
   }
+  if (next.dropped.size === before.dropped.size) return;
+  // Reports are merged, so a long connection would collect every origin.
+  for (const peer of state.peers.values())
+    peer.timestamp = VectorTimestamp.of(
+      [...peer.timestamp].filter(([each]) => !next.dropped.has(each)),
+    );
 }
 
 /** Whether a record from this peer may be stored, given the peer's current epoch. */

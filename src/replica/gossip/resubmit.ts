@@ -2,10 +2,12 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
+import { resumeRequest } from './resume.js';
 import { appendOwn } from './store.js';
 import type { Turn } from './turn.js';
+import { allWaiting } from './waiting.js';
 
-export function resubmit(turn: Turn, inherited: readonly LogRecord[]): void {
+export function resubmit(turn: Turn, inherited: readonly LogRecord[], hasMore = false): void {
   const { state } = turn;
   const { received, executed, log, membership, self } = state;
   const tooOld: UpdateBody[] = [];
@@ -35,6 +37,8 @@ export function resubmit(turn: Turn, inherited: readonly LogRecord[]): void {
       before: record.prev,
     }));
   }
-  state.compaction.resubmittedLength = log.length;
   if (tooOld.length > 0) turn.effects.push({ kind: 'unsettled', bodies: tooOld });
+  if (hasMore) return;
+  state.compaction.resubmittedLength = log.length;
+  for (const waiting of allWaiting(turn)) resumeRequest(turn, waiting);
 }

@@ -57,15 +57,15 @@ function required(state: Turn['state'], past: VectorTimestamp): VectorTimestamp 
   const { membership } = state;
   const { timestamp, isVoided } = membership.normalise(past);
   if (!isVoided) return timestamp;
-  const { resubmittedLength } = state.compaction;
+  const hasResubmitted = Number.isFinite(state.compaction.resubmittedLength);
   let all = timestamp;
   for (const [origin, seq] of past) {
     if (!membership.awaits(origin, seq)) continue;
-    if (nameOf(origin) === state.self.name && Number.isFinite(resubmittedLength)) {
-      // This replica has resubmitted those updates, so its site does not depend on the link.
-      const isExecuted = resubmittedLength <= state.durableLength;
-      all = all.merge((isExecuted ? state.value : state.received).value());
-    } else if (membership.blocksSessions(memberOf(origin))) all = all.with(origin, seq);
+    const isInherited = nameOf(origin) === state.self.name;
+    // The state has the resubmitted updates, so this replica's site does not depend on the link.
+    if (isInherited && hasResubmitted) all = all.merge(state.value.value());
+    else if (isInherited || membership.blocksSessions(memberOf(origin)))
+      all = all.with(origin, seq);
   }
   return all;
 }

@@ -158,7 +158,12 @@ export type ReplicaEvent = {
   /** For experiments: switches gossip off or on, and sets an artificial message delay. */
   | { readonly kind: 'disturbance'; readonly gossip: 'on' | 'off'; readonly delayMs: number }
   /** Resubmits updates that only an earlier identity of this process held (rule D7). */
-  | { readonly kind: 'resubmit'; readonly records: readonly LogRecord[]; readonly wallMs: number }
+  | {
+      readonly kind: 'resubmit';
+      readonly records: readonly LogRecord[];
+      readonly hasMore?: boolean;
+      readonly wallMs: number;
+    }
   /** This replica is to leave and be rebuilt from `donor` (rule C6). Repeated until it has left. */
   | { readonly kind: 'rebuild'; readonly donor: MemberId }
   /** Each member could run this cluster version at its latest known start (rule D11). */

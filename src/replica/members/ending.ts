@@ -123,7 +123,10 @@ export function onRetired(
     return;
   }
   const message = `${self.name} was retired in epoch ${epoch} while it was away; it rejoins as a new member, and resubmits the updates that only it holds`;
-  if (isAwaited === true && ending.mayStandIn && isMember(state)) standIn(turn, finals, message);
+  // After a recovery, the end of this identity also has to save its lost forced updates (rules F).
+  const isOutdated = finals.some(({ origin }) => origin === membership.order);
+  if (isAwaited === true && ending.mayStandIn && isMember(state) && !isOutdated)
+    standIn(turn, finals, message);
   else turn.effects.push({ kind: 'end', reason: 'retired', message, finals });
 }
 

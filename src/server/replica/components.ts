@@ -107,12 +107,10 @@ export interface ReplicaInit extends ReplicaSettings {
   readonly boot: Boot;
   readonly cluster: ReplicaCluster;
   readonly initialHash: string;
-  /** Updates of an earlier identity, to resubmit once this identity is a member. */
-  readonly resubmit?: readonly LogRecord[];
+  /** The journal has updates of an earlier identity, to resubmit once this identity is a member. */
+  readonly resubmits?: boolean;
   /** The donor of a rebuild that an earlier start accepted (rule C6). @default null */
   readonly rebuildsFrom?: MemberId | null;
-  /** Called when each of those updates is durable here, known to be executed, or stored as unsettled. */
-  readonly onResubmitted?: () => void;
   /** The stored updates that were too old to resubmit (rule D13). */
   readonly unsettled?: readonly UpdateBody[];
   readonly saveUnsettled?: (updates: readonly UpdateBody[]) => Promise<void>;

@@ -6,6 +6,7 @@
 import { assert } from '../../base/assert.js';
 import { FatalError, type HearsayError, thrownText } from '../../base/errors.js';
 import { STARTED } from '../../platform/observe/trace.js';
+import type { Journal } from '../../platform/ports/journal.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Listener } from '../../platform/ports/transport.js';
 import { isMember } from '../../replica/gossip/label.js';
@@ -24,7 +25,8 @@ import { assemble, type Assembly, type Recovery } from './assembly.js';
 import { recoverBacklog, unreadableBacklog } from './backlog/backlog.js';
 import { type EndEffect, followMembers, perform, reviewRollout } from './effects.js';
 import { recoverReplica } from './disk/recovery.js';
-import { identityEnd } from './succession/own-updates.js';
+import { identityEnd, inheritance, type Stored } from './succession/own-updates.js';
+import { writeUpdates } from './succession/resubmission.js';
 import { type Written, writtenToFounder } from './succession/second-cluster.js';
 import { recoverHistory } from './history/feed.js';
 import {
@@ -74,7 +76,7 @@ export class ReplicaDriver {
     const found = {
       ...recovered,
       backlog: backlog.segments.extent,
-      willResubmit: init.hasStandIn === true || (init.resubmit ?? []).length > 0,
+      willResubmit: init.hasStandIn === true || init.resubmits === true,
       mayStandIn: init.onStandIn !== undefined,
     };
     const keepsHistory = components.history !== undefined && init.keepHistoryMs !== undefined;
@@ -183,12 +185,13 @@ export class ReplicaDriver {
     return this.isMember && this.#replica.state.membership.isActivated;
   }
 
-  /** Ends an identity that has served since its retirement (rule D12). */
-  endStandIn(): void {
-    const { standsIn } = this.#replica.state.ending;
+  /** Ends an identity that has served since its retirement, and stores its updates with its successor (rule D12). */
+  async handOverTo(successor: Journal): Promise<void> {
+    const { state } = this.#replica;
+    const { standsIn } = state.ending;
     assert(standsIn !== null, 'the identity stands in');
-    const message = 'switches to its new identity, which has caught up';
-    void this.#end({ kind: 'end', reason: 'retired', message, finals: standsIn.finals });
+    const end = { reason: 'retired', finals: standsIn.finals } as const;
+    await this.kill(() => writeUpdates(successor, inheritance(state, end, this.#stored)));
   }
 
   /** Describes what a membership change or this start waits for; null if nothing. */
@@ -269,7 +272,11 @@ export class ReplicaDriver {
     const { listen, onHttp } = init;
     this.#listener = await transport.listen({
       address: listen,
-      onConnection: (connection) => void links.add(connection),
+      onConnection: (connection) => {
+        links.add(connection);
+        // A stopped driver may still read its disk. No timeout ends a connection from the same process.
+        if (this.#loop.isStopped) links.closeAll('this replica is stopping');
+      },
       ...(onHttp === undefined ? {} : { onHttp }),
       onNuisance: (what) => sink.say('warn', what),
     });
@@ -348,15 +355,21 @@ export class ReplicaDriver {
   /** Ends this identity, and passes the updates that only it has to the next identity. */
   async #end(effect: EndEffect): Promise<void> {
     if (this.#loop.isStopped) return;
-    const { state, disk, sink, init } = this.#replica;
+    const { state, sink, init } = this.#replica;
     sink.say(effect.reason === 'removed' ? 'info' : 'warn', effect.message);
     this.#stop(effect.message);
-    const end = await identityEnd(state, effect, disk.backlog.segments.contents()).catch(
-      unreadableBacklog,
-    );
+    const end = await identityEnd(state, effect, this.#stored).catch(unreadableBacklog);
     if (end instanceof FatalError) return init.onHalt(end);
     await this.#release();
     this.#replica.init.onEnd?.(end, this.#replica.rebuilder.donor);
+  }
+
+  get #stored(): Stored {
+    const { resubmission, disk } = this.#replica;
+    return {
+      inherited: () => resubmission.pending(),
+      backlog: () => disk.backlog.segments.contents(),
+    };
   }
 
   #stop(message: string): void {

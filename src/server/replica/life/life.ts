@@ -37,7 +37,7 @@ import { FrontDoor } from './front-door.js';
 import { expectSuitable, makeFirstIdentity, makeJoinedIdentity, nextBoot } from './identity.js';
 import { Joiner, type JoinInit } from './join.js';
 import { readDonor } from '../succession/rebuild.js';
-import { encodeUpdates, readUpdates, RESUBMIT } from '../succession/resubmission.js';
+import { readUpdates } from '../succession/resubmission.js';
 import {
   describeFirstCluster,
   giveUpSecond,
@@ -80,8 +80,6 @@ export class ReplicaLife {
   readonly #returning: JoinWish | null;
   /** Set while a founder looks for an existing cluster. */
   #lookout: Lookout | null = null;
-  /** Updates of the previous identity that are not yet in this identity's log. */
-  #takenOver: readonly LogRecord[] = [];
   /** The member that the present identity was rebuilt from; null if any member could give the snapshot. */
   #donor: Name | null = null;
   /** Limits `#onStranger` to one check at a time. */
@@ -351,7 +349,7 @@ export class ReplicaLife {
     const memberId = memberIdOf(name, identity.nonce);
     const hasStandIn = this.#returning !== null;
     // After an interrupted switch the stored updates are incomplete, because the stand-in has served again.
-    this.#takenOver = hasStandIn ? [] : await readUpdates(journal);
+    const resubmits = !hasStandIn && (await readUpdates(journal)).length > 0;
     const unsettled = await place.unsettled().catch((error: unknown) => {
       sink.say('error', `${thrownText(error)}; repair the file, and restart`);
       return [];
@@ -381,8 +379,7 @@ export class ReplicaLife {
           initialHash: identity.initialHash,
           advertise: this.#ownAddress,
           rebuildsFrom,
-          resubmit: this.#takenOver,
-          onResubmitted: () => void this.#onResubmitted(residence),
+          resubmits,
           unsettled,
           saveUnsettled: (updates) => place.saveUnsettled(updates),
           hasStandIn,
@@ -415,19 +412,6 @@ export class ReplicaLife {
     return { clusterId, generation, listed, seeds: new AddressBook(seeds) };
   }
 
-  async #onResubmitted({ journal }: Residence): Promise<void> {
-    const { length } = this.#takenOver;
-    this.#takenOver = [];
-    try {
-      await journal.writeMeta(RESUBMIT, null);
-      const what = `${length} updates of the previous identity have been taken over`;
-      this.#components.sink.say('info', what);
-    } catch (error) {
-      // A stopped driver has already logged the cause. The next start resubmits the updates.
-      if (!this.#isOver && this.#driver !== null) this.#halt(fatal(error));
-    }
-  }
-
   /** Archives the data of an identity that has ended, and joins as a new identity. */
   async #renew(
     old: Identity,
@@ -446,7 +430,6 @@ export class ReplicaLife {
         const what = `${lost.length} forced updates were answered here, and are lost: a newer generation does not have them`;
         sink.say('error', `${what}; lost-forced.json in the archived directory has them`);
       }
-      if (this.#successor !== null) return await this.#switchOver(records);
       // A successor that stayed out would strand the updates of its stand-in.
       if (reason === 'removed' && this.#returning === null && rebuildsFrom === null) {
         const where = await place.putAway();
@@ -458,8 +441,7 @@ export class ReplicaLife {
     } catch (error) {
       return this.#halt(fatal(error));
     }
-    const takeOver = [...this.#takenOver, ...records];
-    await this.#join({ ...this.#wishAfter(old, others), takeOver, donor: this.#donor });
+    await this.#join({ ...this.#wishAfter(old, others), takeOver: records, donor: this.#donor });
   }
 
   #wishAfter(old: Identity, others: IdentityEnd['others']): JoinWish {
@@ -495,20 +477,24 @@ export class ReplicaLife {
         sink.say('info', `serves alone while it waits for ${successor.waitsFor ?? 'its peers'}`);
       }
       if (!this.#isOver) await successor.close();
-      if (!this.#isOver) this.#driver?.endStandIn();
+      if (!this.#isOver) await this.#switchOver();
     } catch (error) {
       onHalt(fatal(error));
     }
   }
 
   /** Hands the stand-in's updates to the successor, and only then archives the stand-in. */
-  async #switchOver(records: readonly LogRecord[]): Promise<void> {
-    const { place } = this.#components;
+  async #switchOver(): Promise<void> {
+    const { place, sink } = this.#components;
     this.#successor = null;
     const next = await place.successor().open();
     assert(next !== null, 'the successor has an identity');
     try {
-      await next.journal.writeMeta(RESUBMIT, encodeUpdates([...this.#takenOver, ...records]));
+      const standIn = this.#driver;
+      if (this.#isOver || standIn === null) return;
+      this.#driver = null;
+      sink.say('info', 'switches to its new identity, which has caught up');
+      await standIn.handOverTo(next.journal);
     } finally {
       await next.journal.close();
     }

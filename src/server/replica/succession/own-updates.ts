@@ -13,40 +13,44 @@ import type { IdentityEnd } from '../components.js';
 export const othersOf = ({ peers }: ReplicaState): IdentityEnd['others'] =>
   [...peers.values()].map(({ name, address }) => ({ name, address }));
 
+type End = Pick<Extract<ReplicaEffect, { kind: 'end' }>, 'reason' | 'finals'>;
+
+/** The updates that are not in memory. */
+export interface Stored {
+  /** An earlier identity's updates that this identity has not resubmitted. */
+  readonly inherited: () => AsyncIterable<readonly LogRecord[]>;
+  readonly backlog: () => AsyncIterable<BacklogContents>;
+}
+
 /** Describes the end of an identity, and what the next identity inherits. */
 export async function identityEnd(
   state: ReplicaState,
   { reason, message, finals }: Extract<ReplicaEffect, { kind: 'end' }>,
-  backlog: AsyncIterable<BacklogContents>,
+  stored: Stored,
 ): Promise<IdentityEnd> {
-  const others = othersOf(state);
-  // Other replicas of a cut-off site may be retired too, and this log may hold the last copy of their records.
-  const wasCutOff = reason === 'retired' || state.membership.isRetired(state.self.memberId);
-  const newer = unsharedUpdates(state, finals, wasCutOff ? compactableUpdates(state) : undefined);
-  const older = await unsharedInBacklog(state, finals, wasCutOff, backlog);
-  const lost = [...older.lost, ...lostForcedUpdates(state, finals)];
-  return { reason, message, records: [...older.records, ...newer], lost, others };
+  const parts: (readonly LogRecord[])[] = [];
+  for await (const part of inheritance(state, { reason, finals }, stored)) parts.push(part);
+  const lost = await lostForcedUpdates(state, finals, stored);
+  return { reason, message, records: parts.flat(), lost, others: othersOf(state) };
 }
 
-/** Selects from the part of the logs that only the backlog has (rule A38). */
-async function unsharedInBacklog(
-  { log, forced, membership, self }: ReplicaState,
-  finals: readonly Final[],
-  withPeers: boolean,
-  backlog: AsyncIterable<BacklogContents>,
-): Promise<Pick<IdentityEnd, 'records' | 'lost'>> {
+/** Yields the updates that the next identity has to resubmit, oldest first, in parts that fit into memory. */
+export async function* inheritance(
+  state: ReplicaState,
+  { reason, finals }: End,
+  { inherited, backlog }: Stored,
+): AsyncGenerator<readonly LogRecord[]> {
+  const { log, membership, self } = state;
+  // Other replicas of a cut-off site may be retired too, and this log may hold the last copy of their records.
+  const wasCutOff = reason === 'retired' || membership.isRetired(self.memberId);
   const counts = new Map(finals.map(({ origin, final }) => [origin, final]));
-  const lastKept = counts.get(membership.order) ?? Number.POSITIVE_INFINITY;
   const isWanted = ({ origin, seq }: LogRecord): boolean =>
     !log.contains(origin, seq) &&
     !membership.dropped.has(origin) &&
-    (memberOf(origin) === self.memberId ? seq > (counts.get(origin) ?? 0) : withPeers);
-  const [records, lost]: [LogRecord[][], UpdateBody[][]] = [[], []];
-  for await (const { records: all, entries } of backlog) {
-    records.push(all.filter(isWanted));
-    lost.push(bodiesIn(entries.filter(({ seq }) => lastKept < seq && seq <= forced.log.base)));
-  }
-  return { records: records.flat(), lost: lost.flat() };
+    (memberOf(origin) === self.memberId ? seq > (counts.get(origin) ?? 0) : wasCutOff);
+  yield* inherited();
+  for await (const { records } of backlog()) yield records.filter(isWanted);
+  yield unsharedUpdates(state, finals, wasCutOff ? compactableUpdates(state) : undefined);
 }
 
 /**
@@ -73,11 +77,16 @@ export function unsharedUpdates(
 }
 
 /** Returns the forced updates that were committed here, but that the next generation does not have. */
-function lostForcedUpdates(
+async function lostForcedUpdates(
   { forced, membership }: Pick<ReplicaState, 'forced' | 'membership'>,
   finals: readonly Final[],
-): UpdateBody[] {
+  { backlog }: Stored,
+): Promise<UpdateBody[]> {
   const final = finals.find(({ origin }) => origin === membership.order)?.final;
   if (final === undefined) return [];
-  return bodiesIn(forced.log.slice(Math.max(final, forced.log.base) + 1, forced.log.commit));
+  const { base, commit } = forced.log;
+  const older: UpdateBody[][] = [];
+  for await (const { entries } of backlog())
+    older.push(bodiesIn(entries.filter(({ seq }) => final < seq && seq <= base)));
+  return [...older.flat(), ...bodiesIn(forced.log.slice(Math.max(final, base) + 1, commit))];
 }
