@@ -98,9 +98,14 @@ export class ResultsTable {
     return this.#sessions.size;
   }
 
+  /** No later entry with an older stamp has an effect. */
+  get horizonMs(): number {
+    return this.#latest.physicalMs - this.#ttlMs;
+  }
+
   /** Whether an update of this stamp is older than what is remembered. */
   isExpired({ physicalMs }: Stamp): boolean {
-    return physicalMs < this.#latest.physicalMs - this.#ttlMs;
+    return physicalMs < this.horizonMs;
   }
 
   /** The result of an id; undefined when it was not executed, as far as is remembered. */

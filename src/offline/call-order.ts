@@ -13,11 +13,14 @@ import {
   type Pending,
   type Rank,
   type Reason,
+  type Repeat,
   type StoreState,
 } from './state.js';
 
-/** A late update's stamp is at most this old, which leaves some hours until replicas reject it (rule A32). */
-const BACKDATED_MS = 20 * 3_600_000;
+const HOUR_MS = 3_600_000;
+
+/** A late update's stamp is about this old at most, which leaves some hours until replicas reject it (rule A32). */
+const BACKDATED_MS = 20 * HOUR_MS;
 
 const TICKS_A_MS = 2 ** 32;
 
@@ -42,27 +45,27 @@ interface Overtaker extends Pick<Pending, 'n' | 'edits'> {
   readonly stamp: Stamp;
 }
 
-export const overtakerOf = ({ n, edits, stampMs = 0, logical = 0 }: Done): Overtaker => ({
+const overtakerOf = ({ n, edits, stampMs = 0, logical = 0 }: Done): Overtaker => ({
   n,
   edits,
   stamp: { physicalMs: stampMs, logical },
 });
 
 /** Returns the function that ranks an update below those of these updates that were called later. */
-export function rankerOf(
+function rankerOf(
   overtakers: readonly Overtaker[],
-): (n: number, update: Pick<Pending, 'edits' | 'rank'>) => Rank | undefined {
+): (n: number, update: Pick<Pending, 'edits' | 'rank' | 'calledAfter'>) => Rank | undefined {
   const sorted = [...overtakers].sort((one, other) => one.n - other.n);
   const lastEdits = new Map(sorted.map(({ edits, n }) => [edits, n]));
   // For each overtaker, the tick of number 0 below this and all later overtakers.
   const bases = sorted.map(({ stamp, n }) => shifted(stamp, -n));
   for (let at = bases.length - 2; at >= 0; at--)
     bases[at] = earlier(bases[at] as Stamp, bases[at + 1]);
-  return (n, { edits, rank }) => {
-    const base = bases[countBelow(sorted, n + 1, (each) => each.n)];
+  return (n, { edits, rank, calledAfter = n }) => {
+    const base = bases[countBelow(sorted, calledAfter + 1, (each) => each.n)];
     if (base === undefined) return rank;
     const hasRival =
-      rank?.hasRival === true || (edits !== undefined && (lastEdits.get(edits) ?? 0) > n);
+      rank?.hasRival === true || (edits !== undefined && (lastEdits.get(edits) ?? 0) > calledAfter);
     return { least: rank?.least, most: earlier(shifted(base, n), rank?.most), hasRival };
   };
 }
@@ -93,16 +96,35 @@ export function noteDone(state: StoreState, done: readonly Pending[], hasPassed:
   for (const each of done) keepSuccessorsAbove(state, each);
 }
 
+/** Drops the ranks that only lost updates have caused. Returns the function that ranks a lost update. */
+export function rankAfterRestore(state: StoreState): (lost: Done) => Rank {
+  const lastKept = Math.max(
+    0,
+    ...state.done.map(({ n }) => n),
+    ...state.doneRuns.map(({ last }) => last),
+  );
+  const overtakers = state.done.map(overtakerOf);
+  for (const [n, open] of openIn(state)) {
+    if (open.rank !== undefined && n > lastKept) open.rank = {};
+    if (open.rank?.most !== undefined) overtakers.push({ n, stamp: open.rank.most });
+  }
+  const rankOf = rankerOf(overtakers);
+  return (lost) => rankOf(lost.n, lost) ?? {};
+}
+
+/** Returns the pending and lost updates, with their numbers. */
+const openIn = ({ pending, repeats }: StoreState): (readonly [number, Pending | Repeat])[] => [
+  ...pending.map((each) => [each.n, each] as const),
+  ...[...repeats].flatMap(([id, each]) => (each.rank ? [[numberIn(id), each] as const] : [])),
+];
+
 /** A forced update writes after all earlier forced updates, whatever its stamp (rule B4). Its successors must still win. */
 function keepSuccessorsAbove(
   state: StoreState,
   { n, update, edits, body, rank, isOvertaken }: Pending,
 ): void {
   if (isOvertaken !== true || (body?.isForced !== true && rank?.least === undefined)) return;
-  const lost = Array.from(state.repeats, ([id, repeat]) => [numberIn(id), repeat] as const).filter(
-    ([, repeat]) => repeat.rank !== undefined,
-  );
-  for (const [number, next] of [...state.pending.map((each) => [each.n, each] as const), ...lost])
+  for (const [number, next] of openIn(state))
     if (
       number > n &&
       (next.dependsOn === update.id || (edits !== undefined && next.edits === edits))
@@ -118,10 +140,9 @@ export function stampsFor(
   isForced: boolean,
 ): Stamp[] {
   const rankOf = rankerOf(stampedIn(claimedOf(state)));
-  const oldest = {
-    physicalMs: Math.max(0, Math.max(time.clockMs, time.latest.physicalMs) - BACKDATED_MS),
-    logical: 0,
-  };
+  const oldestMs = Math.max(0, Math.max(time.clockMs, time.latest.physicalMs) - BACKDATED_MS);
+  // The bound moves in steps, so that the updates which meet it keep their order among themselves.
+  const oldest = { physicalMs: oldestMs - (oldestMs % HOUR_MS), logical: 0 };
   const stamps: Stamp[] = [];
   let last = { stamp: state.stamp, n: lowestOpen(state) - 1 };
   for (const pending of batch) {

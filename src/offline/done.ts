@@ -4,7 +4,7 @@ import { bytesOf } from '../base/bytes.js';
 import { countBelow } from '../base/count-below.js';
 import { LIMITS } from '../base/limits.js';
 import type { Failure } from './api.js';
-import { overtakerOf, rankerOf } from './call-order.js';
+import { rankAfterRestore } from './call-order.js';
 import { list, removeWithDependants } from './failures.js';
 import {
   type Done,
@@ -116,11 +116,11 @@ export function listLost(
   const [certain, all] = [new Set(lost), new Set([...lost, ...doubtful])];
   const removed = state.done.filter(({ n }) => all.has(n));
   state.done = state.done.filter(({ n }) => !all.has(n));
-  const rankOf = rankerOf(state.done.map(overtakerOf));
   for (const run of runs) reportRun(state, run);
+  const rankOf = rankAfterRestore(state);
   for (const done of removed) {
     const { update, n, dependsOn = null, completed, edits } = done;
-    const rank = rankOf(n, done) ?? {};
+    const rank = rankOf(done);
     const keepsId = certain.has(n);
     state.doneBytes -= bytesOf(done);
     state.bytes += sizeOf(update);

@@ -98,11 +98,12 @@ function settle(
 ): Attempt {
   const { options } = context;
   const { n } = attempt;
-  const { stamp } = pending.body as Body;
+  const { stamp, isForced } = pending.body as Body;
   const fate = fateIn(reply, index, stamp.physicalMs);
   if (fate === 'unknown') return attempt;
-  const { horizonMs, members, updates } = reply.receipts as StoreReceipts;
+  const { horizonMs, forcedHorizonMs, members, updates } = reply.receipts as StoreReceipts;
   if (fate === 'absent') {
+    if (isForced === true && stamp.physicalMs < forcedHorizonMs) return { kind: 'void', n };
     const isExpired = 'code' in attempt && attempt.code === 'EXPIRED';
     if (stamp.physicalMs >= horizonMs) return isExpired ? interrupted(attempt, UNSETTLED) : attempt;
     // In edition 1, a primary orders an update below the horizon too, until it answers EXPIRED (rule B6).

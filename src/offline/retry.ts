@@ -56,6 +56,7 @@ export function retry(state: StoreState, { id, mayOvertake }: EntryOf<'retry'>):
       ...UNSENT,
       edits,
       rank,
+      ...(rank === undefined && { calledAfter: state.n }),
       renewedAt: state.claims,
       isOvertaken: true,
     });

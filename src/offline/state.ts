@@ -42,6 +42,8 @@ export interface Pending {
   readonly dependsOn: string | null;
   readonly edits?: string | undefined;
   rank?: Rank | undefined;
+  /** The retry of a refusal counts as a call after the update with this number. */
+  readonly calledAfter?: number;
   /** The update's tab could not read the log, so its call was rejected. */
   readonly isOrphan?: true | undefined;
   /** The claims up to this one had an earlier body, so their reports do not count. */

@@ -18,6 +18,8 @@ export interface StoreReceipts {
   readonly sinceMs: number;
   /** No update with an older stamp can still arrive (rule A32). */
   readonly horizonMs: number;
+  /** No forced update with an older stamp can still have an effect (rule B6). */
+  readonly forcedHorizonMs: number;
   readonly members: number;
   readonly updates: readonly StoreReceipt[];
 }
@@ -31,6 +33,7 @@ const receipt = fields<StoreReceipt>({
 export const receiptsField = fields<StoreReceipts>({
   sinceMs: whole(),
   horizonMs: whole(),
+  forcedHorizonMs: whole(),
   members: whole(),
   updates: list(receipt, LIMITS.soughtUpdates),
 });

@@ -160,6 +160,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
     whole,
     whole,
     whole,
+    whole,
     z
       .array(tuple(z.enum(['executed', 'absent', 'unknown']), result.nullable(), whole))
       .max(LIMITS.soughtUpdates),

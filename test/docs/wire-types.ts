@@ -90,18 +90,10 @@ const NAMED: Readonly<Record<string, Samples>> = {
   },
   receipts: {
     good: [
-      [0, 0, 1, []],
-      [
-        1,
-        2,
-        3,
-        [
-          ['executed', ['value', 1], 2],
-          ['absent', null, 0],
-        ],
-      ],
+      [0, 0, 0, 1, []],
+      [1, 2, 2, 3, [['executed', ['value', 1], 2]]],
     ],
-    bad: [[0, 0, 1], [0, 0, 1, [['lost', null, 0]]], [-1, 0, 1, []], null],
+    bad: [[0, 0, 0, 1], [0, 0, 0, 1, [['lost', null, 0]]], [-1, 0, 0, 1, []], null],
   },
   ending: {
     good: [

@@ -186,6 +186,61 @@ describe('a store whose cluster was restored', function () {
       3 * DAY_MS,
     ));
 
+  it('keeps a lost edit below a later edit that was waiting at the restore', () => {
+    const options = { order: 'dependencies' } as const;
+    let scan: string;
+    const openWithoutLookups = async (scene: Scene, device: MemoryDevice): Promise<Tab> => {
+      const tab = await scene.open({ device, options });
+      const down = {
+        kind: 'failed',
+        code: 'UNAVAILABLE',
+        message: 'down',
+        definite: true,
+      } as const;
+      tab.change = (message) =>
+        message.kind === 'looked-up' ? { ...down, requestId: message.requestId } : message;
+      return tab;
+    };
+    return acrossRestore(
+      [
+        takeBackup,
+        async (scene) => {
+          const { store } = await openWithoutLookups(scene, scene.device);
+          await store.update('label', { ...TEA, label: 'earlier' });
+          scan = await store.update('scan', TEA);
+          await store.outcome(await store.update('sell', TEA));
+        },
+      ],
+      async (scene, device) => {
+        const tab = await openWithoutLookups(scene, device);
+        await scene.becomes('the list', () => tab.failed.length > 0);
+        await tab.store.outcome((await tab.store.retry(lostIn(tab)[0] as string)) as string);
+        tab.change = (message) => message;
+        await tab.store.outcome(scan);
+        expect((await scene.item()).label).to.have.length(36);
+      },
+    );
+  });
+
+  it('learns at once that an old forced update never arrived, although the horizon is still behind', () =>
+    acrossRestore(
+      [
+        takeBackup,
+        async (scene) => {
+          const tab = await scene.open();
+          tab.loses = ['updated'];
+          await tab.store.update('ticket');
+          await scene.becomes('the attempt', () => tab.sentUpdates.length > 0);
+        },
+      ],
+      async (scene, device) => {
+        await (await scene.client()).update('ticket', {});
+        await scene.drained(await scene.open({ device }));
+        expect((await scene.item()).tickets).to.equal(2);
+      },
+      3 * DAY_MS,
+    ));
+
   it('reports the losses from before a logout, of which it has kept no contents', () =>
     acrossRestore(
       [

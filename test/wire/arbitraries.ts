@@ -96,6 +96,7 @@ function of<Kind extends MessageKind>(
 const receipts = fc.record({
   sinceMs: whole,
   horizonMs: whole,
+  forcedHorizonMs: whole,
   members: whole,
   updates: fc.array(
     fc.record({

@@ -127,9 +127,11 @@ export class OfflineClients {
     await this.#playBriefly();
     // The devices are switched off until the restore, which may come weeks later.
     for (const { host } of this.#tabs) host.crash();
-    const wallStartMs = lost.scheduler.wallMs() + this.#random.pick([0, 0, 3, 21]) * DAY_MS;
     const size = { replicas: 1 + this.#random.below(2), frontends: 1 };
     const tuning = { quotaBytes: this.#random.pick([1, LIMITS.quotaBytes]) };
+    // Raising the quota takes restarts, and a replica that restarts alone distrusts a jump of the time (rule A31).
+    const days = tuning.quotaBytes < LIMITS.quotaBytes ? 0 : this.#random.pick([0, 3, 21]);
+    const wallStartMs = lost.scheduler.wallMs() + days * DAY_MS;
     const world = lost.successor({
       seed: this.#plan.seed,
       service,

@@ -16,6 +16,7 @@ export const receiptsFor = (
 ): StoreReceipts => ({
   sinceMs: Math.ceil(state.stores.sinceMsOf(user)),
   horizonMs: Math.max(0, Math.floor(state.compaction.horizonMs)),
+  forcedHorizonMs: Math.max(0, state.forced.results.horizonMs),
   members: state.membership.configuration.members.length,
   updates: seeks.map((id) => receiptFor(state, id)),
 });

@@ -186,6 +186,7 @@ export interface OrderSeen {
   /** The updates in the log that are not executed yet, committed or not. */
   readonly unexecuted: ReadonlyMap<string, { readonly body: UpdateBody }>;
   readonly results: {
+    readonly horizonMs: number;
     find(id: Pick<UpdateId, 'session' | 'n'>): { readonly digest: string | null } | undefined;
     lastOf(session: UpdateId['session']): number;
   };
