@@ -57,14 +57,32 @@ function releaseOf(program: PeerInit['program']): Record<'root' | 'version', str
   return { root, version };
 }
 
-async function start({ folder, servers, program, password }: PeerInit): Promise<PeerNodes> {
+interface LoneNodes {
+  readonly ports: readonly number[];
+  /** The administrator's credentials. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly ask: (
+    port: number,
+    path: string,
+    body?: object,
+    status?: number,
+    method?: 'GET' | 'PUT' | 'POST',
+  ) => Promise<unknown>;
+  readonly untilAllKnow: (nodes: number) => Promise<void>;
+}
+
+/** Starts nodes that do not know each other. */
+export async function startLoneNodes(
+  { folder, servers, program, password }: PeerInit,
+  nodes: number,
+): Promise<LoneNodes> {
   const { root } = releaseOf(program);
   const mapperPort = await startPortMapper();
-  const free = await reservePorts(6);
-  const ports = free.slice(0, 3);
+  const free = await reservePorts(2 * nodes);
+  const ports = free.slice(0, nodes);
   for (const [index, port] of ports.entries()) {
     const home = join(folder, `couchdb-${port}`);
-    const node = { port, memberPort: free[index + 3] ?? 0, home, password };
+    const node = { port, memberPort: free[index + nodes] ?? 0, home, password };
     mkdirSync(home);
     writeFileSync(join(home, 'vm.args'), erlangArguments(node), { mode: 0o600 });
     writeFileSync(join(home, 'local.ini'), couchConfiguration(node), { mode: 0o600 });
@@ -77,11 +95,24 @@ async function start({ folder, servers, program, password }: PeerInit): Promise<
   }
 
   const headers = { Authorization: `Basic ${btoa(`bench:p${password}`)}` };
-  const ask = async (port: number, path: string, body?: object, status = 200): Promise<unknown> => {
+  const ask: LoneNodes['ask'] = async (
+    port,
+    path,
+    body,
+    status = 200,
+    method = body === undefined ? 'GET' : 'PUT',
+  ) => {
     const client = openJson(port, 1);
     try {
-      const method = body === undefined ? 'GET' : 'PUT';
-      return (await client.send({ method, path, body, headers, status })).body;
+      return (
+        await client.send({
+          method,
+          path,
+          body,
+          headers: { ...headers, 'Content-Type': 'application/json' },
+          status,
+        })
+      ).body;
     } finally {
       client.close();
     }
@@ -93,8 +124,13 @@ async function start({ folder, servers, program, password }: PeerInit): Promise<
         .flatMap((lists) => Object.values(lists))
         .every(({ length }) => length === count);
     });
-  const [primary = 0, ...replicas] = ports;
   await untilAllKnow(1);
+  return { ports, headers, ask, untilAllKnow };
+}
+
+async function start(init: PeerInit): Promise<PeerNodes> {
+  const { ports, ask, untilAllKnow } = await startLoneNodes(init, 3);
+  const [primary = 0, ...replicas] = ports;
   for (const port of replicas)
     await ask(primary, `/_node/_local/_nodes/${nameOf(port)}`, {}, CREATED);
   await untilAllKnow(ports.length);

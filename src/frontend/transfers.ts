@@ -4,8 +4,8 @@ import type { FrontendEvent } from './events.js';
 import type { LinkId, Pending } from './state.js';
 import { callsOf, distinctPending, type Turn } from './turn.js';
 
-/** A transfer counts as progressing for this long after a slice or receipt, plus the round trip. */
-const PROGRESS_MS = 500;
+/** A transfer counts as progressing for this long after a slice or receipt, plus two round trips. */
+const PROGRESS_MS = 200;
 
 /** A client leaves its front end after 3 s of silence. */
 const NOTICE_MS = 1000;
@@ -14,7 +14,9 @@ export function onFlow(turn: Turn, flow: Extract<FrontendEvent, { kind: 'flow' }
   const { state, nowMs } = turn;
   const replica = state.replicaByLink.get(flow.link);
   if (replica === undefined) return;
-  replica.sendsUntilMs = flow.isSending ? nowMs + PROGRESS_MS + (replica.roundTripMs ?? 0) : nowMs;
+  replica.sendsUntilMs = flow.isSending
+    ? nowMs + PROGRESS_MS + 2 * (replica.roundTripMs ?? 0)
+    : nowMs;
   if (!(flow.isSending || flow.isReceiving) || nowMs - replica.noticedAtMs < NOTICE_MS) return;
   replica.noticedAtMs = nowMs;
   const clients = new Set<LinkId>();

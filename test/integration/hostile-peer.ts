@@ -7,6 +7,7 @@ import { originOf, type MemberId, type Name, type Origin } from '../../src/base/
 import type { Connection } from '../../src/platform/ports/transport.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { WebSocketTransport } from '../../src/platform/transport/ws-transport.js';
+import { SliceReader } from '../../src/server/shared/pacing/slice-reader.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type {
@@ -29,7 +30,15 @@ export class Peer {
 
   private constructor(connection: Connection) {
     this.#connection = connection;
-    connection.onFrame = (frame) => this.received.push(...decodeFrame(frame));
+    const slices = new SliceReader();
+    connection.onFrame = (frame) => {
+      for (const message of decodeFrame(frame)) {
+        if (message.kind === 'slice' || message.kind === 'mark')
+          this.send({ kind: 'receipt', serial: message.serial });
+        const joined = message.kind === 'slice' ? slices.read(message) : null;
+        this.received.push(...(joined === null ? [message] : decodeFrame(joined)));
+      }
+    };
     connection.onClose = (error) => {
       this.#end = { error };
     };

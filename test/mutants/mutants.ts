@@ -6,6 +6,7 @@ import { BURST_MUTANTS } from './burst-mutants.js';
 import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
 import { DIFFERENCE_MUTANTS } from './difference-mutants.js';
+import { THIN_LINK_MUTANTS } from './thin-link-mutants.js';
 import { DISTANCE_MUTANTS } from './distance-mutants.js';
 import { EXCHANGE_MUTANTS } from './exchange-mutants.js';
 import { FORCED_MUTANTS } from './forced-mutants.js';
@@ -26,6 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...EXCHANGE_MUTANTS,
   ...REQUEST_MUTANTS,
   ...DISTANCE_MUTANTS,
+  ...THIN_LINK_MUTANTS,
   ...FORCED_MUTANTS,
   ...FORCED_REQUEST_MUTANTS,
   ...MEMBERSHIP_MUTANTS,

@@ -47,7 +47,7 @@ class OfficeAndShop extends World {
   readonly #officeReplicas: number;
   #keys = 0;
 
-  constructor(office: number, shop: number, tuning: Partial<ReplicaTuning>) {
+  constructor(office: number, shop: number, tuning: Partial<ReplicaTuning>, delayMs: number) {
     super({
       seed: 1,
       service: notes,
@@ -56,7 +56,7 @@ class OfficeAndShop extends World {
       tuning,
     });
     this.#officeReplicas = office;
-    this.network.distanceMs = (from, to) => (this.#crosses(from, to) ? 300 : 0);
+    this.network.distanceMs = (from, to) => (this.#crosses(from, to) ? delayMs : 0);
     this.network.lineOf = (from, to) => {
       if (!this.#crosses(from, to)) return null;
       return this.isInShop(to) ? this.down : this.up;
@@ -137,8 +137,9 @@ describe('a thin link', function () {
     office: number,
     shop: number,
     tuning: Partial<ReplicaTuning> = {},
+    delayMs = 300,
   ): Promise<void> {
-    world = new OfficeAndShop(office, shop, tuning);
+    world = new OfficeAndShop(office, shop, tuning, delayMs);
     await world.start();
     await world.run(5000);
   }
@@ -181,6 +182,13 @@ describe('a thin link', function () {
     await world.cut();
     world.network.mayDial = (from, to) => world.isInShop(from) || !world.isInShop(to);
     await world.expectBacklogOnce(world.up, await world.write(2, ['set'], 100, 4000));
+  });
+
+  it('carries a backlog once if the link has no delay, so that the shop seems near', async () => {
+    await start(2, 1, {}, 0);
+    world.down.bitsPerSecond = world.up.bitsPerSecond = 256_000;
+    await world.cut();
+    await world.expectBacklogOnce(world.down, await world.write(1, ['set', 'put'], 8, 100_000));
   });
 
   it('carries a backlog once while fresh reads wait for it', async () => {

@@ -13,6 +13,7 @@ import {
 } from '../../faults/partitions.js';
 import { drawMs } from '../../faults/scene.js';
 import type { NetworkConditions } from '../../network/memory-transport.js';
+import { ThinLine } from '../../network/thin-line.js';
 import type { FaultKind } from './fault.js';
 
 /** Changes how all links behave for a while. */
@@ -74,6 +75,56 @@ const resetConnections: FaultKind = {
   },
 };
 
+/** Puts one replica behind a distant link with little bandwidth. A cut first gives the link a backlog. */
+const thinLink: FaultKind = {
+  name: 'thin link',
+  replicasAtLeast: 2,
+  inOneSeedOf: 6,
+  async strike(scene) {
+    const { world, random, replicaNames } = scene;
+    const { network, scheduler } = world;
+    const { lineOf, distanceMs } = network;
+    if (thinned.has(network)) return false;
+    thinned.add(network);
+    const name = random.pick(replicaNames);
+    const others = replicaNames.filter((other) => other !== name);
+    const init = { bitsPerSecond: random.pick([64_000, 256_000, 2_000_000]), queueBytes: 32_768 };
+    const delayMs = random.pick([0, 20, 300]);
+    const [up, down] = [new ThinLine(scheduler, init), new ThinLine(scheduler, init)];
+    scene.note(`${name} has a link of ${init.bitsPerSecond / 1000} kbit/s and ${2 * delayMs} ms`);
+    const crosses = (from: string, to: string): boolean =>
+      others.some((other) => (from === name && to === other) || (from === other && to === name));
+    network.lineOf = (from, to) => (crosses(from, to) ? (from === name ? up : down) : null);
+    network.distanceMs = (from, to) => distanceMs(from, to) + (crosses(from, to) ? delayMs : 0);
+    await scene.cut(between([name], others), drawCutMs(scene));
+    await world.pause(drawMs(random, 2000, 8000));
+    Object.assign(network, { lineOf, distanceMs });
+    up.bitsPerSecond = down.bitsPerSecond = Number.POSITIVE_INFINITY;
+    thinned.delete(network);
+    return true;
+  },
+};
+
+/** Overlapping thin links would restore each other's distances. */
+const thinned = new WeakSet<object>();
+
+/** As behind a NAT, a replica can dial its peers, but they cannot dial it. */
+const oneSidedDialling: FaultKind = {
+  name: 'one-sided dialling',
+  replicasAtLeast: 2,
+  inOneSeedOf: 10,
+  async strike(scene) {
+    const { world, random } = scene;
+    const name = random.pick(scene.replicaNames);
+    scene.note(`no other replica can dial ${name}`);
+    world.network.mayDial = (from, to) => to !== name || from === name || !world.machines.has(from);
+    world.network.breakConnectionsOf(name);
+    await world.pause(drawMs(random, 2000, 8000));
+    world.network.mayDial = () => true;
+    return true;
+  },
+};
+
 export const networkFaults: readonly FaultKind[] = [
   oneWayCut,
   partition,
@@ -89,4 +140,6 @@ export const networkFaults: readonly FaultKind[] = [
   weather('reordered frames', (random) => ({ reorderPerMille: random.pick([20, 100, 300]) })),
   sparseLinks,
   resetConnections,
+  thinLink,
+  oneSidedDialling,
 ];

@@ -54,6 +54,8 @@ interface Link {
   readonly connection: Connection;
   outbox: Message[];
   pacer: LinkPacer | null;
+  /** As last reported. Further queued data are no progress, and are not reported. */
+  isSending: boolean;
   /** The size of the answers to queries in the outbox. */
   answerBytes: number;
   /** The role of the other end, once its hello was accepted. */
@@ -88,7 +90,7 @@ export class Links {
   #dirty: Link[] = [];
   /** The answers that are given in the place of older peers. They arrive at the end of a flush. */
   readonly #replies: [Link, Message][] = [];
-  /** The links whose pacer has queued data during this flush. */
+  /** The links whose pacer has begun a transfer during this flush. */
   readonly #queued: Link[] = [];
   #nextId: LinkId = 1;
 
@@ -114,6 +116,7 @@ export class Links {
       connection,
       outbox: [],
       pacer: null,
+      isSending: false,
       answerBytes: 0,
       role: null,
       name: null,
@@ -193,7 +196,7 @@ export class Links {
       for (const frame of frames)
         this.#sendFrame(link, link.deltas?.encode(frame, urgent ?? messages) ?? frame);
       link.pacer?.pump();
-      if (urgent !== null) this.#queued.push(link);
+      if (urgent !== null && !link.isSending) this.#queued.push(link);
       this.sent.messages += messages.length;
       if (unsentBytes(link) > LIMITS.bufferedBytes) {
         this.reject(link.id, new HearsayError('OVERLOADED', 'this connection reads too slowly'));
@@ -214,8 +217,11 @@ export class Links {
     connection.send(frame);
   }
 
-  #reportFlow({ id }: Link): void {
-    if (this.#links.has(id)) this.#handlers.onFlow?.(id, this.flowOf(id));
+  #reportFlow(link: Link): void {
+    if (!this.#links.has(link.id)) return;
+    const flow = this.flowOf(link.id);
+    link.isSending = flow.isSending;
+    this.#handlers.onFlow?.(link.id, flow);
   }
 
   /** Sends the reason, then closes. UNAVAILABLE is routine and is logged as a detail, not as a warning. */

@@ -1,0 +1,53 @@
+/** Bugs in transfers over thin links (rule A36). */
+
+import type * as pull from '../../src/replica/gossip/pull.js';
+import type * as transfers from '../../src/replica/gossip/transfers.js';
+import type * as window from '../../src/server/shared/pacing/send-window.js';
+import type { Mutant } from './mutant.js';
+import { aroundFrontend, wrap } from './wrappers.js';
+
+const file = 'test/world/thin-links.test.ts';
+
+export const THIN_LINK_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'window-ignored',
+    rule: 'A36',
+    about: 'a sender hands all slices to the network at once, so heartbeats wait behind them',
+    wrappers: [
+      wrap<typeof window>('src/server/shared/pacing/send-window.ts', {
+        SendWindow: (SendWindow) =>
+          class extends SendWindow {
+            override get room(): number {
+              return 1;
+            }
+          },
+      }),
+    ],
+    test: { file, title: 'keeps a primary whose majority is behind the link' },
+  },
+  {
+    id: 'pull-from-all-holders',
+    rule: 'A36',
+    about: 'a replica pulls the same records from every peer that offers them',
+    wrappers: [
+      wrap<typeof transfers>('src/replica/gossip/transfers.ts', { maySupply: () => () => false }),
+    ],
+    test: { file, title: 'while fresh reads wait for it' },
+  },
+  {
+    id: 'neighbours-pull-ignored',
+    rule: 'A36',
+    about: 'each replica of a site pulls the backlog across the link',
+    wrappers: [wrap<typeof pull>('src/replica/gossip/pull.ts', { onPulling: () => () => {} })],
+    test: { file, title: 'carries the backlog of a shop once' },
+  },
+  {
+    id: 'frontend-ignores-transfers',
+    rule: 'A36',
+    about: 'a front end stays silent while an update crosses, so its client sends the update again',
+    wrappers: [
+      aroundFrontend((step) => (state, event) => (event.kind === 'flow' ? [] : step(state, event))),
+    ],
+    test: { file, title: 'carries the second copy of an update' },
+  },
+];
