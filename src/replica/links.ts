@@ -9,7 +9,7 @@ import { gossipToAll, startOver } from './gossip/gossip.js';
 import { tendPulls } from './gossip/pull.js';
 import { isDistant } from './gossip/state.js';
 import { noteTold } from './gossip/timestamp-table.js';
-import { noTransfers } from './gossip/transfers.js';
+import { noTransfers } from './gossip/transfer-state.js';
 import { dropWaitingOf } from './gossip/waiting.js';
 import { endQuiet, sendHeartbeat } from './heartbeat.js';
 import { areBothForming, noteStart, objectionTo, refuseStart } from './members/fence.js';

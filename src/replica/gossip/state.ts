@@ -33,7 +33,7 @@ import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timest
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
 import type { BacklogExtent, LinkId, Offer } from '../interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../interface/identity.js';
-import { noTransfers, type Transfers } from './transfers.js';
+import { noTransfers, type Transfers } from './transfer-state.js';
 
 /** Another member, whether or not it can be reached now. */
 export interface Peer {

@@ -4,47 +4,9 @@ import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import { STALLED_MS } from '../../base/distance.js';
 import { isReservedOrigin, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { ReplicaEvent } from '../interface/events.js';
 import type { Peer } from './state.js';
 import type { Turn } from './turn.js';
-
-/** The transfers on the current connection to a peer. */
-export interface Transfers {
-  /** False for an older peer. Every other connection begins paced. */
-  readonly takesOffers: boolean;
-  /** The encoded bytes that reach the peer in a few seconds. Null if the connection is not paced. */
-  batchBytes: number | null;
-  isSending: boolean;
-  receivesUntilMs: number;
-  /** What the peer has offered, until this replica holds it. */
-  offer: VectorTimestamp | null;
-  /** The open fetch for that offer. */
-  pull: { readonly serial: number; untilMs: number } | null;
-  /** What the peer has announced to pull from distant peers. */
-  pulling: { readonly upTo: VectorTimestamp; readonly untilMs: number } | null;
-  /** When this replica last announced its own pulls to the peer. Null if that announcement has ended. */
-  announcedAtMs: number | null;
-  offeredAtMs: number;
-  /** Eager gossip pauses until the peer has this many records of this start. */
-  offeredSeq: number;
-  /** The peer's latest pull that this replica has answered. */
-  served: readonly MissingRange[];
-}
-
-export const noTransfers = (batchBytes: number | null = null): Transfers => ({
-  takesOffers: batchBytes !== null,
-  batchBytes,
-  isSending: false,
-  receivesUntilMs: Number.NEGATIVE_INFINITY,
-  offer: null,
-  pull: null,
-  pulling: null,
-  announcedAtMs: null,
-  offeredAtMs: Number.NEGATIVE_INFINITY,
-  offeredSeq: 0,
-  served: [],
-});
 
 /** The largest body crosses 64 kbit/s in half of this time. */
 const BODY_TRANSFER_MS = 32_000;
