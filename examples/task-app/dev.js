@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { createToken } from 'hearsay';
-import { createServer, preview } from 'vite';
+import { createLogger, createServer, preview } from 'vite';
 import { z } from 'zod';
 
 const { bin } = JSON.parse(readFileSync('node_modules/hearsay/package.json', 'utf8'));
@@ -56,6 +56,15 @@ function addLogin({ middlewares }) {
   middlewares.use('/auth', (request, response, next) => void answerLogin(request, response).catch(next));
 }
 
+/** Shortens the proxy's stack traces, because the cluster refuses connections during each reload. */
+function createQuietLogger() {
+  const logger = createLogger();
+  const logError = logger.error.bind(logger);
+  logger.error = (text, options) =>
+    /proxy.*ECONN(REFUSED|RESET)/s.test(text) ? logger.warnOnce('The page waits while the cluster restarts.') : logError(text, options);
+  return logger;
+}
+
 const { values } = parseArgs({ options: { preview: { type: 'boolean' }, port: { type: 'string' } } });
 /** @type {import('vite').CommonServerOptions} */
 const options = {
@@ -64,6 +73,6 @@ const options = {
   proxy: { '^/db(/|$)': { target: await startCluster(), ws: true, rewrite: (path) => path.slice('/db'.length) } },
 };
 const plugins = [{ name: 'login', configureServer: addLogin, configurePreviewServer: addLogin }];
-const config = { plugins, server: options, preview: options, clearScreen: false };
+const config = { plugins, server: options, preview: options, clearScreen: false, customLogger: createQuietLogger() };
 const server = values.preview ? await preview(config) : await (await createServer(config)).listen();
 server.printUrls();

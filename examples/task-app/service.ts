@@ -5,7 +5,7 @@ import { z } from 'zod';
 const id = z.string().min(1).max(64);
 const title = z.string().min(1).max(200);
 
-const { tables, kysely, all, get } = withKysely({
+const { tables, schema, kysely, all, get } = withKysely({
   tables: {
     tasks: {
       key: { id },
@@ -24,6 +24,7 @@ export const service = defineService({
   version: 1,
   edition: 2,
   tables,
+  schema,
   queries: {
     list: {
       about: "All tasks, with the caller's stars",

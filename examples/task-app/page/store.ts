@@ -14,6 +14,8 @@ export const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = creat
     storage: 'task-app',
     user,
     token,
+    // Change this when the shape of an answer changes.
+    cacheVersion: 1,
     // These show each update at once, also without a network.
     optimistic: {
       list: {
