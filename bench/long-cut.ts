@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { Links } from '../lab/chaos/links.js';
 import { between } from '../lab/faults/partitions.js';
 import { ProcessCluster } from '../lab/processes/cluster.js';
+import { until } from '../lab/processes/until.js';
 import { assert } from '../src/base/assert.js';
 import type { Client } from '../src/client/api.js';
 import { lagNotes } from '../src/client/lag-notes.js';
@@ -90,12 +91,13 @@ try {
     (frontend) => cluster.addressOf(frontend),
   );
   await cluster.start(...replicas, ...frontends);
-  await cluster.formed();
+  await cluster.upgraded();
   await cluster.agreed();
   const operator = await clientAt('fe-1');
   const cut = between([...replicas.slice(0, 4), 'fe-1'], [...replicas.slice(4), 'fe-2']);
   const repairs = cut.map(([from, to]) => links.impose(from, to, { passage: 'swallowed' }));
   for (const [from, to] of cut) links.reset(from, to);
+  await until('the cut', async () => lagNotes((await operator.status()).members).length >= 2, 500);
   const sides = await Promise.all(
     frontends.map((name) =>
       Promise.all(Array.from({ length: SESSIONS_A_SIDE }, () => clientAt(name))),

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Client, ClientOptions, MemberStatus } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import { reservePorts } from './ports.js';
 import { type Credentials, makeCredentials } from './credentials.js';
 import { PartProcess, type PartWatch } from './part-process.js';
@@ -270,6 +271,15 @@ export class ProcessCluster {
     return this.#asking((client) =>
       until('the cluster to form', async () => (await client.status()).epoch > 1),
     );
+  }
+
+  /** Waits until the newest cluster version is in force at all members (rules I). */
+  async upgraded(): Promise<void> {
+    const isUpgraded = (member: MemberStatus): boolean =>
+      'clusterVersion' in member &&
+      member.clusterVersion === CLUSTER_VERSIONS[1] &&
+      member.waitsFor === null;
+    await this.#membersWhere((members) => members.every(isUpgraded), false);
   }
 
   /** Waits until there is a primary, and names it. */

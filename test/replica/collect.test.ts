@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { laggards } from '../../src/replica/gossip/compaction.js';
 import { snapshotForJoiner, reflectedBy, snapshotOf } from '../../src/replica/snapshots.js';
+import { isShared } from '../../src/server/replica/history/shared-records.js';
 import type { Heartbeat } from '../../src/wire/messages.js';
 import { anUpdateEntry } from '../log/support.js';
 import {
@@ -208,6 +209,21 @@ describe('collecting the update log (A13)', () => {
     replica.hears(3, ts({ 'rm-1': 4 }));
     replica.step({ kind: 'clock', wallMs: WALL_MS });
     expect(sends(replica.update(body(5)), 'declined')).to.deep.equal([]);
+  });
+
+  it('compacts a record that only the backlog has, but does not count it as shared (A38)', () => {
+    const replica = replicaWith(3);
+    const { state } = replica;
+    bothHear(replica, { 'rm-1': 1 });
+    const extent = { after: ts({ 'rm-1': 1 }), upTo: ts({ 'rm-1': 2 }) };
+    replica.step({ kind: 'backlog-changed', extent, isDiskFull: false });
+    expect(state.log.base, 'no snapshot').to.equal(0);
+    save(replica);
+    expect(state.log.base).to.equal(2);
+    expect([1, 2].map((seq) => isShared(state, state.self.origin, seq))).to.deep.equal([
+      true,
+      false,
+    ]);
   });
 
   it('keeps every record while the cluster is forming, and names the remedy', () => {

@@ -150,6 +150,19 @@ describe('the backlog (A38)', function () {
       await expectMerged();
     });
 
+    it('is removed although the members appear during different starts', async () => {
+      await add(remote, 2 * LOG_LIMIT);
+      await world.run(3000);
+      await world.until(world.crash('rm-2'));
+      await world.run(7000);
+      await restart('rm-1');
+      expect(backlogOf('rm-1').has(1)).to.equal(true);
+      world.network.mendAll();
+      await world.until(world.becomes('the removal', 30_000, () => !backlogOf('rm-1').has(1)));
+      await world.until(world.startReplica('rm-2'));
+      await expectMerged();
+    });
+
     it('is resubmitted in parts if an operator has retired its holder, also across a crash', async () => {
       await add(local, 8 * LOG_LIMIT);
       await world.until(remote.retire('rm-3'));
