@@ -46,7 +46,7 @@ export const ERROR_CODES = {
   TOO_LARGE: { definite: true, retriable: false, exitStatus: 2 },
   /**
    * There are too many requests or connections, or a log is full.
-   * Remedy: Retry later. For a full log, restart or retire the absent member.
+   * Remedy: Retry later. For a full log, free disk space, or restart or retire the absent member.
    */
   OVERLOADED: { definite: false, retriable: true, exitStatus: 3 },
   /**

@@ -216,6 +216,20 @@ describe('the backlog (A38)', function () {
       await expectMerged();
     });
 
+    it('is not needed if its holder becomes the survivor of a recovery', async () => {
+      for (const client of [local, remote]) await add(client, 2 * LOG_LIMIT);
+      backlogOf('rm-3').delete(2);
+      world.network.mendAll();
+      await world.run(15_000);
+      const lost = ['rm-1', 'rm-2'];
+      for (const name of lost) await world.until(world.crash(name));
+      await world.run(5000);
+      await world.until(local.recover({ plan: 'a'.repeat(20), survivors: ['rm-3'], lost }));
+      for (const name of lost) await world.until(world.startReplica(name));
+      await world.run(10_000);
+      await expectMerged();
+    });
+
     it('shows since when a member is absent, also after restarts, and how it catches up', async () => {
       await add(remote, 3 * LOG_LIMIT);
       await world.run(60_000);
