@@ -3,7 +3,7 @@
  * Usage: `node dist/bench/traffic-main.js [SITES…]`. docs/internals/benchmarks.md gives the method.
  */
 
-import { measureSiteTraffic } from '../lab/sim/site-traffic.js';
+import { measureSiteTraffic } from './site-traffic.js';
 import { wholeNumber } from '../src/platform/flags/values.js';
 import { markdownOf, rounded } from './table.js';
 

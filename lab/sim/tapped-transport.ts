@@ -104,7 +104,8 @@ class TappedDirection {
 
   /** Returns the frames to pass on. */
   pass(frame: Uint8Array): readonly Uint8Array[] {
-    const { change, [this.#hook]: keeps } = this.#tap;
+    const { change } = this.#tap;
+    const keeps = this.#tap[this.#hook];
     if (change === undefined && keeps === undefined) return [frame];
     const whole = this.#deltas.read(frame);
     if (whole === null) return [frame];

@@ -1,7 +1,7 @@
 /** Quiet members are quiet (rules A37, H). */
 
 import { expect } from 'chai';
-import { measureSiteTraffic } from '../../lab/sim/site-traffic.js';
+import { measureSiteTraffic } from '../../bench/site-traffic.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import { startWorld } from './world.js';
 

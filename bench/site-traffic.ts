@@ -1,11 +1,11 @@
 /** Counts the traffic among sites that each run `hearsay serve`, in a simulated world. */
 
-import type { Client } from '../../src/client/api.js';
-import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import type { Connection, Transport } from '../../src/platform/ports/transport.js';
-import { ForwardingConnection } from '../../src/platform/transport/forwarding-connection.js';
-import { kv } from '../../src/services/kv/kv.js';
-import { World } from './world.js';
+import type { Client } from '../src/client/api.js';
+import { openSqlDatabase } from '../src/engine/sqlite/sql-database.js';
+import type { Connection, Transport } from '../src/platform/ports/transport.js';
+import { ForwardingConnection } from '../src/platform/transport/forwarding-connection.js';
+import { kv } from '../src/services/kv/kv.js';
+import { World } from '../lab/sim/world.js';
 
 /** The sum over all links, in both directions. Bytes include WebSocket headers, but no TLS, TCP or IP. */
 export interface Traffic {
