@@ -43,3 +43,24 @@ describe('a steady stream of gossip', () => {
     await world.close();
   });
 });
+
+describe('a member that is switched off', () => {
+  it('causes ever fewer handshakes among the other members', async () => {
+    let hellos = 0;
+    const world = await startWorld({
+      wrapTransport: (_, inner) =>
+        new TappedTransport(inner, {
+          onSend: ([first]) => {
+            if (first?.kind === 'hello' && first.role === 'replica') hellos++;
+            return true;
+          },
+        }),
+    });
+    await world.until(world.crash('rm-3'));
+    await world.run(30_000);
+    hellos = 0;
+    await world.run(60_000);
+    expect(hellos).to.be.within(1, 4);
+    await world.close();
+  });
+});

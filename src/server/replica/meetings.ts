@@ -35,6 +35,9 @@ const LOST_MS = 900;
 /** How long to remember a non-member that a seed named. The seed may know a newer configuration. */
 const FOUND_MS = 60_000;
 
+/** The longest pause between two questions to a seed that is connected anyway. Each question costs a whole handshake. */
+const SEED_PAUSE_MAX_MS = 300_000;
+
 export interface ReplicaMeetingsInit {
   readonly introduction: Omit<ReplicaIntroduction, 'hasDialled'>;
   readonly links: Links;
@@ -57,6 +60,8 @@ export class ReplicaMeetings {
   readonly #lostSinceMs = new Map<Name, number>();
   /** The addresses that seeds reported, and when. */
   readonly #found = new Map<Name, { readonly address: string; readonly atMs: number }>();
+  /** When to ask a connected seed again. The pauses grow until another member is lost. */
+  readonly #askAgainAtMs = new Map<string, number>();
   #isAsking = false;
   readonly #seeds: AddressBook;
 
@@ -94,6 +99,7 @@ export class ReplicaMeetings {
         if (this.#dialled.linkTo(name) === link) wanted.push(this.#addressOf(peer));
         continue;
       }
+      if (!this.#lostSinceMs.has(name)) this.#askAgainAtMs.clear();
       const sinceMs = this.#lostSinceMs.get(name) ?? nowMs;
       this.#lostSinceMs.set(name, sinceMs);
       const isLost = nowMs - sinceMs >= LOST_MS;
@@ -164,13 +170,18 @@ export class ReplicaMeetings {
     const seed = this.#seeds.next();
     if (seed === undefined) return;
     this.#seeds.refresh();
+    if (scheduler.monotonicMs() < (this.#askAgainAtMs.get(seed) ?? 0)) return;
     this.#isAsking = true;
     const { hellos } = await askAll(anonymous(this.#init, this.#clusterId), [seed]);
     this.#isAsking = false;
     const atMs = scheduler.monotonicMs();
+    const { self, peers } = introduction.state;
     for (const { name, address } of hellos.flatMap((hello) => [...hello.members, hello])) {
-      if (name !== introduction.state.self.name) this.#found.set(name, { address, atMs });
+      if (name !== self.name) this.#found.set(name, { address, atMs });
     }
+    if (!hellos.some(({ name }) => name === self.name || peers.get(name)?.link != null)) return;
+    const lostForMs = atMs - Math.max(...this.#lostSinceMs.values());
+    this.#askAgainAtMs.set(seed, atMs + Math.min(2 * lostForMs, SEED_PAUSE_MAX_MS));
   }
 
   /** Calls `onDead` only if it is certain that nothing listens at the member's address. */
