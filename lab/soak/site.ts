@@ -4,9 +4,11 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import type { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
 import { createToken } from '../../src/platform/access/create-token.js';
@@ -22,6 +24,7 @@ export const SERVERS = ['rm-1', 'rm-2', 'rm-3'];
 /** Tabs renew their tokens several times in each round. */
 const TOKEN_SECONDS = 15;
 const LOOK_MS = 100;
+const EXPIRY = { tries: 30, pauseMs: 500 };
 const LEAD_FILE = 'lead-ms';
 /** The test's own clock does not jump, so its tokens outlast the jumps. */
 const OWN_TOKEN_DAYS = 30;
@@ -115,13 +118,24 @@ export class Site {
     if (this.#loginServer?.kill('SIGKILL') === true) await once(this.#loginServer, 'exit');
   }
 
-  /** Moves the clocks of all servers ahead, and waits until the replicas have forgotten the earlier sessions. */
+  /** Moves the clocks of all servers ahead, and waits until updates from before the jump expire. */
   async skip(ms: number): Promise<void> {
+    await using client = await this.connect('carol');
     this.#leadMs += ms;
+    const boards = Array.from({ length: EXPIRY.tries }, (_, at) => `b${this.#leadMs}x${at}`);
+    const early = await Promise.all(
+      boards.map((board) => client.prepare('createBoard', { board })),
+    );
     writeFileSync(join(this.#folder, LEAD_FILE), String(this.#leadMs));
-    const hasForgotten = async (): Promise<boolean> =>
-      (await this.#select('1', 'hearsay_writes', 'true')).length === 0;
-    await until('the horizon to advance', hasForgotten, LOOK_MS);
+    for (const update of early) {
+      await sleep(EXPIRY.pauseMs);
+      const code = await client.send(update).then(
+        () => null,
+        (error: HearsayError) => error.code,
+      );
+      if (code === 'EXPIRED') return;
+    }
+    throw new Error('no update expires after the jump of the clocks');
   }
 
   /** Connects past the proxies. */
