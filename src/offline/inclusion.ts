@@ -4,7 +4,7 @@ import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { Answered } from '../wire/messages.js';
 import { doneAfter } from './done.js';
-import { fateIn, isOld } from './receipts.js';
+import { fateIn, isOld } from './fates.js';
 import {
   type EntryOf,
   inDoubt,

@@ -7,20 +7,14 @@ import type { Past } from '../timestamp/past.js';
 import type { Answered, Failed } from '../wire/messages.js';
 import type { StoreReceipt, StoreReceipts } from '../wire/receipts.js';
 import { operationOf, seenIn, type TabContext } from './context.js';
-import { type Attempt, type Body, MEMORY_MS, type Pending } from './state.js';
-
-/** The cluster's clock may be this far behind the clock that sets a replica's floor. */
-const MARGIN_MS = 3_600_000;
+import { fateIn, isOld } from './fates.js';
+import type { Attempt, Body, Pending } from './state.js';
 
 const UNSETTLED = {
   code: 'EXPIRED',
   message:
     'the update was sent over a day ago, and waits until the replicas agree whether it took effect; `hearsay status` shows absent replicas',
 } as const;
-
-/** Whether replicas may have dropped the update's id from their tables of executed updates and results. */
-export const isOld = ({ body }: Pending, clockMs: number): boolean =>
-  body !== null && body.stamp.physicalMs < clockMs - MEMORY_MS + MARGIN_MS;
 
 export function seek(
   { journal, link, options }: TabContext,
@@ -40,17 +34,6 @@ export function seek(
     timeoutMs: options.timeoutMs,
     seeks: updates.map(({ session, n }) => ({ session, n })),
   }));
-}
-
-/** Returns what the replica knows of the sought update at this index. An earlier release sends no receipts. */
-export function fateIn(
-  { receipts, found }: Answered,
-  index: number,
-  stampMs: number,
-): StoreReceipt['kind'] {
-  const kind = receipts?.updates[index]?.kind ?? 'unknown';
-  const isUnrecorded = stampMs < (receipts?.sinceMs ?? 0) || found?.[index] === true;
-  return kind === 'absent' && isUnrecorded ? 'unknown' : kind;
 }
 
 /** If an old update of the batch was rejected, replaces the errors with what the cluster remembers. */

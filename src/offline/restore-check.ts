@@ -7,7 +7,8 @@ import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { StoreReceipt } from '../wire/receipts.js';
 import { isConnected, type TabContext } from './context.js';
-import { fateIn, seek } from './receipts.js';
+import { fateIn } from './fates.js';
+import { seek } from './receipts.js';
 import { type DoneRun, MEMORY_MS, noPast, sessionIn } from './state.js';
 
 const RETRY_MS = 1000;

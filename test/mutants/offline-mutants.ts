@@ -51,7 +51,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: SIMULATED,
+    test: { file: 'test/offline/outbox.test.ts', title: 'a failed apply as unknown' },
   },
   {
     id: 'dependant-is-sent',

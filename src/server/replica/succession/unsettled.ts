@@ -99,7 +99,7 @@ export class UnsettledUpdates implements DriverPart {
   /** Logs the updates under their old ids, so that a repeated request has no second effect. */
   #resubmit(chosen: readonly UpdateBody[]): HearsayError | null {
     const { state, loop, service, scheduler } = this.#context;
-    const { self, log, executed, forced, compaction } = state;
+    const { self, log, forced, compaction } = state;
     const nowMs = loop.nowMs();
     let stamp = nextStamp(stampToExceed(state), trustedTime(state, nowMs));
     const isJoining = !isMember(state) || !Number.isFinite(compaction.resubmittedLength);
@@ -112,7 +112,8 @@ export class UnsettledUpdates implements DriverPart {
     }
     const records = chosen
       .filter(
-        ({ session, n }) => !executed.has(session, n) && log.withNumber(session, n).length === 0,
+        (update) =>
+          !this.#hasExecuted(update) && log.withNumber(update.session, update.n).length === 0,
       )
       .map(({ session, n, operation, args, user }, index) => {
         stamp = nextStamp(stamp, stamp.physicalMs);
@@ -125,9 +126,14 @@ export class UnsettledUpdates implements DriverPart {
     return null;
   }
 
+  /** An offline store may have sent the update again, days ago (rule A39). */
+  #hasExecuted(update: UpdateBody): boolean {
+    const { executed, stores } = this.#context.state;
+    return executed.has(update.session, update.n) || stores.recall(update).kind === 'executed';
+  }
+
   #dropExecuted(): void {
-    const { executed } = this.#context.state;
-    const left = this.#updates.filter(({ session, n }) => !executed.has(session, n));
+    const left = this.#updates.filter((update) => !this.#hasExecuted(update));
     if (left.length < this.count) this.#save(left);
   }
 
