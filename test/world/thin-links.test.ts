@@ -202,8 +202,8 @@ describe('a thin link', function () {
   });
 
   it('carries the second copy of an update of 100 kB once, although it takes 13 s', async () => {
-    await start(1, 1);
-    await world.expectOnce(world.down, () => world.write(1, ['set'], 3, 100_000));
+    await start(3, 1);
+    await world.expectOnce(world.up, () => world.write(2, ['set'], 3, 100_000));
   });
 
   it('keeps a primary whose majority is behind the link, with a backlog in each direction', async () => {

@@ -90,7 +90,8 @@ function gossipTo(turn: Turn, peer: Peer): void {
     const travelling = asSent(turn, peer, record, position);
     bytes += isAlias(travelling) ? ALIAS_WEIGHT : state.log.heldAt(position).weight;
     bytes += weightOfPast(record.prev);
-    if (bytes > offeredWeight) return offerAll(turn, peer);
+    if (bytes > offeredWeight)
+      return offerAll(turn, peer, records.length === 0 ? state.holders.get(position) : undefined);
     if (records.length > 0 && bytes > LIMITS.gossipBytes) break;
     records.push(travelling);
     if (records.length === LIMITS.gossipRecords) {

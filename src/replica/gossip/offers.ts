@@ -5,6 +5,7 @@
 
 import { STALLED_MS } from '../../base/distance.js';
 import { trace } from '../../base/followed-requests.js';
+import type { Name } from '../../base/ids.js';
 import type { TravellingRecord } from '../../log/record.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { isBehindLog } from './compaction.js';
@@ -42,12 +43,18 @@ export function offerAgain(turn: Turn, peer: Peer, upTo: VectorTimestamp): void 
   if (turn.nowMs - offeredAtMs >= pauseMs) offer(turn, peer, upTo);
 }
 
-/** Offers all durable records, and pauses eager gossip. The peer could not store later records yet. */
-export function offerAll(turn: Turn, peer: Peer): void {
-  const { durable, durableLength, self } = turn.state;
+/**
+ * Offers all durable records, and pauses eager gossip. The peer could not store later records yet. If a front end is
+ * sending the next body to distant `holders`, anti-entropy makes the offer, after those holders have announced that body.
+ */
+export function offerAll(turn: Turn, peer: Peer, holders: readonly Name[] = []): void {
+  const { durable, durableLength, self, peers } = turn.state;
   peer.sentUpTo = durableLength;
   peer.transfers.offeredSeq = durable.get(self.origin);
-  offer(turn, peer, durable.value());
+  const isCrossing = [...peers.values()].some(
+    (other) => other !== peer && holders.includes(other.name) && isDistant(other),
+  );
+  if (!isCrossing || !isDistant(peer)) offer(turn, peer, durable.value());
 }
 
 /** Resumes eager gossip behind the last batch of a pull. Under load, the peer's report would always come too late. */

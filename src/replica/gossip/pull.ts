@@ -15,13 +15,19 @@ const LOOK_AGAIN_MS = 100;
 /** How often a replica repeats the announcement of its pulls. */
 const ANNOUNCE_MS = 2000;
 
+/** After its last batch, a neighbour needs this long to store and report the records. */
+const REPORT_MS = 500;
+
 export function onOffer(turn: Turn, { transfers }: Peer, upTo: VectorTimestamp): void {
   transfers.offer = transfers.offer?.merge(upTo) ?? upTo;
   pullOffers(turn);
 }
 
 export function onPulling(turn: Turn, { transfers }: Peer, upTo: VectorTimestamp): void {
-  transfers.pulling = upTo.size === 0 ? null : { upTo, untilMs: turn.nowMs + 2 * ANNOUNCE_MS };
+  const { pulling } = transfers;
+  if (upTo.size > 0) transfers.pulling = { upTo, untilMs: turn.nowMs + 2 * ANNOUNCE_MS };
+  else if (pulling !== null)
+    transfers.pulling = { upTo: pulling.upTo, untilMs: turn.nowMs + REPORT_MS };
   pullOffers(turn);
 }
 
@@ -110,6 +116,9 @@ const pullsAny = ({ transfers }: Peer, ranges: readonly MissingRange[]): boolean
 /** Announces the pulls from distant peers to all peers that lack those records too, and later their end. */
 function announcePulls(turn: Turn, peers: readonly Peer[]): void {
   let upTo = VectorTimestamp.zero;
+  // A body that a distant front end is sending counts like a pull.
+  for (const [origin, { seq }] of turn.state.missingBodies)
+    if (awaitsUpdate(turn, origin)) upTo = upTo.with(origin, seq);
   for (const peer of peers) {
     if (peer.transfers.pull === null || (peer.roundTripMs !== null && !isDistant(peer))) continue;
     for (const { origin, to } of wantedOf(turn, peer)) upTo = upTo.with(origin, to);
