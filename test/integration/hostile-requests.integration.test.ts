@@ -116,10 +116,10 @@ describe('hostile requests', function () {
       }
     });
 
-    it('end as TOO_LARGE if a fresh query would exceed 1,024 entries', async () => {
+    it('end as TOO_LARGE if a fresh query would exceed 2,048 entries', async () => {
       const prev = forgedTimestamp(LIMITS.timestampEntries);
       const query = { ...QUERY, prev, consistency: 'fresh', timeoutMs: TIMEOUT_MS } as const;
-      await expectFailure(query, 'TOO_LARGE', /more than 1024 entries together/);
+      await expectFailure(query, 'TOO_LARGE', /more than 2048 entries together/);
     });
 
     it('are limited for each connection, and dropped when it closes', async () => {
@@ -150,8 +150,11 @@ describe('hostile requests', function () {
       );
     });
 
-    it('end the connection if the timestamp has 1,025 entries', async () => {
-      const origins = Array.from({ length: 1025 }, (_, index) => `rm-1.x7~${index}`);
+    it('end the connection if the timestamp has 2,049 entries', async () => {
+      const origins = Array.from(
+        { length: LIMITS.timestampEntries + 1 },
+        (_, index) => `rm-1.x7~${index}`,
+      );
       const timestamp = origins.flatMap((_origin, index) => [index, 1]);
       for (const peer of [await asClient(), await asFrontend()]) {
         peer.sendParts(origins, [timestamp], []);

@@ -365,7 +365,10 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'D',
     about: 'a member that is retired at the limit of the log counts as lost',
     wrappers: [
-      wrap<typeof absence>('src/replica/members/absence.ts', { absencesWith: () => () => [] }),
+      wrap<typeof absence>('src/replica/members/absence.ts', {
+        absencesWith: () => () => [],
+        nextAbsences: () => () => null,
+      }),
     ],
     test: {
       file: 'test/world/cut-off-site.test.ts',

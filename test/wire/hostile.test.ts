@@ -168,7 +168,7 @@ describe('hostile bytes', () => {
     for (const name of names) expect(outcomeOf(pack([[name], [], []]))).to.equal('INVALID');
   });
 
-  it('may hold at most 1,024 entries in a timestamp', () => {
+  it('may hold at most 2,048 entries in a timestamp', () => {
     const most = LIMITS.timestampEntries;
     const acknowledged = (entries: number): Uint8Array =>
       pack([origins(entries), [timestampOf(entries)], [[31, [1, 0, [1, 0], 1]]]]);

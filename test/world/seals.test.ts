@@ -1,12 +1,15 @@
 /** Closing origins while some member is always away (rule D11). */
 
 import { expect } from 'chai';
+import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { between, cut, expectRest, mend } from './crowd.js';
 import { startWorld, type World } from './world.js';
 
 let world: World;
 let acknowledged: number;
+/** The replica that receives no records. */
+let starved: string | null;
 
 const originsAt = (name: string): string[] =>
   Object.keys(world.replica(name).driver?.report(false)['valueTS'] ?? {});
@@ -50,7 +53,15 @@ describe('the origins of earlier starts', function () {
   this.timeout(60_000);
   const { openOrigins } = LIMITS;
   beforeEach(async () => {
-    world = await startWorld({ frontends: 1 });
+    starved = null;
+    world = await startWorld({
+      frontends: 1,
+      wrapTransport: (host, transport) =>
+        new TappedTransport(transport, () => ({
+          onSend: () => true,
+          onReceive: (messages) => host !== starved || !messages.some((each) => 'records' in each),
+        })),
+    });
     acknowledged = 0;
   });
   afterEach(async () => {
@@ -85,6 +96,11 @@ describe('the origins of earlier starts', function () {
     expect(world.book.membership?.seals.all.map(({ final }) => final)).to.deep.equal([1, 1, 1, 1]);
     await world.until(world.crash('rm-1'));
     const id = world.replica('rm-3').memberId;
+    starved = 'rm-2';
+    await restart('rm-3');
+    await world.run(5000);
+    expect(world.membershipCounts.settled).to.equal(0);
+    starved = null;
     await restart('rm-3');
     await world.run(5000);
     expect(world.book.membership?.seals.all.map(({ final }) => final)).to.deep.equal([2]);
