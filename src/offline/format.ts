@@ -10,6 +10,7 @@ import {
   claimedOf,
   emptyStore,
   type Entry,
+  type EntryOf,
   frozen,
   pastOf,
   type PlainPast,
@@ -23,12 +24,27 @@ import {
 export const NEWEST_FORMAT = 3;
 
 /** Release 3ff2e899 reads format 1, and 0.2.0 format 2. Their tabs work until an entry needs more, and then ask for a reload. */
-export function formatOf(entry: Entry | Summary): StoreState['format'] {
+function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'summary') return entry.format ?? 1;
   if ('passes' in entry || (entry.kind === 'lost' && entry.runs?.[0] !== undefined)) return 3;
   if (entry.kind === 'report') return entry.attempts.some(({ kind }) => kind === 'void') ? 3 : 1;
   if (entry.kind === 'queue') return entry.mayOvertake === true ? 2 : 1;
   return ['wait', 'withdraw', 'retry', 'lost'].includes(entry.kind) ? 2 : 1;
+}
+
+/** Raises the store's format to that of an entry. */
+export function noteFormat(state: StoreState, entry: Entry): void {
+  const format = formatOf(entry);
+  if (format > state.format) state.format = format;
+}
+
+/** Whether the tab that queued an update cannot read the store, so that its call has rejected. */
+export function isFromOutdatedTab(
+  state: StoreState,
+  entry: EntryOf<'queue'> & Authorship,
+): boolean {
+  const { reads = entry.isFromOlderTab === true ? 1 : 2 } = entry;
+  return reads < state.format;
 }
 
 /** The fields that an earlier release omits. */

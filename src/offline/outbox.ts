@@ -21,12 +21,12 @@ import {
   sizeOf,
   type StoreState,
 } from './state.js';
+import { isFromOutdatedTab } from './format.js';
 
 /** Returns the id of the new update. */
 export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
   const { operation, args, timeMs, dependsOn, mayOvertake, edits } = entry;
-  const { reads = entry.isFromOlderTab === true ? 1 : 2 } = entry;
-  const isOrphan = reads < state.format || undefined;
+  const isOrphan = isFromOutdatedTab(state, entry) || undefined;
   const { session } = state;
   assert(session !== null, 'an update was queued before its store was opened');
   const n = ++state.n;

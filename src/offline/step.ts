@@ -13,7 +13,7 @@ import {
 } from './answers.js';
 import { forgetDone, listLost } from './done.js';
 import { dismiss, failAll, withdraw } from './failures.js';
-import { formatOf } from './format.js';
+import { noteFormat } from './format.js';
 import { onOlderTabWrote } from './logged-values.js';
 import { claim, eraseUpdates, queue, refuseLookup, report, setAside } from './outbox.js';
 import { retry } from './retry.js';
@@ -29,8 +29,7 @@ export function stepStore(
   predict: Predict,
 ): Applied {
   if (entry.isFromOlderTab === true) onOlderTabWrote(state);
-  const format = formatOf(entry);
-  if (format > state.format) state.format = format;
+  noteFormat(state, entry);
   switch (entry.kind) {
     case 'queue':
       return queue(state, entry);
