@@ -148,6 +148,8 @@ describe('the watches of different users', function () {
       const users = Array.from({ length: 12 }, (_, n) => `u${n}`);
       const screens = await screensOf(users, 'common');
       const texts = Array.from({ length: 100 }, (_, n) => `${100 + n}`.padEnd(900));
+      // On new links, a large update reaches the replicas at different times (rule A36).
+      for (const owner of ['a', 'b', 'c']) await write({ add: { [owner]: texts } });
       await write({ add: { all: texts } });
       expect(lastOf(screens)).to.deep.equal(users.map(() => texts));
       expect(runs).to.be.within(1, 4);

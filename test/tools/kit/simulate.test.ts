@@ -91,9 +91,9 @@ const workload: Workload<Board> = {
     ]),
 };
 
-/** The message with which it ends; fails when it finds nothing in two seeds. */
+/** Returns the message of the first failing seed. About every second seed shows a divergence. */
 async function storyOf(service: Board, used: Workload<Board> = workload): Promise<string> {
-  const outcome = await simulate(service, used, { seeds: 2 }).catch((error: unknown) => error);
+  const outcome = await simulate(service, used, { seeds: 8 }).catch((error: unknown) => error);
   if (!(outcome instanceof Error)) throw new Error(`found nothing: ${JSON.stringify(outcome)}`);
   return outcome.message;
 }
