@@ -132,7 +132,7 @@ function keepSuccessorsAbove(
       next.rank = { ...next.rank, least: shifted(state.stamp, number - n) };
 }
 
-/** Returns the stamps of a batch, up to the first update that would win over a later edit of the same thing. */
+/** Returns the stamps of a batch, up to the first update that would break the order among edits of the same thing. */
 export function stampsFor(
   state: StoreState,
   batch: readonly Pending[],
@@ -144,9 +144,10 @@ export function stampsFor(
   // The bound moves in steps, so that the updates which meet it keep their order among themselves.
   const oldest = { physicalMs: oldestMs - (oldestMs % HOUR_MS), logical: 0 };
   const stamps: Stamp[] = [];
+  const lateEdits = new Map<string | undefined, Stamp>();
   let last = { stamp: state.stamp, n: lowestOpen(state) - 1 };
   for (const pending of batch) {
-    const { n } = pending;
+    const { n, edits } = pending;
     const { least = oldest, most, hasRival } = rankOf(n, pending) ?? {};
     if (most === undefined) {
       last = { stamp: shifted(stampAfter(last.stamp, time), n - last.n - 1), n };
@@ -155,6 +156,10 @@ export function stampsFor(
     }
     const stamp = laterStamp(most, laterStamp(least, shifted(oldest, n)));
     if (hasRival === true && pending.isOvertaken === true && (isForced || stamp !== most)) break;
+    // A forced update has raised the earlier edit. Once that edit is done, it raises this update too.
+    const previous = lateEdits.get(edits);
+    if (previous !== undefined && compareStamps(stamp, previous) <= 0) break;
+    if (edits !== undefined) lateEdits.set(edits, stamp);
     stamps.push(stamp);
     last = { stamp: laterStamp(last.stamp, stamp), n: last.n };
   }

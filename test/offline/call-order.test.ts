@@ -63,6 +63,24 @@ describe("a user's last call", function () {
     });
   }
 
+  it('wins over an earlier edit that has waited for a forced update', () =>
+    Scene.play(async (scene) => {
+      const site = between(['fe-1', 'fe-2', 'rm-1'], ['rm-2', 'rm-3']);
+      cut(scene.world, site, 0);
+      await scene.world.pause(8000);
+      const tab = await scene.open({ options: { order: 'dependencies' } });
+      const { store } = tab;
+      const label = (text: string, options = {}) =>
+        store.update('label', { item: 'tea', label: text }, { edits: 'tea', ...options });
+      await label('first', { dependsOn: await store.update('ticket') });
+      await label('second');
+      await label('third');
+      await store.outcome(await store.update('sell', { item: 'milk' }));
+      mend(scene.world, site);
+      await scene.drained(tab);
+      expect([(await scene.item()).label, tab.failed]).to.deep.equal(['third', []]);
+    }));
+
   it('is ordered last among forced updates when the majority returns, and waits for the same edits', () =>
     Scene.play(async (scene) => {
       const site = between(['fe-1', 'fe-2', 'rm-1'], ['rm-2', 'rm-3']);
