@@ -29,6 +29,11 @@ export const STAMP_IS = "the update's stamp is";
 export const isStampAhead = ({ code, message }: Failure): boolean =>
   code === 'INVALID' && message.startsWith(STAMP_IS);
 
+/** A replica adds these words if the stamp fits its own clock, which it doubts (rule A31). Older front ends relay them. */
+export const TIME_IN_DOUBT = 'a time that may be behind';
+
+export const isTimeInDoubt = ({ message }: Failure): boolean => message.includes(TIME_IN_DOUBT);
+
 /** A front end that knows no primary explains the wait of a forced update with these words. */
 export const FORCED_NEEDS = 'a forced operation needs';
 

@@ -3,7 +3,13 @@
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import { errorOf } from '../client/link.js';
-import { isLackOfMajority, isLackOfRoom, isOutOfTurn, isStampAhead } from '../compat/wording.js';
+import {
+  isLackOfMajority,
+  isLackOfRoom,
+  isOutOfTurn,
+  isStampAhead,
+  isTimeInDoubt,
+} from '../compat/wording.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { durabilityOf, updateMessage } from '../wire/client-update.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
@@ -210,7 +216,7 @@ export class Delivery {
     const isTimely = (pending.body as Body).stamp.physicalMs <= clockMs + LIMITS.stampAheadMs;
     const isPremature =
       (this.#passes && attempt.hadNoEffect && pending.doubts === 1) ||
-      (isTimely && isStampAhead(attempt));
+      (isStampAhead(attempt) && (isTimely || isTimeInDoubt(attempt)));
     return isPremature ? { ...attempt, kind: 'interrupted' } : attempt;
   }
 

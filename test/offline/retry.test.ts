@@ -241,6 +241,28 @@ describe('a store whose cluster was restored', function () {
       3 * DAY_MS,
     ));
 
+  it('keeps a stamped update while a replica that has restarted alone doubts the date', () =>
+    acrossRestore(
+      [async (scene) => (await scene.client()).update('sell', TEA), takeBackup],
+      async (scene, device) => {
+        const { replicas, frontends } = scene.world;
+        const first = await scene.open({ device });
+        for (const host of replicas) host.freeze();
+        const id = await first.store.update('sell', TEA);
+        await scene.becomes('the attempt', () => first.sentUpdates.length > 0);
+        for (const host of [first, ...frontends, ...replicas]) await host.crash();
+        for (const host of [...replicas.slice(0, 1), ...frontends]) await host.start();
+        const tab = await scene.open({ device });
+        await scene.becomes('a reply', () => tab.sentUpdates.length + tab.failed.length > 1);
+        expect(tab.failed).to.deep.equal([]);
+        expect(tab.store.status.get().error?.message).to.contain('--max-downtime');
+        for (const host of replicas.slice(1)) await host.start();
+        expect(await tab.store.outcome(id)).to.include({ outcome: 'done' });
+        expect((await scene.item()).sold).to.equal(2);
+      },
+      21 * DAY_MS,
+    ));
+
   it('reports the losses from before a logout, of which it has kept no contents', () =>
     acrossRestore(
       [

@@ -6,10 +6,11 @@
  * record.
  */
 
+import { doubtedClockNote } from '../../base/doubted-clock.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import { STAMP_IS } from '../../compat/wording.js';
+import { STAMP_IS, TIME_IN_DOUBT } from '../../compat/wording.js';
 import {
   bodyOfAll,
   isGroup,
@@ -25,7 +26,7 @@ import { weightOf } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Objection, Offer } from '../interface/events.js';
 import { acknowledgeAt } from './acknowledge.js';
-import { trustedTime } from './clocks.js';
+import { clockDoubtedMs, trustedTime } from './clocks.js';
 import { whyOriginsAreFull } from './closed-origins.js';
 import { whyLogIsFull } from './compaction.js';
 import { afterPredecessor, lacksPredecessor } from './followers.js';
@@ -206,6 +207,9 @@ export function stampAhead(
   const isAhead = physicalMs > timeMs + LIMITS.stampAheadMs;
   if (!isAhead || physicalMs <= stampToExceed(state).physicalMs) return null;
   const ahead = Math.round((physicalMs - timeMs) / 1000);
+  const doubtedMs = clockDoubtedMs(state, nowMs);
+  if (physicalMs <= timeMs + doubtedMs + LIMITS.stampAheadMs)
+    return `${STAMP_IS} ${ahead} s ahead of ${TIME_IN_DOUBT}: ${doubtedClockNote(state.self.name, doubtedMs)}`;
   return `${STAMP_IS} ${ahead} s ahead of ${state.self.name}'s clock; correct the client's clock`;
 }
 
