@@ -16,6 +16,10 @@ interface Choice {
   readonly passes: boolean;
 }
 
+/** A stamped forced update may still be ordered, and would then undo a later edit (rule B4). */
+export const blocksEdits = ({ body, edits }: Pending): boolean =>
+  edits !== undefined && body?.isForced === true;
+
 /** Returns the oldest accepted update that no earlier update holds back, with its followers. */
 export function nextBatch(
   { pending, waiting }: StoreState,
@@ -34,8 +38,8 @@ export function nextBatch(
       passed.add(next.update.id);
       const reason = waiting.get(next.n);
       // A later edit may be the removal that makes room.
-      if (next.edits !== undefined && !passes && !(reason && isLackOfRoom(reason)))
-        edited.add(next.edits);
+      const isStalled = passes || (reason !== undefined && isLackOfRoom(reason));
+      if (next.edits !== undefined && (!isStalled || blocksEdits(next))) edited.add(next.edits);
       continue;
     }
     bytes += sizeOf(next.update);

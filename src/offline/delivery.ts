@@ -13,6 +13,7 @@ import {
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { durabilityOf, updateMessage } from '../wire/client-update.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
+import { blocksEdits } from './batches.js';
 import { BEHIND_RIVAL, stampsFor, SUPERSEDED } from './call-order.js';
 import { operationOf, seenIn, type TabContext } from './context.js';
 import { withReceipts } from './receipts.js';
@@ -88,6 +89,7 @@ export class Delivery {
     if (isForced && !isRetry && this.#followsForced()) return this.#wait(BEHIND_FORCED);
     // Another tab may have sent or settled an update meanwhile.
     if (!this.#batch.every((each) => this.#isUntouched(each))) return null;
+    if (!isRetry && this.#isBlocked()) return null;
     const bodies = isRetry ? this.#batch.map(() => null) : this.#bodiesOf(lookups, time, isForced);
     if (bodies.length > 0) return this.#claimAndSend(bodies, time.clockMs);
     return this.#first.rank?.hasRival === true
@@ -98,6 +100,13 @@ export class Delivery {
   #isUntouched({ n, claim, attempts }: Pending): boolean {
     const current = pendingWith(this.#context.journal.state, n);
     return current?.attempts === attempts && current.claim === claim;
+  }
+
+  /** Another sender may have stamped an earlier edit since this batch was chosen. */
+  #isBlocked(): boolean {
+    return claimedOf(this.#context.journal.state)
+      .filter(blocksEdits)
+      .some((other) => this.#batch.some(({ n, edits }) => n > other.n && edits === other.edits));
   }
 
   /** No stamp orders forced updates, so they overtake only a forced update that has an obstacle of its own. */

@@ -63,6 +63,27 @@ describe("a user's last call", function () {
     });
   }
 
+  for (const order of ['queue', 'dependencies'] as const) {
+    it(`stays behind a forced edit that lacks room and is in doubt (${order})`, () => {
+      const tuning = { quotaBytes: 1 };
+      async function editTwice(scene: Scene): Promise<void> {
+        const tab = await scene.open({ options: { order } });
+        const { store } = tab;
+        tab.change = (message) =>
+          message.kind === 'failed' ? { ...message, definite: false } : message;
+        await store.update('ticket', {}, { edits: 'seat' });
+        const second = await store.update('ticket', {}, { edits: 'seat' });
+        await scene.becomes('retries', () => tab.sentUpdates.length > 5);
+        expect(tab.sentUpdates.map(({ n }) => n)).not.to.include(2);
+        tuning.quotaBytes = 2 ** 30;
+        await scene.world.crash('rm-1');
+        await scene.world.startReplica('rm-1');
+        expect(await store.outcome(second)).to.include({ result: 2 });
+      }
+      return Scene.play(editTwice, { replicas: 1, frontends: 1, tuning });
+    });
+  }
+
   it('wins over an earlier edit that has waited for a forced update', () =>
     Scene.play(async (scene) => {
       const site = between(['fe-1', 'fe-2', 'rm-1'], ['rm-2', 'rm-3']);
