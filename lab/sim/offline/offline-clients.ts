@@ -129,8 +129,7 @@ export class OfflineClients {
     for (const { host } of this.#tabs) host.crash();
     const size = { replicas: 1 + this.#random.below(2), frontends: 1 };
     const tuning = { quotaBytes: this.#random.pick([1, LIMITS.quotaBytes]) };
-    // Raising the quota takes restarts, and a replica that restarts alone distrusts a jump of the time (rule A31).
-    const days = tuning.quotaBytes < LIMITS.quotaBytes ? 0 : this.#random.pick([0, 3, 21]);
+    const days = this.#random.pick([0, 3, 21]);
     const wallStartMs = lost.scheduler.wallMs() + days * DAY_MS;
     const world = lost.successor({
       seed: this.#plan.seed,
