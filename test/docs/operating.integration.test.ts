@@ -8,6 +8,7 @@ import initSqlJs from 'sql.js';
 import { LonePostgres } from '../../bench/beside/lone-postgres.js';
 import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { until } from '../../lab/processes/until.js';
+import { lagNotes } from '../../src/client/lag-notes.js';
 import { PostcodeSite } from '../integration/support/postcode-site.js';
 import { RealEtcd } from '../platform/discovery/real-etcd.js';
 import { blocks, filesIn, read, ROOT } from './pages.js';
@@ -251,6 +252,25 @@ describe('the operating pages (left out without one of their programs)', functio
   });
 
   describe('in all', () => {
+    it('show absent members as `status` does', () => {
+      const on = (time: string): number => Date.parse(`2026-03-${time}Z`);
+      const catchUp = { sinceMs: on('30T07:02'), received: 500_000 };
+      const peerLags = [
+        { name: 'rm-4', records: 702_113, oldestMs: on('14T10:20'), absentSinceMs: null, catchUp },
+        {
+          name: 'rm-5',
+          records: 1_190_022,
+          oldestMs: on('02T18:45'),
+          absentSinceMs: on('02T18:45'),
+        },
+      ];
+      const report = { peerLags, backlog: { bytes: 170 * 2 ** 20 } };
+      const members = [1, 2, 3, 4, 5].map((n) => ({ name: `rm-${n}`, ...(n <= 3 && report) }));
+      expect(block('monitoring', 'catching up').trim().split('\n')).to.deep.equal(
+        lagNotes(members as never),
+      );
+    });
+
     it('have no block that no test runs', () => {
       // certificates.integration.test.ts runs the blocks on TLS.
       expect([...unused].filter((each) => !each.includes('ca.pem'))).to.deep.equal([]);

@@ -58,7 +58,7 @@ describe('parts that are started in a cluster of hungry', function () {
     expect(await cluster.part('rm-1').end()).to.include({ exitStatus: 0 });
     cluster.part('rm-1').start();
     await until('the newest version everywhere', async () =>
-      (await reports()).every(({ clusterVersion }) => clusterVersion === 4),
+      (await reports()).every(({ clusterVersion }) => clusterVersion === 5),
     );
     const after = await cluster.agreed(...NAMES);
     expect(after.map(({ id }) => id)).to.deep.equal(before.map(({ id }) => id));
