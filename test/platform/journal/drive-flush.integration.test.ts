@@ -37,6 +37,8 @@ describe('a group that is acknowledged', () => {
   ] as const) {
     it(`has left the cache of the drive on ${system}`, async () => {
       const journal = await openLevelJournal({ folder, create: true });
+      // Creating the journal flushes its folder.
+      flushes = 0;
       Object.defineProperty(process, 'platform', { ...platform, value: system });
       for (const count of [1, 2]) {
         await journal.append(new Uint8Array(10));
