@@ -87,6 +87,8 @@ export const LIMITS = {
   logBytes: 256 * 1024 * 1024,
   /** Starts with updates that an absent member has not confirmed (rule D11). Beyond: OVERLOADED after a restart. */
   openOrigins: 1280,
+  /** Branches of a cluster (rule K1). Beyond: a further branch cannot join. */
+  branches: 50,
   /** Default size of the change feed's history. Beyond: the oldest is dropped. */
   historyBytes: 1024 * 1024 * 1024,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
@@ -194,6 +196,8 @@ export const LIMITS = {
   /** The random pause before a redial. Servers pause at most 200 ms in the first 5 s. */
   reconnectMinMs: 100,
   reconnectMaxMs: 2000,
+  /** The most by which a branch lengthens that pause in a long outage. */
+  branchRedialMs: 30_000,
   /** Output that a peer has not read. Beyond: closed. */
   bufferedBytes: 32 * 1024 * 1024,
   /** One slice of a frame between servers. Beyond: another slice. */

@@ -52,6 +52,7 @@ const CAPABILITIES = {
     groups: '3ff2e899', // A22
     backlog: 'next', // A38
     seals: 'next', // D11
+    branches: 'next', // K1
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 

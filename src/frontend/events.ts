@@ -102,5 +102,7 @@ export type FrontendEffect =
       readonly message: Updated | TrackedAnswer | Failed | Postponed | Restamp;
     }
   | { readonly kind: 'in-transit'; readonly client: LinkId }
+  /** A request at a branch needs connections to the members (rule K4). */
+  | { readonly kind: 'reach-members' }
   | { readonly kind: 'wake'; readonly atMs: number }
   | { readonly kind: 'trace'; readonly trace: Trace };

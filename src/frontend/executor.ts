@@ -7,6 +7,7 @@ import { NEAR_MS } from '../base/distance.js';
 import { orderedIn } from '../log/forced-log.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Query } from '../wire/messages.js';
+import { isAtBranch, isOwnBranch } from './branch.js';
 import { isWatched } from './query-groups.js';
 import { AUTO_PATIENCE_MS, isContent } from './quorum-read.js';
 import { isReliable } from './routing.js';
@@ -31,6 +32,11 @@ export function castOf(
   replicas: readonly Replica[],
   query: Query,
 ): Cast {
+  if (isAtBranch(turn.state))
+    return replicas.map((replica) => [
+      replica,
+      isOwnBranch(turn.state, replica) ? 'runs' : 'reports',
+    ]);
   const [first, second] = replicas;
   // If one answer is enough, the second replica is asked only to be faster than the first.
   const isRace = isContent(turn, pending) || readQuorum(turn.state) === 1;

@@ -7,6 +7,7 @@ import { compareNames } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { clusterSupports } from '../compat/capabilities.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { isOwnBranch } from './branch.js';
 import { candidates, UNTRIED } from './routing.js';
 import { canServe } from './sharing.js';
 import { type CausalCall, type CheckedUpdate, copiesWanted, type Replica } from './state.js';
@@ -35,7 +36,8 @@ export function groupsOf(turn: Turn, calls: readonly CausalCall[]): (readonly Ca
   if (calls.length === 1 || !clusterSupports(version, 'groups')) return calls.map((call) => [call]);
   let held = VectorTimestamp.zero;
   for (const replica of replicas.values())
-    if (canServe(turn, replica)) held = held.merge(replica.holds);
+    if (canServe(turn, replica) || isOwnBranch(turn.state, replica))
+      held = held.merge(replica.holds);
   const groups: Group[] = [];
   const open = new Map<string, Group>();
   let pair: Pair | null = null;

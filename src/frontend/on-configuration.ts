@@ -5,6 +5,7 @@
  */
 
 import { trace } from '../base/followed-requests.js';
+import { isOwnBranch } from './branch.js';
 import type { FrontendEvent } from './events.js';
 import { advanceForced } from './on-forced.js';
 import { advanceQuery, restartQuorumRead } from './on-query.js';
@@ -65,7 +66,8 @@ export function forgetAbsent({ known, replicas }: Pick<FrontendState, 'known' | 
 function forgetStrangers(state: FrontendState, pending: Pending): void {
   for (const name of [...pending.outstanding.keys()]) {
     const replica = state.replicas.get(name);
-    if (replica !== undefined && isMember(state, replica)) continue;
+    if (replica !== undefined && (isMember(state, replica) || isOwnBranch(state, replica)))
+      continue;
     pending.outstanding.delete(name);
     if (pending.kind !== 'query') pending.unknown = true;
   }

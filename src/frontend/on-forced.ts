@@ -11,6 +11,7 @@ import { asShown } from '../compat/stored-errors.js';
 import { isLater } from '../timestamp/ballot.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import type { Answer, ClientUpdate, Declined } from '../wire/messages.js';
+import { isAtBranch, ownBranchOf } from './branch.js';
 import { ASK_AGAIN_MS, awaited, candidates, forgiveDeclined, isSilent } from './routing.js';
 import { sendUpdate } from './send-update.js';
 import { askToHold, canServe } from './sharing.js';
@@ -61,7 +62,8 @@ export function advanceForced(turn: Turn, pending: PendingForced): void {
   if (pending.unconfirmed !== null) return confirmZones(turn, pending, pending.unconfirmed);
   const { state, nowMs } = turn;
   const primary = primaryOf(state, nowMs);
-  const isAsked = primary === null || pending.tried.has(primary.name);
+  // A branch forwards the update itself.
+  const isAsked = primary === null || isAtBranch(state) || pending.tried.has(primary.name);
   const missing = ASKED_AT_ONCE - awaited(state, pending, nowMs);
   if (missing > 0) askMore(turn, pending, missing);
   else if (!isAsked) askMore(turn, pending, 1);
@@ -125,13 +127,18 @@ export function onForcedAnswered(
   if (outcome.kind === 'refused') {
     return fail(turn, pending, 'REFUSED', asShown(outcome.message), true, timestamp);
   }
-  if (pending.request.durability !== 'two-zones' || mustSpanZones(turn.state, copies)) {
+  // The answer of a branch counts the branch among its copies.
+  const branch = ownBranchOf(turn.state);
+  if (
+    pending.request.durability !== 'two-zones' ||
+    mustSpanZones(turn.state, copies - branch.length)
+  ) {
     return succeed(turn, pending, replica.name, message);
   }
   pending.unconfirmed ??= {
     from: replica.name,
     answer: message,
-    holders: new Set(),
+    holders: new Set(branch),
     askAtMs: turn.nowMs,
   };
   advanceForced(turn, pending);

@@ -11,7 +11,8 @@
 
 import { ERROR_CODES, type ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import type { Answer, ClientQuery, Collected, Declined } from '../wire/messages.js';
+import type { Answer, ClientQuery, Collected, Consistency, Declined } from '../wire/messages.js';
+import { isAtBranch, reachMembers } from './branch.js';
 import { cancelOutstanding } from './cancels.js';
 import { isRunning } from './long-queries.js';
 import { awaitsRun, mostRunFirst } from './postponed.js';
@@ -48,9 +49,10 @@ import {
 import { currentId, noteAnswer, openCall, stopAsking, type Turn } from './turn.js';
 
 export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
+  if (request.consistency === 'fresh') reachMembers(turn);
   start(turn, {
     isCheck: false,
-    level: request.consistency,
+    level: levelAt(turn, request.consistency),
     acceptsOneCopy: request.acceptsOneCopy === true,
     startedAtMs: turn.nowMs,
     ...openCall(turn, 'query', client, request, turn.nowMs),
@@ -67,13 +69,17 @@ export function startCheck(
     isCheck: true,
     ordering,
     followers,
-    level: checkConsistency,
+    level: levelAt(turn, checkConsistency),
     // The outcome of a check does not enter the session's dependencies (rule A16).
     acceptsOneCopy: true,
     startedAtMs: turn.nowMs,
     ...openCall(turn, 'query', client, request, turn.nowMs),
   });
 }
+
+/** A branch waits for its link only if the client demands that (rule K4). */
+const levelAt = ({ state }: Turn, level: Consistency): Consistency =>
+  level === 'auto' && isAtBranch(state) ? 'causal' : level;
 
 function start(turn: Turn, call: ReadCall): void {
   if (mayShareGroup(call)) turn.state.newQueries.push(call);

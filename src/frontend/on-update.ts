@@ -18,6 +18,7 @@ import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Acknowledged, Declined } from '../wire/messages.js';
 import type { Name } from '../base/ids.js';
 import { asShown } from '../compat/stored-errors.js';
+import { isAtBranch, isOwnBranch, ownBranchOf, wantsMembers } from './branch.js';
 import { returnDeclined } from './bursts.js';
 import { groupsOf, mayDelayOthers } from './groups.js';
 import { noteWait } from './lag.js';
@@ -176,6 +177,7 @@ export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
   if (isOver(turn, pending)) return;
   const { durability, minCopies } = leadOf(pending);
+  if (isAtBranch(state)) return advanceAtBranch(turn, pending);
   if (durability === 'two-zones') return advanceAcrossZones(turn, pending);
   const wanted = copiesWanted(state);
   const copies = countCopies(turn, pending);
@@ -189,6 +191,47 @@ export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   if (holders(turn, pending).length >= Math.max(1, minCopies)) succeed(turn, pending);
   else if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
 }
+
+/**
+ * Asks the branch, and w members if the client wants more than one copy (rule K4). A fresh query misses an update that
+ * fewer members hold, so until then the branch's record is no second copy.
+ */
+function advanceAtBranch(turn: Turn, pending: PendingUpdate): void {
+  const { state, nowMs } = turn;
+  const lead = leadOf(pending);
+  if (isEnoughAtBranch(turn, pending)) return succeed(turn, pending);
+  const ranked = candidates(state, pending, lead.session, nowMs);
+  const members = ranked.filter((replica) => !isOwnBranch(state, replica));
+  const asked = [...pending.outstanding.keys()].filter(
+    (name) => !isOwnBranch(state, { name }) && isReliable(state, name, nowMs),
+  );
+  const missing = copiesWanted(state) - countCopies(turn, pending) - asked.length;
+  const further = members.slice(0, Math.max(0, missing));
+  if (further.length === 0 && lead.durability === 'two-zones')
+    further.push(
+      ...inFurtherZones(members, [
+        ...zonesWithCopy(turn, pending),
+        ...zonesOf(state, [...asked, ...ownBranchOf(state)]),
+      ]),
+    );
+  // The first holder gossips the body, so the branch comes last.
+  sendUpdate(turn, pending, [
+    ...further,
+    ...ranked.filter((replica) => isOwnBranch(state, replica)),
+  ]);
+  if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
+}
+
+function isEnoughAtBranch(turn: Turn, pending: PendingUpdate): boolean {
+  const lead = leadOf(pending);
+  if (ownCopyOf(turn, pending) === undefined) return false;
+  if (!wantsMembers(lead)) return true;
+  if (countCopies(turn, pending) < copiesWanted(turn.state)) return false;
+  return lead.durability !== 'two-zones' || zonesWithCopy(turn, pending).size >= ZONES_WANTED;
+}
+
+const ownCopyOf = ({ state }: Turn, { acknowledged }: PendingUpdate): Copy | undefined =>
+  [...acknowledged].find(([name]) => isOwnBranch(state, { name }));
 
 /** Keeps a replica asked in each of two zones, and never settles for fewer. */
 function advanceAcrossZones(turn: Turn, pending: PendingUpdate): void {
@@ -204,7 +247,7 @@ function advanceAcrossZones(turn: Turn, pending: PendingUpdate): void {
 const zonesWithCopy = (turn: Turn, pending: PendingUpdate): Set<string> =>
   zonesOf(
     turn.state,
-    copiesOf(turn, pending).map(([name]) => name),
+    (isAtBranch(turn.state) ? holders : copiesOf)(turn, pending).map(([name]) => name),
   );
 
 /** Whether an acknowledgement comes from a current member and carries the current epoch. */
@@ -235,6 +278,8 @@ const hasEarlierName = (one: Copy, other: Copy): boolean => one[0] < other[0];
  */
 function holders(turn: Turn, pending: PendingUpdate): Copy[] {
   const copies = copiesOf(turn, pending);
+  const own = isAtBranch(turn.state) ? ownCopyOf(turn, pending) : undefined;
+  if (own !== undefined) return copies.length < copiesWanted(turn.state) ? [own] : [own, ...copies];
   return copies.length > 0 ? copies : [...pending.acknowledged].slice(0, 1);
 }
 
@@ -355,7 +400,13 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
       hasExceptions = true;
       continue;
     }
-    const forms = second === undefined ? alone : addToForms(turn, pending, call, first, second);
+    // The first form stays complete at a branch, so that a cut blocks no session there.
+    const forms =
+      second === undefined
+        ? alone
+        : isAtBranch(turn.state)
+          ? ([first[1].timestamp, second[1].timestamp] as const)
+          : addToForms(turn, pending, call, first, second);
     if (forms === null) isHeldBack = true;
     else replyUpdated(turn, call, copies, forms);
   }

@@ -11,6 +11,7 @@ import { ERROR_CODES } from '../base/errors.js';
 import type { Name, SessionId } from '../base/ids.js';
 import { insertSorted } from '../base/insert-sorted.js';
 import { nonceOf } from '../base/session-owner.js';
+import { isAtBranch, isOwnBranch, mayBranchAsk } from './branch.js';
 import { type FrontendState, isMember, type Pending, type Replica } from './state.js';
 
 /** A replica that was silent for this long is sorted last, and not waited for alone (rules H). */
@@ -36,18 +37,20 @@ export function silenceAtMs(
 
 function mayBeAsked(
   state: FrontendState,
-  { tried }: Pick<Pending, 'tried'>,
+  pending: Pending | typeof UNTRIED,
   replica: Replica,
 ): boolean {
   if (replica.link === null || replica.status.value === 'OFFLINE') return false;
-  return !tried.has(replica.name) && isMember(state, replica);
+  if (pending?.tried.has(replica.name) === true) return false;
+  if (isAtBranch(state) && !mayBranchAsk(state, pending, replica)) return false;
+  return isMember(state, replica) || isOwnBranch(state, replica);
 }
 
 /** Stands for a request that no replica has been sent yet. */
-export const UNTRIED: Pick<Pending, 'tried'> = { tried: new Set() };
+export const UNTRIED = null;
 
 /** Whether any replica can still be asked in this round. */
-export function hasCandidate(state: FrontendState, pending: Pick<Pending, 'tried'>): boolean {
+export function hasCandidate(state: FrontendState, pending: Pending | typeof UNTRIED): boolean {
   for (const replica of state.replicas.values()) {
     if (mayBeAsked(state, pending, replica)) return true;
   }
@@ -57,7 +60,7 @@ export function hasCandidate(state: FrontendState, pending: Pick<Pending, 'tried
 /** Members that may be asked in this round, best first. `favourite` and the own replica lead their equals. */
 export function candidates(
   state: FrontendState,
-  pending: Pick<Pending, 'tried'>,
+  pending: Pending | typeof UNTRIED,
   session: SessionId,
   nowMs: number,
   favourite: Replica | null = null,

@@ -5,6 +5,7 @@
 
 import type { Name } from '../base/ids.js';
 import type { Answer, Collected } from '../wire/messages.js';
+import { isAtBranch } from './branch.js';
 import { isReliable } from './routing.js';
 import type { PendingQuery, Replica } from './state.js';
 import { currentId, noteAnswer, type Turn } from './turn.js';
@@ -30,6 +31,8 @@ export const isReady = ({ standbys, outstanding }: PendingQuery, name: Name): bo
 
 /** Returns the best ready standby. */
 export function readyStandby({ state, nowMs }: Turn, pending: PendingQuery): Replica | undefined {
+  // No member runs a query for a branch.
+  if (isAtBranch(state)) return undefined;
   for (const name of pending.standbys) {
     const replica = state.replicas.get(name);
     if (replica?.link != null && isReady(pending, name) && isReliable(state, name, nowMs))

@@ -42,6 +42,8 @@ export interface FrontendIdentity {
   readonly firstRequestId: number;
   /** The replica that shares this process, under `hearsay serve`. */
   readonly ownReplica?: string | undefined;
+  /** That replica is a branch (rule K4). @default false */
+  readonly isAtBranch?: boolean;
 }
 
 export interface FrontendTuning {

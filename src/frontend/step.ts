@@ -11,6 +11,7 @@ import { isSameBallot } from '../timestamp/ballot.js';
 import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import { putOff, takeDue } from './agenda.js';
+import { isAtBranch, reachMembers, wantsMembers } from './branch.js';
 import { cancelOutstanding, noLongerToCancel, sendCancels } from './cancels.js';
 import { advanceChains, dropChain, newChain, onClientUpdate, tickChains } from './chains.js';
 import type { FrontendEffect, FrontendEvent } from './events.js';
@@ -107,6 +108,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       break;
     case 'client-update':
       if (!admit(turn, event.client, event.request, UPDATES[event.ordering])) break;
+      if (wantsMembers(event.request)) reachMembers(turn);
       if (canMakeCopies(turn, event.client, event.request)) onClientUpdate(turn, event);
       break;
     case 'client-query':
@@ -167,7 +169,8 @@ function admit(
 /** Rejects an update that demands more copies or zones than the members offer, before it is sent. */
 function canMakeCopies(turn: Turn, client: LinkId, request: ClientUpdate): boolean {
   const { requestId, minCopies, durability, attempt } = request;
-  const members = turn.state.known?.configuration.members.length ?? minCopies;
+  const listed = turn.state.known?.configuration.members.length ?? minCopies;
+  const members = isAtBranch(turn.state) ? listed + 1 : listed;
   let message = durability === 'two-zones' ? whyNoTwoZones(turn.state) : null;
   if (minCopies > members)
     message = `there is only ${members} replica: it cannot make ${minCopies} copies; ask for 1`;

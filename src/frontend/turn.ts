@@ -9,6 +9,7 @@ import { LIMITS } from '../base/limits.js';
 import { numberOf } from '../log/record.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { ClientUpdate, Declined, Failed, Trace } from '../wire/messages.js';
+import { isAtBranch } from './branch.js';
 import type { FrontendEffect } from './events.js';
 import { ASK_AGAIN_MS, isSilent } from './routing.js';
 import {
@@ -235,6 +236,13 @@ export function hedgeAfterMs(state: FrontendState): number {
 /** Names the unreachable and silent replicas, for error messages. */
 export function describeReach({ state, nowMs }: Pick<Turn, 'state' | 'nowMs'>): string {
   if (state.known === null) return 'no replica has reported the members yet';
+  if (isAtBranch(state) && state.replicaByLink.size <= 1) {
+    const { ownReplica } = state.self;
+    const [own] = state.replicaByLink.values();
+    if (own === undefined) return `the branch ${ownReplica} is not ready`;
+    if (own.primary === null)
+      return `the branch ${ownReplica} has no link to a majority of the voting members`;
+  }
   const all = [...state.replicas.values()].filter((replica) => isListed(state, replica));
   all.sort((one, other) => compareNames(one.name, other.name));
   const away = all.flatMap((replica) => {

@@ -5,6 +5,7 @@ import { orderedIn } from '../log/forced-log.js';
 import { isSameBallot } from '../timestamp/ballot.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import type { Answer } from '../wire/messages.js';
+import { ownBranchOf } from './branch.js';
 import type { FrontendState, Replica } from './state.js';
 
 export const ZONES_WANTED = 2;
@@ -39,7 +40,7 @@ export function whyNoTwoZones(state: FrontendState): string | null {
   const names = memberNames(state);
   if (names.length === 0 || names.some((name) => state.replicas.get(name)?.link == null))
     return null;
-  const [only, second] = zonesOf(state, names);
+  const [only, second] = zonesOf(state, [...names, ...ownBranchOf(state)]);
   if (second !== undefined) return null;
   const found = only === undefined ? 'no replica has a zone' : `the only zone is ${only}`;
   return `the update needs copies in two zones, but ${found}; start the replicas with --zone NAME`;

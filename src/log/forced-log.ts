@@ -16,7 +16,7 @@ import { isReservedOrigin, type MemberId, type Origin } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { type Ballot, compareBallots, isLater, ZERO_BALLOT } from '../timestamp/ballot.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { MembershipChange } from './membership.js';
+import { type MembershipChange, replicasIn } from './membership.js';
 import type { UpdateBody } from './record.js';
 import { weightOf, weightOfPast } from './update-log.js';
 
@@ -210,14 +210,14 @@ export class ForcedLog {
     return compareBallots(this.#view, this.#lnv) === 0;
   }
 
-  /** The last entry that is an update, committed or not; 0 = none. */
+  /** The last entry that timestamps count, committed or not; 0 = none. */
   get lastUpdate(): number {
     return this.lastUpdateUpTo(this.op);
   }
 
-  /** The last update among the entries up to `seq`; 0 = none. */
+  /** The same among the entries up to `seq`. */
   lastUpdateUpTo(seq: number): number {
-    for (let at = seq; at > this.#base; at--) if (this.at(at)?.kind === 'update') return at;
+    for (let at = seq; at > this.#base; at--) if (isCounted(this.at(at))) return at;
     return this.#baseUpdate;
   }
 
@@ -332,7 +332,28 @@ export function asManyAsFit(
 }
 
 export const weightOfEntry = (entry: ForcedEntry): number =>
-  entry.kind === 'update' ? weightOf(entry.body) + weightOfPast(entry.prev) : 0;
+  weightOfPast(entry.prev) +
+  (entry.kind === 'update'
+    ? weightOf(entry.body)
+    : entry.kind === 'change'
+      ? weightOfChange(entry.change)
+      : 0);
+
+/** A name with its count or address. */
+const NAME_WEIGHT = 48;
+
+/** An estimate. The restarts of branches make thousands of changes, which must not travel as one message. */
+function weightOfChange(change: MembershipChange): number {
+  const cut = 'cut' in change ? change.cut.size : 0;
+  const replicas = 'configuration' in change ? replicasIn(change.configuration).length : 0;
+  return NAME_WEIGHT * (2 + cut + replicas);
+}
 
 export const bodiesIn = (entries: readonly ForcedEntry[]): UpdateBody[] =>
   entries.flatMap((entry) => (entry.kind === 'update' ? [entry.body] : []));
+
+/** Whether timestamps count an entry: an update, or a drop in a cluster with branches (rule K6). */
+export const isCounted = (entry: ForcedEntry | undefined): boolean =>
+  entry?.kind === 'change'
+    ? entry.change.kind === 'drop' && entry.change.seq !== undefined
+    : entry?.kind === 'update';

@@ -34,6 +34,8 @@ export interface Configuration {
   readonly version: number;
   /** Omitted if there are none. */
   readonly absent?: readonly Absence[];
+  /** The replicas that only dial out, and count in no quorum (rules K). Omitted if the cluster never had one. */
+  readonly branches?: readonly MemberId[];
 }
 
 /** An identity that was retired while it was silent, and whose updates the cluster awaits (rule D10). */
@@ -60,8 +62,11 @@ export type MembershipChange =
     }
   /** Adds seals and confirmations (rule D11). `version` is a cluster version that every member can run. */
   | ({ readonly kind: 'seal'; readonly version: number } & KeptSeals)
-  /** Removes origins from timestamps, because every member holds all their records. */
-  | { readonly kind: 'drop'; readonly origins: readonly Origin[] }
+  /**
+   * Removes origins from timestamps, because every member holds all their records. With branches, `seq` is the position
+   * of the entry, which timestamps name in place of the origins (rule K6).
+   */
+  | { readonly kind: 'drop'; readonly origins: readonly Origin[]; readonly seq?: number }
   /**
    * Starts the next generation with one survivor, after an operator has declared a majority lost (rules F).
    * Timestamps count later entries under a new origin.
@@ -103,6 +108,8 @@ export interface KeptMembership {
   readonly plan: string;
   /** Omitted if there are none. */
   readonly seals?: KeptSeals;
+  /** The entry that has dropped an origin, if a branch may lack the records. Omitted if there are none. */
+  readonly droppedAt?: readonly (readonly [Origin, number])[];
 }
 
 /** A received timestamp, adjusted for closed origins. */
@@ -120,6 +127,7 @@ export class Membership {
   #cut: VectorTimestamp;
   readonly #settled: Map<Origin, Settlement>;
   readonly #dropped: Map<Origin, number>;
+  readonly #droppedAt: Map<Origin, number>;
   /** Retired identities, each with the cut of its settlement or of the end of its absence. */
   readonly #retired: Map<MemberId, VectorTimestamp>;
   readonly #generations: number[];
@@ -136,6 +144,7 @@ export class Membership {
     this.#cut = kept.cut;
     this.#settled = new Map(kept.settled);
     this.#dropped = new Map(kept.dropped.map(({ origin, final }) => [origin, final]));
+    this.#droppedAt = new Map(kept.droppedAt);
     this.#retired = new Map(kept.retired);
     this.#generations = [...kept.generations];
     this.#plan = kept.plan;
@@ -186,6 +195,24 @@ export class Membership {
   /** The final counts of origins that were removed from timestamps. */
   get dropped(): ReadonlyMap<Origin, number> {
     return this.#dropped;
+  }
+
+  /** Whether a replica may lack records of a dropped origin, if it holds the forced log up to `ordered` (rule K6). */
+  mayLack(origin: Origin, ordered: number): boolean {
+    return ordered < (this.#droppedAt.get(origin) ?? 0);
+  }
+
+  /** Returns the final counts of the origins that the entries after `ordered`, up to `last`, have dropped (rule K6). */
+  droppedAfter(ordered: number, last = Number.POSITIVE_INFINITY): Final[] {
+    const finals: Final[] = [];
+    for (const [origin, seq] of this.#droppedAt) {
+      if (ordered < seq && seq <= last) finals.push({ origin, final: this.finalOf(origin) ?? 0 });
+    }
+    return finals;
+  }
+
+  isBranch(id: MemberId | null): boolean {
+    return id !== null && this.#configuration.branches?.includes(id) === true;
   }
 
   /** Recovery generation: 0 until a majority was lost for good (rules F). */
@@ -327,6 +354,7 @@ export class Membership {
           assert(settlement !== undefined, 'only what is settled leaves the timestamps');
           this.#settled.delete(origin);
           this.#dropped.set(origin, settlement.final);
+          if (change.seq !== undefined) this.#droppedAt.set(origin, change.seq);
         }
         break;
       case 'recover':
@@ -411,6 +439,7 @@ export class Membership {
       generations: this.#generations,
       plan: this.#plan,
       ...(this.#seals.all.length > 0 && { seals: this.#seals.kept() }),
+      ...(this.#droppedAt.size > 0 && { droppedAt: [...this.#droppedAt] }),
     };
   }
 }
@@ -430,6 +459,16 @@ export const founded = (members: readonly Member[], version: number): KeptMember
 
 /** `!g`: counts the forced operations of recovery generation g (rules F). */
 const orderOf = (generation: number): Origin => `!${generation}` as Origin;
+
+/** Returns the branches in the form of members. They have no address, because no process dials a branch. */
+export const branchesIn = ({ branches = [] }: Configuration): Member[] =>
+  branches.map((id) => ({ name: nameOf(id), id, address: '' }));
+
+/** Returns all replicas that accept updates: the members and the branches. */
+export const replicasIn = (configuration: Configuration): readonly Member[] =>
+  configuration.branches === undefined
+    ? configuration.members
+    : [...configuration.members, ...branchesIn(configuration)];
 
 /** w: copies that make an update durable (docs/internals/rules.md). */
 export const copiesIn = ({ members }: Configuration): number => Math.min(2, members.length);

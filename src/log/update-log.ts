@@ -71,8 +71,13 @@ interface OriginRecords {
   compacted: number;
   /** The positions of the remaining records. Record s has the index s - compacted - 1. */
   readonly positions: number[];
-  /** The origin has left the timestamps, so its records are never sent again (rule D9). */
+  /** The origin has left the timestamps, so only a branch can lack its records (rules D9, K6). */
   isForgotten: boolean;
+}
+
+/** What a replica holds. It holds all records of a forgotten origin, unless `mayLack` is true. */
+export interface Holding extends TimestampView {
+  mayLack?(origin: Origin): boolean;
 }
 
 export class UpdateLog {
@@ -226,10 +231,10 @@ export class UpdateLog {
   }
 
   /** The first position that `known` does not cover; `length` when it covers all that is here. */
-  firstUncovered(known: TimestampView): number {
+  firstUncovered(known: Holding): number {
     let first = this.length;
     for (const [origin, { compacted, positions, isForgotten }] of this.#origins) {
-      if (isForgotten) continue;
+      if (isForgotten && known.mayLack?.(origin) !== true) continue;
       const position = positions[Math.max(known.get(origin) - compacted, 0)];
       if (position !== undefined && position < first) first = position;
     }
@@ -252,7 +257,7 @@ export class UpdateLog {
       seen.add(origin);
       const records = this.#origins.get(origin);
       // The receiver could not store records that follow a gap.
-      if (records === undefined || records.isForgotten || from <= records.compacted) continue;
+      if (records === undefined || from <= records.compacted) continue;
       const { compacted, positions } = records;
       const last = Math.min(to, compacted + positions.length, from + most - 1);
       for (let seq = from; seq <= last; seq++) {

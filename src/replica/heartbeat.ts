@@ -5,6 +5,14 @@
 
 import { isSame } from '../base/same-values.js';
 import type { Heartbeat } from '../wire/messages.js';
+import {
+  branchFieldsFor,
+  chooseRelay,
+  isHeartbeatDue,
+  onBranchHeartbeat,
+  takeOwedReports,
+} from './branch-links.js';
+import { isBranch, isBranchLink, isBranchPeer, linksAmongMembers } from './gossip/branches.js';
 import type { LinkId } from './interface/events.js';
 import { trustedTime, wallAt } from './gossip/clocks.js';
 import { absentLaggard, isLogOverflowing } from './gossip/compaction.js';
@@ -35,8 +43,9 @@ function heartbeatFor(turn: ReplicaTurn, link: LinkId): Heartbeat {
     floorMs: promisedFloor(state),
     promises: state.forced.durable.promises,
     isLogOverflowing: isLogOverflowing(state),
-    confirmedSeq: state.frontends.has(link) ? 0 : confirmedSeq(state),
+    confirmedSeq: state.frontends.has(link) || isBranch(state) ? 0 : confirmedSeq(state),
     ...(laggard === undefined ? {} : { absentLaggard: laggard }),
+    ...branchFieldsFor(state, state.peerByLink.get(link)),
   };
 }
 
@@ -44,18 +53,23 @@ export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
   const { state } = turn;
   const heartbeat = heartbeatFor(turn, link);
   state.lastHeartbeats.set(link, heartbeat);
+  const peer = state.peerByLink.get(link);
+  if (peer !== undefined) peer.branchLink.heartbeatAtMs = turn.nowMs;
   send(turn, link, heartbeat);
   const latest = stampToExceed(state);
   if (state.stampHearers.has(link)) send(turn, link, { kind: 'applied', latest });
 }
 
-const linksOf = ({ frontends, peerByLink }: ReplicaState): LinkId[] => [
-  ...frontends.keys(),
-  ...peerByLink.keys(),
-];
-
 export function heartbeatAll(turn: ReplicaTurn): void {
-  for (const link of linksOf(turn.state)) sendHeartbeat(turn, link);
+  const { frontends, peerByLink } = turn.state;
+  for (const link of [...frontends.keys(), ...peerByLink.keys()]) sendHeartbeat(turn, link);
+}
+
+/** Sends a branch's news at once: another relay, or the end of a pull (rule K3). */
+export function heartbeatAsBranch(turn: ReplicaTurn): void {
+  if (!isBranch(turn.state)) return;
+  for (const { link } of new Set([...chooseRelay(turn), ...takeOwedReports(turn.state)]))
+    if (link !== null) sendHeartbeat(turn, link);
 }
 
 /** Gossip this recent has reported the sender's timestamp. */
@@ -87,9 +101,11 @@ export function heartbeatWhenDue(turn: ReplicaTurn): boolean {
     const isUrgent = isAwaited(turn);
     const isQuiet = news === state.toldNews && !isUrgent;
     const isForAll = isUrgent || nowMs + HEARTBEAT_MS > state.heartbeatAllAtMs;
-    const links = linksOf(state);
+    const links = [...state.frontends.keys(), ...linksAmongMembers(state)];
     const receivers = isForAll ? links : links.filter((link) => hasNewsFor(turn, link));
     for (const link of receivers) sendHeartbeat(turn, link);
+    for (const [link, peer] of state.peerByLink)
+      if (isBranchLink(state, peer) && isHeartbeatDue(turn, peer)) sendHeartbeat(turn, link);
     if (receivers.length === links.length)
       state.heartbeatAllAtMs = isQuiet ? quietUntil(turn) : nowMs + QUIET_HEARTBEAT_MS;
     state.toldNews = news;
@@ -121,10 +137,13 @@ function isAwaited(turn: ReplicaTurn): boolean {
   const { state, nowMs } = turn;
   const { membership, label, peers, status } = state;
   if (status.value !== 'ACTIVE') return true;
+  if (isBranch(state)) return false;
   if (!isMember(state) || !label.isStartGranted || !membership.isActivated) return true;
   const primary = primaryHeard(turn);
   if (primary === null) return true;
-  return [...peers.values()].some(({ name, link, heardAtMs, joins }) => {
+  return [...peers.values()].some((peer) => {
+    const { name, link, heardAtMs, joins } = peer;
+    if (isBranchPeer(state, peer)) return false;
     if (link === null) return name === primary;
     if (nowMs - heardAtMs > LATE_MS) return true;
     return joins !== null && !isMemberIn(state, membership.configuration, name);
@@ -163,4 +182,5 @@ export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartb
   hearConfirmation(turn, peer, message.confirmedSeq ?? 0);
   if (peer.joins !== null) turn.state.proposals.isDue = true;
   onStanding(turn, peer, message);
+  if (isBranchLink(turn.state, peer)) onBranchHeartbeat(turn, peer, message);
 }

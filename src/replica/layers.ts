@@ -8,11 +8,13 @@ import { unreachable } from '../base/assert.js';
 import { NOW } from '../base/operation-description.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
 import type { Fetched } from '../wire/messages.js';
+import { summariseBranches } from './gossip/branch-summary.js';
+import { isBranch } from './gossip/branches.js';
 import type { ReplicaEvent } from './interface/events.js';
 import { acknowledgeFrom } from './gossip/acknowledge.js';
 import { compactRecords } from './gossip/compaction.js';
 import { updateCounted } from './gossip/counted.js';
-import { retryFetches } from './gossip/fetch.js';
+import { fetchMissing, retryFetches } from './gossip/fetch.js';
 import {
   acknowledgeGossip,
   antiEntropy,
@@ -37,6 +39,7 @@ import { cancelWaiting, expireWaiting } from './gossip/waiting.js';
 import {
   endQuiet,
   heartbeatAll,
+  heartbeatAsBranch,
   heartbeatOnNews,
   heartbeatWhenDue,
   onHeartbeat,
@@ -133,10 +136,14 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     case 'common-version':
       state.proposals.commonVersion = event.version;
       return;
+    case 'outdated':
+      state.branches.outdated = event.reason;
+      return heartbeatAll(turn);
     case 'resubmit':
       return resubmit(turn, event.records, event.hasMore);
     case 'clock':
       onOwnClock(turn, event.wallMs);
+      summariseBranches(state);
       return compact(turn);
     case 'snapshot-saved': {
       const { compaction, forced } = state;
@@ -174,7 +181,11 @@ export function isAboutRecords(event: ReplicaEvent): boolean {
   if (event.kind === 'update') return event.ordering === 'causal';
   if (event.kind === 'group' || event.kind === 'flow') return true;
   if (event.kind === 'durable') return event.transitions === 0;
-  return event.kind === 'message' && ABOUT_RECORDS.has(event.message.kind);
+  if (event.kind !== 'message') return false;
+  const { message } = event;
+  return (
+    ABOUT_RECORDS.has(message.kind) && (message.kind !== 'gossip' || message.entries === undefined)
+  );
 }
 
 /**
@@ -204,6 +215,7 @@ export function advance(turn: ReplicaTurn, executedBefore: number | null = null)
     // Repeat after progress. A new record may have the body that a waiting alias lacks, and a committed entry may
     // execute. A start that was just granted may vote and acknowledge entries.
   } while (state.log.length > length || state.forced.log.commit > commit || state.label !== label);
+  heartbeatAsBranch(turn);
   tellNewsSoon(turn);
   for (const peer of state.peers.values()) acknowledgeGossip(turn, peer);
 }
@@ -242,6 +254,17 @@ function storeFetchedEntries(turn: ReplicaTurn, entries: Fetched['entries']): vo
     followLog(turn);
     storeReady(turn);
   }
+}
+
+/** How long a branch fetches relayed entries that it could not store. The heartbeats repair the rest. */
+const FETCH_FOR_MS = 2000;
+
+function storeRelayedEntries(turn: ReplicaTurn, entries: Fetched['entries']): void {
+  storeFetchedEntries(turn, entries);
+  const { membership, forced } = turn.state;
+  const [from, to] = [forced.log.commit + 1, entries.at(-1)?.seq ?? 0];
+  if (from <= to)
+    fetchMissing(turn, [{ origin: membership.order, from, to }], turn.nowMs + FETCH_FOR_MS);
 }
 
 function compact(turn: ReplicaTurn): void {
@@ -297,10 +320,13 @@ type PeerMessage = Exclude<
 function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage): void {
   switch (message.kind) {
     case 'gossip':
-      return onGossip(turn, peer, message);
+      onGossip(turn, peer, message);
+      if (message.entries !== undefined) storeRelayedEntries(turn, message.entries);
+      return;
     case 'gossip-acknowledged':
       return onGossipAcknowledged(turn, peer, message);
     case 'offer':
+      if (isBranch(turn.state)) peer.branchLink.owedReport = message.upTo;
       return onOffer(turn, peer, message.upTo);
     case 'pulling':
       return onPulling(turn, peer, message.upTo);

@@ -2,6 +2,8 @@
 
 import { trace } from '../base/followed-requests.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { newBranchLink } from './gossip/branch-state.js';
+import { isBranch, isBranchLink } from './gossip/branches.js';
 import type { Counterpart, LinkId } from './interface/events.js';
 import { updateCounted } from './gossip/counted.js';
 import { refetchFrom, retryFetches } from './gossip/fetch.js';
@@ -20,7 +22,7 @@ import { tellGivenUp } from './members/release.js';
 import type { MemberPeer } from './members/state.js';
 import { tellConfiguration } from './members/tell.js';
 import { askPeer, forgetVotesOf } from './order/election.js';
-import { dropAskersOf } from './order/pending.js';
+import { dropAskersOf, readyAll } from './order/pending.js';
 import { onPrimaryGone, probePrimary } from './order/failure-detector.js';
 import type { ReplicaTurn } from './state.js';
 
@@ -33,7 +35,11 @@ export function onLinkUp(
   const { state } = turn;
   if (counterpart.role === 'frontend') {
     const { name, address, stamps } = counterpart;
-    state.frontends.set(link, { name, address });
+    state.frontends.set(link, {
+      name,
+      address,
+      ...(counterpart.isAtBranch === true && { isAtBranch: true }),
+    });
     if (stamps === true) state.stampHearers.add(link);
     if (counterpart.staysInFirstEpoch === true) state.forming.outdatedFrontends.set(link, name);
     state.telling.frontendChanges++;
@@ -76,6 +82,8 @@ export function onLinkUp(
   peer.versions = counterpart.versions;
   peer.confirmedSeq = 0;
   peer.joins = counterpart.joins;
+  peer.branch = counterpart.branch;
+  peer.branchLink = newBranchLink();
   // This may lower the timestamp, because the peer may have lost its disk (rule A11).
   peer.timestamp = counterpart.replicaTimestamp;
   peer.covered = VectorTimestamp.zero;
@@ -98,7 +106,7 @@ export function onLinkUp(
   endQuiet(turn);
   tellGivenUp(turn, link);
   askPeer(turn, peer);
-  startOver(turn, peer, state.durableLength);
+  if (!isBranchLink(state, peer)) startOver(turn, peer, state.durableLength);
   updateCounted(turn);
   gossipToAll(turn);
   retryFetches(turn);
@@ -126,6 +134,11 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
   peer.owedSerial = null;
   trace(turn, () => ({ event: 'disconnected', to: peer.name }));
   peer.transfers = noTransfers();
+  peer.branchLink = newBranchLink();
+  if (isBranch(state)) {
+    peer.standing = null;
+    readyAll(turn);
+  }
   tendPulls(turn);
   refetchFrom(turn, peer.name);
   probePrimary(turn);

@@ -2,8 +2,9 @@
 
 import type { ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
+import { isBranchPeer } from './gossip/branches.js';
 import type { LinkId } from './interface/events.js';
-import { isMember } from './gossip/label.js';
+import { isListed } from './gossip/label.js';
 import { send } from './gossip/turn.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';
 
@@ -19,9 +20,12 @@ export const isBusy = (state: ReplicaState): boolean =>
   queueLength(state) > 0 || state.forced.handover !== null || isOnlyHolder(state);
 
 /** Whether no other reachable member holds all that this replica accepted. */
-function isOnlyHolder({ self, gossip, durable, peers }: ReplicaState): boolean {
+function isOnlyHolder(state: ReplicaState): boolean {
+  const { self, gossip, durable, peers } = state;
   if (gossip === 'off') return false;
-  const reached = [...peers.values()].filter(({ link }) => link !== null);
+  const reached = [...peers.values()].filter(
+    (peer) => peer.link !== null && !isBranchPeer(state, peer),
+  );
   const own = durable.get(self.origin);
   return reached.length > 0 && !reached.some(({ timestamp }) => timestamp.get(self.origin) >= own);
 }
@@ -47,7 +51,7 @@ function refusalOf(
   what: 'query' | 'update',
 ): { readonly code: ErrorCode; readonly message: string } | null {
   const { self, status } = state;
-  if (!isMember(state)) {
+  if (!isListed(state)) {
     return {
       code: 'UNAVAILABLE',
       message: `${self.name} is not a member of the cluster, or is still joining`,

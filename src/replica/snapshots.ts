@@ -62,7 +62,7 @@ export function snapshotForJoiner(state: ReplicaState): SnapshotState {
   };
 }
 
-/** Omits absences (rule D10), seals (D11) and bodies. A restore discards them, and earlier builds may not decode them. */
+/** Omits absences (rule D10), seals (D11), branches (K) and bodies. A restore discards them, and earlier builds may not decode them. */
 export function snapshotForBackup(state: ReplicaState): SnapshotState {
   const { membership, forced, log, ...rest } = snapshotForJoiner(state);
   return {
@@ -78,17 +78,20 @@ export function snapshotForBackup(state: ReplicaState): SnapshotState {
 }
 
 function withoutSeals(membership: KeptMembership): KeptMembership {
-  const { seals: _, ...rest } = membership;
+  const { seals: _, droppedAt: __, ...rest } = membership;
   return rest;
 }
 
 function withoutAbsences(configuration: Configuration): Configuration {
-  const { absent: _, ...rest } = configuration;
+  const { absent: _, branches: __, ...rest } = configuration;
   return rest;
 }
 
 function entryWithoutAbsences(entry: ForcedEntry): ForcedEntry {
-  if (entry.kind !== 'change' || !('configuration' in entry.change)) return entry;
+  if (entry.kind !== 'change') return entry;
+  if (entry.change.kind === 'drop')
+    return { ...entry, change: { kind: 'drop', origins: entry.change.origins } };
+  if (!('configuration' in entry.change)) return entry;
   const configuration = withoutAbsences(entry.change.configuration);
   return { ...entry, change: { ...entry.change, configuration } };
 }

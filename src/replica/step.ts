@@ -5,6 +5,7 @@
  */
 
 import { assert } from '../base/assert.js';
+import type { MemberId } from '../base/ids.js';
 import type { Random } from '../base/random.js';
 import type { ForcedTransition } from '../log/forced-log.js';
 import { isAlias, type LogRecord, type TravellingRecord } from '../log/record.js';
@@ -40,6 +41,8 @@ export interface Recovered {
   readonly willResubmit?: boolean;
   /** The driver handles the effect `stand-in` (rule D12). @default false */
   readonly mayStandIn?: boolean;
+  /** The peers' last reports that an earlier start had covered. @default none */
+  readonly reports?: ReadonlyMap<MemberId, VectorTimestamp>;
 }
 
 /** Brings a replica back from its disk: the effects execute what the snapshot does not hold. */
@@ -54,6 +57,7 @@ export function startReplica(
   Object.assign(state.backlog, recovered.backlog);
   state.mustRecover = recovered.mustRecover;
   state.ending.mayStandIn = recovered.mayStandIn === true;
+  if (recovered.reports !== undefined) state.branches.storedReports = recovered.reports;
   if (recovered.willResubmit === true)
     state.compaction.resubmittedLength = Number.POSITIVE_INFINITY;
   for (const travelling of recovered.records) {
@@ -100,7 +104,8 @@ export function step(state: ReplicaState, event: ReplicaEvent): ReplicaEffect[] 
  */
 function haltWhereAlone({ state, effects }: ReplicaTurn): void {
   const { membership, self } = state;
-  if (membership.isForming || membership.configuration.members.length > 1) return;
+  const hasPeers = membership.configuration.members.length > 1 || self.branch !== undefined;
+  if (membership.isForming || hasPeers) return;
   const message =
     `the journal of ${self.name} is damaged, and what is left of it knows of no other member: put the data ` +
     'directory back from a copy if there never was one, or move it away, so that the replica rejoins the cluster; both lose the updates that only this directory holds';

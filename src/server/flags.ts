@@ -353,7 +353,9 @@ export function locatesCluster(given: Given): boolean {
   );
   if (first === undefined) return false;
   forbid(given, first, others, 'use one way to find the cluster');
-  if (String(given.get(first)).includes('wss://') && !given.has('--tls-cert')) {
+  // A branch only dials, so it needs no certificate of its own.
+  const hasTls = given.has('--tls-cert') || given.has('--branch');
+  if (String(given.get(first)).includes('wss://') && !hasTls) {
     throw usageError(`${first} names a wss:// address, and TLS needs --tls-cert and --tls-key`);
   }
   return true;

@@ -124,6 +124,8 @@ const frontend = z.object({
   moves: z.boolean().optional(),
   /** The cluster's clock in ms since 1970, if known. Sessions base their stamps on it. */
   clockMs: whole.optional(),
+  /** The front end belongs to a branch, so clients of other sites cannot reach it (rule K4). */
+  isAtBranch: z.boolean().optional(),
 });
 
 const replica = z.object({
@@ -153,6 +155,8 @@ const replica = z.object({
   versions,
   /** The sender asks to become a member, in addition or in place of a dead member of its name. */
   joins: z.enum(['add', 'replace']).nullable(),
+  /** Set by a branch. A `successor` will resubmit the updates of its previous identity (rule K7). */
+  branch: z.enum(['plain', 'successor']).optional(),
   signature: signature.optional(),
   known: knownSignatures.optional(),
   /** How the sender's machine rounds (rule A35). */
@@ -175,6 +179,8 @@ const joiner = z.object({
   replaces: z.boolean(),
   /** The cluster to join. Null accepts any cluster. */
   clusterId: text.nullable(),
+  /** The joiner is to become a branch (rule K1). */
+  isBranch: z.boolean().optional(),
 });
 
 type HelloOf<Body> = Readonly<{ kind: 'hello' } & Body>;

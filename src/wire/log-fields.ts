@@ -195,17 +195,22 @@ const CONFIGURATION = {
   closing: list(origin, MOST_PROCESSES),
   version: positive,
 };
-const withoutAbsences = fields<Omit<Configuration, 'absent'>>(CONFIGURATION);
-const withAbsences = fields<Configuration>({
+const absent = since(4, optional(list(fields({ id: memberId, untilMs: natural }), MOST_PROCESSES)));
+const withoutAbsences = fields<Omit<Configuration, 'absent' | 'branches'>>(CONFIGURATION);
+const withAbsences = fields<Omit<Configuration, 'branches'>>({ ...CONFIGURATION, absent });
+const withBranches = fields<Configuration>({
   ...CONFIGURATION,
-  absent: since(4, optional(list(fields({ id: memberId, untilMs: natural }), MOST_PROCESSES))),
+  absent,
+  branches: since(7, optional(list(memberId, MOST_PROCESSES))),
 });
 
-/** Omits an empty `absent` in every protocol version, because older replicas read snapshots too. */
+/** Omits an empty `absent` or `branches` in every protocol version, because older replicas read snapshots too. */
 export const configuration: Field<Configuration> = {
-  encode: (value, to) =>
-    (value.absent === undefined ? withoutAbsences : withAbsences).encode(value, to),
-  read: (from) => withAbsences.read(from),
+  encode(value, to) {
+    if (value.branches !== undefined) return withBranches.encode(value, to);
+    return (value.absent === undefined ? withoutAbsences : withAbsences).encode(value, to);
+  },
+  read: (from) => withBranches.read(from),
 };
 
 export const SEALS = {
@@ -217,11 +222,21 @@ export const SEALS = {
 type ChangeKind = MembershipChange['kind'];
 type ChangeOf<Kind> = Omit<Extract<MembershipChange, { kind: Kind }>, 'kind'>;
 
+const DROP = { origins: list(origin, MOST_PROCESSES) };
+const uncountedDrop = fields<Omit<ChangeOf<'drop'>, 'seq'>>(DROP);
+const countedDrop = fields<ChangeOf<'drop'>>({ ...DROP, seq: since(7, optional(positive)) });
+
+/** Omits an empty `seq`, like `configuration`. */
+const drop: Field<ChangeOf<'drop'>> = {
+  encode: (value, to) => (value.seq === undefined ? uncountedDrop : countedDrop).encode(value, to),
+  read: (from) => countedDrop.read(from),
+};
+
 const CHANGES: Readonly<Record<ChangeKind, Field<object>>> = {
   configure: fields<ChangeOf<'configure'>>({ configuration }),
   activate: fields<ChangeOf<'activate'>>({ epoch: positive, cut: timestamp, finals }),
   seal: fields<ChangeOf<'seal'>>({ version: positive, ...SEALS }),
-  drop: fields<ChangeOf<'drop'>>({ origins: list(origin, MOST_PROCESSES) }),
+  drop,
   recover: fields<ChangeOf<'recover'>>({
     generation: positive,
     plan: shortText,

@@ -510,6 +510,21 @@ export const MESSAGES = {
     absentLaggard: since(5, optional(name)),
     /** The sender holds exactly the records of each seal up to this entry (rule D11). */
     confirmedSeq: since(7, optional(whole())),
+    /** From a branch to a member (rule K2). */
+    branch: since(
+      7,
+      optional(
+        fields({
+          /** The branch has chosen the receiver as its relay. */
+          isRelay: flag,
+          isStartGranted: flag,
+          /** The branch's service cannot execute the cluster's records, so the branch takes none. */
+          isOutdated: flag,
+        }),
+      ),
+    ),
+    /** From a member to a branch: what all branches hold, and the least of their floors (rule K5). */
+    branches: since(7, optional(fields({ held: timestamp, floorMs: whole() }))),
   }),
 
   // ---- Gossip ----
@@ -524,6 +539,8 @@ export const MESSAGES = {
     records,
     /** The sender goes on without `gossip-acknowledged` (rule A11). */
     needsNoAcknowledgement: since(6, optional(flag)),
+    /** From a relay to its branch: committed entries of the forced log (rule K3). */
+    entries: since(7, optional(entries)),
   }),
 
   'gossip-acknowledged': message(42, 'replica > replica', {
@@ -540,6 +557,8 @@ export const MESSAGES = {
     ),
     /** The ranges are all that the sender lacks of an offer. */
     isPull: since(7, optional(flag)),
+    /** With the pull of a branch: what its log has. The receiver adds the origins that it has dropped since (rule K6). */
+    held: since(7, optional(timestamp)),
   }),
 
   /** The receiver should pull what it lacks of these records and entries (rule A36). */

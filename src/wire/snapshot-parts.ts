@@ -66,15 +66,17 @@ const MEMBERSHIP = {
   generations: list(whole(1)),
   plan: text(),
 };
-const withoutSeals = fields<Omit<KeptMembership, 'seals'>>(MEMBERSHIP);
+const withoutSeals = fields<Omit<KeptMembership, 'seals' | 'droppedAt'>>(MEMBERSHIP);
 const withSeals = fields<KeptMembership>({
   ...MEMBERSHIP,
   seals: since(7, optional(fields(SEALS))),
+  droppedAt: since(7, optional(list(tuple(origin, whole(1))))),
 });
 
-/** Omits empty `seals`, because older replicas read snapshots too. */
+/** Omits empty `seals` and `droppedAt`, because older replicas read snapshots too. */
 const membership = nullable<KeptMembership>({
-  encode: (value, to) => (value.seals === undefined ? withoutSeals : withSeals).encode(value, to),
+  encode: (value, to) =>
+    ((value.seals ?? value.droppedAt) === undefined ? withoutSeals : withSeals).encode(value, to),
   read: (from) => withSeals.read(from),
 });
 

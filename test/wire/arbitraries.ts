@@ -379,6 +379,10 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     isLogOverflowing: fc.boolean(),
     absentLaggard: name,
     confirmedSeq: whole,
+    branch: maybe(
+      fc.record({ isRelay: fc.boolean(), isStartGranted: fc.boolean(), isOutdated: fc.boolean() }),
+    ),
+    branches: maybe(fc.record({ held: aTimestamp, floorMs: whole })),
   }),
   gossip: of('gossip', {
     serial: whole,
@@ -386,12 +390,14 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     epoch: whole,
     records,
     needsNoAcknowledgement: maybe(fc.boolean()),
+    entries: maybe(entries),
   }),
   'gossip-acknowledged': of('gossip-acknowledged', { serial: whole, replicaTimestamp: aTimestamp }),
   fetch: of('fetch', {
     serial: whole,
     ranges: fc.array(aRange, { maxLength: 5 }),
     isPull: fc.boolean(),
+    held: maybe(aTimestamp),
   }),
   offer: of('offer', { upTo: aTimestamp }),
   pulling: of('pulling', { upTo: aTimestamp }),

@@ -1,5 +1,6 @@
 /** Pauses between attempts. */
 
+import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
 import type { Scheduler } from '../ports/scheduler.js';
 
@@ -39,3 +40,7 @@ export class Backoff {
     this.#currentMs = this.#firstMs;
   }
 }
+
+/** Returns how much longer a branch waits before its next attempt: a twentieth of the outage so far, up to a limit. */
+export const meteredPauseMs = (outageMs: number): number =>
+  Math.min(Math.floor(outageMs / 20), LIMITS.branchRedialMs);

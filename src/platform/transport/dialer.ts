@@ -7,7 +7,7 @@ import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Connection, Transport } from '../ports/transport.js';
-import { Backoff } from '../runtime/retry.js';
+import { Backoff, meteredPauseMs } from '../runtime/retry.js';
 import { ObservedConnection } from './observed-connection.js';
 
 export interface DialerInit {
@@ -20,6 +20,8 @@ export interface DialerInit {
 
   /** Pauses stay short for this long at first, because peers often start together. @default 0 */
   readonly eagerMs?: number;
+  /** Each attempt may cost a TLS handshake with a proxy, so attempts get rare in a long outage. @default false */
+  readonly isMetered?: boolean;
 }
 
 /** Handle on a kept connection. */
@@ -43,12 +45,15 @@ class ConnectionKeeper implements Dialer {
   readonly #backoff = new Backoff(LIMITS.reconnectMinMs, LIMITS.reconnectMaxMs);
   readonly #eagerUntilMs: number;
   #pause: TimerHandle | null = null;
+  /** When the last lasting connection ended, or the first attempt began. */
+  #failingSinceMs: number;
   #connection: Connection | null = null;
   #isStopped = false;
 
   constructor(init: DialerInit) {
     this.#init = init;
-    this.#eagerUntilMs = init.scheduler.monotonicMs() + (init.eagerMs ?? 0);
+    this.#failingSinceMs = init.scheduler.monotonicMs();
+    this.#eagerUntilMs = this.#failingSinceMs + (init.eagerMs ?? 0);
   }
 
   dial(): void {
@@ -75,7 +80,10 @@ class ConnectionKeeper implements Dialer {
     const onEnd = () => {
       this.#connection = null;
       // A peer that accepts and closes at once must not reset the backoff.
-      if (scheduler.monotonicMs() - sinceMs >= LIMITS.reconnectMaxMs) this.#backoff.reset();
+      if (scheduler.monotonicMs() - sinceMs >= LIMITS.reconnectMaxMs) {
+        this.#backoff.reset();
+        this.#failingSinceMs = scheduler.monotonicMs();
+      }
       this.#dialLater();
     };
     this.#init.onConnection(new ObservedConnection(connection, onEnd));
@@ -86,6 +94,12 @@ class ConnectionKeeper implements Dialer {
     const { random, scheduler } = this.#init;
     const isEager = scheduler.monotonicMs() < this.#eagerUntilMs;
     const longestMs = isEager ? EAGER_PAUSE_MS : LIMITS.reconnectMaxMs;
-    this.#pause = scheduler.after(this.#backoff.nextRandom(random, longestMs), () => this.dial());
+    const extraMs =
+      this.#init.isMetered === true
+        ? meteredPauseMs(scheduler.monotonicMs() - this.#failingSinceMs)
+        : 0;
+    this.#pause = scheduler.after(this.#backoff.nextRandom(random, longestMs) + extraMs, () =>
+      this.dial(),
+    );
   }
 }

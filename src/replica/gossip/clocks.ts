@@ -85,8 +85,11 @@ function timeOfData({ forced, latest, tuning }: GossipState): number | null {
 function agreeOnTime(state: GossipState): void {
   const { time, wallOffsetMs, membership, latest } = state;
   if (wallOffsetMs === null) return;
-  const offsets = [wallOffsetMs, ...heardOffsets(state)];
-  if (offsets.length === 1 && membership.configuration.members.length > 1) return;
+  const heard = heardOffsets(state);
+  // The clock of a branch has no vote either.
+  const hasVote = state.self.branch === undefined;
+  if (heard.length === 0 && (!hasVote || membership.configuration.members.length > 1)) return;
+  const offsets = hasVote ? [wallOffsetMs, ...heard] : heard;
   // The time so far breaks a tie. Before the first update, the data attest only the founder's clock.
   const soFar = time.agreedOffsetMs ?? (latest.physicalMs === 0 ? null : time.provenOffsetMs);
   if (offsets.length % 2 === 0 && soFar !== null) offsets.push(soFar);
@@ -122,6 +125,9 @@ export function clockAheadMs(state: GossipState): number | null {
   const { wallOffsetMs } = state;
   const heard = heardOffsets(state);
   if (wallOffsetMs === null || heard.length === 0) return null;
+  const { agreedOffsetMs } = state.time;
+  if (state.self.branch !== undefined)
+    return Math.round(wallOffsetMs - (agreedOffsetMs ?? wallOffsetMs));
   return aheadOfMedian(heard.map((offsetMs) => offsetMs - wallOffsetMs));
 }
 

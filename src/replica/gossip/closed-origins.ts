@@ -6,8 +6,10 @@
 
 import type { Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { orderedIn } from '../../log/forced-log.js';
 import type { Membership } from '../../log/membership.js';
 import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { isBranchPeer } from './branches.js';
 import { isMemberIn } from './label.js';
 import type { GossipState, Peer } from './state.js';
 
@@ -26,10 +28,14 @@ export function followMembership(state: GossipState, next: Membership): void {
   }
   if (next.dropped.size === before.dropped.size) return;
   // Reports are merged, so a long connection would collect every origin.
-  for (const peer of state.peers.values())
+  for (const peer of state.peers.values()) {
+    const ordered = orderedIn(peer.timestamp);
     peer.timestamp = VectorTimestamp.of(
-      [...peer.timestamp].filter(([each]) => !next.dropped.has(each)),
+      [...peer.timestamp].filter(
+        ([each]) => !next.dropped.has(each) || next.mayLack(each, ordered),
+      ),
     );
+  }
 }
 
 /** Whether a record from this peer may be stored, given the peer's current epoch. */
@@ -75,9 +81,12 @@ function dropVoid({ membership, early, missingBodies, fetches }: GossipState): v
 }
 
 /** Explains why this start must not add its origin to the timestamps, or returns null (rule D11). */
-export function whyOriginsAreFull({ received, self, peers }: GossipState): string | null {
+export function whyOriginsAreFull(state: GossipState): string | null {
+  const { received, self, peers } = state;
   if (received.get(self.origin) > 0 || received.value().size < LIMITS.openOrigins) return null;
-  const away = [...peers.values()].filter(({ link }) => link === null).map(({ name }) => name);
+  const away = [...peers.values()]
+    .filter((peer) => peer.link === null && !isBranchPeer(state, peer))
+    .map(({ name }) => name);
   const remedy = away.length === 0 ? 'try again in 10 s' : `reconnect or retire ${away.join(', ')}`;
   return `${self.name} accepts no updates until all members have confirmed ${received.value().size} earlier starts; ${remedy}`;
 }

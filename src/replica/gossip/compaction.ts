@@ -13,9 +13,11 @@ import { describeBytes } from '../../base/bytes.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import { clusterSupports } from '../../compat/capabilities.js';
 import { FORCED_ORIGIN, orderedIn } from '../../log/forced-log.js';
+import { replicasIn } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetched } from '../../wire/messages.js';
-import { isMember } from './label.js';
+import { holdingOf, isBranchPeer } from './branches.js';
+import { isListed } from './label.js';
 import type { GossipState, Peer } from './state.js';
 import { noteCovered } from './timestamp-table.js';
 import type { Turn } from './turn.js';
@@ -56,8 +58,9 @@ export function compactableUpdates(state: GossipState): number {
   if (keepsAll(state)) return state.log.base;
   const { log, value, compaction } = state;
   let upTo = log.length;
-  for (const { covered } of holdersOf(state)) upTo = Math.min(upTo, log.firstUncovered(covered));
-  upTo = Math.max(upTo, log.firstUncovered(compaction.heldByMembers));
+  for (const { covered } of holdersOf(state))
+    upTo = Math.min(upTo, log.firstUncovered(holdingOf(state, covered)));
+  upTo = Math.max(upTo, log.firstUncovered(holdingOf(state, compaction.heldByMembers)));
   return Math.max(Math.min(upTo, log.firstUncovered(value)), log.base);
 }
 
@@ -68,7 +71,8 @@ export function releasedUpdates(state: GossipState): number {
   if (backlog.upTo.size === 0) return compactable;
   const get = (origin: Origin): number =>
     Math.max(backlog.upTo.get(origin), log.countBefore(origin, compactable));
-  return Math.min(log.firstUncovered({ get }), log.firstUncovered(value));
+  const mayLack = (origin: Origin): boolean => state.membership.mayLack(origin, 0);
+  return Math.min(log.firstUncovered({ get, mayLack }), log.firstUncovered(value));
 }
 
 /** Whether this replica moves records to its backlog. A member of an earlier release could not hold a long one. */
@@ -100,7 +104,7 @@ function updateLaggards({ state, nowMs }: Turn): void {
 function lacksTooMuch(state: GossipState, peer: Peer): boolean {
   const { log, forced, tuning, backlog } = state;
   if (keepsBacklog(state) && !backlog.isDiskFull) return false;
-  const position = log.firstUncovered(peer.covered.merge(backlog.upTo));
+  const position = log.firstUncovered(holdingOf(state, peer.covered.merge(backlog.upTo)));
   const seq = Math.max(orderedIn(peer.timestamp), backlog.upTo.get(FORCED_ORIGIN), forced.log.base);
   return (
     Math.max(log.sizeFrom(position), forced.log.lastUpdate - seq) > tuning.logLimit ||
@@ -148,7 +152,7 @@ export function awaitsRoom(state: GossipState): boolean {
   const { log, forced, value, backlog } = state;
   if (!isLogNearlyFull(state)) return false;
   if (!keepsBacklog(state))
-    return !isMember(state) && fullness(state) >= 2 && compactableUpdates(state) > log.base;
+    return !isListed(state) && fullness(state) >= 2 && compactableUpdates(state) > log.base;
   // Only what has executed can leave the memory. The rest may need this very fetch.
   const base = { length: log.base, forced: forced.log.base };
   const lastEntry = Math.min(forced.executed, orderedIn(value.value()));
@@ -178,9 +182,9 @@ export function fullness(state: GossipState): number {
   return Math.max(count / tuning.logLimit, logBytes(state) / tuning.logBytesLimit);
 }
 
-function whyPeerIsFull({ peerByLink }: GossipState): string | null {
-  for (const peer of peerByLink.values()) {
-    if (!peer.isLogOverflowing) continue;
+function whyPeerIsFull(state: GossipState): string | null {
+  for (const peer of state.peerByLink.values()) {
+    if (!peer.isLogOverflowing || isBranchPeer(state, peer)) continue;
     return `the log of ${peer.name} is full; check its disk and its connections to all members`;
   }
   return null;
@@ -202,7 +206,7 @@ export const isBehindLog = ({ log, forced }: GossipState, { timestamp }: Peer): 
   !log.collected.leq(timestamp) ||
   orderedIn(timestamp) < Math.min(forced.log.base, forced.log.lastUpdate);
 
-/** Returns what each other member holds, and each connected learner that the logs or the backlog may serve. */
+/** Returns what each other member or branch holds, and each connected learner that the logs or the backlog may serve. */
 export function holdersOf(state: GossipState): Holder[] {
   const members = membersOf(state);
   const rows: Holder[] = members.map(({ id, peer }) =>
@@ -223,7 +227,7 @@ function membersOf(
   // Include a proposed configuration, which may be committed already. Its new member relies on all records from
   // here on.
   return state.membership.electorates
-    .flatMap(({ members }) => members)
+    .flatMap((each) => (self.branch === undefined ? replicasIn(each) : each.members))
     .filter(({ name, id }) => (id === null ? name !== self.name : id !== self.memberId))
     .map(({ name, id }) => ({ id, peer: peers.get(name) }));
 }

@@ -5,7 +5,7 @@
  */
 
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { isMember, isMemberIn } from './label.js';
+import { isListed, isMemberIn } from './label.js';
 import type { GossipState } from './state.js';
 import { describeRanges, type Turn } from './turn.js';
 
@@ -16,7 +16,7 @@ export function updateCounted(turn: Turn): void {
   const { state } = turn;
   if (state.counted && state.mustRecover === null) return;
   let told = VectorTimestamp.zero;
-  if (!isMember(state)) return;
+  if (!isListed(state)) return;
   for (const { name } of state.membership.configuration.members) {
     // A new identity has no earlier acknowledgements to forget.
     if (name === state.self.name || isFirstStart(state)) continue;

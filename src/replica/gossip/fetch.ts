@@ -8,6 +8,7 @@ import { trace } from '../../base/followed-requests.js';
 import { memberOf, type Name, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { isBranch, isBranchPeer } from './branches.js';
 import { withoutVoid } from './closed-origins.js';
 import { awaitsRoom } from './compaction.js';
 import { isDistant, type OutstandingFetch, type Peer } from './state.js';
@@ -104,7 +105,7 @@ function ask(turn: Turn, fetches: readonly OutstandingFetch[]): void {
 function askNearPeers(turn: Turn, fetches: readonly OutstandingFetch[]): void {
   if (fetches.length === 0) return;
   const near = [...turn.state.peers.values()].filter(
-    (peer) => peer.link !== null && !isDistant(peer),
+    (peer) => peer.link !== null && !isDistant(peer) && !isBranchPeer(turn.state, peer),
   );
   const againAtMs = near.length === 0 ? Number.POSITIVE_INFINITY : turn.nowMs + ASK_NEAR_MS;
   for (const fetch of fetches) fetch.askNearAtMs = againAtMs;
@@ -126,7 +127,7 @@ export function sendFetch(
   isPull = false,
 ): number | null {
   const { state } = turn;
-  if (peer.link === null || awaitsRoom(state)) return null;
+  if (peer.link === null || awaitsRoom(state) || state.branches.outdated !== null) return null;
   const ranges = fetches.map(({ origin, to }) => ({ origin, from: heldOf(turn, origin) + 1, to }));
   const serial = state.nextFetchSerial++;
   trace(turn, () => ({
@@ -136,7 +137,8 @@ export function sendFetch(
     before: state.durable.value(),
     detail: `asks for ${describeRanges(ranges)}`,
   }));
-  send(turn, peer.link, { kind: 'fetch', serial, ranges, ...(isPull && { isPull }) });
+  const pull = isBranch(state) ? { isPull, held: state.received.value() } : { isPull };
+  send(turn, peer.link, { kind: 'fetch', serial, ranges, ...(isPull && pull) });
   return serial;
 }
 
@@ -149,14 +151,19 @@ const isAhead = (turn: Turn, peer: Peer, { origin }: OutstandingFetch): boolean 
  * else the creator. `to` may be forged, so a peer with only part of the range may still have what other requests need.
  */
 function choosePeer(turn: Turn, fetch: OutstandingFetch): Peer | null {
-  const reachable = [...turn.state.peers.values()].filter((peer) => peer.link !== null);
+  const { origin, to } = fetch;
+  const isCreator = (peer: Peer): boolean => peer.memberId === memberOf(origin);
+  // A branch has few records that its relay lacks.
+  const mayHelp = (peer: Peer): boolean =>
+    !isBranchPeer(turn.state, peer) || isCreator(peer) || isAhead(turn, peer, fetch);
+  const reachable = [...turn.state.peers.values()].filter(
+    (peer) => peer.link !== null && mayHelp(peer),
+  );
   let untried = reachable.filter((peer) => !fetch.tried.includes(peer.name));
   if (untried.length === 0) {
     fetch.tried = [];
     untried = reachable;
   }
-  const { origin, to } = fetch;
-  const isCreator = (peer: Peer): boolean => peer.memberId === memberOf(origin);
   const holders = untried.filter((peer) => isCreator(peer) || isAhead(turn, peer, fetch));
   const nearest = nearestOf(holders.length > 0 ? holders : untried);
   const held = (peer: Peer): number => Math.min(peer.timestamp.get(origin), to);

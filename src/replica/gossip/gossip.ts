@@ -13,12 +13,15 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
+import { asManyAsFit, isCounted, weightOfEntry } from '../../log/forced-log.js';
 import { isAlias, type LogRecord, type TravellingRecord } from '../../log/record.js';
 import { weightOfPast } from '../../log/update-log.js';
 import type { Gossip, GossipAcknowledged } from '../../wire/messages.js';
 import { ALIAS_WEIGHT } from './batches.js';
+import { isBranchLink, isBranchPeer } from './branches.js';
 import { toldEpoch } from './label.js';
 import { isPulling, mustPull, offerAgain, offerAll, prefersOffers } from './offers.js';
+import { entriesFor, isFlowing, isRelayed, offerOnBranchLink } from './relay.js';
 import { isDistant, type Peer } from './state.js';
 import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
@@ -73,16 +76,22 @@ const weightInFlight = ({ inFlight }: Peer): number =>
 
 function gossipTo(turn: Turn, peer: Peer): void {
   const { state, nowMs } = turn;
-  if (peer.link === null || !hasRoom(peer) || isPulling(turn, peer)) return;
+  if (peer.link === null) return;
+  const hasBranch = isBranchLink(state, peer);
+  if ((hasBranch && !isFlowing(state, peer)) || !hasRoom(peer) || isPulling(turn, peer)) return;
+  const unsent = entriesFor(state, peer);
   const isHurried = nowMs < peer.hurriesUntilMs && !isDistant(peer);
   if (nowMs < peer.gossipAtMs && !isHurried) {
-    if (peer.sentUpTo < state.durableLength) wakeBy(turn, peer.gossipAtMs);
+    if (peer.sentUpTo < state.durableLength || unsent.length > 0) wakeBy(turn, peer.gossipAtMs);
     return;
   }
   const records: TravellingRecord[] = [];
-  let bytes = 0;
-  const offeredWeight =
-    peer.transfers.batchBytes === null ? Number.POSITIVE_INFINITY : batchWeightFor(peer);
+  const isUnbounded = peer.transfers.batchBytes === null && !hasBranch;
+  const offeredWeight = isUnbounded ? Number.POSITIVE_INFINITY : batchWeightFor(peer);
+  const entries = asManyAsFit(unsent, offeredWeight);
+  if (entries.length < unsent.length && unsent.some(isCounted))
+    return offerOnBranchLink(turn, peer);
+  let bytes = entries.reduce((sum, entry) => sum + weightOfEntry(entry), 0);
   let position = peer.sentUpTo;
   for (; position < state.durableLength; position++) {
     const record = state.log.at(position);
@@ -90,6 +99,7 @@ function gossipTo(turn: Turn, peer: Peer): void {
     const travelling = asSent(turn, peer, record, position);
     bytes += isAlias(travelling) ? ALIAS_WEIGHT : state.log.heldAt(position).weight;
     bytes += weightOfPast(record.prev);
+    if (bytes > offeredWeight && hasBranch) return offerOnBranchLink(turn, peer);
     if (bytes > offeredWeight)
       return offerAll(turn, peer, records.length === 0 ? state.holders.get(position) : undefined);
     if (records.length > 0 && bytes > LIMITS.gossipBytes) break;
@@ -100,7 +110,8 @@ function gossipTo(turn: Turn, peer: Peer): void {
     }
   }
   peer.sentUpTo = position;
-  if (records.length === 0) return;
+  if (records.length + entries.length === 0) return;
+  peer.branchLink.sentEntries += entries.length;
   const serial = peer.nextSerial++;
   // A pause after a full message would gather nothing, and the peer would fall behind a stream of large values.
   const isFull = position < state.durableLength;
@@ -132,17 +143,22 @@ function gossipTo(turn: Turn, peer: Peer): void {
     epoch: toldEpoch(state),
     records,
     needsNoAcknowledgement,
+    ...(entries.length === 0 ? null : { entries }),
   });
   // An owed acknowledgement shares the frame.
   if (peer.owedSerial !== null) peer.acknowledgeAtMs = nowMs;
 }
 
-/** Selects records for a peer: all that it may lack below `completeUpTo`, and above that only records of this start. */
+/** Selects records for a peer: all that it may lack below `completeUpTo`, and above that only own or relayed records. */
 function isFor(turn: Turn, peer: Peer, record: LogRecord, position: number): boolean {
   if (record.origin === peer.origin) return false;
   if (record.seq <= peer.timestamp.get(record.origin)) return false;
-  if (turn.state.membership.dropped.has(record.origin)) return false;
-  return position < peer.completeUpTo || record.origin === turn.state.self.origin;
+  const { state } = turn;
+  if (isBranchPeer(state, peer)) return true;
+  if (state.membership.dropped.has(record.origin)) return false;
+  return (
+    position < peer.completeUpTo || record.origin === state.self.origin || isRelayed(state, record)
+  );
 }
 
 /** Returns an alias if the peer has the body or gets it from another replica, else the whole record. */
@@ -151,7 +167,8 @@ function asSent(turn: Turn, peer: Peer, record: LogRecord, position: number): Tr
   const [firstPosition] = state.log.heldAt(position).positions;
   const holders = state.holders.get(position);
   const getsItElsewhere =
-    holders !== undefined && (holders.includes(peer.name) || holders[0] !== state.self.name);
+    holders !== undefined &&
+    (holders.includes(peer.name) || (holders[0] !== state.self.name && !isBranchLink(state, peer)));
   if (firstPosition === position && !getsItElsewhere) return record;
   return { origin: record.origin, seq: record.seq, prev: record.prev, id: record.body };
 }
@@ -210,7 +227,7 @@ export function antiEntropy(turn: Turn): void {
     state.nextAntiEntropyMs = nowMs + state.tuning.gossipIntervalMs;
     for (const peer of state.peers.values()) {
       forgetLost(turn, peer);
-      repair(turn, peer);
+      if (!isBranchLink(state, peer)) repair(turn, peer);
     }
     state.antiEntropyTimestamp = state.durable.value();
     state.antiEntropyLength = state.durableLength;

@@ -7,12 +7,13 @@
  * counts once the member's earlier entries are executed or discarded.
  */
 
+import { type Member, replicasIn } from '../../log/membership.js';
 import { oldestStampMs } from '../../log/record.js';
 import { isReservedOrigin } from '../../base/ids.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import type { Heartbeat } from '../../wire/messages.js';
 import { disproveTime, provenTime, trustedTime } from './clocks.js';
-import { isMember, isMemberIn } from './label.js';
+import { isListed, isMemberIn } from './label.js';
 import type { GossipState, Peer, ReportedFloor } from './state.js';
 import type { Turn } from './turn.js';
 import { reachesTip } from './waiting.js';
@@ -27,8 +28,14 @@ const MARGIN_MS = 10 * STEP_MS;
 export function noteFloor(turn: Turn, peer: Peer, heartbeat: Heartbeat): void {
   const { state, nowMs } = turn;
   noteCoveredFloor(turn, peer);
-  const { floorMs: toldMs, replicaTimestamp: past, standing } = heartbeat;
-  peer.toldFloorMs = toldMs;
+  const { replicaTimestamp: past, standing, branches } = heartbeat;
+  peer.toldFloorMs = heartbeat.floorMs;
+  // At a branch, a member's floor also stands for the other branches (rule K5).
+  const isSummarised = state.self.branch !== undefined;
+  const toldMs = Math.min(
+    heartbeat.floorMs,
+    isSummarised ? (branches?.floorMs ?? 0) : heartbeat.floorMs,
+  );
   // The peer may have repaired its floor, or may do so while it is cut off.
   peer.floorMs = Math.min(peer.floorMs, toldMs);
   if (toldMs < (peer.uncoveredFloor?.floorMs ?? 0)) peer.uncoveredFloor = null;
@@ -57,7 +64,7 @@ export function nextFloor({ state, nowMs }: Turn): number | null {
   if (nowMs < compaction.nextFloorMs) return null;
   let floorMs = provenTime(state, nowMs) - tuning.resultTtlMs;
   // A new member must create no record that is too old for the other members to handle.
-  if (!isMember(state)) floorMs = Math.max(floorMs, leastFloor(state));
+  if (!isListed(state)) floorMs = Math.max(floorMs, floorOfMembers(state));
   for (let position = state.durableLength; position < state.log.length; position++) {
     const { origin, body } = state.log.at(position);
     if (origin === state.self.origin) floorMs = Math.min(floorMs, oldestStampMs(body));
@@ -89,7 +96,7 @@ export function repairedFloor(turn: Turn): number | null {
   const { forced, tuning, compaction, time } = state;
   const dueMs = dueFloor(state, nowMs);
   if (forced.log.floorMs <= dueMs + tuning.resultTtlMs / 2) return null;
-  if (time.agreedOffsetMs === null || !isMember(state)) return null;
+  if (time.agreedOffsetMs === null || !isListed(state)) return null;
   const floorMs = Math.max(dueMs, rememberedFrom(state));
   if (floorMs >= forced.log.floorMs) return null;
   disproveTime(turn);
@@ -136,10 +143,14 @@ export function floorAheadMs(state: GossipState, nowMs: number): number {
 export function forgetOld(turn: Turn): void {
   const { state, nowMs } = turn;
   const { compaction, executed, membership, forced } = state;
-  if (hasOpenQuestion(state) || membership.configuration.absent !== undefined) return;
+  const { configuration } = membership;
+  // A branch does not know which origins are running, so the members' summaries answer that for it.
+  const isSummarised = state.self.branch !== undefined;
+  if ((!isSummarised && hasOpenQuestion(state)) || configuration.absent !== undefined) return;
   // A primary that has just left may have ordered entries that are not here yet. They precede the activation.
   if (!membership.isActivated) return;
-  let floorMs = Math.min(promisedFloor(state), leastFloor(state), dueFloor(state, nowMs));
+  const others = isSummarised ? configuration.members : replicasIn(configuration);
+  let floorMs = Math.min(promisedFloor(state), leastFloor(state, others), dueFloor(state, nowMs));
   for (const { body } of forced.unexecuted.values())
     floorMs = Math.min(floorMs, body.stamp.physicalMs);
   const beforeMs = floorMs - MARGIN_MS;
@@ -150,10 +161,17 @@ export function forgetOld(turn: Turn): void {
   turn.effects.push({ kind: 'forget', beforeMs });
 }
 
-/** The least floor of the other members. */
-function leastFloor({ membership, self, peers }: GossipState): number {
+/** The least floor that a learner has heard of. A joining branch gets no summary, so it goes by the members' heartbeats. */
+function floorOfMembers(state: GossipState): number {
+  const { members } = state.membership.configuration;
+  if (state.self.branch === undefined) return leastFloor(state, members);
+  return Math.min(...members.map(({ name }) => state.peers.get(name)?.toldFloorMs ?? 0));
+}
+
+/** The least floor of these replicas, without this replica. */
+function leastFloor({ self, peers }: GossipState, replicas: readonly Member[]): number {
   let least = Number.POSITIVE_INFINITY;
-  for (const { name, id } of membership.configuration.members) {
+  for (const { name, id } of replicas) {
     if (name === self.name) continue;
     const peer = peers.get(name);
     const isKnown = peer !== undefined && (id === null || peer.memberId === id);
@@ -166,7 +184,7 @@ function leastFloor({ membership, self, peers }: GossipState): number {
  * Whether an unsettled origin has no member that writes it. Records of such an origin may still arrive, however
  * old.
  */
-function hasOpenQuestion({ membership, self, peers, value }: GossipState): boolean {
+export function hasOpenQuestion({ membership, self, peers, value }: GossipState): boolean {
   if (membership.isForming) return false;
   const running = new Set([self.origin, ...[...peers.values()].map(({ origin }) => origin)]);
   for (const [origin] of value.value()) {

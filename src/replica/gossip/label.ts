@@ -5,6 +5,7 @@
 
 import type { MemberId, Name } from '../../base/ids.js';
 import type { Configuration, Member } from '../../log/membership.js';
+import { isBranch } from './branches.js';
 import type { GossipState } from './state.js';
 
 /** Returns the epoch to report, or 0 if this replica must not be counted (rules C3, E). */
@@ -32,6 +33,9 @@ export function isCountedNow({ counted, label, membership }: GossipState): boole
 /** Whether this replica is a member of the newest committed configuration. */
 export const isMember = (state: GossipState): boolean =>
   isMemberIn(state, state.membership.configuration, state.self.name);
+
+/** Whether this replica serves clients: as a member or as a branch. */
+export const isListed = (state: GossipState): boolean => isMember(state) || isBranch(state);
 
 /** Whether the replica that currently has this name is a member of the configuration. */
 export const isMemberIn = (state: GossipState, configuration: Configuration, name: Name): boolean =>

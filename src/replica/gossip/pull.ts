@@ -3,6 +3,7 @@
 import { NEAR_MS, STALLED_MS } from '../../base/distance.js';
 import { isReservedOrigin } from '../../base/ids.js';
 import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { isBranchLink } from './branches.js';
 import { withoutVoid } from './closed-origins.js';
 import { sendFetch } from './fetch.js';
 import { isDistant, type Peer } from './state.js';
@@ -123,8 +124,10 @@ function announcePulls(turn: Turn, peers: readonly Peer[]): void {
     if (peer.transfers.pull === null || (peer.roundTripMs !== null && !isDistant(peer))) continue;
     for (const { origin, to } of wantedOf(turn, peer)) upTo = upTo.with(origin, to);
   }
-  for (const { link, timestamp, transfers } of peers) {
+  for (const peer of peers) {
+    const { link, timestamp, transfers } = peer;
     if (link === null || !transfers.takesOffers || transfers.pull !== null) continue;
+    if (isBranchLink(turn.state, peer)) continue;
     const { announcedAtMs } = transfers;
     const lacks = !upTo.leq(timestamp);
     const isDue =

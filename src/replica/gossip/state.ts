@@ -15,6 +15,7 @@ import { FollowedRequests } from '../../base/followed-requests.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import { CausalQueue } from '../../log/causal-queue.js';
 import { type ExecutedEntries, ExecutedTable } from '../../log/executed-table.js';
+import type { ForcedEntry } from '../../log/forced-log.js';
 import { type KeptStores, StoreTable } from '../../log/store-table.js';
 import type { Membership } from '../../log/membership.js';
 import {
@@ -33,6 +34,12 @@ import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timest
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
 import type { BacklogExtent, LinkId, Offer } from '../interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../interface/identity.js';
+import {
+  type BranchesState,
+  type BranchLink,
+  emptyBranchesState,
+  newBranchLink,
+} from './branch-state.js';
 import { noTransfers, type Transfers } from './transfer-state.js';
 
 /** Another member, whether or not it can be reached now. */
@@ -70,6 +77,7 @@ export interface Peer {
   /** The gossip messages that await its acknowledgement, oldest first. */
   inFlight: { readonly serial: number; readonly sentAtMs: number; readonly bytes: number }[];
   transfers: Transfers;
+  branchLink: BranchLink;
   /** The size of the gossip since the last message that needed an acknowledgement. */
   unacknowledgedBytes: number;
   /** The earliest time for the next gossip message. The pause batches records. */
@@ -180,8 +188,10 @@ export interface OrderSeen {
   readonly durable: {
     readonly lnv: Ballot;
     readonly lastUpdate: number;
+    readonly commit: number;
     readonly floorMs: number;
     readonly mayVote: boolean;
+    slice(from: number, to: number): readonly ForcedEntry[];
   };
   /** The updates in the log that are not executed yet, committed or not. */
   readonly unexecuted: ReadonlyMap<string, { readonly body: UpdateBody }>;
@@ -280,7 +290,7 @@ export interface GossipState {
   readonly awaitingTip: Set<Ticket>;
   /** Front ends to acknowledge once the record at a position is durable. */
   readonly unacknowledged: Map<number, Receipt[]>;
-  readonly frontends: Map<LinkId, MemberAddress>;
+  readonly frontends: Map<LinkId, MemberAddress & { readonly isAtBranch?: true }>;
   /** The links that get the greatest applied stamp with each heartbeat. */
   readonly stampHearers: Set<LinkId>;
   readonly peers: Map<Name, Peer>;
@@ -298,6 +308,7 @@ export interface GossipState {
   mustRecover: VectorTimestamp | null;
   readonly compaction: CompactionState;
   readonly backlog: BacklogState;
+  readonly branches: BranchesState;
   /** The requests that the event log follows. */
   readonly inGossipLog: FollowedRequests;
   nextFetchSerial: number;
@@ -379,6 +390,7 @@ export function emptyGossipState(
       isSearchDue: false,
       verdicts: new Map(),
     },
+    branches: emptyBranchesState(),
     delayMs: 0,
     inGossipLog: new FollowedRequests(),
     nextFetchSerial: 1,
@@ -412,6 +424,7 @@ export const unknownPeer = (name: Name, address: string): Peer => ({
   completeUpTo: 0,
   inFlight: [],
   transfers: noTransfers(),
+  branchLink: newBranchLink(),
   unacknowledgedBytes: 0,
   gossipAtMs: 0,
   hurriesUntilMs: 0,

@@ -17,8 +17,8 @@ export function hear(turn: Turn, peer: Peer, replicaTimestamp: VectorTimestamp):
 /** The entries of `valueTS` that no other member is known to hold (rule A16). */
 export function unsharedRecords(state: GossipState): VectorTimestamp {
   let unshared = VectorTimestamp.zero;
-  // Gossip is switched off to show records that stay at one replica.
-  if (state.gossip === 'off') return unshared;
+  // Gossip is switched off to show records that stay at one replica. A branch never waits for its link.
+  if (state.gossip === 'off' || state.self.branch !== undefined) return unshared;
   for (const [origin, count] of state.value.value()) {
     if (!isReservedOrigin(origin) && !isHeldByPeer(state, origin, count))
       unshared = unshared.with(origin, count);
@@ -34,12 +34,18 @@ const isHeldByPeer = ({ membership, peers }: GossipState, origin: Origin, count:
 /** Notes that the peer has reported its timestamp. */
 export function noteTold({ state }: Turn, peer: Peer): void {
   noteCovered(state, peer);
-  peer.uncovered ??= peer.timestamp;
+  // A branch compacts by a member's summary instead (rule K5).
+  if (state.self.branch === undefined) peer.uncovered ??= peer.timestamp;
   noteCovered(state, peer);
 }
 
 /** Adopts the waiting report once the state covers it. Under load the state may never cover the newest report. */
 export function noteCovered({ value }: GossipState, peer: Peer): void {
+  const { summary } = peer.branchLink;
+  if (summary?.after.leq(value) === true) {
+    peer.covered = summary.held;
+    peer.branchLink.summary = null;
+  }
   if (peer.uncovered?.leq(value) !== true) return;
   peer.covered = peer.uncovered;
   peer.uncovered = null;

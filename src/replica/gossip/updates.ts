@@ -31,7 +31,7 @@ import { whyOriginsAreFull } from './closed-origins.js';
 import { whyLogIsFull } from './compaction.js';
 import { afterPredecessor, lacksPredecessor } from './followers.js';
 import { floorAheadMs, stampToExceed } from './horizon.js';
-import { isMember } from './label.js';
+import { isListed } from './label.js';
 import type { GossipState, UpdateRequest } from './state.js';
 import { appendOwn } from './store.js';
 import { send, type Turn } from './turn.js';
@@ -104,7 +104,7 @@ function judge(
   const known = addKnown(state, draft, body);
   if (known === 'same') return 'taken';
   if (known === 'other-body') return { code: 'INVALID', message: sentBefore(body) };
-  if (!isMember(state)) return noMember(state);
+  if (!isListed(state)) return noMember(state);
   if (draft.prev === null) return 'waits';
   const objection = objectionTo(turn, offer, wallMs);
   if (objection !== undefined) return objection;

@@ -9,9 +9,10 @@ import { assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/errors.js';
 import { memberOf, nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { orderedIn } from '../../log/forced-log.js';
 import { numberOf } from '../../log/record.js';
 import { isLater } from '../../timestamp/ballot.js';
-import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Tip } from '../../wire/forced-messages.js';
 import type { LinkId } from '../interface/events.js';
 import { fetchMissing } from './fetch.js';
@@ -52,10 +53,18 @@ export function formsOf(
   return [first, required(state, alternative)];
 }
 
+/** Names the forced log in place of dropped origins, because a branch may still lack their records (rule K6). */
+function afterDrops({ membership, value }: Turn['state'], past: VectorTimestamp): VectorTimestamp {
+  if (membership.configuration.branches === undefined) return past;
+  const seq = orderedIn(value.value());
+  return past.merge(VectorTimestamp.of([[membership.orderAt(seq), seq]]));
+}
+
 /** Keeps awaited records in the dependencies. Without them, a session would miss its own writes (rule D10). */
 function required(state: Turn['state'], past: VectorTimestamp): VectorTimestamp {
   const { membership } = state;
-  const { timestamp, isVoided } = membership.normalise(past);
+  const { timestamp: normalised, isVoided } = membership.normalise(past);
+  const timestamp = normalised === past ? past : afterDrops(state, normalised);
   if (!isVoided) return timestamp;
   const hasResubmitted = Number.isFinite(state.compaction.resubmittedLength);
   let all = timestamp;
@@ -204,7 +213,8 @@ export const allWaiting = (turn: Turn): WaitingRequest[] =>
   );
 
 export function lacking(turn: Turn, told: VectorTimestamp): string {
-  const { self, value } = turn.state;
+  const { self, value, branches } = turn.state;
+  if (branches.outdated !== null) return branches.outdated;
   const prev = required(turn.state, told);
   if (prev.leq(value)) return `${self.name} did not learn the latest forced update in time`;
   const missing = prev.missingFrom(value);

@@ -15,6 +15,7 @@ import type {
   StatusValue,
   Update,
 } from '../../wire/messages.js';
+import type { BranchKind } from './identity.js';
 
 /** The kinds that the driver answers itself, or turns into other events. */
 export const DRIVER_KINDS = [
@@ -60,6 +61,8 @@ export type Counterpart =
       readonly stamps?: boolean;
       /** The front end would ignore every configuration after epoch 1 (rule C7). */
       readonly staysInFirstEpoch?: boolean;
+      /** Clients of other sites cannot reach the front end (rule K4). */
+      readonly isAtBranch?: boolean;
     }
   | {
       readonly role: 'replica';
@@ -75,6 +78,7 @@ export type Counterpart =
       readonly joins: 'add' | 'replace' | null;
       /** The peer is in epoch 1 of a cluster from `--members` (rule C7). */
       readonly isForming?: boolean;
+      readonly branch?: BranchKind | undefined;
       readonly replicaTimestamp: VectorTimestamp;
     };
 
@@ -166,6 +170,8 @@ export type ReplicaEvent = {
     }
   /** This replica is to leave and be rebuilt from `donor` (rule C6). Repeated until it has left. */
   | { readonly kind: 'rebuild'; readonly donor: MemberId }
+  /** The service of this branch cannot execute a record of the cluster (rule K8). */
+  | { readonly kind: 'outdated'; readonly reason: string }
   /** Each member could run this cluster version at its latest known start (rule D11). */
   | { readonly kind: 'common-version'; readonly version: number }
   /** A durable snapshot reflects the update log and the forced log up to these positions. */

@@ -51,4 +51,9 @@ export interface ReplicaIdentity {
   readonly joins: 'add' | 'replace' | null;
   /** The names in `--members`, including this replica; else null. */
   readonly members: readonly Name[] | null;
+  /** Set if this replica is a branch, or joins as one (rules K). */
+  readonly branch?: BranchKind | undefined;
 }
+
+/** A `successor` catches up while the previous identity of its branch stands in (rule K7). */
+export type BranchKind = 'plain' | 'successor';

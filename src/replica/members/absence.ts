@@ -5,10 +5,10 @@
 
 import { type MemberId, nameOf } from '../../base/ids.js';
 import { clusterSupports } from '../../compat/capabilities.js';
-import { type Absence, SESSIONS_CONTINUE } from '../../log/membership.js';
+import { type Absence, copiesIn, replicasIn, SESSIONS_CONTINUE } from '../../log/membership.js';
 import { promisedFloor } from '../gossip/horizon.js';
 import { handOver } from '../order/handover.js';
-import type { MembersState, MembersTurn } from './state.js';
+import { heldByMembers, type MembersState, type MembersTurn } from './state.js';
 
 export function absencesWith({ membership }: MembersState, absence: Absence): readonly Absence[] {
   const { absent = [], version } = membership.configuration;
@@ -47,15 +47,27 @@ function afterReports(state: MembersState): readonly Absence[] {
 function hasReturned(turn: MembersTurn, id: MemberId): boolean {
   const { state } = turn;
   const name = nameOf(id);
-  const { members } = state.membership.configuration;
-  const successor = members.find((member) => member.name === name);
+  const { configuration } = state.membership;
+  const { members } = configuration;
+  const successor = replicasIn(configuration).find((member) => member.name === name);
   if (successor === undefined) return false;
   if (successor.id !== state.self.memberId) {
     // A replica announces no floor until it has resubmitted, and the floor counts once those records are here.
     const peer = state.peers.get(name);
-    return peer?.memberId === successor.id && peer.floorMs > 0;
+    if (peer?.memberId !== successor.id || peer.floorMs === 0) return false;
+    return !state.membership.isBranch(successor.id) || isResubmissionShared(state, id);
   }
   // The next cut is sure to name the resubmitted records only if a second member holds them.
   handOver(turn, 'another member has to confirm its resubmitted updates');
   return members.length === 1 && promisedFloor(state) > 0;
+}
+
+/** A branch reports for no cut, so w members must hold what it has resubmitted. */
+function isResubmissionShared(state: MembersState, id: MemberId): boolean {
+  const { proposals, membership, value } = state;
+  const records = proposals.resubmitted.get(id) ?? value.value();
+  proposals.resubmitted.set(id, records);
+  const wanted = membership.normalise(records).timestamp;
+  const holders = heldByMembers(state).filter((held) => wanted.leq(held));
+  return holders.length >= copiesIn(membership.configuration);
 }

@@ -5,7 +5,13 @@
  */
 
 import { memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
-import { readQuorumIn, type Final, type Member } from '../../log/membership.js';
+import {
+  branchesIn,
+  type Final,
+  type Member,
+  readQuorumIn,
+  replicasIn,
+} from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { wakeBy } from '../gossip/turn.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
@@ -22,8 +28,14 @@ export function activateWhenReported(turn: MembersTurn): void {
   const missing = previous.members.filter(({ id }) => id === null || !activation.reports.has(id));
   const isEnough = previous.members.length - missing.length >= readQuorumIn(previous);
   if (!isEnough && !(activation.isForced && activation.reports.size > 0)) return;
-  const dueMs = activation.committedAtMs + PATIENCE_MS;
-  if (missing.some((member) => isConnected(state, member)) && nowMs < dueMs) {
+  // A leaving branch reports too, so that its last records get into the cut (rule K7).
+  const unheard = branchesIn(previous).filter(
+    ({ id }) => id !== null && configuration.leaving.includes(id) && !activation.reports.has(id),
+  );
+  const awaited = [...missing, ...unheard];
+  const roundTripsMs = unheard.map(({ name }) => 3 * (state.peers.get(name)?.roundTripMs ?? 0));
+  const dueMs = activation.committedAtMs + PATIENCE_MS + Math.max(0, ...roundTripsMs);
+  if (awaited.some((member) => isConnected(state, member)) && nowMs < dueMs) {
     return wakeBy(turn, dueMs);
   }
   let held = VectorTimestamp.zero;
@@ -39,9 +51,8 @@ export function activateWhenReported(turn: MembersTurn): void {
       return [[origin, final === null ? count : Math.min(count, final)]];
     }),
   );
-  const gone = missing.find(
-    ({ name }) => !configuration.members.some((each) => each.name === name),
-  );
+  const remaining = replicasIn(configuration);
+  const gone = awaited.find(({ name }) => !remaining.some((each) => each.name === name));
   activation.unheard = activation.isForced ? null : (gone?.id ?? null);
   orderChange(turn, { kind: 'activate', epoch: configuration.epoch, cut, finals });
 }
@@ -107,7 +118,18 @@ export function dropWhenHeld(turn: MembersTurn): void {
   if (finals.length === 0) return;
   // The entry depends on the records, so a replica must hold them to log it, and execute them to drop the origins.
   const origins = finals.map(([origin]) => origin);
-  orderChange(turn, { kind: 'drop', origins }, VectorTimestamp.of(finals));
+  orderDrop(turn, origins, VectorTimestamp.of(finals));
+}
+
+/** No drop waits for a branch, so in a cluster with branches the entry takes the origins' place in timestamps (rule K6). */
+export function orderDrop(
+  turn: MembersTurn,
+  origins: readonly Origin[],
+  past: VectorTimestamp,
+): void {
+  const { membership, forced } = turn.state;
+  const counted = membership.configuration.branches && { seq: forced.log.op + 1 };
+  orderChange(turn, { kind: 'drop', origins, ...counted }, past);
 }
 
 export const hasLearners = ({ peers, membership }: MembersState): boolean =>
@@ -117,5 +139,6 @@ export const hasLearners = ({ peers, membership }: MembersState): boolean =>
       joins !== null &&
       memberId !== null &&
       !membership.isRetired(memberId) &&
+      !membership.isBranch(memberId) &&
       !membership.configuration.members.some(({ id }) => id === memberId),
   );

@@ -3,10 +3,11 @@
  * continues any change in progress.
  */
 
+import { isBranch } from '../gossip/branches.js';
 import { updateCounted } from '../gossip/counted.js';
 import { activateWhenReported, dropWhenHeld } from './activate.js';
 import { grantStarts, notePromises, updateFence } from './fence.js';
-import { beginAnewWhenBehind, haltWhenOutdated, leave } from './ending.js';
+import { beginAnewWhenBehind, endWhereVoid, haltWhenOutdated, leave } from './ending.js';
 import { formWhenReady } from './forming.js';
 import { answerOperators } from './operators.js';
 import { propose } from './propose.js';
@@ -57,6 +58,8 @@ export function tendMembership(turn: MembersTurn): void {
   if (state.membership.isForming) return;
   state.proposals.isDue = true;
   haltWhenOutdated(turn);
+  // A branch that has restarted while it stood in has executed the settlement before.
+  if (isBranch(state)) endWhereVoid(turn);
   tellNowAndThen(turn);
   dismissRetired(turn);
   notePromises(turn);

@@ -9,10 +9,11 @@ import { copiesIn, type Final, SESSIONS_CONTINUE } from '../../log/membership.js
 import { oldestStampMs } from '../../log/record.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
+import { isBranch } from '../gossip/branches.js';
 import { awaitsRoom } from '../gossip/compaction.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { awaitsTransfer } from '../gossip/transfers.js';
-import { isMember } from '../gossip/label.js';
+import { isListed } from '../gossip/label.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';
 import type { OrderPeer } from '../order/state.js';
@@ -102,9 +103,21 @@ export function endWhereVoid(turn: MembersTurn): void {
     const final = membership.finalOf(origin);
     if (final === null || count <= final) continue;
     const message = `${state.self.name} holds records of ${origin} above ${final}, which are void since epoch ${membership.configuration.epoch}`;
-    turn.effects.push({ kind: 'end', reason: 'void', message, finals: ownFinals(state) });
-    return;
+    return startOver(turn, 'void', message, ownFinals(state));
   }
+}
+
+/** Ends this identity. A branch may be the only replica of its site, so it serves until its successor can (rule K7). */
+function startOver(
+  turn: MembersTurn,
+  reason: 'void' | 'behind',
+  message: string,
+  finals: readonly Final[],
+): void {
+  const { state } = turn;
+  if (state.ending.standsIn !== null) return;
+  if (isBranch(state) && state.ending.mayStandIn) standIn(turn, finals, message);
+  else turn.effects.push({ kind: 'end', reason, message, finals });
 }
 
 /** Ends this identity after a member reports its retirement. `finals` names the records that survive elsewhere. */
@@ -125,7 +138,7 @@ export function onRetired(
   const message = `${self.name} was retired in epoch ${epoch} while it was away; it rejoins as a new member, and resubmits the updates that only it holds`;
   // After a recovery, the end of this identity also has to save its lost forced updates (rules F).
   const isOutdated = finals.some(({ origin }) => origin === membership.order);
-  if (isAwaited === true && ending.mayStandIn && isMember(state) && !isOutdated)
+  if (isAwaited === true && ending.mayStandIn && isListed(state) && !isOutdated)
     standIn(turn, finals, message);
   else turn.effects.push({ kind: 'end', reason: 'retired', message, finals });
 }
@@ -159,9 +172,9 @@ const LAST_MOMENT_MS = 5000;
 export function beginAnewWhenBehind(turn: MembersTurn): void {
   const { state, nowMs } = turn;
   const { membership, self, received, forced, ending } = state;
-  if (membership.isRetired(self.memberId)) return;
+  if (membership.isRetired(self.memberId) || state.branches.outdated !== null) return;
   // An uncommitted membership counts too, because an election may need this replica's vote.
-  const isLearner = !isElector(state, self.name);
+  const isLearner = !isElector(state, self.name) && !isBranch(state);
   // Without a primary, or while a member is away, the missing records may still exist.
   const isLed = primaryHeard(turn) !== null || hearsOfPrimary(state);
   const mayLack = isLed && (isLearner || (state.gossip === 'on' && areAllConnected(state)));
@@ -171,7 +184,11 @@ export function beginAnewWhenBehind(turn: MembersTurn): void {
     return mayLack && link !== null && epoch > 0 && isAhead;
   });
   const lacks = ahead.length > 0;
-  const progress = lacks ? `${JSON.stringify(received.value())} ${forced.log.commit}` : '';
+  // The clients of a branch go on writing while the branch lacks records.
+  const held = [...received.value()].filter(
+    ([origin]) => origin !== self.origin || !isBranch(state),
+  );
+  const progress = lacks ? `${JSON.stringify(held)} ${forced.log.commit}` : '';
   if (!lacks || awaitsRoom(state) || progress !== ending.progress) {
     ending.progress = progress;
     ending.progressAtMs = nowMs;
@@ -179,9 +196,10 @@ export function beginAnewWhenBehind(turn: MembersTurn): void {
   }
   if (nowMs - ending.progressAtMs < (isLearner ? BEHIND_MS : MEMBER_BEHIND_MS)) return;
   if (awaitsTransfer(turn) || !hasFetchedInVain(turn, ahead)) return;
-  const what = isLearner ? 'took its snapshot too long ago' : 'runs on an older copy of its disk';
+  const ofListed = isBranch(state) ? 'was away too long' : 'runs on an older copy of its disk';
+  const what = isLearner ? 'took its snapshot too long ago' : ofListed;
   const message = `${self.name} ${what}: the records it lacks were compacted; it rejoins as a new member`;
-  turn.effects.push({ kind: 'end', reason: 'behind', message, finals: finalsKnownTo(state) });
+  startOver(turn, 'behind', message, finalsKnownTo(state));
 }
 
 /**

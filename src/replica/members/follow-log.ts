@@ -2,7 +2,12 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { compareNames, type Name } from '../../base/ids.js';
-import type { MembershipChange } from '../../log/membership.js';
+import {
+  type Configuration,
+  type Member,
+  type MembershipChange,
+  replicasIn,
+} from '../../log/membership.js';
 import { noteStart } from './fence.js';
 import { resumeRequest } from '../gossip/resume.js';
 import { allWaiting } from '../gossip/waiting.js';
@@ -40,6 +45,7 @@ function onChange(turn: MembersTurn, change: MembershipChange): void {
       activation.reports.clear();
       activation.unheard = null;
       proposals.commonVersion = 0;
+      proposals.resubmitted.clear();
       // An operator accepts the losses of the requested change only.
       activation.isForced = proposals.operators.some(
         ({ force, id }) => force && change.configuration.leaving.includes(id),
@@ -64,8 +70,8 @@ function onChange(turn: MembersTurn, change: MembershipChange): void {
 function wordsOf(change: MembershipChange): string {
   switch (change.kind) {
     case 'configure': {
-      const { epoch, members } = change.configuration;
-      return `epoch ${epoch}: ${members
+      const { epoch } = change.configuration;
+      return `epoch ${epoch}: ${replicasIn(change.configuration)
         .map(({ id, name }) => id ?? name)
         .toSorted(compareNames)
         .join(' ')}`;
@@ -89,6 +95,10 @@ export function addPeer(state: MembersState, name: Name, address: string): Membe
   return peer;
 }
 
+/** A branch never meets another branch. */
+const peersIn = ({ self }: MembersState, configuration: Configuration): readonly Member[] =>
+  self.branch === undefined ? replicasIn(configuration) : configuration.members;
+
 /** Forgets the peers that are neither members nor connected. */
 export function forgetStrangers(state: MembersState): void {
   const { membership, peers } = state;
@@ -96,7 +106,9 @@ export function forgetStrangers(state: MembersState): void {
   const configurations = [configuration, previous, proposed];
   for (const [name, { link }] of peers) {
     if (link !== null) continue;
-    const isNamed = configurations.some((each) => each?.members.some((one) => one.name === name));
+    const isNamed = configurations.some(
+      (each) => each !== null && peersIn(state, each).some((one) => one.name === name),
+    );
     if (isNamed) continue;
     peers.delete(name);
   }
@@ -105,8 +117,8 @@ export function forgetStrangers(state: MembersState): void {
 /** Creates a peer for each member of the configurations in this log. */
 export function knowMembers(state: MembersState): void {
   const { membership, self } = state;
-  for (const { members } of membership.electorates.toReversed()) {
-    for (const { name, address } of members) {
+  for (const configuration of membership.electorates.toReversed()) {
+    for (const { name, address } of peersIn(state, configuration)) {
       if (name !== self.name) addPeer(state, name, address);
     }
   }

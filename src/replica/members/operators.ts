@@ -5,13 +5,14 @@
 
 import type { ErrorCode } from '../../base/errors.js';
 import { compareNames } from '../../base/ids.js';
-import { readQuorumIn, type Configuration } from '../../log/membership.js';
+import { type Member, readQuorumIn, replicasIn } from '../../log/membership.js';
 import type { ChangeMembers } from '../../wire/membership-messages.js';
+import { isBranch } from '../gossip/branches.js';
 import type { LinkId } from '../interface/events.js';
 import { describeRanges, send, wakeBy } from '../gossip/turn.js';
 import { describeForming } from './forming.js';
 import { lostMajority } from './lost-majority.js';
-import { missingOfCut, silentIn, without } from './propose.js';
+import { branchWaitsFor, missingOfCut, silentIn, without } from './propose.js';
 import type { MembersTurn, Operator } from './state.js';
 
 /** Less than a client's timeout of one minute, so that the client learns what the change waited for. */
@@ -31,14 +32,14 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
     );
   }
   const { members } = membership.configuration;
-  const found = members.find((each) => each.name === name);
+  const found = replicasIn(membership.configuration).find((each) => each.name === name);
   // A repeated request for a retired member gets the same answer.
   const id = found?.id ?? membership.retiredAs(name);
   if (id === null) {
-    const names = namesOf(membership.configuration);
+    const names = namesOf(replicasIn(membership.configuration));
     return decline('INVALID', `there is no member ${name}; there are ${names}`);
   }
-  if (found !== undefined && members.length === 1) {
+  if (found !== undefined && members.length === 1 && !membership.isBranch(id)) {
     return decline('INVALID', `${name} is the last member and cannot be retired`);
   }
   // An activation that waits for a dead member blocks all later changes. Force ends the wait.
@@ -49,7 +50,7 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
   wakeBy(turn, deadlineMs);
 }
 
-const namesOf = ({ members }: Configuration): string =>
+const namesOf = (members: readonly Member[]): string =>
   members
     .map(({ name }) => name)
     .toSorted(compareNames)
@@ -62,11 +63,11 @@ export function answerOperators(turn: MembersTurn): void {
   for (const operator of proposals.operators.splice(0)) {
     const { link, requestId, name, id, force } = operator;
     const { configuration, isActivated } = membership;
-    const isGone = !configuration.members.some((each) => each.id === id);
+    const isGone = !replicasIn(configuration).some((each) => each.id === id);
     const isPending = force ? membership.isAbsent(id) : membership.blocksSessions(id);
     if (isGone && isActivated && !isPending) {
       const { epoch } = configuration;
-      const message = `${name} is no longer a member; the members are ${namesOf(configuration)}`;
+      const message = `${name} is no longer a member; the members are ${namesOf(configuration.members)}`;
       send(turn, link, { kind: 'members-changed', requestId, epoch, message });
     } else if (forced.role !== 'primary') {
       const message = `${self.name} is no longer the primary; try again`;
@@ -86,7 +87,7 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const { proposed, configuration } = state.membership;
   const newest = proposed ?? configuration;
   const waited = proposed === null ? waitsFor(turn) : `epoch ${newest.epoch} to be committed`;
-  if (!newest.members.some((each) => each.id === id)) {
+  if (!replicasIn(newest).some((each) => each.id === id)) {
     const what = waited ?? 'the primary';
     return `${name} is being retired, which is not in force yet; it waits for ${what}. The retirement continues: repeat the command, or ${FORCE}`;
   }
@@ -94,6 +95,7 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const missing = missingOfCut(state);
   const what =
     waited ??
+    (state.membership.isBranch(id) ? branchWaitsFor(turn, id) : null) ??
     (silent === '' && missing.length > 0
       ? `${describeRanges(missing)}, which only absent replicas may hold; start those replicas, or ${FORCE}`
       : `a majority of the remaining members to answer: not ${silent || 'in time'}`);
@@ -111,6 +113,8 @@ export function dropOperatorsOf({ state }: MembersTurn, link: LinkId): void {
 export function waitsFor({ state }: Pick<MembersTurn, 'state'>): string | null {
   const { membership, activation, label, self } = state;
   const { halted } = state.forced.log;
+  // A branch serves without the members.
+  if (isBranch(state)) return null;
   if (halted !== '') {
     return `the recovery ${halted}, unless it is ended with: hearsay recover --abort ${halted}`;
   }

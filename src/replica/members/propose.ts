@@ -11,12 +11,14 @@ import {
   nameOf,
   type Origin,
 } from '../../base/ids.js';
-import { canRun } from '../../compat/capabilities.js';
+import { LIMITS } from '../../base/limits.js';
+import { canRun, clusterSupports } from '../../compat/capabilities.js';
 import {
   type Configuration,
   copiesIn,
   majorityIn,
   type Member,
+  replicasIn,
   SESSIONS_CONTINUE,
   SESSIONS_WAIT,
 } from '../../log/membership.js';
@@ -108,10 +110,14 @@ function successor({ membership }: MembersState, wanted: Wanted): Configuration 
   return absent.length === 0 ? next : { ...next, absent };
 }
 
-/** A configuration without this member, whose origins it settles. */
+/** A configuration without this member or branch, whose origins it settles. */
 export function without(state: MembersState, gone: MemberId): Configuration {
-  const { members } = state.membership.configuration;
-  return successor(state, { members: members.filter(({ id }) => id !== gone), leaving: [gone] });
+  const { members, branches } = state.membership.configuration;
+  return successor(state, {
+    members: members.filter(({ id }) => id !== gone),
+    leaving: [gone],
+    ...(branches && { branches: branches.filter((id) => id !== gone) }),
+  });
 }
 
 /** Returns the first requested retirement that is possible, so that an impossible request blocks no other. */
@@ -119,17 +125,37 @@ function retirement(turn: MembersTurn): Configuration | null {
   const { state } = turn;
   const { members } = state.membership.configuration;
   for (const id of [...state.proposals.operators.map((each) => each.id), ...dueRebuilds(turn)]) {
-    if (!members.some((each) => each.id === id)) continue;
+    const isBranch = state.membership.isBranch(id);
+    if (!isBranch && !members.some((each) => each.id === id)) continue;
+    if (isBranch && !isGivenUp(state, id) && branchWaitsFor(turn, id) !== null) continue;
     const next = ifAnswered(turn, without(state, id));
     if (next === null) continue;
     // A leaving primary hands over first. The operator then asks the next primary.
     if (id === state.self.memberId && handOver(turn, 'it is being retired')) return null;
-    const isSilent = silentIn(turn, state.membership.configuration).includes(nameOf(id));
+    const isSilent = isBranch
+      ? connectedBranch(state, id) === undefined
+      : silentIn(turn, state.membership.configuration).includes(nameOf(id));
     if (!isSilent || isGivenUp(state, id)) return next;
     const absent = absencesWith(state, { id, untilMs: SESSIONS_CONTINUE });
     return successor(state, { ...next, absent });
   }
   return null;
+}
+
+function connectedBranch({ peers }: MembersState, id: MemberId): MemberPeer | undefined {
+  const peer = peers.get(nameOf(id));
+  return peer?.link != null && peer.memberId === id ? peer : undefined;
+}
+
+/** Describes what keeps a branch from leaving, or returns null (rule K7). */
+export function branchWaitsFor(turn: MembersTurn, id: MemberId): string | null {
+  const { state } = turn;
+  // Any one member may be the only holder of the branch's last records.
+  const silent = silentIn(turn, state.membership.configuration);
+  if (silent.length > 0) return `all voting members to answer: not ${silent.join(', ')}`;
+  const { covered, timestamp } = connectedBranch(state, id) ?? {};
+  const isBehind = covered?.size === 0 && timestamp?.leq(state.received) === false;
+  return isBehind ? `the updates that ${nameOf(id)} is still sending` : null;
 }
 
 /**
@@ -148,11 +174,22 @@ function dueRebuilds(turn: MembersTurn): MemberId[] {
 /** A learner that has caught up becomes a member, beside the others or in place of a dead one. */
 function joining(turn: MembersTurn): Configuration | null {
   const { state } = turn;
-  const { members } = state.membership.configuration;
+  const { configuration } = state.membership;
+  const { members } = configuration;
   for (const peer of state.peers.values()) {
     const { memberId, name, address, joins } = peer;
     if (joins === null || memberId === null || members.some(({ id }) => id === memberId)) continue;
-    if (state.membership.isRetired(memberId) || !hasCaughtUp(turn, peer)) continue;
+    if (state.membership.isRetired(memberId) || state.membership.isBranch(memberId)) continue;
+    const namesake = replicasIn(configuration).find((each) => each.name === name)?.id;
+    const wantsBranch = peer.branch !== undefined;
+    // A name keeps its role until it is retired.
+    if (namesake !== undefined && state.membership.isBranch(namesake) !== wantsBranch) continue;
+    if (!hasCaughtUp(turn, peer)) continue;
+    if (wantsBranch) {
+      const next = withBranch(turn, memberId, namesake ?? null, peer.branch === 'successor');
+      if (next !== null) return next;
+      continue;
+    }
     const member: Member = { name, id: memberId, address };
     const dead = members.find((each) => each.name === name);
     if (dead === undefined) return successor(state, { members: [...members, member] });
@@ -164,6 +201,28 @@ function joining(turn: MembersTurn): Configuration | null {
     });
   }
   return null;
+}
+
+/** Lists a new branch, in place of `replaced` if that is given. The cluster awaits what a successor inherits (rule K7). */
+function withBranch(
+  turn: MembersTurn,
+  id: MemberId,
+  replaced: MemberId | null,
+  isSuccessor: boolean,
+): Configuration | null {
+  const { state } = turn;
+  const { branches = [], version } = state.membership.configuration;
+  if (!clusterSupports(version, 'branches')) return null;
+  if (replaced === null)
+    return branches.length < LIMITS.branches
+      ? successor(state, { branches: [...branches, id] })
+      : null;
+  if (branchWaitsFor(turn, replaced) !== null) return null;
+  return successor(state, {
+    branches: branches.map((each) => (each === replaced ? id : each)),
+    leaving: [replaced],
+    ...(isSuccessor && { absent: absencesWith(state, { id: replaced, untilMs: SESSIONS_WAIT }) }),
+  });
 }
 
 /** Whether a learner answers, and has reached the primary's logs of a moment ago. */
@@ -219,7 +278,8 @@ function withoutLaggard(turn: MembersTurn): Configuration | null {
   named.push(absentLaggard(state));
   const isAway = (member: Member): boolean =>
     member.id !== state.self.memberId && (state.peers.get(member.name)?.link ?? null) === null;
-  const id = members.find((member) => isAway(member) && named.includes(member.name))?.id ?? null;
+  const replicas = replicasIn(state.membership.configuration);
+  const id = replicas.find((member) => isAway(member) && named.includes(member.name))?.id ?? null;
   const othersAreThere = members.every((member) => member.id === id || !isAway(member));
   if (id === null || !othersAreThere) return null;
   const absent = absencesWith(state, { id, untilMs: SESSIONS_WAIT });
@@ -261,9 +321,10 @@ function addressOf({ self, peers }: MembersState, { name, id }: Member): string 
 
 /** The cluster version rises once all members can run the next one (rules I). */
 function upgraded(state: MembersState): Configuration | null {
-  const { members, version } = state.membership.configuration;
+  const { configuration } = state.membership;
+  const { version } = configuration;
   let highest = state.self.versions[1];
-  for (const { name, id } of members) {
+  for (const { name, id } of replicasIn(configuration)) {
     if (id === state.self.memberId) continue;
     const peer = state.peers.get(name);
     if (peer === undefined || peer.link === null || peer.memberId !== id) return null;
@@ -284,7 +345,9 @@ function closing(turn: MembersTurn): Configuration | null {
   if (running === null) return null;
   const named = new Set(state.durable.value().entries());
   const ended = [...named].flatMap(([origin]): Origin[] => {
-    if (memberOfOrigin(origin) === null || running.has(origin)) return [];
+    const creator = memberOfOrigin(origin);
+    // The origins of a branch are sealed instead (rule K6).
+    if (creator === null || running.has(origin) || state.membership.isBranch(creator)) return [];
     return state.membership.finalOf(origin) === null && !mayBeLaterStart(state, origin)
       ? [origin]
       : [];

@@ -16,7 +16,13 @@ import {
   type Name,
 } from '../../base/ids.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
-import { type Final, majorityIn } from '../../log/membership.js';
+import {
+  type Configuration,
+  type Final,
+  majorityIn,
+  replicasIn,
+  SESSIONS_WAIT,
+} from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Recover, RecoverHalt, RecoverHalted } from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
@@ -284,6 +290,7 @@ function begin(turn: MembersTurn, { plan, link, requestId }: Recovery): void {
     ...membership.configuration,
     ...{ epoch, leaving, closing: [] },
     members: [{ name: self.name, id: self.memberId, address: self.address }],
+    ...awaitingBranches(membership.configuration),
   };
   const place = { born: view, committed: log.commit, prev: VectorTimestamp.zero };
   const recover = { kind: 'recover', plan, generation, firstSeq, configuration, finals } as const;
@@ -303,12 +310,19 @@ function begin(turn: MembersTurn, { plan, link, requestId }: Recovery): void {
   });
 }
 
-/** Returns all other former and proposed members. */
+/** Retires the branches, whose forced logs may be longer than the survivors'. Each rejoins with its updates (rule K7). */
+function awaitingBranches({ branches, absent = [] }: Configuration): Partial<Configuration> {
+  if (branches === undefined || branches.length === 0) return {};
+  const away = branches.map((id) => ({ id, untilMs: SESSIONS_WAIT }));
+  return { branches: [], absent: [...absent, ...away] };
+}
+
+/** Returns all other former and proposed members and branches. */
 function othersOf({ membership, self }: MembersState): MemberId[] {
   const { configuration, previous, proposed } = membership;
   const ids = new Set<MemberId>();
   for (const each of [configuration, previous, proposed]) {
-    for (const { id } of each?.members ?? []) {
+    for (const { id } of each === null ? [] : replicasIn(each)) {
       if (id !== null && id !== self.memberId) ids.add(id);
     }
   }

@@ -4,6 +4,7 @@
  */
 
 import { trace } from '../../base/followed-requests.js';
+import type { MemberId, Name } from '../../base/ids.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Frozen } from '../../wire/membership-messages.js';
 import { memberOf } from '../gossip/label.js';
@@ -41,7 +42,7 @@ function reportOf(state: MembersState): VectorTimestamp | null {
   const { previous, configuration } = membership;
   if (previous === null || !label.isStartGranted || label.epoch !== configuration.epoch)
     return null;
-  if (memberOf(previous, self.name, self.memberId) === undefined) return null;
+  if (!reportsFor(state, self.name, self.memberId)) return null;
   // A record that is not on this disk yet would be held here and missing in the report.
   for (const [origin, count] of received.value().entries()) {
     if (membership.awaitsFinal(origin) && count > durable.get(origin)) return null;
@@ -57,6 +58,14 @@ export function onFrozen(
   const { activation, membership } = state;
   const { previous, configuration } = membership;
   if (previous === null || epoch !== configuration.epoch || peer.memberId === null) return;
-  if (memberOf(previous, peer.name, peer.memberId) === undefined) return;
+  if (!reportsFor(state, peer.name, peer.memberId)) return;
   activation.reports.set(peer.memberId, replicaTimestamp);
+}
+
+/** The members of the previous configuration report, and so does a branch that leaves. */
+function reportsFor({ membership }: MembersState, name: Name, id: MemberId): boolean {
+  const { previous, configuration } = membership;
+  if (previous === null) return false;
+  if (memberOf(previous, name, id) !== undefined) return true;
+  return previous.branches?.includes(id) === true && configuration.leaving.includes(id);
 }

@@ -3,7 +3,7 @@
  * confirmations, so neither the members nor one primary have to be up at the same time.
  */
 
-import { memberOf, type Origin } from '../../base/ids.js';
+import { memberOf, nameOf, type Origin } from '../../base/ids.js';
 import { clusterSupports } from '../../compat/capabilities.js';
 import { majorityIn } from '../../log/membership.js';
 import { type Confirmation, type Seal, timestampOfSeals } from '../../log/seals.js';
@@ -11,7 +11,7 @@ import { causalPart, VectorTimestamp } from '../../timestamp/vector-timestamp.js
 import { toldEpoch } from '../gossip/label.js';
 import { hear } from '../gossip/timestamp-table.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
-import { hasLearners } from './activate.js';
+import { hasLearners, orderDrop } from './activate.js';
 import type { MemberPeer, MembersState, MembersTurn } from './state.js';
 
 /** A member that the primary hears in the current epoch. */
@@ -93,17 +93,21 @@ function newSeals(state: MembersState, present: readonly Present[]): Seal[] {
   const { membership, durable, forced } = state;
   const { members } = membership.configuration;
   const held = causalPart(durable.value());
-  // While all members are present, one configuration closes all earlier origins (C5).
-  if (present.length === members.length || held.size <= members.length) return [];
+  // While all members are present, one configuration closes their earlier origins (C5).
+  const sealsAll = present.length < members.length && held.size > members.length;
   const hasEnded = (origin: Origin, count: number): boolean => {
+    const id = memberOf(origin);
+    const isOfBranch = membership.isBranch(id);
+    if (!sealsAll && !isOfBranch) return false;
     const sealed = membership.seals.of(origin)?.final;
     if (sealed === count || isRunning(state, origin)) return false;
     const final = membership.finalOf(origin);
-    if (final !== null) return final === count;
+    if (final !== null) return sealsAll && final === count;
     // A member has supplied records that the creator's disk had lost.
     if (sealed !== undefined) return true;
-    const creator = present.find(({ member }) => member === memberOf(origin));
-    return creator?.held.get(origin) === count;
+    if (!isOfBranch) return present.find(({ member }) => member === id)?.held.get(origin) === count;
+    const branch = state.peers.get(nameOf(origin));
+    return branch?.link != null && branch.memberId === id && branch.timestamp.get(origin) === count;
   };
   return [...held]
     .filter(([origin, count]) => hasEnded(origin, count))
@@ -121,6 +125,10 @@ function dropConfirmed(turn: MembersTurn, present: readonly Present[]): boolean 
   const due = confirmed.filter(({ origin }) => membership.settled.get(origin)?.cut.equals(cut));
   const past = timestampOfSeals(due).merge(membership.normalise(cut).timestamp);
   if (!isWidelyHeld(state, present, past)) return false;
-  orderChange(turn, { kind: 'drop', origins: due.map(({ origin }) => origin) }, past);
+  orderDrop(
+    turn,
+    due.map(({ origin }) => origin),
+    past,
+  );
   return true;
 }

@@ -7,6 +7,7 @@ import type { Boot, RecoverHalted } from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
 import { unknownPeer } from '../gossip/state.js';
 import type { Turn } from '../gossip/turn.js';
+import type { BranchKind } from '../interface/identity.js';
 import { type OrderPeer, type OrderState, unheardOf } from '../order/state.js';
 
 /** An operator who waits for a change to be in force. */
@@ -58,6 +59,8 @@ export interface Proposals {
   readonly operators: Operator[];
   /** Members that have asked to leave for a rebuild, each with its donor. */
   readonly rebuilds: Map<MemberId, MemberId>;
+  /** For each absent branch whose successor has resubmitted, a timestamp that covers those records. */
+  readonly resubmitted: Map<MemberId, VectorTimestamp>;
   /** A cluster version that each member could run at its latest known start, or 0. */
   commonVersion: number;
   /** The earliest time to close origins again. */
@@ -140,6 +143,8 @@ export interface MemberPeer extends OrderPeer {
   promises: number;
   versions: readonly [number, number];
   joins: 'add' | 'replace' | null;
+  /** As in the peer's hello. */
+  branch: BranchKind | undefined;
   /** The peer's last heartbeat confirmed the seals up to this entry (rule D11). */
   confirmedSeq: number;
 }
@@ -150,6 +155,7 @@ export const unknownMember = (name: Name, address: string): MemberPeer => ({
   promises: 0,
   versions: [1, 1],
   joins: null,
+  branch: undefined,
   confirmedSeq: 0,
 });
 
@@ -191,6 +197,7 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
     isDue: true,
     operators: [],
     rebuilds: new Map(),
+    resubmitted: new Map(),
     commonVersion: 0,
     nextClosingAtMs: 0,
     looked: null,

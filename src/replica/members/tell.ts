@@ -32,10 +32,9 @@ export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId)
 
 /** Any process may say that it is a front end, so the list is bounded: the latest are left out. */
 const frontendsOf = ({ frontends }: MembersState) =>
-  [...new Map([...frontends.values()].map((each) => [each.name, each])).values()].slice(
-    0,
-    LIMITS.frontendsTold,
-  );
+  [...new Map([...frontends.values()].map((each) => [each.name, each])).values()]
+    .filter(({ isAtBranch }) => isAtBranch !== true)
+    .slice(0, LIMITS.frontendsTold);
 
 /** Notifies all front ends if anything has changed since the last announcement. */
 export function tellWhenChanged(turn: MembersTurn): void {

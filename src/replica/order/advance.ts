@@ -5,6 +5,7 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { isLater, isSameBallot } from '../../timestamp/ballot.js';
+import { isBranch } from '../gossip/branches.js';
 import { answerPrimary, appendEarly } from './backup.js';
 import { askForVotes, keepPromise } from './election.js';
 import { become } from './follow.js';
@@ -32,6 +33,7 @@ export function advanceOrder(turn: OrderTurn): void {
     commitWhatQuorumHolds(turn);
     prepareAll(turn);
   } else answerPrimary(turn);
+  if (forced.hasReachedDisk && isBranch(state)) readyAll(turn);
   advancePending(turn);
   forced.hasReachedDisk = false;
 }

@@ -3,10 +3,12 @@
  * entry at a time and returns its result.
  */
 
+import { DIGEST_DIGITS } from '../../base/digest.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import { assert } from '../../base/assert.js';
+import type { SessionId } from '../../base/ids.js';
 import { shortened } from '../../base/phrases.js';
-import type { ForcedEntry } from '../../log/forced-log.js';
+import { type ForcedEntry, isCounted } from '../../log/forced-log.js';
 import { numberOf } from '../../log/record.js';
 import type { ForcedAnswer, ForcedResult } from '../../log/results-table.js';
 import { laterStamp } from '../../timestamp/stamp.js';
@@ -37,8 +39,11 @@ export function executeForced(turn: OrderTurn): Ticket[] {
       continue;
     }
     if (entry.kind === 'change') {
+      // No report may omit the origins before it names the entry (rule K6).
+      if (isCounted(entry) && forced.durable.commit < entry.seq) break;
       // Other changes took effect when they were committed.
       if (entry.change.kind === 'drop') bringIntoForce(state, entry.seq, entry.change);
+      if (isCounted(entry)) countDrop(turn, entry);
       woken.push(...finish(turn, entry));
       continue;
     }
@@ -57,6 +62,25 @@ export function executeForced(turn: OrderTurn): Ticket[] {
   }
   return woken;
 }
+
+/** Adds a drop to valueTS. The history lists it like the repeat of an update, so that cursors pass it (rule A30). */
+function countDrop({ state, effects }: OrderTurn, { seq, prev }: ForcedEntry): void {
+  const origin = state.membership.orderAt(seq);
+  if (state.tuning.keepsHistory) {
+    const body = { ...NO_UPDATE, n: seq, stamp: state.latest };
+    effects.push({ kind: 'history', record: { origin, seq, prev, body }, repeats: 'body' });
+  }
+  state.value.advance(origin, seq);
+  state.unexecuted.moved(origin, seq);
+}
+
+const NO_UPDATE = {
+  session: 'no-update' as SessionId,
+  digest: '0'.repeat(DIGEST_DIGITS),
+  operation: '',
+  args: {},
+  user: '',
+};
 
 /** The service has executed the entry that it was given. */
 export function onExecuted(turn: OrderTurn, result: ForcedResult): Ticket[] {
@@ -115,7 +139,7 @@ function finish(turn: OrderTurn, entry: ForcedEntry): Ticket[] {
   state.awaitingTip.clear();
   // The view has begun here: waiting requests may be ordered now.
   if (entry.seq === forced.noOpSeq) readyAll(turn);
-  if (entry.kind !== 'update') return woken;
+  if (!isCounted(entry)) return woken;
   const order = state.membership.orderAt(entry.seq);
   for (const { pending } of forced.parked.release(order, entry.seq)) {
     forced.ready.add(pending);

@@ -4,6 +4,7 @@ import type { Name } from '../../base/ids.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { ForcedStanding } from '../../wire/forced-messages.js';
 import type { Heartbeat } from '../../wire/messages.js';
+import { isBranch, isBranchLink } from '../gossip/branches.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { wakeBy } from '../gossip/turn.js';
 import { owe } from './backup.js';
@@ -37,6 +38,7 @@ export function onStanding(
   peer.heardAtMs = nowMs;
   peer.status = status.value;
   peer.firstStanding ??= standing;
+  if (isBranchLink(state, peer)) return;
   forced.greatestN = Math.max(forced.greatestN, standing.view.n);
   const { primary } = standing;
   if (primary?.name === peer.name && primary.view.owner === peer.memberId) {
@@ -96,7 +98,7 @@ export function onPrimaryGone(turn: OrderTurn, name: Name): void {
 export function probePrimary(turn: OrderTurn): void {
   const { state } = turn;
   const { primary, role } = state.forced;
-  if (primary === null || role === 'primary' || !hearsPrimary(turn)) return;
+  if (primary === null || role === 'primary' || !hearsPrimary(turn) || isBranch(state)) return;
   if (state.peers.get(primary)?.link === null) turn.effects.push({ kind: 'probe', peer: primary });
 }
 

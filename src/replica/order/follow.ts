@@ -4,9 +4,10 @@ import { trace } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { type Ballot, isLater, isSameBallot } from '../../timestamp/ballot.js';
 import type { ForcedStanding } from '../../wire/forced-messages.js';
+import { isBranch } from '../gossip/branches.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { readyAll } from './pending.js';
-import type { OrderPeer, OrderTurn, Role } from './state.js';
+import type { OrderPeer, OrderState, OrderTurn, Role } from './state.js';
 import { RECENT_MS, SUSPECT_MS, SUSPECT_SPREAD_MS } from './timing.js';
 
 /** A primary with its quorum intact hears itself. */
@@ -19,7 +20,19 @@ export function hearsPrimary({ state, nowMs }: OrderTurn): boolean {
 export function primaryHeard(turn: OrderTurn): Name | null {
   const { self, forced } = turn.state;
   if (forced.role === 'primary') return self.name;
+  if (isBranch(turn.state)) return reportedPrimary(turn.state)?.name ?? null;
   return hearsPrimary(turn) ? forced.primary : null;
+}
+
+/** Returns the primary of the latest view that a connected member hears. A branch takes part in no view (rule K3). */
+export function reportedPrimary({ peerByLink }: OrderState): ForcedStanding['primary'] {
+  let latest: ForcedStanding['primary'] = null;
+  for (const { standing } of peerByLink.values()) {
+    const primary = standing?.primary ?? null;
+    if (primary !== null && (latest === null || isLater(primary.view, latest.view)))
+      latest = primary;
+  }
+  return latest;
 }
 
 /** Summarises the durable forced log and the known commit number for other processes. */
@@ -33,7 +46,11 @@ export function standingOf(turn: OrderTurn): ForcedStanding {
     op,
     commit: log.commit,
     mayVote,
-    primary: name === null ? null : { name, view: primaryView },
+    primary: isBranch(turn.state)
+      ? reportedPrimary(turn.state)
+      : name === null
+        ? null
+        : { name, view: primaryView },
   };
 }
 

@@ -3,10 +3,11 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { numberOf } from '../../log/record.js';
+import { isBranch, isBranchPeer } from '../gossip/branches.js';
 import { isReceiving } from '../gossip/transfers.js';
 import { send, wakeBy } from '../gossip/turn.js';
-import { hearsPrimary } from './follow.js';
-import type { OrderTurn, PendingForced } from './state.js';
+import { hearsPrimary, reportedPrimary } from './follow.js';
+import type { OrderState, OrderTurn, PendingForced } from './state.js';
 import { FORWARD_AGAIN_MS, RECENT_MS } from './timing.js';
 
 /** A replica that does not hear the primary may know one that does: one more hop. */
@@ -56,11 +57,21 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
 function wayToPrimary(turn: OrderTurn): Name | null {
   const { state, nowMs } = turn;
   const { forced } = state;
+  if (isBranch(state)) return wayFromBranch(state);
   if (hearsPrimary(turn)) return forced.primary;
-  for (const [name, { standing, heardAtMs, link }] of state.peers) {
+  for (const [name, peer] of state.peers) {
+    const { standing, heardAtMs, link } = peer;
+    if (isBranchPeer(state, peer)) continue;
     const primary = standing?.primary?.name;
     if (primary === undefined || primary === state.self.name) continue;
     if (nowMs - heardAtMs < RECENT_MS && link !== null) return name;
   }
   return null;
+}
+
+function wayFromBranch(state: OrderState): Name | null {
+  const primary = reportedPrimary(state)?.name;
+  if (primary === undefined || state.peers.get(primary)?.link != null) return primary ?? null;
+  const members = [...state.peerByLink.values()];
+  return members.find(({ standing }) => standing?.primary?.name === primary)?.name ?? null;
 }

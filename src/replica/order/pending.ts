@@ -7,6 +7,7 @@ import { majorityIn } from '../../log/membership.js';
 import { keyOf, numberOf, type UpdateBody, type UpdateId } from '../../log/record.js';
 import type { ForcedAnswer } from '../../log/results-table.js';
 import type { ForcedAnswered } from '../../wire/forced-messages.js';
+import { isBranch } from '../gossip/branches.js';
 import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { sentBefore } from '../gossip/updates.js';
@@ -40,7 +41,9 @@ export function answer(
   pending: PendingForced,
   { outcome, timestamp }: ForcedAnswer,
 ): void {
-  const { latest } = turn.state;
+  const { latest, forced } = turn.state;
+  // The disk of a branch counts as a copy.
+  if (isBranch(turn.state) && forced.durable.commit < orderedIn(timestamp)) return;
   const copies = copiesOf(turn, orderedIn(timestamp));
   answerWith(turn, pending, { outcome, timestamp, copies, latest });
 }
@@ -81,6 +84,7 @@ export function answerWith(
 function copiesOf({ state }: OrderTurn, seq: number): number {
   const { forced, membership, peers } = state;
   const majority = majorityIn(membership.configuration);
+  if (isBranch(state)) return majority + 1;
   if (forced.role !== 'primary' || seq === 0) return majority;
   let holders = 1;
   for (const { match } of peers.values()) if (match >= seq) holders++;

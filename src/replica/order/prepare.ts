@@ -9,6 +9,7 @@ import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, type ForcedEntry } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { Prepare, PrepareOk } from '../../wire/forced-messages.js';
+import { isBranch, isBranchPeer } from '../gossip/branches.js';
 import { send } from '../gossip/turn.js';
 import { appendEarly, owe } from './backup.js';
 import { follow } from './follow.js';
@@ -22,7 +23,7 @@ export function prepareAll(turn: OrderTurn): void {
   const { state } = turn;
   const { forced } = state;
   for (const peer of state.peers.values()) {
-    if (peer.link === null) continue;
+    if (peer.link === null || isBranchPeer(state, peer)) continue;
     if (peer.sentEntries >= forced.durable.op && !forced.commitUntold) continue;
     if (shouldPullEntries(turn, peer, Math.max(peer.match, peer.standing?.commit ?? 0))) {
       // A majority commits faster than this peer's link carries. The next heartbeat makes the peer catch up.
@@ -55,7 +56,7 @@ export function onPrepare(turn: OrderTurn, peer: OrderPeer, message: Prepare): v
   const { forced } = turn.state;
   const { log } = forced;
   const { view, entries, op, commit } = message;
-  if (view.owner !== peer.memberId || !follow(turn, peer, view)) return;
+  if (isBranch(turn.state) || view.owner !== peer.memberId || !follow(turn, peer, view)) return;
   owe(turn, peer, view);
   if (!isSameBallot(log.lnv, view)) return askForState(turn, peer, false);
   commitTo(turn, commit);

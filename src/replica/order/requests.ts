@@ -8,6 +8,7 @@ import { LIMITS } from '../../base/limits.js';
 import { keyOf, numberOf } from '../../log/record.js';
 import type { Forward, Forwarded } from '../../wire/forced-messages.js';
 import type { Update } from '../../wire/messages.js';
+import { isBranch } from '../gossip/branches.js';
 import type { LinkId, Offer } from '../interface/events.js';
 import { wakeBy } from '../gossip/turn.js';
 import { lacking, onGrid } from '../gossip/waiting.js';
@@ -104,6 +105,8 @@ function advance(turn: OrderTurn, pending: PendingForced): void {
   if (turn.nowMs >= pending.deadlineMs) return expire(turn, pending);
   wakeBy(turn, onGrid(pending.deadlineMs));
   if (forced.role === 'primary') return order(turn, pending);
+  const { outdated } = turn.state.branches;
+  if (outdated !== null) return declineAll(turn, pending, 'UNAVAILABLE', outdated);
   // Only the primary's quota counts. But an older primary would reject the connection over an update that it lacks.
   const { objection, body } = pending;
   const isNew = !forced.unexecuted.has(numberOf(body));
@@ -119,6 +122,11 @@ export function onForwarded(turn: OrderTurn, peer: OrderPeer, message: Forwarded
   if (pending === undefined) return;
   if ('of' in outcome) {
     const { of, ...place } = outcome;
+    // A branch answers once it has the entry. Otherwise a cut would now block the session at its own site (rule K4).
+    if (isBranch(turn.state) && place.copies > 0) {
+      pending.forwardedAtMs = Number.POSITIVE_INFINITY;
+      return;
+    }
     return answerWith(turn, pending, { outcome: of, ...place });
   }
   // Only the last replica asked counts. An earlier one may have stopped being primary, and other replicas may still

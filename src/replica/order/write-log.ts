@@ -4,7 +4,7 @@
  */
 
 import type { Origin } from '../../base/ids.js';
-import type { ForcedLog, ForcedTransition } from '../../log/forced-log.js';
+import { type ForcedLog, type ForcedTransition, isCounted } from '../../log/forced-log.js';
 import type { Configuration, MembershipChange } from '../../log/membership.js';
 import { numberOf } from '../../log/record.js';
 import { followMembership } from '../gossip/closed-origins.js';
@@ -108,8 +108,8 @@ function lastUpdatesIn(
   before: number,
 ): ReadonlyMap<Origin, number> {
   const last = new Map<Origin, number>();
-  for (const { kind, seq } of log.slice(before + 1, log.commit)) {
-    if (kind === 'update') last.set(state.membership.orderAt(seq), seq);
+  for (const entry of log.slice(before + 1, log.commit)) {
+    if (isCounted(entry)) last.set(state.membership.orderAt(entry.seq), entry.seq);
   }
   return last;
 }

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
+import { isAtBranch, isOwnBranch } from '../../frontend/branch.js';
 import { candidates, isSilent, UNTRIED } from '../../frontend/routing.js';
 import { type FrontendState, isMember } from '../../frontend/state.js';
 import { readCursor } from '../../wire/history/cursor.js';
@@ -63,7 +64,9 @@ export class ChangeRelay {
     const { state, scheduler } = this.#init;
     if (request.after !== null) readCursor(request.after);
     const nowMs = scheduler.monotonicMs();
-    const members = [...state.replicas.values()].filter((replica) => isMember(state, replica));
+    const members = [...state.replicas.values()].filter((replica) =>
+      isAtBranch(state) ? isOwnBranch(state, replica) : isMember(state, replica),
+    );
     const replies: BatchReply[] = [];
     const errors: HearsayError[] = [];
     for (const replica of candidates(state, UNTRIED, ROUTE, nowMs)) {

@@ -8,6 +8,7 @@ import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { compareNames, type MemberId, type Name, nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { isAtBranch, isOwnBranch } from '../../frontend/branch.js';
 import type { FrontendEvent } from '../../frontend/events.js';
 import { type FrontendState, isMember } from '../../frontend/state.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
@@ -104,6 +105,7 @@ export class FrontendCluster {
     this.#finder = new ReplicaFinder({
       ...init,
       discovery: isGiven ? null : discovery,
+      branchAddress: isAtBranch(init.state) ? init.ownReplicaAddress : undefined,
       hello: () => this.#greeting({ ...init.hello(), operations: [], signature: init.signature }),
     });
     if (init.ownReplicaAddress !== undefined) this.#finder.book.remember(init.ownReplicaAddress);
@@ -115,7 +117,8 @@ export class FrontendCluster {
       replicas: this.#replicas,
       onChange: (link) => this.#finder.confine(link),
     });
-    if (!isGiven && init.clusterId === null && discovery !== null)
+    // A branch has chosen its cluster, and must serve without a link.
+    if (!isGiven && init.clusterId === null && discovery !== null && !isAtBranch(init.state))
       this.#choice = this.#newChoice(discovery);
   }
 
@@ -177,6 +180,14 @@ export class FrontendCluster {
   get waitsFor(): string | null {
     const { discovery, state } = this.#init;
     const members = this.#members;
+    if (isAtBranch(state)) {
+      const own = [...this.#replicas.values()].find((hello) => isOwnBranch(state, hello));
+      const isListed =
+        own !== undefined &&
+        (own.joins === null ||
+          state.known?.configuration.branches?.includes(own.memberId) === true);
+      return isListed ? null : `the branch ${state.self.ownReplica} to join its cluster`;
+    }
     if (this.#choice?.conflict != null) return `one cluster to serve (${this.#choice.conflict})`;
     if (members.length === 0) {
       const where = this.#finder.addresses.join(', ');
@@ -210,6 +221,18 @@ export class FrontendCluster {
     return this.#finder.hasDialled(link);
   }
 
+  /** Whether the link leads to a replica that stays connected. A branch's front end dials the members only on demand. */
+  isLasting(link: LinkId): boolean {
+    const { state } = this.#init;
+    const hello = this.#replicas.get(link);
+    return hello !== undefined && (!isAtBranch(state) || isOwnBranch(state, hello));
+  }
+
+  /** Connects the front end of a branch to the members, for a request that needs them (rule K4). */
+  reachMembers(): void {
+    if (isAtBranch(this.#init.state)) this.#finder.reachMembers();
+  }
+
   /** A replica whose hello was accepted. */
   isReplica(link: LinkId): boolean {
     return this.#replicas.has(link);
@@ -217,7 +240,13 @@ export class FrontendCluster {
 
   /** Returns the reason to reject this replica, or null to accept it. */
   onHello(link: LinkId, hello: ReplicaHello): HearsayError | null {
-    if (this.#isSupersededBy(hello)) this.#leaveCluster(hello);
+    const { state } = this.#init;
+    const isStray =
+      isAtBranch(state) &&
+      !isOwnBranch(state, hello) &&
+      this.#identity.clusterId === UNKNOWN_CLUSTER;
+    if (isStray) return new HearsayError('UNAVAILABLE', 'the branch has yet to name its cluster');
+    if (!isAtBranch(state) && this.#isSupersededBy(hello)) this.#leaveCluster(hello);
     if (this.#choice?.isOpen === true) {
       this.#isGreeted = true;
       void this.#choice.look();
@@ -253,8 +282,9 @@ export class FrontendCluster {
     this.#confinement.onReplicasChanged();
     this.#followRefounding();
     this.#handToCore(link, name, memberId);
-    this.#finder.up(link);
-    if (this.#wantsEvents) this.#init.links.send(link, { kind: 'watch', on: true });
+    this.#finder.up(link, name);
+    if (this.#wantsEvents && this.isLasting(link))
+      this.#init.links.send(link, { kind: 'watch', on: true });
     return null;
   }
 
@@ -305,7 +335,8 @@ export class FrontendCluster {
     if (on === this.#wantsEvents) return;
     this.#wantsEvents = on;
     const { links, state } = this.#init;
-    for (const link of state.replicaByLink.keys()) links.send(link, { kind: 'watch', on });
+    for (const link of state.replicaByLink.keys())
+      if (this.isLasting(link)) links.send(link, { kind: 'watch', on });
   }
 
   onConfiguration(link: LinkId, told: ConfigurationTold): void {
@@ -322,7 +353,7 @@ export class FrontendCluster {
       this.#promoteStandbys();
       this.#finder.follow(this.#members, this.#awaitedOwnAddress);
     }
-    this.#frontends.tell(link, frontends);
+    if (this.isLasting(link)) this.#frontends.tell(link, frontends);
     this.#announceFrontends();
   }
 

@@ -58,6 +58,7 @@ export class FrontendDriver {
         members: isGiven ? names : null,
         firstRequestId,
         ownReplica: init.ownReplica?.name,
+        isAtBranch: init.branch === true,
       },
       { trace: init.trace, queryMsOf: (operation) => service.limitsOf(operation).queryMs },
     );
@@ -209,6 +210,7 @@ export class FrontendDriver {
       operations: this.#parts.service.operations,
       stamps: true,
       moves: true,
+      ...(this.#state.self.isAtBranch === true && { isAtBranch: true }),
     };
   }
 
@@ -219,7 +221,8 @@ export class FrontendDriver {
       const refusal = this.#cluster.onHello(link, hello);
       if (refusal !== null) return refusal;
       this.#parts.rollout.onHello(hello);
-      this.#parts.live.tables.onReplicaUp(link, this.#links.supports(link, 'ranges'));
+      if (this.#cluster.isLasting(link))
+        this.#parts.live.tables.onReplicaUp(link, this.#links.supports(link, 'ranges'));
       return null;
     }
     if (hello.role !== 'client') {
@@ -245,8 +248,9 @@ export class FrontendDriver {
 
   #onDown(link: LinkId): void {
     this.#parts.eventLog.onLinkDown(link);
+    const isLasting = this.#cluster.isLasting(link);
     if (this.#cluster.onDown(link)) {
-      this.#parts.live.onReplicaDown(link);
+      if (isLasting) this.#parts.live.onReplicaDown(link);
       this.#parts.changes.questions.failAll('a replica disconnected before it answered', link);
       return this.#parts.operators.onReplicaDown(link);
     }
@@ -296,6 +300,9 @@ export class FrontendDriver {
           break;
         case 'in-transit':
           this.#links.send(effect.client, { kind: 'in-transit' });
+          break;
+        case 'reach-members':
+          this.#cluster.reachMembers();
           break;
         case 'wake':
           this.#loop.wakeAt(effect.atMs);

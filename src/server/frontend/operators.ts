@@ -2,6 +2,7 @@
 
 import { ERROR_CODES, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
+import { isAtBranch, isOwnBranch, ownBranchOf } from '../../frontend/branch.js';
 import { primaryOf } from '../../frontend/on-forced.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { ControlProcess } from '../../platform/ports/disturbance.js';
@@ -30,6 +31,9 @@ import { refusalOf } from './admission.js';
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
 const HASH_MS = 5000;
 const REPORT_MS = 2000;
+/** How long the front end of a branch waits for its connections to the members, and how often it looks. */
+const CONNECT_MS = 3000;
+const CONNECT_POLL_MS = 20;
 
 type RelayedRequest =
   | SetStatus
@@ -45,7 +49,7 @@ interface OperatorRequestsInit {
   readonly state: FrontendState;
   readonly scheduler: Scheduler;
   readonly links: Links;
-  readonly cluster: { readonly known: ClusterKnown };
+  readonly cluster: { readonly known: ClusterKnown; reachMembers?(): void };
   /** The versions of this front end or of a member; null if they are unknown. */
   readonly versionsOf: (name: Name) => ProcessVersions | null;
   readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
@@ -65,6 +69,34 @@ export class OperatorRequests {
   }
 
   onRequest(link: LinkId, request: RelayedRequest | Control): void {
+    const isLocal =
+      request.kind === 'control' ||
+      ('name' in request &&
+        request.kind !== 'change-members' &&
+        isOwnBranch(this.#init.state, request));
+    if (isLocal) this.#route(link, request);
+    else this.#withMembers(() => this.#route(link, request));
+  }
+
+  /** Runs `action` at once, except that the front end of a branch first connects to the members (rule K4). */
+  #withMembers(
+    action: () => void,
+    untilMs = this.#init.scheduler.monotonicMs() + CONNECT_MS,
+  ): void {
+    const { state, scheduler, cluster } = this.#init;
+    if (!isAtBranch(state)) return action();
+    cluster.reachMembers?.();
+    const isHeard = ({ name }: MemberAddress): boolean =>
+      state.replicas.get(name)?.link != null && state.replicas.get(name)?.roundTripMs !== null;
+    if (cluster.known.members.every(isHeard) || scheduler.monotonicMs() >= untilMs) return action();
+    const timer = scheduler.after(CONNECT_POLL_MS, () => {
+      this.#timers.delete(timer);
+      this.#withMembers(action, untilMs);
+    });
+    this.#timers.add(timer);
+  }
+
+  #route(link: LinkId, request: RelayedRequest | Control): void {
     switch (request.kind) {
       case 'set-status':
       case 'get-backup':
@@ -83,6 +115,10 @@ export class OperatorRequests {
 
   /** Asks every member for its report. Members that do not answer in time are shown as UNREACHABLE. */
   onStatusRequest(client: LinkId, requestId: number, hash: boolean): void {
+    this.#withMembers(() => this.#collectReports(client, requestId, hash));
+  }
+
+  #collectReports(client: LinkId, requestId: number, hash: boolean): void {
     const { state, scheduler, links, cluster } = this.#init;
     const reports = new Map<Name, Report>();
     const awaited = new Set<number>();
@@ -98,7 +134,10 @@ export class OperatorRequests {
     };
     const timer = scheduler.after(hash ? HASH_MS : REPORT_MS, finish);
     this.#timers.add(timer);
-    for (const { name } of cluster.known.members) {
+    for (const name of [
+      ...cluster.known.members.map((member) => member.name),
+      ...ownBranchOf(state),
+    ]) {
       const link = state.replicas.get(name)?.link ?? null;
       if (link === null) continue;
       const id = this.#questions.open((outcome) => {
@@ -212,11 +251,13 @@ function assemble(
   reports: ReadonlyMap<Name, Report>,
 ): unknown {
   const limitsOff = watchdog?.whyOff ?? null;
+  const [branch] = ownBranchOf(state);
   const merged = mergeAll([...reports.values()].map(({ replicaTS }) => replicaTS));
   return {
     clusterId: known.clusterId,
     epoch: known.epoch,
     view: latestView([...reports.values()]),
+    ...(branch !== undefined && { branch: reports.get(branch) ?? null }),
     members: known.members
       .toSorted((one, other) => compareNames(one.name, other.name))
       .map(({ name, address }) => {

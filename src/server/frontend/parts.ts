@@ -69,6 +69,8 @@ export interface FrontendInit extends Partial<FrontendFlags> {
   readonly members: readonly MemberAddress[];
   /** The replica that shares this process. */
   readonly ownReplica?: Address;
+  /** That replica is a branch (rule K4). @default false */
+  readonly branch?: boolean;
   readonly listen: string;
   /** The prefix of the advertised address, such as `wss://`. @default '' */
   readonly scheme?: string;

@@ -28,6 +28,7 @@ import { formatTraceJson } from '../../platform/observe/json.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
+import { withoutScheme } from '../../platform/runtime/address-book.js';
 import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { makeDirectory } from '../../platform/files/atomic-file.js';
 import { RotatingFile } from '../../platform/files/rotating-file.js';
@@ -71,8 +72,17 @@ export async function openAdapters(
   const network = openNetwork(options, scheduler, sink, role === 'replica');
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
   const { transport } = network;
+  const isMetered = role === 'replica' && options.branch === true;
   const keep: KeepConnected = (address, onConnection) =>
-    keepConnected({ transport, address, scheduler, random, onConnection, eagerMs: EAGER_MS });
+    keepConnected({
+      transport,
+      address,
+      scheduler,
+      random,
+      onConnection,
+      eagerMs: EAGER_MS,
+      isMetered,
+    });
   const components = { scheduler, random, transport, keepConnected: keep, sink };
   return { name, service, sinks, discovery, components, ...network };
 }
@@ -106,7 +116,10 @@ function openNetwork(
   const sharedName = dnsNameIn(options.discover ?? '');
   const access = tlsFiles && { identity: tlsFiles.identity, isMutual: guards, sharedName };
   const webSockets = new WebSocketTransport(connectionLimitsFor(openFilesAllowed()), access);
-  const trusted = access === null ? webSockets : checkingAuthorities(webSockets, access, scheduler);
+  const trusted =
+    access === null
+      ? withTlsOfSeeds(webSockets, options)
+      : checkingAuthorities(webSockets, access, scheduler);
   const inner = disturbable(options, scheduler, reportingDials(trusted, scheduler, sink));
   const keys = clusterKey === null ? null : openKeys(clusterKey, onTrouble);
   const keyed = keys && new KeyedTransport({ inner, scheduler, name: nameOf(name), keys, guards });
@@ -127,6 +140,18 @@ function openNetwork(
     ...{ keys: tokenKeys, asksConnections: !guards },
   });
   return { listen: place, transport: gate, gate, certificates };
+}
+
+/** A branch that joins by `wss://` never dials a member without TLS, whatever address that member advertises. */
+function withTlsOfSeeds(
+  inner: Transport,
+  { branch, join: seeds }: ReplicaOptions | FrontendOptions,
+): Transport {
+  if (branch !== true || !seeds.some((seed) => seed.startsWith('wss://'))) return inner;
+  return {
+    listen: (init) => inner.listen(init),
+    dial: (address) => inner.dial(`wss://${withoutScheme(address)}`),
+  };
 }
 
 /** Lets the launcher cut this process's connections, for demonstrations. */

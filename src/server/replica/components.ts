@@ -1,9 +1,10 @@
 /** Components and settings of a replica's driver. */
 
 import type { Spool } from '../../base/byte-source.js';
-import type { FatalError } from '../../base/errors.js';
+import { FatalError } from '../../base/errors.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
+import { replicasIn } from '../../log/membership.js';
 import type { LogRecord, UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { DiskSpace } from '../../platform/ports/disk-space.js';
@@ -15,6 +16,8 @@ import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
 import type { Arithmetic } from '../../engine/environment/arithmetic.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
+import { isBranch } from '../../replica/gossip/branches.js';
+import { isMember } from '../../replica/gossip/label.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { ReplicaEvent } from '../../replica/interface/events.js';
 import type {
@@ -87,6 +90,8 @@ export interface IdentityEnd {
 
 /** The settings that stay the same for all identities of a replica's process. */
 export interface ReplicaSettings extends Partial<ReplicaFlags> {
+  /** The replica only dials out, and has no vote (rules K). @default false */
+  readonly branch?: boolean;
   readonly name: Name;
   /** The lowest and highest supported cluster version (rules I). */
   readonly versions: readonly [number, number];
@@ -143,9 +148,23 @@ export function identityOf(init: ReplicaInit, { membership }: SnapshotState): Re
   const self = { name, memberId, origin, boot, versions, address: advertise ?? listen };
   const listed = cluster.listed.length === 0 ? null : cluster.listed.map((member) => member.name);
   // `joins` is ignored once the log makes this replica a member.
-  const members = membership?.configuration.members ?? [];
+  const members = membership === null ? [] : replicasIn(membership.configuration);
   const isReplacing = members.some((member) => member.name === name && member.id !== memberId);
-  return { ...self, members: listed, joins: isReplacing ? 'replace' : 'add' };
+  const branch =
+    init.branch !== true ? undefined : init.hasStandIn === true ? 'successor' : 'plain';
+  return { ...self, members: listed, joins: isReplacing ? 'replace' : 'add', branch };
+}
+
+/** Throws FatalError if `--branch` contradicts the data. A replica keeps its role for as long as it keeps its data. */
+export function expectRole(state: ReplicaState): void {
+  const { name, branch } = state.self;
+  if (branch === undefined && isBranch(state))
+    throw new FatalError(
+      `${name} is a branch of its cluster: start it with hearsay serve --branch`,
+    );
+  if (branch === undefined || !isMember(state)) return;
+  const remedy = `start it without --branch, or first run "hearsay retire ${name}" and let it leave`;
+  throw new FatalError(`${name} is a voting member of its cluster: ${remedy}`);
 }
 
 /** Whether there is no peer from which a damaged journal could be repaired. */

@@ -9,7 +9,8 @@ import { STARTED } from '../../platform/observe/trace.js';
 import type { Journal } from '../../platform/ports/journal.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Listener } from '../../platform/ports/transport.js';
-import { isMember } from '../../replica/gossip/label.js';
+import { isBranch, withDroppedOrigins } from '../../replica/gossip/branches.js';
+import { isListed } from '../../replica/gossip/label.js';
 import { isBusy } from '../../replica/load.js';
 import { lostMajority } from '../../replica/members/lost-majority.js';
 import type { ReplicaState } from '../../replica/state.js';
@@ -30,6 +31,7 @@ import { writeUpdates } from './succession/resubmission.js';
 import { type Written, writtenToFounder } from './succession/second-cluster.js';
 import { recoverHistory } from './history/feed.js';
 import {
+  expectRole,
   identityOf,
   isAlone,
   type ReplicaComponents,
@@ -78,10 +80,12 @@ export class ReplicaDriver {
       backlog: backlog.segments.extent,
       willResubmit: init.hasStandIn === true || init.resubmits === true,
       mayStandIn: init.onStandIn !== undefined,
+      reports: new Map(backlog.sightings.map(({ id, covered }) => [id, covered])),
     };
     const keepsHistory = components.history !== undefined && init.keepHistoryMs !== undefined;
     const tuning = keepsHistory ? { ...init.tuning, keepsHistory } : init.tuning;
     const { state, effects } = startReplica(identity, tuning, found, nowMs, random);
+    expectRole(state);
     const history = await recoverHistory(components, init, state, recovered.snapshot);
     const rollout = await Rollout.open(components, state, effects);
     const math = new MathWarnings(components);
@@ -170,9 +174,13 @@ export class ReplicaDriver {
     return this.#replica.state.counted;
   }
 
-  /** Whether this identity is in the newest configuration that it knows. */
+  /** Whether the newest configuration that this identity knows lists it, as a member or as a branch. */
   get isMember(): boolean {
-    return isMember(this.#replica.state);
+    return isListed(this.#replica.state);
+  }
+
+  get isBranch(): boolean {
+    return isBranch(this.#replica.state);
   }
 
   /** Whether a majority has granted this start. A forming cluster needs no grant. */
@@ -312,19 +320,31 @@ export class ReplicaDriver {
   #onMessage(link: LinkId, message: Message, from: Hello['role']): void {
     const { service, links, loop, meter, state, rollout, rejections, partByKind, disk } =
       this.#replica;
+    const unknown = rollout.refusalOf(link, message);
+    // The link stays, so that the branch's own updates still arrive (rule K8).
+    if (unknown !== null && isBranch(state)) return this.#onOutdated(unknown.message);
     const refusal =
-      rollout.refusalOf(link, message) ??
+      unknown ??
       refusalOfMessage(message, from, service.engine.bodies, rollout.peers.isNewer(link));
     if (refusal !== null) {
       rejections.note(link, refusal);
       return links.reject(link, refusal);
     }
     if (!isForCore(message)) return partByKind.get(message.kind)?.onMessage?.(link, message);
-    if (message.kind === 'fetch') disk.hold.onFetch(link, message);
     const nowMs = loop.nowMs();
     meter?.countMessage(link, message, state, nowMs);
-    if (message.kind === 'fetch' && disk.backlog.takeFetch(link, message)) return;
-    loop.handle({ kind: 'message', link, message, nowMs });
+    if (message.kind !== 'fetch') return loop.handle({ kind: 'message', link, message, nowMs });
+    const fetch = withDroppedOrigins(state, message);
+    disk.hold.onFetch(link, fetch);
+    if (!disk.backlog.takeFetch(link, fetch))
+      loop.handle({ kind: 'message', link, message: fetch, nowMs });
+  }
+
+  #onOutdated(reason: string): void {
+    const { state, sink, loop } = this.#replica;
+    if (state.branches.outdated !== null) return;
+    sink.say('warn', `sends its updates, but takes no others: ${reason}`);
+    loop.handle({ kind: 'outdated', reason, nowMs: loop.nowMs() });
   }
 
   #runWork(): void {

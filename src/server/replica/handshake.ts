@@ -1,11 +1,13 @@
 /** The hello of a replica, and the hellos that it refuses. */
 
 import { HearsayError } from '../../base/errors.js';
-import type { Name } from '../../base/ids.js';
-import { HEARSAY_VERSION, supports } from '../../compat/capabilities.js';
+import type { MemberId, Name } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
+import { clusterSupports, HEARSAY_VERSION, supports } from '../../compat/capabilities.js';
 import { DUPLICATE_NAME, OTHER_INITIAL_STATE } from '../../compat/wording.js';
+import { replicasIn } from '../../log/membership.js';
 import type { Counterpart } from '../../replica/interface/events.js';
-import { isMember } from '../../replica/gossip/label.js';
+import { isListed } from '../../replica/gossip/label.js';
 import { areBothForming } from '../../replica/members/fence.js';
 import { isDispensable } from '../../replica/members/ending.js';
 import { retirement } from '../../replica/members/tell.js';
@@ -43,7 +45,7 @@ export interface ReplicaIntroduction {
 
 export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
   const { state, cluster, initialHash, listed, address, zone, arithmetic } = introduction;
-  const { name, memberId, origin, boot, versions, joins } = state.self;
+  const { name, memberId, origin, boot, versions, joins, branch } = state.self;
   return {
     kind: 'hello',
     role: 'replica',
@@ -57,7 +59,8 @@ export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
     plan: state.membership.plan,
     members: state.membership.isForming ? listed : membersOf(state),
     promises: state.forced.durable.promises,
-    joins: isMember(state) ? null : joins,
+    joins: isListed(state) ? null : joins,
+    ...(branch === undefined ? {} : { branch }),
     replicaTimestamp: state.durable.value(),
     ...introduction.signatures(),
   };
@@ -83,6 +86,10 @@ export function refusalOf(
   const { self } = own.state;
   if (hello.role === 'client') {
     return refusal(`${self.name} is a replica; clients connect to a front end`);
+  }
+  if (self.branch !== undefined && expected === null && hello.role !== 'frontend') {
+    const message = `${self.name} is a branch, which no replica dials; give the address of a voting member`;
+    return new HearsayError('UNAVAILABLE', message);
   }
   if (hello.role === 'joiner') return refusalOfJoiner(own, hello);
   const mismatch = clusterMismatch(own.cluster, hello.cluster);
@@ -173,7 +180,7 @@ function refusalOfRival(state: ReplicaState, hello: ReplicaHello): HearsayError 
   if (!isOwn && (peer === undefined || peer.link === null || peer.memberId === hello.memberId)) {
     return null;
   }
-  if (membership.configuration.members.some(({ id }) => id === hello.memberId)) return null;
+  if (replicasIn(membership.configuration).some(({ id }) => id === hello.memberId)) return null;
   return duplicate(hello.name, isOwn ? 'this replica' : (peer?.memberId ?? 'another'));
 }
 
@@ -202,12 +209,40 @@ function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayE
   if (peer !== undefined && peer.link !== null) {
     return duplicate(hello.name, `${peer.memberId} at ${peer.address}`);
   }
-  const member = membership.configuration.members.find(({ name }) => name === hello.name);
-  if (member === undefined || hello.replaces) return null;
+  const member = replicasIn(membership.configuration).find(({ name }) => name === hello.name);
+  const objection = refusalOfRole(state, hello, member?.id);
+  if (objection !== null || member === undefined || hello.replaces) return objection;
   return new HearsayError(
     'REFUSED',
     `${DUPLICATE_NAME}: ${hello.name} is the name of ${member.id ?? member.name}, a member that does not answer; start ` +
       'with --replace to replace that member and give up the updates that only it holds, or choose another --name',
+  );
+}
+
+/** `namesake` is the listed replica with the joiner's name, if there is one. */
+function refusalOfRole(
+  { membership }: ReplicaState,
+  { name, isBranch = false }: JoinerHello,
+  namesake: MemberId | null | undefined,
+): HearsayError | null {
+  const { version, branches = [] } = membership.configuration;
+  if (namesake !== undefined && membership.isBranch(namesake) !== isBranch) {
+    const role = isBranch ? 'a voting member; leave out' : 'a branch; add';
+    return new HearsayError(
+      'REFUSED',
+      `${name} is the name of ${role} --branch, or choose another --name`,
+    );
+  }
+  if (!isBranch) return null;
+  if (!clusterSupports(version, 'branches'))
+    return new HearsayError(
+      'UNAVAILABLE',
+      'a branch can join once all voting members run this release',
+    );
+  if (namesake !== undefined || branches.length < LIMITS.branches) return null;
+  return new HearsayError(
+    'REFUSED',
+    `the cluster has ${branches.length} branches, which is the limit; retire one first`,
   );
 }
 
@@ -229,8 +264,8 @@ export function retirementOf(
   const { memberId: id, cluster, joins } = hello;
   // Replicas of an earlier generation must join again (rules F).
   const isOutdated = cluster.generation < membership.generation;
-  const isListed = membership.configuration.members.some((member) => member.id === id);
-  if (!membership.isRetired(id) && (!isOutdated || isListed)) return null;
+  const isNamed = replicasIn(membership.configuration).some((member) => member.id === id);
+  if (!membership.isRetired(id) && (!isOutdated || isNamed)) return null;
   const told = retirement(membership, id);
   // A replica that has not seen its retirement in the log rejoins, and resubmits its unshared updates (rule D7).
   const isWaiting = joins !== null && !isOutdated;
@@ -250,7 +285,7 @@ function isReplaced(
   return (
     isTaken ||
     name === self.name ||
-    membership.configuration.members.some((member) => member.name === name)
+    replicasIn(membership.configuration).some((member) => member.name === name)
   );
 }
 
@@ -264,6 +299,7 @@ export function counterpartOf(hello: FrontendHello | ReplicaHello): Counterpart 
       address,
       stamps: hello.stamps === true,
       staysInFirstEpoch: staysInFirstEpoch(hello),
+      isAtBranch: hello.isAtBranch === true,
     };
   const { memberId, origin, cluster, boot, promises, versions, joins, replicaTimestamp } = hello;
   const { epoch } = cluster;
@@ -271,6 +307,7 @@ export function counterpartOf(hello: FrontendHello | ReplicaHello): Counterpart 
     ...{ role, name, memberId, origin, address, epoch, boot, promises, versions, joins },
     replicaTimestamp,
     isForming: isForming(hello),
+    branch: hello.branch,
   };
 }
 

@@ -1,6 +1,5 @@
 /**
- * Dials a replica's peers and checks their hellos. Each pair has one link, which the lower name dials. A learner
- * dials all members. Any replica also dials a lost peer, which may not know this replica's new address.
+ * Dials a replica's peers and checks their hellos. Each pair has one link, which the lower name dials. A learner or a branch dials all members. Any replica also dials a lost peer, which may not know this replica's new address.
  */
 
 import { isError } from '../../base/any-realm.js';
@@ -9,6 +8,7 @@ import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
 import { errorCodeOf } from '../../platform/runtime/network-errors.js';
+import { meteredPauseMs } from '../../platform/runtime/retry.js';
 import type { Counterpart } from '../../replica/interface/events.js';
 import { isMember } from '../../replica/gossip/label.js';
 import type { Peer } from '../../replica/gossip/state.js';
@@ -62,6 +62,8 @@ export class ReplicaMeetings {
   readonly #found = new Map<Name, { readonly address: string; readonly atMs: number }>();
   /** When to ask a connected seed again. The pauses grow until another member is lost. */
   readonly #askAgainAtMs = new Map<string, number>();
+  /** At a branch, the seed at which each member has answered. */
+  readonly #seedOf = new Map<Name, string>();
   #isAsking = false;
   readonly #seeds: AddressBook;
 
@@ -153,7 +155,11 @@ export class ReplicaMeetings {
   #addressOf({ name, address }: Peer): MemberAddress {
     return {
       name,
-      address: this.#listedAddress(name) ?? this.#found.get(name)?.address ?? address,
+      address:
+        this.#listedAddress(name) ??
+        this.#seedOf.get(name) ??
+        this.#found.get(name)?.address ??
+        address,
     };
   }
 
@@ -174,14 +180,19 @@ export class ReplicaMeetings {
     this.#isAsking = true;
     const { hellos } = await askAll(anonymous(this.#init, this.#clusterId), [seed]);
     this.#isAsking = false;
+    for (const [name, address] of this.#seedOf) if (address === seed) this.#seedOf.delete(name);
     const atMs = scheduler.monotonicMs();
     const { self, peers } = introduction.state;
     for (const { name, address } of hellos.flatMap((hello) => [...hello.members, hello])) {
       if (name !== self.name) this.#found.set(name, { address, atMs });
     }
-    if (!hellos.some(({ name }) => name === self.name || peers.get(name)?.link != null)) return;
+    // Behind a proxy, a branch may reach a member only by the address in `--join`.
+    if (self.branch !== undefined) for (const { name } of hellos) this.#seedOf.set(name, seed);
     const lostForMs = atMs - Math.max(...this.#lostSinceMs.values());
-    this.#askAgainAtMs.set(seed, atMs + Math.min(2 * lostForMs, SEED_PAUSE_MAX_MS));
+    if (hellos.some(({ name }) => name === self.name || peers.get(name)?.link != null))
+      this.#askAgainAtMs.set(seed, atMs + Math.min(2 * lostForMs, SEED_PAUSE_MAX_MS));
+    else if (self.branch !== undefined)
+      this.#askAgainAtMs.set(seed, atMs + meteredPauseMs(lostForMs));
   }
 
   /** Calls `onDead` only if it is certain that nothing listens at the member's address. */

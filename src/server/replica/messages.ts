@@ -30,7 +30,7 @@ export function refusalOfMessage(
   }
   try {
     if ('records' in message) bodies.checkRecords(message.records, isPeerNewer);
-    if ('entries' in message) bodies.checkEntries(message.entries, isPeerNewer);
+    if ('entries' in message) bodies.checkEntries(message.entries ?? [], isPeerNewer);
     if (message.kind === 'forward') bodies.checkForward(message, isPeerNewer);
     return null;
   } catch (error) {

@@ -7,7 +7,7 @@ import * as z from 'zod';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { hearsayVersionOf } from '../../compat/capabilities.js';
-import type { Member } from '../../log/membership.js';
+import { branchesIn, type Member } from '../../log/membership.js';
 import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import { knownSignatures } from '../../wire/hello-messages.js';
@@ -162,10 +162,12 @@ export class PeerVersions {
       this.#assumed.set(own.version, own);
     }
     const others = [...this.#assumed.values(), ...this.running];
+    // An update waits for no branch, unless the branch would execute it differently (rule K8).
+    const areEqual = this.#replicas.areEqualBesides(
+      (id, signature) => membership.isBranch(id) && signature?.edition === own.edition,
+    );
     this.#areMixed =
-      this.#followsEarlierRelease ||
-      !this.#replicas.areEqual ||
-      others.some((each) => each !== own);
+      this.#followsEarlierRelease || !areEqual || others.some((each) => each !== own);
     const summary = this.#summary;
     if (summary === this.#storedSummary) return;
     this.#storedSummary = summary;
@@ -236,7 +238,11 @@ export class PeerVersions {
   /** The signatures that members and connected processes have sent. */
   get running(): Signature[] {
     const members = this.#peers.map((member) => this.#replicas.of(member));
-    return [...members, ...this.#connected.values()].flatMap((each) => each?.signature ?? []);
+    const branches = new Set(
+      branchesIn(this.#state.membership.configuration).map(({ name }) => name),
+    );
+    const connected = [...this.#connected.values()].filter(({ name }) => !branches.has(name));
+    return [...members, ...connected].flatMap((each) => each?.signature ?? []);
   }
 
   /** Whether the process at this link runs a later version of the service. */
@@ -248,6 +254,11 @@ export class PeerVersions {
     return this.#connected.get(link);
   }
 
+  /** The version of the service that a member or branch ran at its latest known start. */
+  serviceVersionOf(member: Member): number | null {
+    return this.#replicas.of(member)?.version ?? null;
+  }
+
   /** The members whose service has another `edition`. An earlier release knows only edition 1. */
   get membersOfOtherEdition(): Name[] {
     if (!this.#areMixed) return [];
@@ -256,7 +267,12 @@ export class PeerVersions {
       if (sighting !== undefined) return sighting.signature?.edition ?? 1;
       return this.#followsEarlierRelease ? 1 : this.#signatureOf(member)?.edition;
     };
-    const others = this.#peers.filter((member) => editionOf(member) !== this.own.edition);
+    const branches = branchesIn(this.#state.membership.configuration).filter(
+      (each) => this.#replicas.of(each) !== undefined,
+    );
+    const others = [...this.#peers, ...branches].filter(
+      (member) => editionOf(member) !== this.own.edition,
+    );
     return [...new Set(others.map(({ name }) => name))];
   }
 

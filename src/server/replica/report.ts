@@ -3,10 +3,12 @@
 import { nameOf } from '../../base/ids.js';
 import type { PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
+import { branchesIn } from '../../log/membership.js';
+import { isBranchPeer } from '../../replica/gossip/branches.js';
 import { clockAheadMs, clockDoubtedMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
-import { isMember, toldEpoch } from '../../replica/gossip/label.js';
+import { isListed, toldEpoch } from '../../replica/gossip/label.js';
 import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Assembly } from './assembly.js';
@@ -18,6 +20,7 @@ export const obstacleOf = ({ state, rejections, work, feed }: Assembly): string 
 /** This member's entry in `status --json`. The front end adds the lag. */
 export function replicaReport(replica: Assembly, withHash: boolean): Record<string, unknown> {
   const { state, service, loop, init, links, watchdog, rollout, comparison } = replica;
+  const lags = lagsOf(replica);
   return {
     name: state.self.name,
     id: state.self.memberId,
@@ -25,7 +28,9 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     address: replica.address(),
     pid: init.pid,
     peerRoundTripsMs: Object.fromEntries(
-      [...state.peerByLink.values()].map(({ name, roundTripMs }) => [name, roundTripMs]),
+      [...state.peerByLink.values()]
+        .filter((peer) => !isBranchPeer(state, peer))
+        .map(({ name, roundTripMs }) => [name, roundTripMs]),
     ),
     frontendZones: Object.fromEntries(
       [...state.frontends].map(([link, { name }]) => [name, links.zoneOf(link)]),
@@ -43,7 +48,9 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     rebuildsFrom: replica.rebuilder.donor,
     logRecords: state.log.size,
     backlog: replica.disk.backlog.report,
-    peerLags: replica.disk.backlog.progress.lags,
+    peerLags: lags.members,
+    ...(state.membership.configuration.branches !== undefined && { branches: lags.branches }),
+    ...(state.self.branch !== undefined && { outdated: state.branches.outdated }),
     history: replica.feed.report,
     failedUpdates: service.failedCount,
     disk: replica.disk.reserve.reading,
@@ -55,10 +62,15 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     clockDoubtedMs: clockDoubtedMs(state, loop.nowMs()),
     floorAheadMs: floorAheadMs(state, loop.nowMs()),
     stampsAheadMs: stampsAheadMs(state, loop.nowMs()),
-    role: state.forced.role === 'primary' ? 'primary' : 'backup',
+    role:
+      state.self.branch !== undefined
+        ? 'branch'
+        : state.forced.role === 'primary'
+          ? 'primary'
+          : 'backup',
     mayVote: state.forced.durable.mayVote,
     epoch: toldEpoch(state),
-    isMember: isMember(state),
+    isMember: isListed(state),
     members: state.membership.configuration.members,
     awaited: (state.membership.absent ?? []).map(({ id }) => nameOf(id)),
     unsettledUpdates: replica.unsettled.count,
@@ -67,6 +79,45 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     waitsFor: obstacleOf(replica),
     view: viewOf(state),
   };
+}
+
+/** What a member knows of one branch. */
+export interface BranchReport extends PeerLag {
+  /** The branch has chosen this member as its relay. */
+  readonly isRelayed: boolean;
+  readonly roundTripMs: number | null;
+  readonly serviceVersion: number | null;
+  /** The branch takes no updates until its service is upgraded. */
+  readonly isOutdated: boolean;
+  /** Its state differed at the latest comparison. */
+  readonly differs: boolean;
+}
+
+function lagsOf({ state, disk, rollout, comparison }: Assembly): {
+  members: PeerLag[];
+  branches: BranchReport[];
+} {
+  const { lags } = disk.backlog.progress;
+  const listed = new Map(
+    branchesIn(state.membership.configuration).map((each) => [each.name as string, each]),
+  );
+  const differing = new Set(comparison.differingBranches);
+  const branches = lags.flatMap((lag): BranchReport[] => {
+    const branch = listed.get(lag.name);
+    if (branch === undefined) return [];
+    const peer = lag.absentSinceMs === null ? state.peers.get(branch.name) : undefined;
+    return [
+      {
+        ...lag,
+        isRelayed: peer?.branchLink.isRelay === true,
+        roundTripMs: peer?.roundTripMs ?? null,
+        serviceVersion: rollout.peers.serviceVersionOf(branch),
+        isOutdated: peer?.branchLink.isOutdated === true,
+        differs: differing.has(branch.name),
+      },
+    ];
+  });
+  return { members: lags.filter(({ name }) => !listed.has(name)), branches };
 }
 
 /** The view under way here, or null before the first one. */
@@ -82,6 +133,7 @@ export function replicaFigures(replica: Assembly) {
   const { state, service, links, journal, scheduler, comparison, work, updates } = replica;
   const { writer, donor, reserve, backlog } = replica.disk;
   const history = replica.feed.report;
+  const lags = lagsOf(replica);
   return {
     epoch: state.label.epoch,
     snapshotPauseMs: donor.longestPauseMs,
@@ -120,7 +172,7 @@ export function replicaFigures(replica: Assembly) {
     earlyRecords: state.early.size,
     outstandingFetches: state.fetches.size,
     fetches: state.nextFetchSerial - 1,
-    members: backlog.progress.lags.map((lag) => memberLag(lag, scheduler.wallMs())),
+    members: lags.members.map((lag) => memberLag(lag, scheduler.wallMs())),
     comparisons: comparison.members,
     unacknowledgedUpdates: state.unacknowledged.size,
     connections: links.size,

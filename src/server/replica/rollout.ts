@@ -173,7 +173,7 @@ export class Rollout {
       ...('records' in message ? message.records : []).flatMap((record) =>
         isAlias(record) ? [] : updatesIn(record.body),
       ),
-      ...bodiesIn('entries' in message ? message.entries : []),
+      ...bodiesIn(('entries' in message && message.entries) || []),
     ]);
     if (what === null) return null;
     const cause = `the cluster uses ${what}, which ${this.#name} cannot execute`;

@@ -32,6 +32,8 @@ export interface Asker extends Network {
   readonly initialHash: string | null;
   /** True if the caller replaces a dead member with the same name. */
   readonly replaces: boolean;
+  /** The caller is to become a branch. @default false */
+  readonly isBranch?: boolean;
   /** The wanted cluster, or null for any. Replicas of other clusters answer UNAVAILABLE. */
   readonly clusterId: string | null;
 }
@@ -59,7 +61,7 @@ export class PeerRefusal extends HearsayError {}
  * if the address does not answer.
  */
 export async function askReplica(
-  { transport, scheduler, service, name, initialHash, replaces, clusterId }: Asker,
+  { transport, scheduler, service, name, initialHash, replaces, isBranch, clusterId }: Asker,
   address: string,
 ): Promise<{ readonly conversation: Conversation; readonly hello: ReplicaHello }> {
   const conversation = new Conversation(await transport.dial(address), scheduler);
@@ -72,6 +74,7 @@ export async function askReplica(
       initialHash,
       replaces,
       clusterId,
+      ...(isBranch === true && { isBranch }),
       ...serviceIdentity(service),
     });
     const answer = await conversation.hear(HELLO_MS);

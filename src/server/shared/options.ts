@@ -15,6 +15,8 @@ interface ProcessOptions {
   readonly printsFaults?: boolean;
   /** Subscribes to the network faults that a launcher injects. */
   readonly followDisturbance?: FollowDisturbance;
+  /** The process is a branch, under `hearsay serve --branch`. @default false */
+  readonly branch?: boolean;
   /** Adds the route between the two servers of `hearsay serve`. */
   readonly wrapTransport?: (transport: Transport) => Transport;
 }

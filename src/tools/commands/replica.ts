@@ -34,7 +34,7 @@ type Flags = Values<typeof REPLICA_FLAGS>;
 
 export function checkReplicaFlags(
   commandName: string,
-  { name, members, data, ephemeral, init, replace }: Flags,
+  { name, members, data, ephemeral, init, replace }: Omit<Flags, 'listen'>,
   given: Given,
 ): void {
   const hasCluster = locatesCluster(given) || init;

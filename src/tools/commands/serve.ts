@@ -1,5 +1,5 @@
 import { isName } from '../../base/ids.js';
-import { flag, usageError, type Values } from '../../platform/flags/options.js';
+import { flag, forbid, toggle, usageError, type Values } from '../../platform/flags/options.js';
 import { address } from '../../platform/flags/values.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, serviceSettings } from '../../server/flags.js';
 import type { RunInit } from '../../server/process/replica.js';
@@ -22,6 +22,9 @@ const CLIENT_ADDRESS = {
   ).default(null),
 };
 
+/** No peer dials a branch, so its port serves only metrics and health checks. */
+const BRANCH_LISTEN = '127.0.0.1:0';
+
 type ServeOptions = ReplicaOptions & FrontendOptions & Values<typeof CLIENT_ADDRESS>;
 
 export const serveCommand = command({
@@ -29,29 +32,49 @@ export const serveCommand = command({
   notes: [
     'Start the first machine with --init, and the others with --join or --discover. --name, --listen and ' +
       '--advertise describe the replica. Clients connect to --client-listen, and the front end is called NAME-fe.',
+    'A site that the other replicas cannot dial, or that is often off, needs --branch and --join.',
   ],
   options: (service) => ({
     ...CLIENT_ADDRESS,
     ...REPLICA_FLAGS,
     ...FRONTEND_FLAGS,
     advertise: REPLICA_FLAGS.advertise,
+    listen: flag(
+      '--listen HOST:PORT',
+      'address to bind for replicas; a branch needs none',
+      address,
+    ),
+    branch: toggle(
+      '--branch',
+      'only dial out, and have no vote: for a site behind NAT, or one that is often off',
+    ),
     settings: serviceSettings(service),
   }),
 
   check(flags, given) {
     checkReplicaFlags('serve', flags, given);
+    forbid(
+      given,
+      '--branch',
+      ['--init', '--members'],
+      'a branch joins the voting members with --join',
+    );
+    forbid(given, '--branch', ['--advertise'], 'no replica dials a branch');
+    if (flags.listen === undefined && !flags.branch)
+      throw usageError('serve needs --listen HOST:PORT');
     if (!isName(frontendName(flags.name))) {
       throw usageError(
         '--name must have at most 29 characters, because the front end is called NAME-fe',
       );
     }
-    if (flags.listen === flags.clientListen && !flags.listen.endsWith(':0')) {
+    if (flags.listen === flags.clientListen && !flags.clientListen.endsWith(':0')) {
       throw usageError('--listen is for replicas and --client-listen for clients: use two ports');
     }
   },
 
   async run(flags, surroundings) {
-    const options = { ...flags, ...(await replicaOptions(flags, surroundings)) };
+    const given = { ...flags, listen: flags.listen ?? BRANCH_LISTEN };
+    const options = { ...given, ...(await replicaOptions(given, surroundings)) };
     return runUnlessRetired(
       (onRemoved) => runBoth(options, { onHalt: surroundings.die, onRemoved }),
       options,

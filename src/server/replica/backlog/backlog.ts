@@ -210,11 +210,13 @@ export class Backlog {
   }
 
   #isHeld({ ranges }: Segment, held: VectorTimestamp): boolean {
-    const { dropped } = this.#context.state.membership;
+    const { membership } = this.#context.state;
+    const ordered = orderedIn(held);
     return ranges.every(({ origin, to }) =>
       origin === FORCED_ORIGIN
-        ? to <= orderedIn(held)
-        : to <= held.get(origin) || dropped.has(origin),
+        ? to <= ordered
+        : to <= held.get(origin) ||
+          (membership.dropped.has(origin) && !membership.mayLack(origin, ordered)),
     );
   }
 }

@@ -5,9 +5,10 @@
 
 import { isReservedOrigin, type MemberId, type Name } from '../../../base/ids.js';
 import type { PeerLag } from '../../../base/peer-lag.js';
-import type { Member } from '../../../log/membership.js';
+import { type Configuration, type Member, replicasIn } from '../../../log/membership.js';
 import { oldestStampMs } from '../../../log/record.js';
 import type { Journal } from '../../../platform/ports/journal.js';
+import { lackingOfDropped } from '../../../replica/gossip/branches.js';
 import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeSightings, encodeSightings, type Sighting } from '../../../wire/backlog.js';
 import type { ReplicaContext } from '../components.js';
@@ -17,6 +18,8 @@ const SIGHTINGS = 'members-seen';
 
 /** A shorter absence is not stored, and a member that takes less time to get a record does not lag. */
 const NOTABLE_MS = 5000;
+/** The oldest update that a branch lacks is sought in this many dropped origins. */
+const OLDEST_DROPPED = 8;
 
 /** The reports of connected members are stored this often, for the case of a crash. */
 const SAVE_EVERY_MS = 10 * 60_000;
@@ -73,7 +76,7 @@ export class MemberProgress {
   /** Returns the latest report that the state covers (rule A13) of each other member and connected learner. */
   coveredReports(): VectorTimestamp[] {
     const { membership, self, value, peerByLink } = this.#context.state;
-    const members = membership.electorates.flatMap((each) => each.members);
+    const members = membership.electorates.flatMap((each) => this.#peersIn(each));
     const reports = members.flatMap((member) => {
       if (member.id === self.memberId) return [];
       const stored = this.#sightings.get(member.id)?.covered ?? VectorTimestamp.zero;
@@ -89,8 +92,9 @@ export class MemberProgress {
       const peer = this.#peerOf(member);
       const seen = this.#sightings.get(member.id);
       const held = peer?.timestamp ?? seen?.held ?? VectorTimestamp.zero;
-      const missing = durable.missingFrom(held);
-      const oldestMs = Math.min(...missing.map((range) => this.#writeTimeOf(range)));
+      const missing = this.#missingFrom(held);
+      const oldest = missing.slice(0, durable.size + OLDEST_DROPPED);
+      const oldestMs = Math.min(...oldest.map((range) => this.#writeTimeOf(range)));
       const isConnected = peer?.link != null;
       const pursuit = isConnected ? this.#pursuits.get(member.name) : undefined;
       const records = countOf(missing);
@@ -103,7 +107,7 @@ export class MemberProgress {
           pursuit?.isLagging === true && records > 0
             ? {
                 sinceMs: pursuit.sinceMs,
-                received: Math.max(0, countOf(durable.missingFrom(pursuit.from)) - records),
+                received: Math.max(0, countOf(this.#missingFrom(pursuit.from)) - records),
               }
             : null,
       };
@@ -112,7 +116,18 @@ export class MemberProgress {
 
   get #others(): Member[] {
     const { membership, self } = this.#context.state;
-    return membership.configuration.members.filter(({ name }) => name !== self.name);
+    return this.#peersIn(membership.configuration).filter(({ name }) => name !== self.name);
+  }
+
+  /** A branch never meets another branch. */
+  #peersIn(configuration: Configuration): readonly Member[] {
+    const isBranch = this.#context.state.self.branch !== undefined;
+    return isBranch ? configuration.members : replicasIn(configuration);
+  }
+
+  #missingFrom(held: VectorTimestamp): MissingRange[] {
+    const { state } = this.#context;
+    return [...state.durable.value().missingFrom(held), ...lackingOfDropped(state, held)];
   }
 
   /** Returns the peer, if this start has met the member. */
@@ -147,7 +162,11 @@ export class MemberProgress {
     const fresh = { sinceMs: wallMs, from: held, target, targetAtMs, isLagging: false };
     const pursuit = this.#pursuits.get(name);
     if (pursuit === undefined) return fresh;
-    const isLate = targetAtMs - pursuit.targetAtMs >= NOTABLE_MS;
+    // A branch reports less often.
+    const hasBranch =
+      state.self.branch !== undefined ||
+      state.membership.isBranch(state.peers.get(name)?.memberId ?? null);
+    const isLate = targetAtMs - pursuit.targetAtMs >= (hasBranch ? 3 : 1) * NOTABLE_MS;
     if (!state.membership.normalise(pursuit.target).timestamp.leq(held))
       return isLate ? { ...pursuit, isLagging: true } : pursuit;
     return isLate ? { ...pursuit, target, targetAtMs } : fresh;

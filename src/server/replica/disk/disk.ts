@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
+import { linksAmongMembers } from '../../../replica/gossip/branches.js';
 import type { LinkId } from '../../../replica/interface/events.js';
 import {
   awaitsRoom,
@@ -18,7 +19,7 @@ import {
   snapshotOf,
 } from '../../../replica/snapshots.js';
 import type { GetBackup, GetSnapshot } from '../../../wire/membership-messages.js';
-import { isMember } from '../../../replica/gossip/label.js';
+import { isListed } from '../../../replica/gossip/label.js';
 import { describeForming } from '../../../replica/members/forming.js';
 import type { Message } from '../../../wire/messages.js';
 import { declined } from '../state/service-state.js';
@@ -87,7 +88,7 @@ export class ReplicaDisk implements DriverPart {
     this.#context = context;
     this.lock = new SnapshotLock({
       ...{ name: state.self.name, scheduler, links },
-      peers: () => [...state.peerByLink.keys()],
+      peers: () => linksAmongMembers(state),
       onAcquired: () => loop.flushSoon(),
     });
     this.hold = new LogHold(context);
@@ -206,8 +207,8 @@ export class ReplicaDisk implements DriverPart {
     if (message.kind === 'hold-log') return this.hold.extend(message.name, message.forMs);
     if (message.kind === 'get-snapshot' && state.membership.isForming)
       return links.reject(link, new HearsayError('UNAVAILABLE', describeForming(state)));
-    if (isMember(state) && service.settle()) return this.#onRequest(link, message);
-    const why = isMember(state) ? 'has updates left to execute' : 'is not a member yet';
+    if (isListed(state) && service.settle()) return this.#onRequest(link, message);
+    const why = isListed(state) ? 'has updates left to execute' : 'is not a member yet';
     const error = new HearsayError('UNAVAILABLE', `${state.self.name} ${why}`);
     if (message.kind === 'get-snapshot') links.reject(link, error);
     else links.send(link, declined(message.requestId, error));
@@ -219,7 +220,7 @@ export class ReplicaDisk implements DriverPart {
     if (name !== undefined && service.usedBytes >= SMALL_STATE_BYTES) {
       const forMs = LOADING_MS + Math.round(service.usedBytes / LOADED_BYTES_A_MS);
       this.hold.extend(name, forMs);
-      for (const peer of state.peerByLink.keys())
+      for (const peer of linksAmongMembers(state))
         links.send(peer, { kind: 'hold-log', name, forMs });
     }
     if (message.resume !== null || this.#mayCopy()) this.donor.onRequest(link, message);

@@ -4,7 +4,7 @@ import { HearsayError } from '../../../base/errors.js';
 import { positionOfSnapshot } from '../../../wire/history/cursor.js';
 import { encodeBatch } from '../../../wire/history/batch.js';
 import { Positions } from '../../../wire/history/position.js';
-import { isMember } from '../../../replica/gossip/label.js';
+import { isListed } from '../../../replica/gossip/label.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { type GetChanges, type GetSegment, splitReply } from '../../../wire/history-messages.js';
@@ -101,7 +101,7 @@ export class ChangeFeed implements DriverPart {
     const { init, state, links } = this.#context;
     const { name } = init;
     if (history === null) throw new HearsayError('REFUSED', `${name} keeps no history`);
-    if (!isMember(state)) throw new HearsayError('UNAVAILABLE', `${name} is not a member`);
+    if (!isListed(state)) throw new HearsayError('UNAVAILABLE', `${name} is not a member`);
     if (links.isCongested(link))
       throw new HearsayError('OVERLOADED', `${name} has too many answers waiting to be sent`);
     const isCopying = this.#copier?.isCopying === true;

@@ -17,7 +17,7 @@ import type { ByteSource } from '../../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
-import { supports } from '../../../compat/capabilities.js';
+import { clusterSupports, supports } from '../../../compat/capabilities.js';
 import { isDuplicateName } from '../../../compat/wording.js';
 import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import { pause } from '../../../platform/runtime/retry.js';
@@ -130,8 +130,14 @@ export class Joiner {
   }
 
   /** A newer service may have tables and updates that are unknown here. Another member may still run the older one. */
-  #expectKnownVersion({ name, cluster, signature }: ReplicaHello): void {
-    const { service } = this.#init;
+  #expectKnownVersion({ name, cluster, signature, versions }: ReplicaHello): void {
+    const { service, isBranch } = this.#init;
+    // An earlier release would make a branch a voting member.
+    if (isBranch === true && !clusterSupports(versions[1], 'branches'))
+      throw new HearsayError(
+        'VERSION',
+        `${name} runs a release without branches: upgrade all voting members`,
+      );
     const [, version] = cluster.serviceVersion;
     if (version < service.version) return;
     if (version > service.version) {

@@ -153,6 +153,7 @@ export class ReplicaLife {
   get waitsFor(): string | null {
     if (this.#driver === null)
       return this.#joiner?.waitsFor ?? this.#lookout?.waitsFor ?? this.#copying ?? 'its data';
+    if (this.#driver.isBranch) return this.#driver.waitsFor;
     if (!this.#driver.isMember && !this.#driver.isRejected)
       return this.#driver.lostMajority ?? 'the primary to make it a member, once it has caught up';
     return (
@@ -163,6 +164,7 @@ export class ReplicaLife {
   /** True for a member whose incarnation is confirmed, and whose records are accepted. An unconfirmed one may be a copy. */
   get isOfUse(): boolean {
     const driver = this.#driver;
+    if (driver?.isBranch === true) return true;
     return driver !== null && driver.isMember && driver.isStartGranted && !driver.isRejected;
   }
 
@@ -559,9 +561,9 @@ export class ReplicaLife {
 
   /** The components, and how this process introduces itself before it has an identity. */
   get #asker(): LifeComponents & Asker {
-    const { name, cluster } = this.#init;
+    const { name, cluster, branch: isBranch = false } = this.#init;
     const { replaces, clusterId } = cluster;
-    return { ...this.#components, name, replaces, clusterId, initialHash: null };
+    return { ...this.#components, name, isBranch, replaces, clusterId, initialHash: null };
   }
 
   #halt(error: FatalError | HearsayError): void {

@@ -3,10 +3,11 @@
  * are at one position already. Under load each member copies its state, and brings the copy to a common cut.
  */
 
-import { compareNames } from '../../../base/ids.js';
+import { compareNames, type Name } from '../../../base/ids.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
-import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
+import { isBranch, isBranchLink, isBranchPeer } from '../../../replica/gossip/branches.js';
+import { isListed, isMemberIn } from '../../../replica/gossip/label.js';
 import { isDistant, type Peer } from '../../../replica/gossip/state.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
@@ -37,6 +38,9 @@ const DISTANT_REST_MS = 10_000;
 const FEW_DISTANT = 2;
 /** A process that has just started has more urgent work. */
 const START_REST_MS = 3000;
+/** A branch seeks a comparison this often, and rests for longer after one. Its link may be metered (rule K2). */
+const BRANCH_ASK_MS = 60_000;
+const BRANCH_REST_MS = 600_000;
 /** The rest after a copy has failed, so that the warning stays rare. */
 const FAILURE_REST_MS = 60_000;
 /** A replica expects no lull once its position has moved in this many seconds in a row. */
@@ -103,8 +107,19 @@ export class StateComparison implements DriverPart {
   get members(): MemberComparison[] {
     const { position } = this;
     return this.#otherMembers()
+      .filter((peer) => !isBranchPeer(this.#init.state, peer))
       .map((peer) => this.#results.on(peer, position))
       .sort((one, other) => compareNames(one.name, other.name));
+  }
+
+  /** The branches whose states differed at their latest comparison. */
+  get differingBranches(): Name[] {
+    const { position } = this;
+    return this.#otherMembers()
+      .filter(
+        (peer) => isBranchPeer(this.#init.state, peer) && this.#results.on(peer, position).differs,
+      )
+      .map(({ name }) => name);
   }
 
   /** Reads and sends nothing while the state stays the same. */
@@ -153,9 +168,10 @@ export class StateComparison implements DriverPart {
     if (this.#nowMs < this.#restedAtMs || this.#results.latestOwn?.position === position) return;
     if (this.#reading !== null || this.#round !== null) return;
     const links = this.#memberLinks();
+    if (isBranch(this.#init.state)) return this.#askAsBranch(position, links);
     const needsCut = this.#busyTicks >= BUSY_TICKS || this.#wasInterrupted;
     const cutting = links.filter(
-      (link) => needsCut && this.#init.links.supports(link, 'stateCuts'),
+      (link) => needsCut && this.#init.links.supports(link, 'stateCuts') && !this.#hasBranch(link),
     );
     this.#announce(
       { kind: 'state-check', position, hash: null },
@@ -165,6 +181,18 @@ export class StateComparison implements DriverPart {
     const isRested = (link: LinkId): boolean =>
       this.#nowMs >= (this.#exchangeOn(link).restedAtMs ?? 0);
     if (cutting.length > 0 && cutting.every(isRested)) this.#lead(cutting);
+  }
+
+  /** A branch compares only in a lull, and only when it asks. */
+  #askAsBranch(position: string, links: readonly LinkId[]): void {
+    if (this.#busyTicks > 0 || links.length === 0) return;
+    this.#restedAtMs = this.#nowMs + BRANCH_ASK_MS;
+    this.#announce({ kind: 'state-check', position, hash: null }, links);
+  }
+
+  #hasBranch(link: LinkId): boolean {
+    const peer = this.#init.state.peerByLink.get(link);
+    return peer !== undefined && isBranchLink(this.#init.state, peer);
   }
 
   #onCheck(link: LinkId, check: StateCheck): void {
@@ -279,8 +307,11 @@ export class StateComparison implements DriverPart {
     this.#wasInterrupted = result === 'lost' && this.isHashing;
     this.#endReading();
     if (result === 'lost') return true;
-    const distant = this.#otherMembers().filter(isConnectedAfar).length;
+    const distant = this.#otherMembers().filter(
+      (peer) => isConnectedAfar(peer) && !isBranchPeer(this.#init.state, peer),
+    ).length;
     this.#restedAtMs += DISTANT_REST_MS * Math.max(0, distant - FEW_DISTANT);
+    if (isBranch(this.#init.state)) this.#restedAtMs += BRANCH_REST_MS;
     this.#results.noteOwn(result, reading.beganMs);
     this.#compare();
     return true;
@@ -329,13 +360,23 @@ export class StateComparison implements DriverPart {
   /** Learners and replicas that are leaving answer no client, so they take no part. */
   #otherMembers(): Peer[] {
     const { state } = this.#init;
-    if (!isMember(state)) return [];
+    if (!isListed(state)) return [];
     const { configuration } = state.membership;
-    return [...state.peers.values()].filter(({ name }) => isMemberIn(state, configuration, name));
+    return [...state.peers.values()].filter(
+      (peer) => isMemberIn(state, configuration, peer.name) || isBranchPeer(state, peer),
+    );
   }
 
+  /** Includes a branch only while it asks about the position of this replica. */
   #memberLinks(): LinkId[] {
-    return this.#otherMembers().flatMap(({ link }) => (link === null ? [] : [link]));
+    const { state } = this.#init;
+    let position: string | undefined;
+    return this.#otherMembers().flatMap((peer) => {
+      if (peer.link === null) return [];
+      if (!isBranchPeer(state, peer)) return [peer.link];
+      position ??= this.position;
+      return this.#exchanges.get(peer.link)?.received?.position === position ? [peer.link] : [];
+    });
   }
 
   #exchangeOn(link: LinkId): Exchange {

@@ -7,7 +7,7 @@ import { isAlias, type LogRecord, updatesIn } from '../../../log/record.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import { awaitsRoom } from '../../../replica/gossip/compaction.js';
-import { isMember } from '../../../replica/gossip/label.js';
+import { isListed } from '../../../replica/gossip/label.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeGroup, encodeGroup } from '../../../wire/journal-group.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
@@ -64,7 +64,7 @@ export class Resubmission {
 
   submitIfDue(): void {
     const { state, loop, onWriteFailure } = this.#context;
-    if (this.#stage !== 'waiting' || !isMember(state) || !state.membership.isActivated) return;
+    if (this.#stage !== 'waiting' || !isListed(state) || !state.membership.isActivated) return;
     this.#stage = 'running';
     this.#submit().catch((error: unknown) => {
       // A stopped driver has already logged the cause. The next start resubmits the updates.
@@ -89,7 +89,7 @@ export class Resubmission {
       await this.#writer.drained();
     };
     const mustWait = (): boolean =>
-      !isMember(state) || state.forced.log.halted !== '' || awaitsRoom(state);
+      !isListed(state) || state.forced.log.halted !== '' || awaitsRoom(state);
     let count = 0;
     for await (const records of this.pending()) {
       while (!loop.isStopped && mustWait()) await pause(scheduler, ROOM_POLL_MS);

@@ -6,6 +6,7 @@
 import { FatalError } from '../../../base/errors.js';
 import { memberOf, type Name, type Origin } from '../../../base/ids.js';
 import { bodiesIn } from '../../../log/forced-log.js';
+import { replicasIn } from '../../../log/membership.js';
 import type { LogRecord, UpdateBody } from '../../../log/record.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Identity, ReplicaPlace, Residence } from '../../../platform/ports/replica-place.js';
@@ -27,7 +28,7 @@ export interface Written {
 /** Returns null if the cluster ever had another member, because the founder cannot give it up alone. */
 export function writtenToFounder(state: ReplicaState): Written | null {
   const { self, membership, forced, log } = state;
-  const { members } = membership.configuration;
+  const members = replicasIn(membership.configuration);
   const isOwn = (origin: Origin): boolean => memberOf(origin) === self.memberId;
   const closed = [...membership.settled.keys(), ...membership.dropped.keys()];
   const isAlone = members.length === 1 && members[0]?.id === self.memberId;

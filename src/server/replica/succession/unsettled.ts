@@ -10,7 +10,7 @@ import { weightOf } from '../../../log/update-log.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { trustedTime } from '../../../replica/gossip/clocks.js';
 import { stampToExceed } from '../../../replica/gossip/horizon.js';
-import { isMember } from '../../../replica/gossip/label.js';
+import { isListed } from '../../../replica/gossip/label.js';
 import { compareStamps, nextStamp } from '../../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { bodyDigest } from '../../../wire/digest.js';
@@ -102,7 +102,7 @@ export class UnsettledUpdates implements DriverPart {
     const { self, log, forced, compaction } = state;
     const nowMs = loop.nowMs();
     let stamp = nextStamp(stampToExceed(state), trustedTime(state, nowMs));
-    const isJoining = !isMember(state) || !Number.isFinite(compaction.resubmittedLength);
+    const isJoining = !isListed(state) || !Number.isFinite(compaction.resubmittedLength);
     if (isJoining || forced.log.halted !== '' || stamp.physicalMs < forced.log.floorMs)
       return new HearsayError('UNAVAILABLE', `${self.name} accepts no updates; see hearsay status`);
     for (const update of chosen) {

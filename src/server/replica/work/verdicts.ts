@@ -164,6 +164,10 @@ export class Verdicts implements DriverPart {
   }
 }
 
-/** Whether a replica has connected once, also to an earlier start, and has neither become a member nor returned. */
+/** Whether a branch is away, or a replica has connected once, and has neither become a member nor returned. */
 const hasAbsentLearner = ({ forced, membership, peers }: ReplicaState): boolean =>
-  [...forced.log.noted].some((id) => !membership.isRetired(id) && !peers.has(nameOf(id)));
+  [...forced.log.noted].some((id) =>
+    membership.isBranch(id)
+      ? peers.get(nameOf(id))?.link == null
+      : !membership.isRetired(id) && !peers.has(nameOf(id)),
+  );

@@ -29,7 +29,13 @@ export class MemberSignatures {
 
   /** Whether every known replica has this process's signature. */
   get areEqual(): boolean {
-    return [...this.#sightings.values()].every(({ signature }) => signature === this.#own);
+    return this.areEqualBesides(() => false);
+  }
+
+  areEqualBesides(isExempt: (id: MemberId, signature: Signature | null) => boolean): boolean {
+    return [...this.#sightings].every(
+      ([id, { signature }]) => signature === this.#own || isExempt(id, signature),
+    );
   }
 
   /** Changes with what the replicas run, and not with a mere restart. */
