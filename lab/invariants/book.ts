@@ -6,14 +6,7 @@
 import { InvariantError } from '../../src/base/assert.js';
 import { type MemberId, memberOf, nameOf, type Origin } from '../../src/base/ids.js';
 import type { ForcedEntry } from '../../src/log/forced-log.js';
-import {
-  type Configuration,
-  copiesIn,
-  type KeptMembership,
-  type Member,
-  Membership,
-  type MembershipChange,
-} from '../../src/log/membership.js';
+import { type Configuration, copiesIn, type KeptMembership, type Member, Membership, type MembershipChange, replicasIn } from '../../src/log/membership.js';
 import { numberOf, type TravellingRecord } from '../../src/log/record.js';
 import { type Ballot, isLater } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -103,7 +96,7 @@ export class InvariantBook {
 
   /** Lists the records that are void, or whose creator is neither a member nor settled. `isGone`: no other record is left. */
   discardedRecords(): { update: string; creator: MemberId; isGone: boolean }[] {
-    const members = this.#membership?.configuration.members ?? [];
+    const members = this.#membership === null ? [] : replicasIn(this.#membership.configuration);
     return [...this.#recordsByUpdate].flatMap(([update, records]) => {
       const creators = records.flatMap(({ origin, seq }) => {
         const creator = memberOf(origin);

@@ -64,13 +64,14 @@ function visitorFrom({ tokens }: Surroundings, machine: string): Visitor | null 
   return visitor;
 }
 
-/** Builds the front end of a process. The last two arguments are those of `serve`. */
+/** Builds the front end of a process. The last three arguments are those of `serve`. */
 export function newFrontend(
   surroundings: Surroundings,
   { name: machine, service }: Host,
   scheduler: Scheduler,
   wrap?: WrapTransport,
   ownReplica?: FrontendInit['ownReplica'],
+  branch = false,
 ): FrontendDriver {
   const { random, outside, members, discoveryOf, trace, minZones } = surroundings;
   const name = ownReplica === undefined ? machine : (frontendName(ownReplica.name) as Name);
@@ -86,7 +87,7 @@ export function newFrontend(
       visitorAt: ({ remote }) => visitorFrom(surroundings, remote.split(':')[0] ?? ''),
     },
     {
-      ...{ name, members, trace, minZones, pid: 1, administrator: 'admin' },
+      ...{ name, members, trace, minZones, branch, pid: 1, administrator: 'admin' },
       listen: frontendAddressOf(machine),
       ...(ownReplica === undefined ? {} : { ownReplica }),
       ...surroundings.zoneFlagOf(machine),

@@ -47,17 +47,16 @@ function unrest(
   { isWhole }: Circumstances,
 ): string | null {
   const allRun = world.replicas.every(({ driver }) => driver !== null);
+  const sites = [...hosts, ...world.branches];
   const seen = new Map<string, string>();
   const views = new Set<string>();
-  const strangers = membersTrouble(hosts, allRun);
+  const strangers = membersTrouble(hosts, allRun) ?? branchesTrouble(world);
   if (strangers !== null) return strangers;
-  for (const { name, driver } of hosts) {
-    if (driver === null) return `${name} does not run`;
-    const queues = queuesOf(driver.figures);
+  for (const { name, driver, isBranch } of sites) { if (driver === null) return `${name} does not run`; const queues = queuesOf(driver.figures);
     if (queues !== null) return `${name} has ${queues}`;
     if (allRun && !driver.isCounted) return `${name} does not count for fresh queries`;
     const { replicaTS, valueTS, view } = driver.report(false);
-    views.add(JSON.stringify(view));
+    if (!isBranch) views.add(JSON.stringify(view));
     for (const timestamp of [replicaTS, valueTS]) seen.set(sorted(timestamp), name);
   }
   if (seen.size > 1) {
@@ -77,7 +76,8 @@ function unrest(
     const pending = driver?.figures.pendingRequests ?? 0;
     if (pending > 0) return `${name} has ${pending} requests pending`;
     const reached = driver?.reachableReplicas ?? 0;
-    if (isWhole && reached < hosts.length)
+    const isAtBranch = world.machines.get(name)?.isBranch === true;
+    if (isWhole && reached < (isAtBranch ? 1 : hosts.length))
       return `${name} reaches ${reached} of ${hosts.length} replicas`;
   }
   return null;
@@ -119,9 +119,9 @@ export async function shrinks(
   }
 }
 
-function remains({ replicas }: World): string | null {
-  const origins = new Set(replicas.map(({ driver }) => driver?.report(false)['origin']));
-  for (const { name, driver } of replicas) {
+function remains({ sites }: World): string | null {
+  const origins = new Set(sites.map(({ driver }) => driver?.report(false)['origin']));
+  for (const { name, driver } of sites) {
     const { valueTS } = driver?.report(false) ?? {};
     const closed = Object.keys((valueTS ?? {}) as Record<string, number>).find(
       (origin) => !origin.startsWith('!') && !origins.has(origin),
@@ -160,3 +160,11 @@ const sorted = (timestamp: unknown): string =>
     .map(([origin, count]) => `${origin}:${count}`)
     .toSorted()
     .join(' ');
+
+function branchesTrouble({ branches }: World): string | null {
+  for (const { name, driver } of branches) {
+    if (driver?.isBranch !== true) return `${name} is no branch`;
+    if (driver.report(false)['standsIn'] === true) return `${name} stands in for its successor`;
+  }
+  return null;
+}

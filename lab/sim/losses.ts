@@ -33,7 +33,7 @@ export function lossesById(
 export function unreturned(world: World, lostDisks: ReadonlySet<MemberId>): string[] {
   const lostNames = new Set([...lostDisks].map(nameOf));
   const hasReturned = (id: MemberId): boolean =>
-    !lostNames.has(nameOf(id)) && world.replicas.some(({ replica }) => replica === nameOf(id));
+    !lostNames.has(nameOf(id)) && world.sites.some(({ replica }) => replica === nameOf(id));
   return world
     .discardedRecords()
     .filter(({ creator, isGone }) => isGone && world.leftUnheard(creator) && hasReturned(creator))

@@ -6,6 +6,7 @@
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { MemoryNetworkInit } from '../network/memory-transport.js';
 import { FAULT_KINDS, type FaultKind } from './faults.js';
+import { BRANCH_FAULTS } from './faults/branches.js';
 import { leastReplicas } from './faults/fault.js';
 import { drawSites, type Sites } from './sites.js';
 import { WORKLOADS } from './workloads/all.js';
@@ -19,6 +20,8 @@ export interface Plan {
   /** Keeps a listed cluster in epoch 1, so that faults also strike while it forms; null: as in production. */
   readonly formingMs: number | null;
   readonly replicas: number;
+  /** Further sites, which run `hearsay serve --branch`. */
+  readonly branches: number;
   /** Front ends in processes of their own. */
   readonly frontends: number;
   /** Each replica runs as `hearsay serve`, with a further front end. */
@@ -104,6 +107,9 @@ export function drawPlan(seed: number): Plan {
   const offline = random.child('offline-6');
   const devices = offline.chance(1, 3) ? offline.pick([1, 1, 1, 2]) : 0;
   const backlog = random.child('backlog');
+  // No seed that a test names draws branches from this stream.
+  const star = random.child('branches');
+  const branches = members === 'founded' && star.chance(1, 4) ? 1 + star.below(3) : 0;
   const keepsBacklog = backlog.chance(3, 4);
   const plan: Plan = {
     seed,
@@ -114,16 +120,17 @@ export function drawPlan(seed: number): Plan {
     members,
     formingMs: forming.pick([false, true]) ? 1000 + forming.below(5000) : null,
     replicas,
-    // Clients keep their list of addresses, so one front end must outlast all retirements.
+    branches,
+ // Clients keep their list of addresses, so one front end must outlast all retirements.
     frontends: serves ? 1 : frontends,
     serves,
     frontendTurnMs: random.child('turns').pick([0, 0, 5, 20]),
     hasPages: random.child('pages').chance(1, 3),
     clients,
     workloads: someOf(random, fitting, fitting.length),
-    faults: drawFaults(random, members, replicas).filter(
+    faults: [...drawFaults(random, members, replicas).filter(
       ({ needsSites }) => hasSites || needsSites !== true,
-    ),
+    ), ...(branches === 0 ? [] : someOf(star, BRANCH_FAULTS, 3))],
     faultsAtOnce: 1 + random.below(3),
     calmMs: random.pick([100, 300, 800]),
     loadMs: 2000 + random.below(2500),
@@ -192,6 +199,7 @@ export function describePlan(plan: Plan): string {
   const { members, replicas, frontends, clients, service, workloads, faults } = plan;
   const values = plan.hasLargeValues ? ' with large values' : '';
   const sites = plan.sites === null ? '' : ` at ${plan.sites.length} sites`;
+  const branches = plan.branches === 0 ? '' : `, ${plan.branches} branches`;
   const zones = plan.minZones === 2 ? ' with --min-zones 2' : '';
   const away = plan.awayDays === 0 ? '' : ` that stay away for ${plan.awayDays} days`;
   const devices =
@@ -200,7 +208,7 @@ export function describePlan(plan: Plan): string {
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
-    `${replicas} replicas (${members})${sites}, ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +
+    `${replicas} replicas (${members})${sites}${branches},  ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
     `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${devices}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +

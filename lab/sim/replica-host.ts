@@ -53,6 +53,7 @@ export interface ReplicaHostInit {
   readonly snapshotEvery: number | undefined;
   readonly keepHistoryMs: number | undefined;
   readonly serves: boolean;
+  readonly isBranch: boolean;
   readonly usesPages: () => boolean;
   /** Looks at every write to the disks. */
   readonly audit: LogAudit;
@@ -88,6 +89,7 @@ export class ReplicaHost extends Host {
   readonly address: string;
   /** The replica's; the machine has a name of its own, mostly the same. */
   readonly replica: Name;
+  readonly isBranch: boolean;
   diskSpeed: DiskSpeed = NORMAL_SPEED;
   /** While set, every write fails with it. */
   writeFault: string | null = null;
@@ -108,6 +110,7 @@ export class ReplicaHost extends Host {
     super(surroundings, init.machine);
     this.#init = init;
     this.replica = init.name;
+    this.isBranch = init.isBranch;
     this.#random = surroundings.random.child(`host-${init.machine}`);
     this.address = addressOf(init.machine);
     this.#place = new AuditedPlace(init, () => this.#newDisk());
@@ -206,7 +209,7 @@ export class ReplicaHost extends Host {
       ...{ name, listen, members: surroundings.members },
       soon: (run) => scheduler.soon(run),
       startFrontend: async (wrap, ownReplica) => {
-        const frontend = newFrontend(surroundings, this, scheduler, wrap, ownReplica);
+        const frontend = newFrontend(surroundings, this, scheduler, wrap, ownReplica, this.isBranch);
         await frontend.start();
         process.frontend = frontend;
         return { close: () => frontend.close(), kill: async () => void frontend.close() };
@@ -242,6 +245,7 @@ export class ReplicaHost extends Host {
         versions,
         listen: this.address,
         advertise: null,
+        branch: this.isBranch,
         ...this.surroundings.zoneFlagOf(name),
         pid: 1,
         tuning: { ...DEFAULT_TUNING, trace, ...tuning },

@@ -74,8 +74,9 @@ export class SimulatedScene implements Scene {
     return this.world.replicas.map(({ name }) => name);
   }
 
+  /** Includes the branches, so that the shared faults cut, freeze and kill them too. */
   get frontendNames(): readonly string[] {
-    return this.world.frontends.map(({ name }) => name);
+ return [...this.world.frontends, ...this.world.branches].map(({ name }) => name);
   }
 
   pause(ms: number): Promise<void> {
@@ -205,9 +206,9 @@ export class SimulatedScene implements Scene {
 
   /** Starts all replicas, and waits until they are members. */
   async rest(): Promise<void> {
-    const { replicas } = this.world;
-    for (const host of [...replicas]) await this.bringUp(host);
-    await this.waitFor(() => replicas.every(({ isMember }) => isMember), REST_MS);
+    const { world } = this;
+    for (const host of world.sites) await this.bringUp(host);
+    await this.waitFor(() => world.sites.every(({ isMember }) => isMember), REST_MS);
   }
 
   /** All faults end; all replicas but `except` run when it resolves. */
@@ -215,21 +216,21 @@ export class SimulatedScene implements Scene {
     const { world } = this;
     const clients = this.players.map(({ host }) => host);
     for (const host of world.machines.values()) host.codeTakesTime = false;
-    while (world.replicas.some(({ isBlocked }) => isBlocked)) await this.pause(START_AGAIN_MS);
+    while (world.sites.some(({ isBlocked }) => isBlocked)) await this.pause(START_AGAIN_MS);
     world.network.mendAll();
     world.dns.isAway = false;
     Object.assign(world.network.conditions, world.normalConditions);
     for (const clone of [...world.clones]) await clone.crash();
-    for (const host of [...world.replicas, ...world.frontends, ...clients]) host.thaw();
+    for (const host of [...world.sites, ...world.frontends, ...clients]) host.thaw();
     for (const host of world.frontends) if (!host.isUp) await host.start();
-    for (const host of [...world.replicas]) {
-      host.setNormalSpeed();
+    for (const host of world.sites) {
+ host.setNormalSpeed();
       host.crashAfter(Number.POSITIVE_INFINITY);
       host.writeFault = null;
       host.readFault = null;
       if (host === except) continue;
       await this.bringUp(host);
-      await this.setStatus(host.name, 'auto');
+      if (!host.isBranch) await this.setStatus(host.name, 'auto');
     }
   }
 
@@ -240,6 +241,11 @@ export class SimulatedScene implements Scene {
     const isAudited = this.#init.members !== 'founded' || (id !== null && this.world.isMember(id));
     const isBack = this.#recovering?.isMember === true && isAudited;
     if (isBack && this.#recovering?.driver?.isCounted === true) this.#recovering = null;
+  }
+
+  /** A branch counts in no quorum, so its disk may be lost at any time. */
+  takeBranchLoss(host: ReplicaHost): void {
+    this.#noteLoss(host);
   }
 
   /** Permits the loss of this disk, and of no other until `host` is in sync again (rule A10). */

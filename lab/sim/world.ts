@@ -7,7 +7,7 @@
 import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { WrapTransport } from '../../src/server/process/both-servers.js';
-import { founded } from '../../src/log/membership.js';
+import { founded, replicasIn } from '../../src/log/membership.js';
 import { SessionClient } from '../../src/client/client.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
 import { toTraceEvent } from '../../src/platform/observe/trace.js';
@@ -51,6 +51,8 @@ export interface WorldInit {
    */
   readonly members?: Founding;
   readonly replicas: number;
+  /** Machines that run `hearsay serve --branch`, called `br-1` and so on. @default 0 */
+  readonly branches?: number;
   readonly frontends: number;
   /** Each replica shares its process with a further front end, as under `hearsay serve`. @default false */
   readonly serves?: boolean;
@@ -124,6 +126,8 @@ export class World {
   expectsHalt: (host: ReplicaHost) => boolean = () => false;
   /** Machines of replicas that are to run: not those that have left. */
   readonly replicas: ReplicaHost[] = [];
+  /** The same for branches. */
+  readonly branches: ReplicaHost[] = [];
   /** Machines with a copy of another one's disk. */
   readonly clones: ReplicaHost[] = [];
   readonly frontends: readonly FrontendHost[];
@@ -141,6 +145,7 @@ export class World {
   /** Machines by their names, also those that have left. */
   readonly machines = new Map<string, ReplicaHost>();
   #nextReplica = 1;
+  #nextBranch = 1;
   #begun = 0;
   /** Ids of all that anybody founded or joined. */
   readonly #clusters = new Set<string>();
@@ -198,13 +203,14 @@ export class World {
     if (this.init.usesPages !== undefined) (await openPages(new MemoryDisk())).close();
     for (const host of this.replicas) await this.until(host.start());
     for (const host of this.frontends) await this.until(host.start());
+    for (let left = this.init.branches ?? 0; left > 0; left--) await this.until(this.addBranch().start());
     if (this.init.members !== 'listed') await this.until(this.#joined());
     await this.run(1000);
   }
 
   /** All that were started are members. */
   async #joined(): Promise<void> {
-    while (this.replicas.some(({ isMember }) => !isMember)) await this.pause(50);
+    while (this.sites.some(({ isMember }) => !isMember)) await this.pause(50);
   }
 
   /** A machine for one more replica, which does not run yet. */
@@ -212,6 +218,19 @@ export class World {
     const host = this.#newMachine(`rm-${this.#nextReplica}` as Name, null);
     this.replicas.push(host);
     return host;
+  }
+
+  /** Adds the machine of a branch, which does not run yet. */
+  addBranch(): ReplicaHost {
+    const host = this.#newMachine(`br-${this.#nextBranch++}` as Name, null, true);
+    this.branches.push(host);
+    this.features.add('branches');
+    return host;
+  }
+
+  /** The members and the branches. */
+  get sites(): ReplicaHost[] {
+    return [...this.replicas, ...this.branches];
   }
 
   /** A machine with a copy of another one's disk, under the same name; it does not run yet. */
@@ -224,7 +243,7 @@ export class World {
 
   /** A replica has left for good, or a copy is done with. */
   forget(host: ReplicaHost): void {
-    for (const hosts of [this.replicas, this.clones]) {
+    for (const hosts of [this.replicas, this.branches, this.clones]) {
       const index = hosts.indexOf(host);
       if (index >= 0) hosts.splice(index, 1);
     }
@@ -269,12 +288,13 @@ export class World {
 
   /** One that has left is to run again; its directory is empty. */
   readmit(host: ReplicaHost): void {
-    if (!this.replicas.includes(host)) this.replicas.push(host);
+    const hosts = host.isBranch ? this.branches : this.replicas;
+    if (!hosts.includes(host)) hosts.push(host);
   }
 
   /** It is to run, or to be started again. */
   isWanted(host: ReplicaHost): boolean {
-    return this.replicas.includes(host) || this.clones.includes(host);
+    return this.sites.includes(host) || this.clones.includes(host);
   }
 
   /** Nothing that was acknowledged is only there, among the members as they are known to be. */
@@ -284,8 +304,8 @@ export class World {
 
   /** A committed configuration names this identity, and no later one does not. */
   isMember(id: MemberId): boolean {
-    const members = this.#audit.book.membership?.configuration.members ?? [];
-    return members.some((member) => member.id === id);
+    const { membership } = this.#audit.book;
+    return membership !== null && replicasIn(membership.configuration).some((each) => each.id === id);
   }
 
   /** One disk more may be lost: nothing of a change is under way, and others are a majority without it. */
@@ -409,15 +429,14 @@ export class World {
   /** Hashes of the states of all replicas that run, by name. */
   stateHashes(): Record<string, string> {
     return Object.fromEntries(
-      this.replicas.flatMap((host) => {
-        const hash = host.stateHash();
+      this.sites.flatMap((host) => { const hash = host.stateHash();
         return hash === null ? [] : [[host.name, hash]];
       }),
     );
   }
 
   replica(name: string): ReplicaHost {
-    return found(this.replicas, name);
+    return found(this.sites, name);
   }
 
   zoneOf(host: string): string | undefined {
@@ -430,8 +449,7 @@ export class World {
 
   /** Includes the front ends of `serve`, which go by the names of their machines. */
   get allFrontends(): readonly Pick<FrontendHost, 'name' | 'address' | 'driver'>[] {
-    if (this.init.serves !== true) return this.frontends;
-    const served = this.replicas.map(({ name, frontend }) => ({
+    const served = (this.init.serves === true ? this.sites : this.branches).map(({ name, frontend }) => ({
       name,
       address: frontendAddressOf(name),
       driver: frontend,
@@ -447,12 +465,26 @@ export class World {
 
   #transportOf(host: Name, wrap: WrapTransport = (inner) => inner, name = host): Transport {
     const { hasKey = false } = this.init;
-    const own = hasKey ? withKey(this, host, name) : this.network.transport(host);
+    const own = this.#withoutDialsToBranches(host, hasKey ? withKey(this, host, name) : this.network.transport(host));
     const transport = this.machines.has(name) ? this.#wire.listenTo(wrap(own)) : wrap(own);
     return this.init.wrapTransport?.(host, transport) ?? transport;
   }
 
-  #newMachine(machine: Name, name: Name | null): ReplicaHost {
+  /** Only clients may dial a branch (rule K2). */
+  #withoutDialsToBranches(host: Name, inner: Transport): Transport {
+    if (!this.machines.has(host) && !this.frontends.some(({ name }) => name === host)) return inner;
+    return {
+      listen: (init) => inner.listen(init),
+      dial: (address) => {
+        const [to = ''] = address.split(':');
+        if (to !== host && (to === '' || this.machines.get(to)?.isBranch === true))
+          this.#wire.troubles.add(`K2: ${host} dials the branch at "${address}"`);
+        return inner.dial(address);
+      },
+    };
+  }
+
+  #newMachine(machine: Name, name: Name | null, isBranch = false): ReplicaHost {
     const { init } = this;
     const host: ReplicaHost = new ReplicaHost(this.#surroundings, {
       machine,
@@ -464,7 +496,8 @@ export class World {
       restored: init.restored,
       snapshotEvery: init.snapshotEvery,
       keepHistoryMs: init.keepHistoryMs,
-      serves: init.serves ?? false,
+      serves: isBranch || init.serves === true,
+      isBranch,
       usesPages: init.usesPages ?? (() => false),
       audit: this.#audit,
       onHalt: (error) => {
@@ -478,7 +511,7 @@ export class World {
     });
     host.service = this.service;
     this.machines.set(machine, host);
-    this.#nextReplica++;
+    if (!isBranch) this.#nextReplica++;
     return host;
   }
 
@@ -489,7 +522,7 @@ export class World {
   ): KeepConnected {
     const random = this.random.child(`dialer-${host}`);
     return (address, onConnection) =>
-      keepConnected({ transport, address, scheduler, random: random.child(address), onConnection });
+      keepConnected({ transport, address, scheduler, random: random.child(address), onConnection, isMetered: this.machines.get(host)?.isBranch === true });
   }
 
   #sink(host: Name): EventSink {

@@ -15,7 +15,7 @@ const HEARD_MS = 2 * SECOND_MS;
 
 /** Picks the machine of a replica, front end or client. */
 const someClock = ({ world, random, players }: SimulatedScene): Host =>
-  random.pick([...world.replicas, ...world.frontends, ...players.map(({ host }) => host)]);
+  random.pick([...world.sites, ...world.frontends, ...players.map(({ host }) => host)]);
 
 const jump: FaultKind = {
   name: 'clock jump',
@@ -54,7 +54,7 @@ export const farClockJump: FaultKind = {
       ? [replica, random.pick(world.frontends)]
       : [replica];
     const inside = machine.map(({ name }) => name);
-    const outside = [...world.replicas, ...world.frontends]
+    const outside = [...world.sites, ...world.frontends]
       .map(({ name }) => name)
       .filter((name) => !inside.includes(name));
     const days = random.pick([3, 365, 365, -3, -365]);

@@ -63,7 +63,7 @@ const serviceUpgrade: FaultKind = {
     const { next }: MarkedService = world.service;
     if (next === undefined) return false;
     world.service = next;
-    const left = [...world.replicas, ...world.frontends];
+    const left = [...world.sites, ...world.frontends];
     const founders = new Map(world.replicas.map((host) => [host, host.memberId]));
     while (left.length > 0) {
       await send(scene, random.pick(['mark', 'forcedMark']), { ms: 0 });

@@ -1,0 +1,156 @@
+/** Faults of branches (rules K). A plan with branches draws some of these on top of its other faults. */
+
+import { between } from '../../faults/partitions.js';
+import { drawMs } from '../../faults/scene.js';
+import type { ReplicaHost } from '../replica-host.js';
+import type { SimulatedScene } from '../scene.js';
+import type { FaultKind } from './fault.js';
+
+/** A fault waits this long for a change of the branches. The change may complete later. */
+const CHANGE_PATIENCE_MS = 15_000;
+/** Long enough for the members to seal and drop an origin. */
+const NIGHT_MS = 14_000;
+const BRANCHES_MOST = 5;
+
+const branchFault = (
+  name: string,
+  strike: (scene: SimulatedScene, branch: ReplicaHost) => Promise<boolean>,
+): FaultKind => ({
+  name,
+  replicasAtLeast: 1,
+  async strike(scene) {
+    const ready = scene.world.branches.filter(({ isMember, isFrozen }) => isMember && !isFrozen);
+    return ready.length > 0 && strike(scene, scene.random.pick(ready));
+  },
+});
+
+const cutOff = (scene: SimulatedScene, { name }: ReplicaHost, forMs: number): Promise<void> =>
+  scene.cut(between([name], scene.replicaNames), forMs);
+
+async function restart(scene: SimulatedScene, host: ReplicaHost): Promise<void> {
+  const { world, random } = scene;
+  scene.note(`${host.name} is restarted`);
+  if (random.chance(1, 2)) await host.shutDown();
+  else {
+    host.crashAfter(1 + random.below(30));
+    await scene.waitFor(() => !host.isUp, 300, 10);
+    await host.crash();
+  }
+  await world.pause(drawMs(random, 0, 300));
+  await scene.bringUp(host);
+}
+
+const restarts = branchFault('restarts of a branch', async (scene, branch) => {
+  const { world, random } = scene;
+  const cutting = random.chance(1, 2) && cutOff(scene, branch, drawMs(random, 1000, 5000));
+  for (let left = 1 + random.below(4); left > 0; left--) {
+    await restart(scene, branch);
+    await world.pause(drawMs(random, 100, 1500));
+  }
+  await cutting;
+  return true;
+});
+
+/** Another site restarts meanwhile, so the members drop an origin whose records the branch lacks (rule K6). */
+const absence = branchFault('absence of a branch', async (scene, branch) => {
+  const { world, random } = scene;
+  const isClosed = random.chance(1, 2);
+  scene.note(`${branch.name} is ${isClosed ? 'closed' : 'cut off'} for the night`);
+  const night = cutOff(scene, branch, drawMs(random, 3000, NIGHT_MS));
+  if (isClosed) await branch.shutDown();
+  await world.pause(drawMs(random, 200, 1500));
+  const other = random.pick(world.sites);
+  if (other !== branch && other.driver !== null && !other.isFrozen) await restart(scene, other);
+  await night;
+  await scene.bringUp(branch);
+  return true;
+});
+
+const lostRelay = branchFault('branch loses some members', async (scene, { name }) => {
+  const { random, replicaNames } = scene;
+  const lost = replicaNames.filter((_, index) => index === 0 || random.chance(1, 3));
+  scene.note(`${name} cannot reach ${lost.join(' ')}`);
+  await scene.cut(between([name], lost), drawMs(random, 1000, 8000));
+  return true;
+});
+
+/** The branch stores updates, but neither its answers nor its gossip arrive. The clients retry at other sites. */
+const mutedBranch = branchFault('retries at another site', async (scene, branch) => {
+  const { world, random, players } = scene;
+  scene.note(`the answers and the gossip of ${branch.name} are lost`);
+  const away = cutOff(scene, branch, drawMs(random, 2000, NIGHT_MS));
+  await world.pause(drawMs(random, 100, 800));
+  await scene.cut(players.map(({ host }) => [branch.name, host.name]), drawMs(random, 500, 3000));
+  await away;
+  return true;
+});
+
+/** A fault of a disk destroys data, so the judge must know the identity on that disk. */
+const oldDisk = branchFault('old disk of a branch', async (scene, branch) => {
+  const { world, random } = scene;
+  const copy = branch.copyDisk();
+  if (copy === null) return false;
+  scene.takeBranchLoss(branch);
+  await world.pause(drawMs(random, 100, 3000));
+  if (random.chance(1, 2)) await restart(scene, branch);
+  await world.pause(drawMs(random, 100, 3000));
+  scene.note(`the disk of ${branch.name} is put back as it was`);
+  scene.takeBranchLoss(branch);
+  await branch.stop();
+  branch.putBack(copy);
+  const cutting = random.chance(1, 2) && cutOff(scene, branch, drawMs(random, 500, 3000));
+  await scene.bringUp(branch);
+  await cutting;
+  return true;
+});
+
+const lostDisk = branchFault('lost disk of a branch', async (scene, branch) => {
+  scene.note(`${branch.name} loses its disk`);
+  scene.takeBranchLoss(branch);
+  await branch.stop();
+  branch.loseDisk();
+  await scene.bringUp(branch);
+  await scene.waitFor(() => branch.isMember, CHANGE_PATIENCE_MS);
+  return true;
+});
+
+async function open(scene: SimulatedScene): Promise<boolean> {
+  const { world } = scene;
+  if (world.branches.length >= BRANCHES_MOST) return false;
+  const host = world.addBranch();
+  scene.note(`${host.name} joins as a branch`);
+  await scene.bringUp(host);
+  await scene.waitFor(() => host.isMember, CHANGE_PATIENCE_MS);
+  return true;
+}
+
+const leaves = branchFault('branch leaves', async (scene, branch) => {
+  if (scene.world.branches.length === 1 && !(await open(scene))) return false;
+  scene.note(`${branch.name} is to leave`);
+  if (!(await scene.retire(branch, false))) return false;
+  await scene.waitFor(() => !branch.isUp, CHANGE_PATIENCE_MS);
+  return true;
+});
+
+/** The branch serves its clients meanwhile, and must hand in their updates when it returns (rule K7). */
+const retiredWhileAway = branchFault('branch retired while away', async (scene, branch) => {
+  const { world, random } = scene;
+  const cutting = cutOff(scene, branch, drawMs(random, 5000, 9000));
+  await world.pause(drawMs(random, 3000, 4000));
+  scene.note(`${branch.name} is retired while it is cut off`);
+  const isRetired = await scene.retire(branch, false);
+  await cutting;
+  return isRetired;
+});
+
+export const BRANCH_FAULTS: readonly FaultKind[] = [
+  restarts,
+  absence,
+  lostRelay,
+  mutedBranch,
+  oldDisk,
+  lostDisk,
+  { name: 'branch joins', replicasAtLeast: 1, strike: open },
+  leaves,
+  retiredWhileAway,
+];
