@@ -22,40 +22,45 @@ export interface SiteTraffic {
 
 interface SiteTrafficInit {
   readonly sites: number;
+  /** All sites but the first are branches. @default false */
+  readonly isStar?: boolean;
   readonly roundTripMs: number;
   /** The length of each phase. */
   readonly seconds: number;
 }
 
 const SETTLING_MS = 5000;
+/** Branches report less often. */
+const BRANCH_SETTLING_MS = 20_000;
 
 /** Measures three phases: idle, one update a second, and one read a second. The sites take turns. */
 export async function measureSiteTraffic(init: SiteTrafficInit): Promise<SiteTraffic> {
-  const { sites, roundTripMs, seconds } = init;
+  const { sites, roundTripMs, seconds, isStar = false } = init;
+  const branches = isStar ? sites - 1 : 0;
   const total: Traffic = { bytes: 0, frames: 0 };
   const world = new World(
     {
-      ...{ seed: 1, service: kv, replicas: sites, frontends: 0, serves: true },
+      ...{ seed: 1, service: kv, replicas: sites - branches, branches, frontends: 0, serves: true },
       network: { minDelayMs: 0, maxDelayMs: 1 },
-      wrapTransport: (host, inner) => (host.startsWith('rm-') ? counting(inner, total) : inner),
+      wrapTransport: (host, inner) => (host.startsWith('client-') ? inner : counting(inner, total)),
     },
     {
       openDatabase: () => openSqlDatabase({ edition: kv.edition }),
       settled: () => new Promise((resolve) => setImmediate(resolve)),
     },
   );
-  const siteOf = (host: string): string => host.replace(/\D+/, '');
-  world.network.distanceMs = (from, to) => (siteOf(from) === siteOf(to) ? 0 : roundTripMs / 2);
+  const isLocal = (...hosts: string[]): boolean => hosts.some((host) => host.startsWith('client-'));
+  world.network.distanceMs = (from, to) => (from === to || isLocal(from, to) ? 0 : roundTripMs / 2);
   await world.start();
   const clients: Client[] = [];
-  for (const { name } of world.replicas) clients.push(await world.client([name]));
+  for (const { name } of world.sites) clients.push(await world.client([name]));
   const write = (client: Client): Promise<unknown> =>
     client.update('set', { key: world.random.nonce(10), value: world.random.nonce(70) });
   // A site enters the timestamps with its first update.
   for (const client of clients) await world.until(write(client));
 
   async function phase(request: (client: Client) => unknown, less: Traffic): Promise<Traffic> {
-    await world.run(SETTLING_MS);
+    await world.run(isStar ? BRANCH_SETTLING_MS : SETTLING_MS);
     const before = { ...total };
     for (let second = 0; second < seconds; second++) {
       const client = clients[second % sites] as Client;

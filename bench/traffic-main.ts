@@ -1,6 +1,6 @@
 /**
  * Counts what the links among distant sites carry: while idle, for an update and for a read.
- * Usage: `node dist/bench/traffic-main.js [SITES…]`. docs/internals/benchmarks.md gives the method.
+ * Usage: `node dist/bench/traffic-main.js [--star] [SITES…]`. docs/internals/benchmarks.md gives the method.
  */
 
 import { measureSiteTraffic } from './site-traffic.js';
@@ -9,12 +9,14 @@ import { markdownOf, rounded } from './table.js';
 
 const DAY_SECONDS = 86_400;
 
-const given = process.argv.slice(2).map((text) => wholeNumber(2, 50).parse(text, 'SITES'));
+const words = process.argv.slice(2);
+const isStar = words.includes('--star');
+const given = words.filter((text) => text !== '--star').map((text) => wholeNumber(2, 51).parse(text, 'SITES'));
 const rows = [['Sites', 'Idle site, a day', 'Its frames a second', 'One update', 'One read']];
 for (const sites of given.length > 0 ? given : [3, 6, 12]) {
-  const traffic = await measureSiteTraffic({ sites, roundTripMs: 40, seconds: 120 });
-  // Each frame passes the links of two sites.
-  const share = 2 / sites;
+  const traffic = await measureSiteTraffic({ sites, isStar, roundTripMs: 40, seconds: 120 });
+  // Each frame passes the links of two sites, or the link of one branch.
+  const share = isStar ? 1 / (sites - 1) : 2 / sites;
   rows.push([
     `${sites}`,
     `${rounded((traffic.idleSecond.bytes * share * DAY_SECONDS) / 1e6)} MB`,

@@ -139,11 +139,17 @@ export class InvariantBook {
   /** Finds an origin of which `held` lacks a record that `prev` needs. Void records are not needed. */
   missingOrigin(prev: VectorTimestamp, held: Pick<VectorTimestamp, 'get'>): Origin | null {
     for (const [origin, count] of prev.entries()) {
-      if (this.#membership?.dropped.has(origin) === true) continue;
+      if (this.#isDroppedFor(held, origin)) continue;
       const needed = Math.min(count, this.#membership?.finalOf(origin) ?? count);
       if (needed > held.get(origin)) return origin;
     }
     return null;
+  }
+
+  /** A branch may lack the records of a dropped origin until it has the entry of the drop (rule K6). */
+  #isDroppedFor(held: Pick<VectorTimestamp, 'get'>, origin: Origin): boolean {
+    const membership = this.#membership;
+    return membership?.dropped.has(origin) === true && !membership.mayLack(origin, held.get(membership.order));
   }
 
   /** I22: `member` has acknowledged `update` in `epoch`. The next cut may exist already. */

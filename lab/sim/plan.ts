@@ -208,7 +208,7 @@ export function describePlan(plan: Plan): string {
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
-    `${replicas} replicas (${members})${sites}${branches},  ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +
+    `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
     `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${devices}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +

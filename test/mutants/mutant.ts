@@ -59,7 +59,8 @@ export type Rule =
   | 'C5'
   | 'D'
   | 'E'
-  | 'F';
+  | 'F'
+  | `K${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8}`;
 
 /** Puts something else in the place of what a file exports. */
 export interface Wrapper {

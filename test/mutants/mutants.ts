@@ -2,6 +2,7 @@
 
 import { BACKLOG_MUTANTS } from './backlog-mutants.js';
 import { ABSENCE_MUTANTS } from './absence-mutants.js';
+import { BRANCH_MUTANTS } from './branch-mutants.js';
 import { BURST_MUTANTS } from './burst-mutants.js';
 import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FORCED_REQUEST_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...ABSENCE_MUTANTS,
+  ...BRANCH_MUTANTS,
   ...IDENTITY_MUTANTS,
   ...SAFEGUARD_MUTANTS,
   ...TABLE_MUTANTS,

@@ -1,4 +1,4 @@
-/** Sites that restart every night, for weeks (rules D10, D11). `DAYS=90 SEED=7` plays a longer or another season. */
+/** Sites that restart every night, for weeks (rules D10, D11, K). `DAYS=90 BRANCHES=20 SEED=7` plays a longer or another season. */
 
 import { expect } from 'chai';
 import { Calendar } from '../../lab/sim/calendar/calendar.js';
@@ -8,6 +8,7 @@ import { CLUSTER_VERSIONS, RELEASES } from '../../src/compat/capabilities.js';
 import { World } from '../world/world.js';
 
 const DAYS = Number(process.env['DAYS'] ?? 9);
+const BRANCHES = Number(process.env['BRANCHES'] ?? 4);
 const SEED = Number(process.env['SEED'] ?? 1);
 
 let world: World;
@@ -42,6 +43,25 @@ describe('sites that restart every night', function () {
       await calendar.play(isAway ? { cutOff: away } : { closed: inTurns(day) });
     }
     expect(calendar.origins.at(-1), calendar.origins.join()).to.be.at.most(3 * 6);
+    expect(await calendar.audit()).to.deep.equal([]);
+  });
+
+  it('count every sale of a branch once, while three are closed or cut off for a third of the time', async () => {
+    const calendar = await chain(3, { branches: BRANCHES, snapshotEvery: 20 });
+    const upgraded = shopService(2);
+    for (let day = 0; day < DAYS; day++) {
+      const isAway = Math.floor((3 * day) / DAYS) === 1;
+      for (const site of world.sites) {
+        if (day > DAYS * (['br-2', 'br-3'].includes(site.name) ? 0.75 : 0.4)) site.service = upgraded;
+      }
+      await calendar.play({ afternoonMs: 12_000, ...(isAway && { closed: ['br-1'], cutOff: ['br-2', 'br-3'] }) });
+    }
+    const { origins, logRecords } = calendar;
+    const { length } = world.sites;
+    // Only a branch that is cut off collects the origins of its own starts.
+    expect(Math.max(...origins), origins.join()).to.be.at.most(2 * length + DAYS);
+    expect(origins.at(-1), origins.join()).to.be.at.most(2 * length);
+    expect(logRecords.at(-1), logRecords.join()).to.be.at.most(8 * length);
     expect(await calendar.audit()).to.deep.equal([]);
   });
 

@@ -19,6 +19,21 @@ describe('twelve distant sites', () => {
   });
 });
 
+describe('branches', () => {
+  it('each use under 2 MB in an idle day and under 1 kB for an update, however many there are', async () => {
+    const perBranch = async (branches: number): Promise<number> => {
+      const init = { sites: branches + 1, isStar: true, roundTripMs: 40, seconds: 40 };
+      const { idleSecond, update, read } = await measureSiteTraffic(init);
+      expect((idleSecond.bytes / branches) * 86_400).to.be.within(1e5, 2e6);
+      expect(read.bytes).to.be.below(update.bytes / 10);
+      return update.bytes / branches;
+    };
+    const [few, many] = [await perBranch(3), await perBranch(12)];
+    expect(few).to.be.within(80, 1000);
+    expect(many / few).to.be.below(1.3);
+  }).timeout(60_000);
+});
+
 describe('a steady stream of gossip', () => {
   it("replaces a backup's frequent heartbeats, but not the primary's", async () => {
     const counts = new Map<string, number>();

@@ -31,6 +31,8 @@ export interface Day {
 export class Calendar {
   /** The most origins in any replica's timestamp, for each evening. */
   readonly origins: number[] = [];
+  /** The most records in any replica's log, for each evening. */
+  readonly logRecords: number[] = [];
   readonly #world: World;
   readonly #random: Random;
   readonly #tills = new Map<ReplicaHost, ClientHost>();
@@ -48,11 +50,11 @@ export class Calendar {
   async play({ closed = [], cutOff = [], afternoonMs = 2000 }: Day = {}): Promise<void> {
     const world = this.#world;
     await this.#night();
-    const names = world.replicas.map(({ name }) => name);
+    const names = world.sites.map(({ name }) => name);
     for (const [from, to] of between(cutOff, names)) {
       if (from !== to) world.network.cut(from, to, { breakAfterMs: 0 });
     }
-    const open = world.replicas.filter(({ name }) => !closed.includes(name));
+    const open = world.sites.filter(({ name }) => !closed.includes(name));
     for (const site of open) {
       await world.until(site.start());
       await world.run(this.#random.below(200));
@@ -63,6 +65,7 @@ export class Calendar {
     if (office !== undefined) await world.until(this.#withdraw(office));
     await world.run(afternoonMs);
     this.origins.push(Math.max(...open.map(originsAt)));
+    this.logRecords.push(Math.max(...open.map(({ driver }) => driver?.figures.logRecords ?? 0)));
   }
 
   /** Plays a day with all sites, and describes each lost or doubled sale and each offer that has returned. */
@@ -72,7 +75,7 @@ export class Calendar {
     const rest = await world.until(converge(world, world.replicas, { isWhole: true }));
     const shrunk = await world.until(shrinks(world));
     const troubles = [rest.trouble ?? [], shrunk.trouble ?? [], world.halted].flat();
-    for (const { name, database } of world.replicas) {
+    for (const { name, database } of world.sites) {
       const sales = database?.all<{ id: string; runs: number }>('SELECT id, runs FROM sales');
       const runs = new Map(sales?.map((sale) => [sale.id, sale.runs]));
       for (const id of this.#sales) {
@@ -88,7 +91,7 @@ export class Calendar {
   /** Some sites shut down in order, and some lose power. The tills sleep, and keep their sessions. */
   async #night(): Promise<void> {
     const world = this.#world;
-    for (const site of world.replicas) {
+    for (const site of world.sites) {
       await world.until(this.#random.chance(1, 3) ? site.crash() : site.shutDown());
     }
     await world.run(100);
@@ -131,8 +134,8 @@ export class Calendar {
   }
 
   #confine(till: ClientHost, site: ReplicaHost): void {
-    const { replicas, network } = this.#world;
-    for (const other of replicas) {
+    const { sites, network } = this.#world;
+    for (const other of sites) {
       if (other !== site) network.cut(till.name, other.name, { breakAfterMs: 0 });
     }
   }

@@ -31,14 +31,14 @@ const slowCode = (name: string, operations: readonly string[], limitMs: number):
   async strike(scene) {
     const { world, random } = scene;
     const operation = random.pick(operations);
-    const { name: at } = random.pick(world.replicas);
+    const { name: at } = random.pick(world.sites);
     const cost = random.pick<Omit<Mark, 'key'>>([
       { ms: drawMs(random, LIMITS.slowMs, limitMs / 4) },
       { ms: drawMs(random, limitMs / 2, limitMs), at },
       { ms: 1.25 * limitMs, at },
       { ms: null },
     ]);
-    for (const host of world.replicas) host.codeTakesTime = true;
+    for (const host of world.sites) host.codeTakesTime = true;
     const error = await send(scene, operation, cost);
     if (cost.ms === null && error === null)
       throw new Error(`${operation} never ends, and its client saw success`);

@@ -206,7 +206,8 @@ export function clusterMissing(name: Name, service: string, hello: Hello): First
   return {
     clusterId: cluster.clusterId,
     teller: `${hello.name} (${address})`,
-    addresses: [...new Set([address, ...others])].filter((each) => each !== ''),
+    // No process dials a branch.
+    addresses: [...new Set([hello.branch === undefined ? address : '', ...others])].filter((each) => each !== ''),
   };
 }
 

@@ -4,16 +4,16 @@ import { memberOf } from '../../../base/ids.js';
 import { bodiesIn } from '../../../log/forced-log.js';
 import type { Final } from '../../../log/membership.js';
 import { keyOf, type LogRecord, type UpdateBody } from '../../../log/record.js';
-import { isBranchPeer } from '../../../replica/gossip/branches.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import { compactableUpdates } from '../../../replica/gossip/compaction.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { BacklogContents } from '../../../wire/backlog.js';
 import type { IdentityEnd } from '../components.js';
 
+/** Omits the branches, which no process dials. */
 export const othersOf = (state: ReplicaState): IdentityEnd['others'] =>
   [...state.peers.values()]
-    .filter((peer) => !isBranchPeer(state, peer))
+    .filter(({ branch, address }) => branch === undefined && address !== '')
     .map(({ name, address }) => ({ name, address }));
 
 type End = Pick<Extract<ReplicaEffect, { kind: 'end' }>, 'reason' | 'finals'>;

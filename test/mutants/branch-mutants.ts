@@ -1,0 +1,116 @@
+/** Bugs in branches (rules K). */
+
+import type * as branch from '../../src/frontend/branch.js';
+import type * as links from '../../src/replica/branch-links.js';
+import type * as summary from '../../src/replica/gossip/branch-summary.js';
+import type * as branches from '../../src/replica/gossip/branches.js';
+import type * as relay from '../../src/replica/gossip/relay.js';
+import type * as absence from '../../src/replica/members/absence.js';
+import type * as order from '../../src/replica/order/order.js';
+import type * as handshake from '../../src/server/replica/handshake.js';
+import type { Mutant } from './mutant.js';
+import { aroundReplica, wrap } from './wrappers.js';
+
+const SERVING = 'test/world/branches.test.ts';
+const CHANGES = 'test/world/branch-changes.test.ts';
+
+
+export const BRANCH_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'branch-votes',
+    rule: 'K1',
+    about: 'a branch joins as a voting member',
+    wrappers: [
+      wrap<typeof handshake>('src/server/replica/handshake.ts', {
+        counterpartOf: (real) => (hello) => ({ ...real(hello), branch: undefined }),
+      }),
+    ],
+    test: { file: SERVING, title: 'hold up no forced update' },
+  },
+  {
+    id: 'branch-beats-often',
+    rule: 'K2',
+    about: 'a branch and a member exchange heartbeats as often as two members',
+    wrappers: [wrap<typeof links>('src/replica/branch-links.ts', { isHeartbeatDue: () => () => true })],
+    test: { file: 'test/world/site-traffic.test.ts', title: 'however many there are' },
+  },
+  {
+    id: 'branch-keeps-relay',
+    rule: 'K3',
+    about: 'a branch keeps a relay that is cut off from the other members',
+    wrappers: [
+      wrap<typeof links>('src/replica/branch-links.ts', {
+        chooseRelay: (real) => (turn) =>
+          [...turn.state.peerByLink.values()].some(({ branchLink }) => branchLink.isRelay) ? [] : real(turn),
+      }),
+    ],
+    test: { file: SERVING, title: 'leaves a relay that is cut off' },
+  },
+  {
+    id: 'branch-repairs-nothing',
+    rule: 'K3',
+    about: 'a branch does not pull what a heartbeat has named',
+    wrappers: [wrap<typeof relay>('src/replica/gossip/relay.ts', { repairFrom: () => () => {} })],
+    test: { file: SERVING, title: 'gets lost gossip' },
+  },
+  {
+    id: 'branch-is-two-copies',
+    rule: 'K4',
+    about: 'a branch alone acknowledges an update with minCopies 2',
+    wrappers: [wrap<typeof branch>('src/frontend/branch.ts', { wantsMembers: () => () => false })],
+    test: { file: SERVING, title: 'updates with two copies' },
+  },
+  {
+    id: 'summary-omits-branches',
+    rule: 'K5',
+    about: 'a branch compacts what the members hold, whatever the other branches hold',
+    wrappers: [
+      wrap<typeof summary>('src/replica/gossip/branch-summary.ts', {
+        summariseBranches: (real) => (state) => {
+          real(state);
+          state.branches.summary = { ...state.branches.summary, held: state.durable.value() };
+        },
+      }),
+    ],
+    test: { file: SERVING, title: 'keeps the body of an update' },
+  },
+  {
+    id: 'drop-is-not-counted',
+    rule: 'K6',
+    about: 'a dropped origin leaves no trace in timestamps, although a branch lacks its records',
+    wrappers: [
+      wrap<typeof order>('src/replica/order/order.ts', {
+        orderChange: (real) => (turn, change, past) =>
+          real(turn, change.kind === 'drop' ? { kind: 'drop', origins: change.origins } : change, past),
+      }),
+    ],
+    test: { file: SERVING, title: 'origins that have left the timestamps' },
+  },
+  {
+    id: 'pull-omits-dropped',
+    rule: 'K6',
+    about: 'a member answers the pull of a branch without the origins that were dropped meanwhile',
+    wrappers: [
+      wrap<typeof branches>('src/replica/gossip/branches.ts', { withDroppedOrigins: () => (_, fetch) => fetch }),
+    ],
+    test: { file: SERVING, title: 'many origins' },
+  },
+  {
+    id: 'branch-leaves-at-once',
+    rule: 'K7',
+    about: 'a branch is retired while a member does not answer',
+    wrappers: [
+      wrap<typeof absence>('src/replica/members/absence.ts', { isGivenUp: () => () => true }, 'src/replica/members/propose.ts'),
+    ],
+    test: { file: CHANGES, title: 'retire a branch only once' },
+  },
+  {
+    id: 'outdated-branch-goes-on',
+    rule: 'K8',
+    about: 'a branch with an older service keeps asking for records that it cannot execute',
+    wrappers: [
+      aroundReplica((real) => (state, event) => (event.kind === 'outdated' ? [] : real(state, event))),
+    ],
+    test: { file: CHANGES, title: 'use a new version of the service' },
+  },
+];

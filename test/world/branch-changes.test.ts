@@ -1,0 +1,117 @@
+/** Branches that are replaced, retired or outdated, and members that recover without them (rules K7, K8). */
+
+import { expect } from 'chai';
+import type { WorldInit } from '../../lab/sim/world.js';
+import { BranchScene, VISITS } from './branch-scene.js';
+import { between, cut, expectRest } from './crowd.js';
+import { firstTill, secondTill } from './till-versions.js';
+import type { World } from './world.js';
+
+let scene: BranchScene;
+let world: World;
+
+async function start(init: Partial<WorldInit> = {}): Promise<void> {
+  scene = await BranchScene.start(init);
+  ({ world } = scene);
+}
+
+describe('the members of a cluster with branches', function () {
+  this.timeout(60_000);
+  afterEach(() => world.close());
+
+  it('replace a branch that has lost its disk, and keep the updates that it had sent', async () => {
+    await start();
+    await scene.visit(await scene.clientAt('br-1'), 3);
+    await world.run(1000);
+    const { memberId } = world.replica('br-1');
+    await world.until(world.crash('br-1'));
+    world.loseDisk('br-1');
+    await scene.expectVisits(3);
+    expect(world.replica('br-1').memberId).not.to.equal(memberId);
+  });
+
+  it('retire a branch only once the member with its last updates answers', async () => {
+    await start();
+    await scene.cutOff('br-1', ['rm-1', 'rm-2']);
+    cut(world, between(['rm-3'], ['rm-1', 'rm-2', 'br-2']), 0);
+    await world.run(5000);
+    await scene.visit(await scene.clientAt('br-1'));
+    await world.run(1000);
+    const branch = world.replica('br-1');
+    await world.until(branch.crash());
+    world.forget(branch);
+    const operator = await scene.clientAt('rm-1');
+    const { message } = await scene.failureOf(operator.retire('br-1'));
+    expect(message).to.include('all voting members to answer: not rm-3');
+    world.network.mendAll();
+    await world.until(operator.retire('br-1'));
+    await scene.expectVisits(1);
+  });
+
+  it('take the updates of a branch that was retired while it served', async () => {
+    await start();
+    const client = await scene.clientAt('br-1');
+    await scene.cutOff('br-1');
+    await scene.visit(client, 3);
+    await world.until((await scene.clientAt('rm-1')).retire('br-1'));
+    scene.reconnect('br-1');
+    await scene.visit(client, 3);
+    await world.run(10_000);
+    expect(await world.until(client.query('count', VISITS))).to.include({ value: 6 });
+    await scene.expectVisits(6);
+  });
+
+  it('take the updates of a branch that has served from an old copy of its disk', async () => {
+    await start({ snapshotEvery: 5 });
+    const branch = world.replica('br-1');
+    const copy = branch.copyDisk();
+    await scene.visit(await scene.clientAt('br-1'), 20);
+    await world.run(45_000);
+    await world.until(branch.crash());
+    if (copy !== null) branch.putBack(copy);
+    await scene.cutOff('br-1');
+    await world.until(branch.start());
+    await scene.visit(await scene.clientAt('br-1'), 2);
+    await scene.expectVisits(22);
+  });
+
+  it('take the updates of their branches after a recovery from a lost majority', async () => {
+    await start();
+    const client = await scene.clientAt('br-1');
+    await world.until(client.update('put', { key: 'a', value: 1 }));
+    await scene.cutOff('br-1');
+    await scene.visit(client, 3);
+    const lost = ['rm-2', 'rm-3'];
+    const hosts = lost.map((name) => world.replica(name));
+    for (const host of hosts) await world.until(host.crash());
+    for (const host of hosts) world.forget(host);
+    world.acceptLoss(hosts);
+    await world.run(10_000);
+    const operator = await scene.clientAt('rm-1');
+    await world.until(operator.recover({ plan: 'fire', survivors: ['rm-1'], lost }));
+    await world.until(operator.update('put', { key: 'a', value: 2 }));
+    await scene.expectVisits(3);
+  });
+
+  it('use a new version of the service while a branch is away, and take its older updates', async () => {
+    await start({ service: firstTill });
+    const [shop, office] = [await scene.clientAt('br-1'), await scene.clientAt('rm-1')];
+    await scene.cutOff('br-1');
+    await world.until(shop.update('sell', { id: 'a' }));
+    const upgrade = async (name: string): Promise<void> => {
+      world.replica(name).service = secondTill;
+      await scene.restart(name);
+      await world.run(3000);
+    };
+    for (const name of ['rm-1', 'rm-2', 'rm-3', 'br-2']) await upgrade(name);
+    await world.until(office.update('refund', { id: 'b' }));
+    scene.reconnect('br-1');
+    await scene.await('the notice', 10_000, () => scene.report('br-1')['outdated'] !== null);
+    await world.until(shop.update('sell', { id: 'c' }));
+    await world.run(30_000);
+    expect((await world.until(office.query('ids', {}))).value).to.deep.equal(['a', 'b', 'c']);
+    expect((await world.until(shop.query('ids', {}))).value).to.deep.equal(['a', 'c']);
+    await upgrade('br-1');
+    await expectRest(world, 10_000);
+  });
+});
