@@ -11,8 +11,9 @@ let scene: BranchScene;
 let world: World;
 
 async function start(init: Partial<WorldInit> = {}): Promise<void> {
-  scene = await BranchScene.start(init);
+  scene = new BranchScene(init);
   ({ world } = scene);
+  await world.start();
 }
 
 describe('the members of a cluster with branches', function () {
@@ -59,6 +60,32 @@ describe('the members of a cluster with branches', function () {
     await world.run(10_000);
     expect(await world.until(client.query('count', VISITS))).to.include({ value: 6 });
     await scene.expectVisits(6);
+  });
+
+  it('await no branch that has left, even if the primary never heard its report', async () => {
+    await start();
+    await scene.visit(await scene.clientAt('br-1'));
+    await scene.cutOff('br-1', ['rm-1']);
+    await world.run(5000);
+    await world.until((await scene.clientAt('rm-1')).retire('br-1'));
+    await world.run(15_000);
+    await scene.expectVisits(1);
+    await scene.await('the end of the absence', 30_000, () => String(scene.report('rm-1')['awaited']) === '');
+  });
+
+  it('retire the successor of a branch only after it has resubmitted', async () => {
+    await start();
+    await scene.cutOff('br-1');
+    await scene.visit(await scene.clientAt('br-1'), 3);
+    const operator = await scene.clientAt('rm-1');
+    await world.until(operator.retire('br-1'));
+    world.replica('br-1').diskSpeed = { leastMs: 200, spreadMs: 1 };
+    scene.reconnect('br-1');
+    await scene.await('the successor', 30_000, () => world.book.membership?.configuration.branches?.length === 2);
+    await world.until(operator.retire('br-1'));
+    await world.run(15_000);
+    expect(scene.report('rm-1')['awaited']).to.deep.equal([]);
+    await scene.expectVisits(3);
   });
 
   it('take the updates of a branch that has served from an old copy of its disk', async () => {

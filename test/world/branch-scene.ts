@@ -5,8 +5,9 @@ import type { ClientHost } from '../../lab/sim/client-host.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { between, cut, expectRest, mend } from './crowd.js';
-import { startWorld, type World } from './world.js';
+import { World } from './world.js';
 
 export const VISIT = { key: 'visits', amount: 1 };
 export const VISITS = { key: 'visits' };
@@ -16,12 +17,9 @@ export class BranchScene {
   readonly #travellers = new Map<Client, { readonly host: ClientHost; readonly at: { site: string } }>();
 
   /** By default there are three members and two branches, which all run `serve`. */
-  static async start(init: Partial<WorldInit> = {}): Promise<BranchScene> {
-    return new BranchScene(await startWorld({ frontends: 0, serves: true, branches: 2, ...init }));
-  }
-
-  private constructor(world: World) {
-    this.world = world;
+  constructor(init: Partial<WorldInit>) {
+    const sites = { replicas: 3, branches: 2, frontends: 0, serves: true };
+    this.world = new World({ seed: 1, service: kv, trace: false, ...sites, ...init });
   }
 
   async clientAt(site: string, options: ClientOptions = {}): Promise<Client> {

@@ -14,8 +14,9 @@ let scene: BranchScene;
 let world: World;
 
 async function start(init: Partial<WorldInit> = {}): Promise<void> {
-  scene = await BranchScene.start(init);
+  scene = new BranchScene(init);
   ({ world } = scene);
+  await world.start();
 }
 
 const relaysOf = (branch: string): string[] =>

@@ -58,7 +58,9 @@ export function leave(turn: MembersTurn): void {
 function mayStayOut(state: MembersState, finals: readonly Final[]): boolean {
   const { membership, received, self } = state;
   const absence = membership.configuration.absent?.find(({ id }) => id === self.memberId);
-  if (absence !== undefined && absence.untilMs !== SESSIONS_CONTINUE) return false;
+  // The primary may never hear this branch's report, and would then await the branch for ever.
+  const mayEndByReport = absence?.untilMs === SESSIONS_CONTINUE && self.branch === undefined;
+  if (absence !== undefined && !mayEndByReport) return false;
   const counts = new Map(finals.map(({ origin, final }) => [origin, final]));
   return ownOrigins(state).every((origin) => received.get(origin) <= (counts.get(origin) ?? 0));
 }

@@ -153,9 +153,12 @@ export function branchWaitsFor(turn: MembersTurn, id: MemberId): string | null {
   // Any one member may be the only holder of the branch's last records.
   const silent = silentIn(turn, state.membership.configuration);
   if (silent.length > 0) return `all voting members to answer: not ${silent.join(', ')}`;
-  const { covered, timestamp } = connectedBranch(state, id) ?? {};
-  const isBehind = covered?.size === 0 && timestamp?.leq(state.received) === false;
-  return isBehind ? `the updates that ${nameOf(id)} is still sending` : null;
+  const branch = connectedBranch(state, id);
+  if (branch === undefined) return null;
+  const { absent = [] } = state.membership.configuration;
+  const isResubmitting = absent.some((each) => nameOf(each.id) === branch.name);
+  const isBehind = branch.covered.size === 0 && !branch.timestamp.leq(state.received);
+  return isBehind || isResubmitting ? `the updates that ${branch.name} is still sending` : null;
 }
 
 /**
