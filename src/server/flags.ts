@@ -32,6 +32,7 @@ import {
   wrongValue,
 } from '../platform/flags/values.js';
 import type { Service } from '../engine/contract/define.js';
+import { withoutScheme } from '../platform/runtime/address-book.js';
 import { services } from '../services/registry.js';
 import { isWebAddress, settingsOf } from '../engine/contract/settings.js';
 
@@ -60,7 +61,12 @@ const member: ValueType<Address> = {
 };
 
 const members = listOf(member, ({ name, address }) => [name, address]);
-const addresses = listOf(address, (each) => [each]);
+
+/** Keeps `wss://`, which makes a branch without a certificate dial with TLS. */
+const seed: ValueType<string> = {
+  parse: (typed, label) => `${typed.startsWith('wss://') ? 'wss://' : ''}${address.parse(typed, label)}`,
+};
+const seeds = listOf(seed, (each) => [withoutScheme(each)]);
 
 const versionRange: ValueType<readonly [number, number]> = {
   parse(typed, label) {
@@ -186,7 +192,7 @@ const IDENTITY = {
 };
 
 const CLUSTER = {
-  join: flag('--join HOST:PORT,…', 'one or more replicas of the cluster', addresses).default([]),
+  join: flag('--join HOST:PORT,…', 'one or more replicas of the cluster', seeds).default([]),
   discover: flag(
     '--discover SOURCE',
     'look up the replicas in dns://NAME:PORT or etcd://HOST:PORT/PREFIX',

@@ -19,6 +19,7 @@ const branchFault = (
   name,
   replicasAtLeast: 1,
   async strike(scene) {
+    if (scene.world.branches.length === 0) await open(scene);
     const ready = scene.world.branches.filter(({ isMember, isFrozen }) => isMember && !isFrozen);
     return ready.length > 0 && strike(scene, scene.random.pick(ready));
   },
@@ -125,7 +126,7 @@ async function open(scene: SimulatedScene): Promise<boolean> {
 }
 
 const leaves = branchFault('branch leaves', async (scene, branch) => {
-  if (scene.world.branches.length === 1 && !(await open(scene))) return false;
+  
   scene.note(`${branch.name} is to leave`);
   if (!(await scene.retire(branch, false))) return false;
   await scene.waitFor(() => !branch.isUp, CHANGE_PATIENCE_MS);

@@ -94,7 +94,7 @@ function discoveryOf(
 ): Discovery | null {
   if (members.length > 0) return null;
   if (discover !== null) return openDiscovery(discover, 'replica', components);
-  return seeds.length > 0 ? new SeedList(seeds) : null;
+  return seeds.length > 0 ? new SeedList(seeds.map(withoutScheme)) : null;
 }
 
 /**
@@ -145,9 +145,9 @@ function openNetwork(
 /** A branch that joins by `wss://` never dials a member without TLS, whatever address that member advertises. */
 function withTlsOfSeeds(
   inner: Transport,
-  { branch, join: seeds }: ReplicaOptions | FrontendOptions,
+  { branch, join: seeds, discover }: ReplicaOptions | FrontendOptions,
 ): Transport {
-  if (branch !== true || !seeds.some((seed) => seed.startsWith('wss://'))) return inner;
+  if (branch !== true || !`${seeds.join()} ${discover}`.includes('wss://')) return inner;
   return {
     listen: (init) => inner.listen(init),
     dial: (address) => inner.dial(`wss://${withoutScheme(address)}`),
