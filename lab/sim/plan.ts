@@ -108,7 +108,7 @@ export function drawPlan(seed: number): Plan {
   const devices = offline.chance(1, 3) ? offline.pick([1, 1, 1, 2]) : 0;
   const backlog = random.child('backlog');
   // No seed that a test names draws branches from this stream.
-  const star = random.child('branches');
+  const star = random.child('branches-388');
   const branches = members === 'founded' && star.chance(1, 4) ? 1 + star.below(3) : 0;
   const keepsBacklog = backlog.chance(3, 4);
   const plan: Plan = {

@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
+import { BRANCH_FAULTS } from '../../lab/sim/faults/branches.js';
 import type { FaultKind } from '../../lab/sim/faults/fault.js';
 import { drawPlan, type Plan } from '../../lab/sim/plan.js';
 import { type PlayComponents, type PlayOptions, playSeed } from '../../lab/sim/play.js';
@@ -72,7 +73,7 @@ describe('seeds that cover the simulator', function () {
 
   it('saw every kind of fault', () => {
     const struck = Object.keys(summary.figures.faults);
-    expect(struck).to.have.members(FAULT_KINDS.map(({ name }) => name));
+    expect(struck).to.have.members([...FAULT_KINDS, ...BRANCH_FAULTS].map(({ name }) => name));
     const { lost, duplicated, reordered } = summary.figures.frames;
     for (const count of [lost, duplicated, reordered]) expect(count).to.be.greaterThan(0);
   });
