@@ -11,7 +11,9 @@ const DAY_SECONDS = 86_400;
 
 const words = process.argv.slice(2);
 const isStar = words.includes('--star');
-const given = words.filter((text) => text !== '--star').map((text) => wholeNumber(2, 51).parse(text, 'SITES'));
+const given = words
+  .filter((text) => text !== '--star')
+  .map((text) => wholeNumber(2, 51).parse(text, 'SITES'));
 const rows = [['Sites', 'Idle site, a day', 'Its frames a second', 'One update', 'One read']];
 for (const sites of given.length > 0 ? given : [3, 6, 12]) {
   const traffic = await measureSiteTraffic({ sites, isStar, roundTripMs: 40, seconds: 120 });

@@ -6,7 +6,15 @@
 import { InvariantError } from '../../src/base/assert.js';
 import { type MemberId, memberOf, nameOf, type Origin } from '../../src/base/ids.js';
 import type { ForcedEntry } from '../../src/log/forced-log.js';
-import { type Configuration, copiesIn, type KeptMembership, type Member, Membership, type MembershipChange, replicasIn } from '../../src/log/membership.js';
+import {
+  type Configuration,
+  copiesIn,
+  type KeptMembership,
+  type Member,
+  Membership,
+  type MembershipChange,
+  replicasIn,
+} from '../../src/log/membership.js';
 import { numberOf, type TravellingRecord } from '../../src/log/record.js';
 import { type Ballot, isLater } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -149,7 +157,10 @@ export class InvariantBook {
   /** A branch may lack the records of a dropped origin until it has the entry of the drop (rule K6). */
   #isDroppedFor(held: Pick<VectorTimestamp, 'get'>, origin: Origin): boolean {
     const membership = this.#membership;
-    return membership?.dropped.has(origin) === true && !membership.mayLack(origin, held.get(membership.order));
+    return (
+      membership?.dropped.has(origin) === true &&
+      !membership.mayLack(origin, held.get(membership.order))
+    );
   }
 
   /** I22: `member` has acknowledged `update` in `epoch`. The next cut may exist already. */

@@ -111,7 +111,8 @@ export function judge(init: JudgeInit): PlayReport {
 const STAMPS_AHEAD_MAX_MS = 24 * 3_600_000;
 
 /** What wrong clocks have left behind, now that they are right again (rules A31, A32). */
-function clockDamage({ sites }: World): string[] { return sites.flatMap(({ name, driver }) => {
+function clockDamage({ sites }: World): string[] {
+  return sites.flatMap(({ name, driver }) => {
     if (driver === null) return [];
     const { floorAheadMs, stampsAheadMs } = driver.figures;
     if (floorAheadMs > 0) return [`a clock left the floor of ${name} ${floorAheadMs} ms ahead`];

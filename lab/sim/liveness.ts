@@ -52,7 +52,9 @@ function unrest(
   const views = new Set<string>();
   const strangers = membersTrouble(hosts, allRun) ?? branchesTrouble(world);
   if (strangers !== null) return strangers;
-  for (const { name, driver, isBranch } of sites) { if (driver === null) return `${name} does not run`; const queues = queuesOf(driver.figures);
+  for (const { name, driver, isBranch } of sites) {
+    if (driver === null) return `${name} does not run`;
+    const queues = queuesOf(driver.figures);
     if (queues !== null) return `${name} has ${queues}`;
     if (allRun && !driver.isCounted) return `${name} does not count for fresh queries`;
     const { replicaTS, valueTS, view } = driver.report(false);

@@ -154,7 +154,8 @@ export function marksAt({ replicas: [first] }: World, prefix: string): MarksAnsw
 }
 
 /** At rest, a mark counts once wherever it exists. A mark that certainly failed exists nowhere. */
-export function markProblems({ sites }: World, key: string, hasFailed: boolean): string[] { return sites.flatMap(({ name, database, service }) => {
+export function markProblems({ sites }: World, key: string, hasFailed: boolean): string[] {
+  return sites.flatMap(({ name, database, service }) => {
     const once = 'next' in service ? 1 : 10;
     const row = database?.get<{ n: number }>(
       'SELECT n FROM (SELECT key, n FROM causal_marks UNION ALL SELECT key, n FROM forced_marks) WHERE key = ?',

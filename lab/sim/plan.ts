@@ -121,16 +121,19 @@ export function drawPlan(seed: number): Plan {
     formingMs: forming.pick([false, true]) ? 1000 + forming.below(5000) : null,
     replicas,
     branches,
- // Clients keep their list of addresses, so one front end must outlast all retirements.
+    // Clients keep their list of addresses, so one front end must outlast all retirements.
     frontends: serves ? 1 : frontends,
     serves,
     frontendTurnMs: random.child('turns').pick([0, 0, 5, 20]),
     hasPages: random.child('pages').chance(1, 3),
     clients,
     workloads: someOf(random, fitting, fitting.length),
-    faults: [...drawFaults(random, members, replicas).filter(
-      ({ needsSites }) => hasSites || needsSites !== true,
-    ), ...(branches === 0 ? [] : someOf(star, BRANCH_FAULTS, 3))],
+    faults: [
+      ...drawFaults(random, members, replicas).filter(
+        ({ needsSites }) => hasSites || needsSites !== true,
+      ),
+      ...(branches === 0 ? [] : someOf(star, BRANCH_FAULTS, 3)),
+    ],
     faultsAtOnce: 1 + random.below(3),
     calmMs: random.pick([100, 300, 800]),
     loadMs: 2000 + random.below(2500),

@@ -130,7 +130,7 @@ class Run {
     this.#world = new World(
       {
         ...{ seed, service, initialState, members, replicas, frontends, serves: plan.serves },
- branches: plan.branches,
+        branches: plan.branches,
         ...(plan.hasPages ? { usesPages: () => storage.chance(5, 6) } : {}),
         ...(plan.hasConsumer ? { keepHistoryMs: KEEP_HISTORY_MS } : {}),
         frontendTurnMs: plan.frontendTurnMs,

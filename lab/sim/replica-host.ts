@@ -209,7 +209,14 @@ export class ReplicaHost extends Host {
       ...{ name, listen, members: surroundings.members },
       soon: (run) => scheduler.soon(run),
       startFrontend: async (wrap, ownReplica) => {
-        const frontend = newFrontend(surroundings, this, scheduler, wrap, ownReplica, this.isBranch);
+        const frontend = newFrontend(
+          surroundings,
+          this,
+          scheduler,
+          wrap,
+          ownReplica,
+          this.isBranch,
+        );
         await frontend.start();
         process.frontend = frontend;
         return { close: () => frontend.close(), kill: async () => void frontend.close() };

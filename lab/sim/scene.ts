@@ -76,7 +76,7 @@ export class SimulatedScene implements Scene {
 
   /** Includes the branches, so that the shared faults cut, freeze and kill them too. */
   get frontendNames(): readonly string[] {
- return [...this.world.frontends, ...this.world.branches].map(({ name }) => name);
+    return [...this.world.frontends, ...this.world.branches].map(({ name }) => name);
   }
 
   pause(ms: number): Promise<void> {
@@ -224,7 +224,7 @@ export class SimulatedScene implements Scene {
     for (const host of [...world.sites, ...world.frontends, ...clients]) host.thaw();
     for (const host of world.frontends) if (!host.isUp) await host.start();
     for (const host of world.sites) {
- host.setNormalSpeed();
+      host.setNormalSpeed();
       host.crashAfter(Number.POSITIVE_INFINITY);
       host.writeFault = null;
       host.readFault = null;

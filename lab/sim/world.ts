@@ -203,7 +203,8 @@ export class World {
     if (this.init.usesPages !== undefined) (await openPages(new MemoryDisk())).close();
     for (const host of this.replicas) await this.until(host.start());
     for (const host of this.frontends) await this.until(host.start());
-    for (let left = this.init.branches ?? 0; left > 0; left--) await this.until(this.addBranch().start());
+    for (let left = this.init.branches ?? 0; left > 0; left--)
+      await this.until(this.addBranch().start());
     if (this.init.members !== 'listed') await this.until(this.#joined());
     await this.run(1000);
   }
@@ -305,7 +306,9 @@ export class World {
   /** A committed configuration names this identity, and no later one does not. */
   isMember(id: MemberId): boolean {
     const { membership } = this.#audit.book;
-    return membership !== null && replicasIn(membership.configuration).some((each) => each.id === id);
+    return (
+      membership !== null && replicasIn(membership.configuration).some((each) => each.id === id)
+    );
   }
 
   /** One disk more may be lost: nothing of a change is under way, and others are a majority without it. */
@@ -429,7 +432,8 @@ export class World {
   /** Hashes of the states of all replicas that run, by name. */
   stateHashes(): Record<string, string> {
     return Object.fromEntries(
-      this.sites.flatMap((host) => { const hash = host.stateHash();
+      this.sites.flatMap((host) => {
+        const hash = host.stateHash();
         return hash === null ? [] : [[host.name, hash]];
       }),
     );
@@ -449,11 +453,13 @@ export class World {
 
   /** Includes the front ends of `serve`, which go by the names of their machines. */
   get allFrontends(): readonly Pick<FrontendHost, 'name' | 'address' | 'driver'>[] {
-    const served = (this.init.serves === true ? this.sites : this.branches).map(({ name, frontend }) => ({
-      name,
-      address: frontendAddressOf(name),
-      driver: frontend,
-    }));
+    const served = (this.init.serves === true ? this.sites : this.branches).map(
+      ({ name, frontend }) => ({
+        name,
+        address: frontendAddressOf(name),
+        driver: frontend,
+      }),
+    );
     return [...served, ...this.frontends];
   }
 
@@ -465,7 +471,10 @@ export class World {
 
   #transportOf(host: Name, wrap: WrapTransport = (inner) => inner, name = host): Transport {
     const { hasKey = false } = this.init;
-    const own = this.#withoutDialsToBranches(host, hasKey ? withKey(this, host, name) : this.network.transport(host));
+    const own = this.#withoutDialsToBranches(
+      host,
+      hasKey ? withKey(this, host, name) : this.network.transport(host),
+    );
     const transport = this.machines.has(name) ? this.#wire.listenTo(wrap(own)) : wrap(own);
     return this.init.wrapTransport?.(host, transport) ?? transport;
   }
@@ -522,7 +531,14 @@ export class World {
   ): KeepConnected {
     const random = this.random.child(`dialer-${host}`);
     return (address, onConnection) =>
-      keepConnected({ transport, address, scheduler, random: random.child(address), onConnection, isMetered: this.machines.get(host)?.isBranch === true });
+      keepConnected({
+        transport,
+        address,
+        scheduler,
+        random: random.child(address),
+        onConnection,
+        isMetered: this.machines.get(host)?.isBranch === true,
+      });
   }
 
   #sink(host: Name): EventSink {

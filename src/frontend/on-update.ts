@@ -11,15 +11,14 @@
  */
 
 import { traceRequest } from '../base/followed-requests.js';
-import { insertSorted } from '../base/insert-sorted.js';
 import { numberOf } from '../log/record.js';
 import { laterStamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Acknowledged, Declined } from '../wire/messages.js';
-import type { Name } from '../base/ids.js';
 import { asShown } from '../compat/stored-errors.js';
-import { isAtBranch, isOwnBranch, ownBranchOf, wantsMembers } from './branch.js';
+import { isAtBranch } from './branch.js';
 import { returnDeclined } from './bursts.js';
+import { countCopies, holders, leadOf, zonesWithCopy } from './copies.js';
 import { groupsOf, mayDelayOthers } from './groups.js';
 import { noteWait } from './lag.js';
 import {
@@ -62,6 +61,7 @@ import {
   refuseIfAllDid,
   conclude,
 } from './turn.js';
+import { askAtBranch, isEnoughAtBranch } from './update-at-branch.js';
 import { inFurtherZones, ZONES_WANTED, zonesOf } from './zones.js';
 
 /** The initial delay before a member that acknowledged in another epoch is asked again. */
@@ -106,9 +106,6 @@ function open(turn: Turn, calls: readonly CausalCall[]): PendingUpdate {
   nextRequestId(turn, pending);
   return pending;
 }
-
-/** All updates of a group want the same copies, so the first speaks for them. */
-const leadOf = ({ calls }: PendingUpdate): CheckedUpdate => (calls[0] as CausalCall).request;
 
 /** Whether some replica has left this update out of its acknowledgement. */
 function isExcepted({ acknowledged }: PendingUpdate, index: number): boolean {
@@ -177,7 +174,8 @@ export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
   if (isOver(turn, pending)) return;
   const { durability, minCopies } = leadOf(pending);
-  if (isAtBranch(state)) return advanceAtBranch(turn, pending);
+  if (isAtBranch(state))
+    return (isEnoughAtBranch(turn, pending) ? succeed : askAtBranch)(turn, pending);
   if (durability === 'two-zones') return advanceAcrossZones(turn, pending);
   const wanted = copiesWanted(state);
   const copies = countCopies(turn, pending);
@@ -192,47 +190,6 @@ export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   else if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
 }
 
-/**
- * Asks the branch, and w members if the client wants more than one copy (rule K4). A fresh query misses an update that
- * fewer members hold, so until then the branch's record is no second copy.
- */
-function advanceAtBranch(turn: Turn, pending: PendingUpdate): void {
-  const { state, nowMs } = turn;
-  const lead = leadOf(pending);
-  if (isEnoughAtBranch(turn, pending)) return succeed(turn, pending);
-  const ranked = candidates(state, pending, lead.session, nowMs);
-  const members = ranked.filter((replica) => !isOwnBranch(state, replica));
-  const asked = [...pending.outstanding.keys()].filter(
-    (name) => !isOwnBranch(state, { name }) && isReliable(state, name, nowMs),
-  );
-  const missing = copiesWanted(state) - countCopies(turn, pending) - asked.length;
-  const further = members.slice(0, Math.max(0, missing));
-  if (further.length === 0 && lead.durability === 'two-zones')
-    further.push(
-      ...inFurtherZones(members, [
-        ...zonesWithCopy(turn, pending),
-        ...zonesOf(state, [...asked, ...ownBranchOf(state)]),
-      ]),
-    );
-  // The first holder gossips the body, so the branch comes last.
-  sendUpdate(turn, pending, [
-    ...further,
-    ...ranked.filter((replica) => isOwnBranch(state, replica)),
-  ]);
-  if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
-}
-
-function isEnoughAtBranch(turn: Turn, pending: PendingUpdate): boolean {
-  const lead = leadOf(pending);
-  if (ownCopyOf(turn, pending) === undefined) return false;
-  if (!wantsMembers(lead)) return true;
-  if (countCopies(turn, pending) < copiesWanted(turn.state)) return false;
-  return lead.durability !== 'two-zones' || zonesWithCopy(turn, pending).size >= ZONES_WANTED;
-}
-
-const ownCopyOf = ({ state }: Turn, { acknowledged }: PendingUpdate): Copy | undefined =>
-  [...acknowledged].find(([name]) => isOwnBranch(state, { name }));
-
 /** Keeps a replica asked in each of two zones, and never settles for fewer. */
 function advanceAcrossZones(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
@@ -242,45 +199,6 @@ function advanceAcrossZones(turn: Turn, pending: PendingUpdate): void {
   const ranked = candidates(state, pending, leadOf(pending).session, nowMs);
   sendUpdate(turn, pending, inFurtherZones(ranked, [...held, ...zonesOf(state, asked)]));
   if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
-}
-
-const zonesWithCopy = (turn: Turn, pending: PendingUpdate): Set<string> =>
-  zonesOf(
-    turn.state,
-    (isAtBranch(turn.state) ? holders : copiesOf)(turn, pending).map(([name]) => name),
-  );
-
-/** Whether an acknowledgement comes from a current member and carries the current epoch. */
-function isCopy({ state }: Turn, name: Name, message: Acknowledged): boolean {
-  const replica = state.replicas.get(name);
-  return replica !== undefined && isOfEpoch(state, replica, message);
-}
-
-function countCopies(turn: Turn, { acknowledged }: PendingUpdate): number {
-  let count = 0;
-  for (const [name, message] of acknowledged) if (isCopy(turn, name, message)) count++;
-  return count;
-}
-
-/** Returns the acknowledgements that count as copies, sorted by their replicas' names. */
-function copiesOf(turn: Turn, { acknowledged }: PendingUpdate): Copy[] {
-  const copies: Copy[] = [];
-  for (const copy of acknowledged)
-    if (isCopy(turn, copy[0], copy[1])) insertSorted(copies, copy, hasEarlierName);
-  return copies;
-}
-
-const hasEarlierName = (one: Copy, other: Copy): boolean => one[0] < other[0];
-
-/**
- * Returns the acknowledgements for an answer with too few copies. If none counts as a copy, any one is enough. The
- * update is durable at that replica, even if its start is unclaimed or its epoch differs.
- */
-function holders(turn: Turn, pending: PendingUpdate): Copy[] {
-  const copies = copiesOf(turn, pending);
-  const own = isAtBranch(turn.state) ? ownCopyOf(turn, pending) : undefined;
-  if (own !== undefined) return copies.length < copiesWanted(turn.state) ? [own] : [own, ...copies];
-  return copies.length > 0 ? copies : [...pending.acknowledged].slice(0, 1);
 }
 
 /** Members that acknowledged under another label and can be asked again now. */
@@ -400,13 +318,7 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
       hasExceptions = true;
       continue;
     }
-    // The first form stays complete at a branch, so that a cut blocks no session there.
-    const forms =
-      second === undefined
-        ? alone
-        : isAtBranch(turn.state)
-          ? ([first[1].timestamp, second[1].timestamp] as const)
-          : addToForms(turn, pending, call, first, second);
+    const forms = second === undefined ? alone : formsOf(turn, pending, call, first, second);
     if (forms === null) isHeldBack = true;
     else replyUpdated(turn, call, copies, forms);
   }
@@ -416,6 +328,12 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
   for (const name of pending.outstanding.keys()) noteWait(turn, pending, name);
   conclude(turn, pending);
 }
+
+/** The first form stays complete at a branch, so that a cut blocks no session there (rule K4). */
+const formsOf: typeof addToForms = (turn, pending, call, first, second) =>
+  isAtBranch(turn.state)
+    ? [first[1].timestamp, second[1].timestamp]
+    : addToForms(turn, pending, call, first, second);
 
 function replyUpdated(
   turn: Turn,

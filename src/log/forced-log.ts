@@ -331,13 +331,11 @@ export function asManyAsFit(
   return entries;
 }
 
-export const weightOfEntry = (entry: ForcedEntry): number =>
-  weightOfPast(entry.prev) +
-  (entry.kind === 'update'
-    ? weightOf(entry.body)
-    : entry.kind === 'change'
-      ? weightOfChange(entry.change)
-      : 0);
+export function weightOfEntry(entry: ForcedEntry): number {
+  const past = weightOfPast(entry.prev);
+  if (entry.kind === 'change') return past + weightOfChange(entry.change);
+  return entry.kind === 'update' ? past + weightOf(entry.body) : past;
+}
 
 /** A name with its count or address. */
 const NAME_WEIGHT = 48;

@@ -64,7 +64,8 @@ const members = listOf(member, ({ name, address }) => [name, address]);
 
 /** Keeps `wss://`, which makes a branch without a certificate dial with TLS. */
 const seed: ValueType<string> = {
-  parse: (typed, label) => `${typed.startsWith('wss://') ? 'wss://' : ''}${address.parse(typed, label)}`,
+  parse: (typed, label) =>
+    `${typed.startsWith('wss://') ? 'wss://' : ''}${address.parse(typed, label)}`,
 };
 const seeds = listOf(seed, (each) => [withoutScheme(each)]);
 

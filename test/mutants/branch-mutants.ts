@@ -14,7 +14,6 @@ import { aroundReplica, wrap } from './wrappers.js';
 const SERVING = 'test/world/branches.test.ts';
 const CHANGES = 'test/world/branch-changes.test.ts';
 
-
 export const BRANCH_MUTANTS: readonly Mutant[] = [
   {
     id: 'branch-votes',
@@ -31,7 +30,9 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     id: 'branch-beats-often',
     rule: 'K2',
     about: 'a branch and a member exchange heartbeats as often as two members',
-    wrappers: [wrap<typeof links>('src/replica/branch-links.ts', { isHeartbeatDue: () => () => true })],
+    wrappers: [
+      wrap<typeof links>('src/replica/branch-links.ts', { isHeartbeatDue: () => () => true }),
+    ],
     test: { file: 'test/world/site-traffic.test.ts', title: 'however many there are' },
   },
   {
@@ -41,7 +42,9 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof links>('src/replica/branch-links.ts', {
         chooseRelay: (real) => (turn) =>
-          [...turn.state.peerByLink.values()].some(({ branchLink }) => branchLink.isRelay) ? [] : real(turn),
+          [...turn.state.peerByLink.values()].some(({ branchLink }) => branchLink.isRelay)
+            ? []
+            : real(turn),
       }),
     ],
     test: { file: SERVING, title: 'leaves a relay that is cut off' },
@@ -81,7 +84,11 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof order>('src/replica/order/order.ts', {
         orderChange: (real) => (turn, change, past) =>
-          real(turn, change.kind === 'drop' ? { kind: 'drop', origins: change.origins } : change, past),
+          real(
+            turn,
+            change.kind === 'drop' ? { kind: 'drop', origins: change.origins } : change,
+            past,
+          ),
       }),
     ],
     test: { file: SERVING, title: 'origins that have left the timestamps' },
@@ -91,7 +98,9 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K6',
     about: 'a member answers the pull of a branch without the origins that were dropped meanwhile',
     wrappers: [
-      wrap<typeof branches>('src/replica/gossip/branches.ts', { withDroppedOrigins: () => (_, fetch) => fetch }),
+      wrap<typeof branches>('src/replica/gossip/branches.ts', {
+        withDroppedOrigins: () => (_, fetch) => fetch,
+      }),
     ],
     test: { file: SERVING, title: 'many origins' },
   },
@@ -100,7 +109,11 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K7',
     about: 'a branch is retired while a member does not answer',
     wrappers: [
-      wrap<typeof absence>('src/replica/members/absence.ts', { isGivenUp: () => () => true }, 'src/replica/members/propose.ts'),
+      wrap<typeof absence>(
+        'src/replica/members/absence.ts',
+        { isGivenUp: () => () => true },
+        'src/replica/members/propose.ts',
+      ),
     ],
     test: { file: CHANGES, title: 'retire a branch only once' },
   },
@@ -109,7 +122,9 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K8',
     about: 'a branch with an older service keeps asking for records that it cannot execute',
     wrappers: [
-      aroundReplica((real) => (state, event) => (event.kind === 'outdated' ? [] : real(state, event))),
+      aroundReplica(
+        (real) => (state, event) => (event.kind === 'outdated' ? [] : real(state, event)),
+      ),
     ],
     test: { file: CHANGES, title: 'use a new version of the service' },
   },

@@ -52,9 +52,13 @@ describe('sites that restart every night', function () {
     for (let day = 0; day < DAYS; day++) {
       const isAway = Math.floor((3 * day) / DAYS) === 1;
       for (const site of world.sites) {
-        if (day > DAYS * (['br-2', 'br-3'].includes(site.name) ? 0.75 : 0.4)) site.service = upgraded;
+        if (day > DAYS * (['br-2', 'br-3'].includes(site.name) ? 0.75 : 0.4))
+          site.service = upgraded;
       }
-      await calendar.play({ afternoonMs: 12_000, ...(isAway && { closed: ['br-1'], cutOff: ['br-2', 'br-3'] }) });
+      await calendar.play({
+        afternoonMs: 12_000,
+        ...(isAway && { closed: ['br-1'], cutOff: ['br-2', 'br-3'] }),
+      });
     }
     const { origins, logRecords } = calendar;
     const { length } = world.sites;

@@ -70,7 +70,11 @@ describe('the members of a cluster with branches', function () {
     await world.until((await scene.clientAt('rm-1')).retire('br-1'));
     await world.run(15_000);
     await scene.expectVisits(1);
-    await scene.await('the end of the absence', 30_000, () => String(scene.report('rm-1')['awaited']) === '');
+    await scene.await(
+      'the end of the absence',
+      30_000,
+      () => String(scene.report('rm-1')['awaited']) === '',
+    );
   });
 
   it('retire the successor of a branch only after it has resubmitted', async () => {
@@ -81,7 +85,11 @@ describe('the members of a cluster with branches', function () {
     await world.until(operator.retire('br-1'));
     world.replica('br-1').diskSpeed = { leastMs: 200, spreadMs: 1 };
     scene.reconnect('br-1');
-    await scene.await('the successor', 30_000, () => world.book.membership?.configuration.branches?.length === 2);
+    await scene.await(
+      'the successor',
+      30_000,
+      () => world.book.membership?.configuration.branches?.length === 2,
+    );
     await world.until(operator.retire('br-1'));
     await world.run(15_000);
     expect(scene.report('rm-1')['awaited']).to.deep.equal([]);

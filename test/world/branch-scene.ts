@@ -14,7 +14,10 @@ export const VISITS = { key: 'visits' };
 
 export class BranchScene {
   readonly world: World;
-  readonly #travellers = new Map<Client, { readonly host: ClientHost; readonly at: { site: string } }>();
+  readonly #travellers = new Map<
+    Client,
+    { readonly host: ClientHost; readonly at: { site: string } }
+  >();
 
   /** By default there are three members and two branches, which all run `serve`. */
   constructor(init: Partial<WorldInit>) {
@@ -26,7 +29,10 @@ export class BranchScene {
     const at = { site };
     const host = this.world.newClient([], { user: 'till', ...options }, undefined, (inner) => ({
       listen: (init) => inner.listen(init),
-      dial: (address) => address.startsWith(`${at.site}:`) ? inner.dial(address) : Promise.reject(new Error('out of reach')),
+      dial: (address) =>
+        address.startsWith(`${at.site}:`)
+          ? inner.dial(address)
+          : Promise.reject(new Error('out of reach')),
     }));
     this.#travellers.set(host.client, { host, at });
     await this.world.until(host.client.ready());
@@ -88,7 +94,12 @@ export class BranchScene {
   }
 
   async failureOf(request: Promise<unknown>): Promise<HearsayError> {
-    const error: unknown = await this.world.until(request.then(() => null, (thrown: unknown) => thrown));
+    const error: unknown = await this.world.until(
+      request.then(
+        () => null,
+        (thrown: unknown) => thrown,
+      ),
+    );
     if (!(error instanceof HearsayError)) throw new Error('the request did not fail');
     return error;
   }

@@ -40,7 +40,8 @@ describe('a branch', function () {
 
   it('answers at local speed, with its link, without it, and after a start without it', async () => {
     await start();
-    world.network.distanceMs = (from, to) => (from.startsWith('rm') === to.startsWith('rm') ? 0 : 300);
+    world.network.distanceMs = (from, to) =>
+      from.startsWith('rm') === to.startsWith('rm') ? 0 : 300;
     const client = await scene.clientAt('br-1');
     const seen: unknown[] = [];
     const watching = (async () => {
@@ -73,8 +74,13 @@ describe('a branch', function () {
     expect(taken).to.deep.include({ result: { taken: 1, left: 0 }, copies: 3 });
     for (let count = 2; count <= 20; count += 2) {
       await scene.visit(office);
-      expect(await world.until(shop.query('count', VISITS, FRESH))).to.include({ value: count - 1, guarantee: 'fresh' });
-      expect(await world.until(shop.update('add', VISIT, { minCopies: 2 }))).to.include({ copies: 3 });
+      expect(await world.until(shop.query('count', VISITS, FRESH))).to.include({
+        value: count - 1,
+        guarantee: 'fresh',
+      });
+      expect(await world.until(shop.update('add', VISIT, { minCopies: 2 }))).to.include({
+        copies: 3,
+      });
       expect(await world.until(office.query('count', VISITS, FRESH))).to.include({ value: count });
     }
     await scene.cutOff('br-1');
@@ -98,7 +104,8 @@ describe('a branch', function () {
         new TappedTransport(inner, {
           onReceive: (messages) => {
             for (const message of messages)
-              if (host === 'br-2' && 'records' in message) bodies += message.records.filter((each) => 'body' in each).length;
+              if (host === 'br-2' && 'records' in message)
+                bodies += message.records.filter((each) => 'body' in each).length;
             return true;
           },
         }),
@@ -120,7 +127,7 @@ describe('a branch', function () {
   it('leaves a relay that is cut off from the other members', async () => {
     await start();
     const [relay = ''] = relaysOf('br-1');
-    const others = world.replicas.map(({ name }) => name).filter((name) => name !== relay);
+    const others = world.replicas.map(({ name }): string => name).filter((name) => name !== relay);
     cut(world, between([relay], others), 0);
     await scene.await('another relay', 10_000, () => others.includes(relaysOf('br-1')[0] ?? ''));
     await scene.visit(await scene.clientAt('br-1'));
@@ -132,7 +139,10 @@ describe('a branch', function () {
     let isDeaf = false;
     await start({
       wrapTransport: (host, inner) =>
-        new TappedTransport(inner, { onReceive: (messages) => !isDeaf || host !== 'br-1' || !messages.some(({ kind }) => kind === 'gossip') }),
+        new TappedTransport(inner, {
+          onReceive: (messages) =>
+            !isDeaf || host !== 'br-1' || !messages.some(({ kind }) => kind === 'gossip'),
+        }),
     });
     isDeaf = true;
     await scene.visit(await scene.clientAt('rm-1'));
@@ -148,7 +158,9 @@ describe('a branch', function () {
     scene.move(client, 'br-2');
     expect(await scene.failureOf(client.query('count', VISITS))).to.include({ code: 'TIMEOUT' });
     scene.reconnect('br-1');
-    expect(await world.until(client.query('count', VISITS, { timeoutMs: 10_000 }))).to.include({ value: 1 });
+    expect(await world.until(client.query('count', VISITS, { timeoutMs: 10_000 }))).to.include({
+      value: 1,
+    });
 
     await scene.cutOff('br-2');
     scene.mute('br-2', client);
@@ -174,7 +186,9 @@ describe('a branch', function () {
     expect(scene.report('br-1')['logRecords']).to.equal(31);
     await scene.expectVisits(31);
     await scene.visit(client, 10);
-    await scene.await('compaction', 45_000, () => world.sites.every(({ name }) => Number(scene.report(name)['logRecords']) <= 10));
+    await scene.await('compaction', 45_000, () =>
+      world.sites.every(({ name }) => Number(scene.report(name)['logRecords']) <= 10),
+    );
   });
 });
 

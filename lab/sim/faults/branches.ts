@@ -81,7 +81,10 @@ const mutedBranch = branchFault('retries at another site', async (scene, branch)
   scene.note(`the answers and the gossip of ${branch.name} are lost`);
   const away = cutOff(scene, branch, drawMs(random, 2000, NIGHT_MS));
   await world.pause(drawMs(random, 100, 800));
-  await scene.cut(players.map(({ host }) => [branch.name, host.name]), drawMs(random, 500, 3000));
+  await scene.cut(
+    players.map(({ host }) => [branch.name, host.name]),
+    drawMs(random, 500, 3000),
+  );
   await away;
   return true;
 });
@@ -126,7 +129,6 @@ async function open(scene: SimulatedScene): Promise<boolean> {
 }
 
 const leaves = branchFault('branch leaves', async (scene, branch) => {
-  
   scene.note(`${branch.name} is to leave`);
   if (!(await scene.retire(branch, false))) return false;
   await scene.waitFor(() => !branch.isUp, CHANGE_PATIENCE_MS);

@@ -127,7 +127,11 @@ export class OfflineClients {
     await this.#playBriefly();
     // The devices are switched off until the restore, which may come weeks later.
     for (const { host } of this.#tabs) host.crash();
-    const size = { replicas: 1 + this.#random.below(2), frontends: 1, branches: Math.min(1, this.#plan.branches) };
+    const size = {
+      replicas: 1 + this.#random.below(2),
+      frontends: 1,
+      branches: Math.min(1, this.#plan.branches),
+    };
     const tuning = { quotaBytes: this.#random.pick([1, LIMITS.quotaBytes]) };
     const days = this.#random.pick([0, 3, 21]);
     const wallStartMs = lost.scheduler.wallMs() + days * DAY_MS;

@@ -40,17 +40,14 @@ export function standingOf(turn: OrderTurn): ForcedStanding {
   const { log, durable, primaryView } = turn.state.forced;
   const { view, lnv, op, mayVote } = durable;
   const name = primaryHeard(turn);
+  const heard = name === null ? null : { name, view: primaryView };
   return {
     view,
     lnv,
     op,
     commit: log.commit,
     mayVote,
-    primary: isBranch(turn.state)
-      ? reportedPrimary(turn.state)
-      : name === null
-        ? null
-        : { name, view: primaryView },
+    primary: isBranch(turn.state) ? reportedPrimary(turn.state) : heard,
   };
 }
 

@@ -150,8 +150,8 @@ export function identityOf(init: ReplicaInit, { membership }: SnapshotState): Re
   // `joins` is ignored once the log makes this replica a member.
   const members = membership === null ? [] : replicasIn(membership.configuration);
   const isReplacing = members.some((member) => member.name === name && member.id !== memberId);
-  const branch =
-    init.branch !== true ? undefined : init.hasStandIn === true ? 'successor' : 'plain';
+  const kind = init.hasStandIn === true ? 'successor' : 'plain';
+  const branch = init.branch === true ? kind : undefined;
   return { ...self, members: listed, joins: isReplacing ? 'replace' : 'add', branch };
 }
 

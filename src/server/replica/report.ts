@@ -62,12 +62,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     clockDoubtedMs: clockDoubtedMs(state, loop.nowMs()),
     floorAheadMs: floorAheadMs(state, loop.nowMs()),
     stampsAheadMs: stampsAheadMs(state, loop.nowMs()),
-    role:
-      state.self.branch !== undefined
-        ? 'branch'
-        : state.forced.role === 'primary'
-          ? 'primary'
-          : 'backup',
+    role: roleOf(state),
     mayVote: state.forced.durable.mayVote,
     epoch: toldEpoch(state),
     isMember: isListed(state),
@@ -118,6 +113,11 @@ function lagsOf({ state, disk, rollout, comparison }: Assembly): {
     ];
   });
   return { members: lags.filter(({ name }) => !listed.has(name)), branches };
+}
+
+function roleOf({ self, forced }: ReplicaState): 'branch' | 'primary' | 'backup' {
+  if (self.branch !== undefined) return 'branch';
+  return forced.role === 'primary' ? 'primary' : 'backup';
 }
 
 /** The view under way here, or null before the first one. */

@@ -207,7 +207,9 @@ export function clusterMissing(name: Name, service: string, hello: Hello): First
     clusterId: cluster.clusterId,
     teller: `${hello.name} (${address})`,
     // No process dials a branch.
-    addresses: [...new Set([hello.branch === undefined ? address : '', ...others])].filter((each) => each !== ''),
+    addresses: [...new Set([hello.branch === undefined ? address : '', ...others])].filter(
+      (each) => each !== '',
+    ),
   };
 }
 

@@ -59,7 +59,7 @@ export const serveCommand = command({
       ['--init', '--members'],
       'a branch joins the voting members with --join',
     );
-    
+
     if (flags.listen === undefined && !flags.branch)
       throw usageError('serve needs --listen HOST:PORT');
     if (!isName(frontendName(flags.name))) {
