@@ -2,6 +2,9 @@
 
 import { expect } from 'chai';
 import type { WorldInit } from '../../lab/sim/world.js';
+import { MemorySpool } from '../../src/base/byte-source.js';
+import type { BackupClient } from '../../src/client/api.js';
+import { takeBackup } from '../../src/tools/cli/backups.js';
 import { BranchScene, VISITS } from './branch-scene.js';
 import { between, cut, expectRest } from './crowd.js';
 import { firstTill, secondTill } from './till-versions.js';
@@ -126,6 +129,41 @@ describe('the members of a cluster with branches', function () {
     await world.until(operator.recover({ plan: 'fire', survivors: ['rm-1'], lost }));
     await world.until(operator.update('put', { key: 'a', value: 2 }));
     await scene.expectVisits(3);
+  });
+
+  it('are backed up at a branch: with their latest update, or with all that the branch has once they are gone', async () => {
+    await start({ replicas: 1 });
+    const warnings: string[] = [];
+    const transfer = {
+      newSpool: () => new MemorySpool(),
+      progressOf: () => () => {},
+      warn: (line: string) => void warnings.push(line),
+    };
+    const client = await scene.clientAt('br-1');
+    const backUp = async () =>
+      (await world.until(takeBackup(client as BackupClient, world.scheduler, transfer))).header;
+    await scene.visit(await scene.clientAt('rm-1'));
+    expect(await backUp()).to.include({ replica: 'br-1', guarantee: 'fresh' });
+    expect(warnings).to.deep.equal([]);
+    await world.until(world.crash('rm-1'));
+    await scene.visit(client);
+    expect(await backUp()).to.include({ replica: 'br-1', guarantee: 'causal' });
+    expect(warnings.join()).to.include('may lack');
+  });
+
+  it('await no member that has learned of its retirement from another replica than the primary', async () => {
+    await start();
+    await scene.visit(await scene.clientAt('rm-3'));
+    cut(world, between(['rm-3'], ['rm-1']), 0);
+    await world.run(5000);
+    await world.until((await scene.clientAt('rm-1')).retire('rm-3'));
+    await world.run(15_000);
+    await scene.expectVisits(1);
+    await scene.await(
+      'the end of the absence',
+      30_000,
+      () => String(scene.report('rm-1')['awaited']) === '',
+    );
   });
 
   it('use a new version of the service while a branch is away, and take its older updates', async () => {

@@ -163,7 +163,7 @@ export class OfflineClients {
     const world = this.#world;
     await this.#playBriefly();
     tuning.quotaBytes = LIMITS.quotaBytes;
-    for (const { name } of world.replicas) {
+    for (const { name } of world.sites) {
       await world.until(world.crash(name));
       await world.until(world.startReplica(name));
     }

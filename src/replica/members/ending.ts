@@ -56,10 +56,16 @@ export function leave(turn: MembersTurn): void {
 
 /** Whether an operator wanted this member to leave, and the cluster has all its updates. Otherwise it rejoins. */
 function mayStayOut(state: MembersState, finals: readonly Final[]): boolean {
-  const { membership, received, self } = state;
+  const { membership, received, self, forced, peers } = state;
   const absence = membership.configuration.absent?.find(({ id }) => id === self.memberId);
-  // The primary may never hear this branch's report, and would then await the branch for ever.
-  const mayEndByReport = absence?.untilMs === SESSIONS_CONTINUE && self.branch === undefined;
+  // Only a timely report to the primary ends the absence of a replica that stays out. A branch follows no primary.
+  const reachesPrimary = forced.primary !== null && peers.get(forced.primary)?.link != null;
+  const isTimely = membership.configuration.leaving.includes(self.memberId);
+  const mayEndByReport =
+    absence?.untilMs === SESSIONS_CONTINUE &&
+    reachesPrimary &&
+    isTimely &&
+    self.branch === undefined;
   if (absence !== undefined && !mayEndByReport) return false;
   const counts = new Map(finals.map(({ origin, final }) => [origin, final]));
   return ownOrigins(state).every((origin) => received.get(origin) <= (counts.get(origin) ?? 0));

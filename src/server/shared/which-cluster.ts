@@ -129,6 +129,8 @@ export interface LookoutInit {
   readonly seeds: AddressSource | null;
   /** False if the cluster's id was given: the launcher that drew the id knows that the cluster is new. */
   readonly listens: boolean;
+  /** The founder has a restored backup. A branch cannot bring the old cluster back, so its call proves nothing. @default false */
+  readonly isRestored?: boolean;
 }
 
 /**
@@ -158,7 +160,8 @@ export class Lookout {
   }
 
   onCaller(hello: Hello): void {
-    const { asker, listens } = this.#init;
+    const { asker, listens, isRestored } = this.#init;
+    if (isRestored === true && hello.role === 'replica' && hello.branch !== undefined) return;
     if (listens) this.first = clusterMissing(asker.name, asker.service.name, hello) ?? this.first;
   }
 

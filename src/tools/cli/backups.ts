@@ -8,7 +8,7 @@ import type { ByteSource, OnProgress } from '../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
 import { printable, printableJson } from '../../base/printable.js';
-import type { BackupClient, MemberStatus, PlainTimestamp } from '../../client/api.js';
+import type { BackupClient, MemberStatus, PlainTimestamp, QueryResult } from '../../client/api.js';
 import { cursorOfSnapshot } from '../../wire/history/cursor.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
@@ -32,6 +32,8 @@ import type { Transfer } from './transfer.js';
 /** How long to retry while no replica is up to date or the donor fails. */
 const PATIENCE_MS = 60_000;
 const AGAIN_MS = 100;
+/** How long a branch waits for the voting members. */
+const LINK_MS = 5000;
 
 const INCOMPLETE =
   'warning: too few replicas answered, so this snapshot may lack acknowledged updates';
@@ -65,9 +67,10 @@ export async function takeBackup(
   for (;;) {
     const attempt = await beginAttempt(client, scheduler);
     attempts.push(attempt);
-    const { members } = await client.status();
+    const { members, branch } = await client.status();
     for (const name of members.flatMap((member) => member.awaited ?? [])) awaited.add(name);
-    const donor = donorOf(members, attempt.timestamp);
+    // A branch has covered its own answer, and its snapshot need not cross the link.
+    const donor = branch?.name ?? donorOf(members, attempt.timestamp);
     const { cluster } = client;
     let trouble = new HearsayError('UNAVAILABLE', 'no replica holds all that was acknowledged');
     try {
@@ -98,8 +101,20 @@ export async function takeBackup(
 
 async function beginAttempt(client: BackupClient, scheduler: Scheduler): Promise<Attempt> {
   const takenAt = new Date(scheduler.wallMs()).toISOString();
-  const { timestamp, guarantee } = await client.query(NOW.name);
+  const { timestamp, guarantee } = await latestPosition(client);
   return { takenAt, timestamp, guarantee };
+}
+
+/** A branch runs a fresh query only on demand (rule K4). */
+async function latestPosition(client: BackupClient): Promise<QueryResult> {
+  const answer = await client.query(NOW.name);
+  if (answer.guarantee === 'fresh' || (await client.status()).branch === undefined) return answer;
+  try {
+    return await client.query(NOW.name, {}, { consistency: 'fresh', timeoutMs: LINK_MS });
+  } catch (error) {
+    if (error instanceof HearsayError && error.retriable) return answer;
+    throw error;
+  }
 }
 
 /** A replica may send a snapshot that it took for an earlier attempt, or for a requester that gave up. */

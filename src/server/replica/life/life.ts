@@ -238,7 +238,12 @@ export class ReplicaLife {
   /** Founds a cluster only if none exists. */
   async #foundOrJoin({ seeds, clusterId }: WantedCluster): Promise<void> {
     const { sink } = this.#components;
-    const lookout = new Lookout({ asker: this.#asker, seeds, listens: clusterId === null });
+    const lookout = new Lookout({
+      asker: this.#asker,
+      seeds,
+      listens: clusterId === null,
+      isRestored: this.#restored !== null,
+    });
     this.#lookout = lookout;
     const duration = lookout.listenMs === 0 ? '' : `, for ${lookout.listenMs / 1000} s`;
     sink.say(
