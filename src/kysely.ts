@@ -10,6 +10,7 @@ import { assert } from './base/assert.js';
 import type { NoTables, Schema } from './engine/contract/contract.js';
 import type { TableDefinitions } from './engine/merged/definition.js';
 import { declaredTables } from './engine/typed/declared-columns.js';
+import { declaredDefaults } from './engine/typed/declared-defaults.js';
 import { newKysely, storedValuesOf } from './engine/typed/dialect.js';
 import { decodeRow } from './engine/typed/encodings.js';
 import { resultColumnsOf } from './engine/typed/result-columns.js';
@@ -51,7 +52,7 @@ export function withKysely<
   return {
     tables,
     schema,
-    kysely: newKysely(),
+    kysely: newKysely(declared, declaredDefaults(schema)),
     all<Row>(db: Database, statement: Compilable<Row>) {
       const { sql, parameters, query } = compile(db, statement);
       const columns = resultColumnsOf(query, declared);

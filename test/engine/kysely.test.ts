@@ -214,6 +214,40 @@ describe('withKysely', () => {
     expect(db.get('SELECT hex("check") AS bytes FROM members')).to.deep.equal({ bytes: 'EFBFBD' });
   });
 
+  it('compares a list with a JSON column as one value', () => {
+    const ids = tasks.select('id').orderBy('id');
+    expectRows(all(db, ids.where('tags', '=', ['hot'])), [{ id: 'tea' }]);
+    expectRows(all(db, ids.where('tags', '<>', ['hot'])), [{ id: 'jam' }]);
+    expectRows(all(db, ids.where('tags', '=', [])), [{ id: 'jam' }]);
+  });
+
+  it('gives each inserted row the defaults of the columns that it omits', () => {
+    const forced = `CREATE TABLE "Notes" (id INTEGER PRIMARY KEY, a TEXT DEFAULT 'it''s, (', "B" REAL DEFAULT -1.5e-1 NOT NULL,
+      c INTEGER DEFAULT(1 + 2)NOT NULL, d BOOLEAN default TRUE, e TEXT DEFAULT Draft, f TEXT DEFAULT "it's",
+      g INTEGER REFERENCES Notes ON DELETE SET DEFAULT, h INTEGER DEFAULT 0x10) WITHOUT ROWID`;
+    db.exec(forced);
+    const notes = withKysely({ schema: { forced } }).kysely.insertInto('Notes');
+    const full = { id: 2, a: '', B: 0, c: 0, d: false, e: '', f: '', g: 1, h: 0 };
+    run(db, notes.values({ id: 1 }));
+    run(db, notes.values([full, { id: 3, a: undefined }]));
+    const [alone, , amongOthers] = db.all('SELECT * FROM Notes ORDER BY id');
+    expect(amongOthers).to.deep.equal({ ...alone, id: 3 });
+  });
+
+  it('accepts no rows, changes that are all undefined, and an offset without a limit', () => {
+    const before = db.all('SELECT * FROM members');
+    const insert = kysely.insertInto('members');
+    const unchanged = { price: undefined };
+    const upsert = insert.onConflict((conflict) => conflict.doUpdateSet(unchanged));
+    expect(run(db, insert.values([]))).to.equal(0);
+    expect(all(db, upsert.values([]).returning('list'))).to.deep.equal([]);
+    expect(run(db, upsert.values({ list: 'home', userName: 'ann', rights: [] }))).to.equal(1);
+    const update = kysely.updateTable('members').set(unchanged);
+    expectRows(all(db, update.returning('admin')), [{ admin: true }]);
+    expect(db.all('SELECT * FROM members')).to.deep.equal(before);
+    expectRows(all(db, tasks.select('id').orderBy('id').offset(1)), [{ id: 'tea' }]);
+  });
+
   it('takes lists of any length, and of more lengths than a query may have statements', () => {
     const ids = ['tea', ...Array.from({ length: 40_000 }, (_, n) => `task ${n}`)];
     const some = (length: number): Json =>

@@ -2,25 +2,43 @@
 
 import {
   type BinaryOperationNode,
+  ColumnNode,
+  ColumnUpdateNode,
+  DefaultInsertValueNode,
   DummyDriver,
+  type InsertQueryNode,
+  JSONReferenceNode,
   Kysely,
+  type OffsetNode,
+  type OnConflictNode,
+  type OperationNode,
   OperatorNode,
   PrimitiveValueListNode,
+  RawNode,
+  ReferenceNode,
+  SelectQueryNode,
   SqliteAdapter,
   SqliteIntrospector,
   SqliteQueryCompiler,
+  TableNode,
+  type UpdateQueryNode,
+  ValueListNode,
+  ValueNode,
+  ValuesNode,
 } from 'kysely';
 import { isPlainObject } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import type { SqlValue } from '../../platform/ports/database.js';
+import type { Defaults } from './declared-defaults.js';
+import type { TableColumns } from './encodings.js';
 
-export const newKysely = <Tables>(): Kysely<Tables> =>
+export const newKysely = <Tables>(tables: TableColumns, defaults: Defaults): Kysely<Tables> =>
   new Kysely({
     dialect: {
       createAdapter: () => new SqliteAdapter(),
       createDriver: () => new RejectingDriver(),
       createIntrospector: (kysely) => new SqliteIntrospector(kysely),
-      createQueryCompiler: () => new Compiler(),
+      createQueryCompiler: () => new Compiler(tables, defaults),
     },
   });
 
@@ -35,6 +53,15 @@ class RejectingDriver extends DummyDriver {
 
 /** Quotes with backticks, because SQLite reads an unknown name in double quotes as text. */
 class Compiler extends SqliteQueryCompiler {
+  readonly #tables: TableColumns;
+  readonly #defaults: Defaults;
+
+  constructor(tables: TableColumns, defaults: Defaults) {
+    super();
+    this.#tables = tables;
+    this.#defaults = defaults;
+  }
+
   protected override getLeftIdentifierWrapper(): string {
     return '`';
   }
@@ -50,6 +77,8 @@ class Compiler extends SqliteQueryCompiler {
   /** Passes the list of `in` as one parameter. Otherwise each length would be another statement, and those are limited. */
   protected override visitBinaryOperation(node: BinaryOperationNode): void {
     const { leftOperand, operator, rightOperand: list } = node;
+    if (comparesWithList(node) && PrimitiveValueListNode.is(list))
+      return super.visitBinaryOperation({ ...node, rightOperand: ValueNode.create(list.values) });
     const isIn = OperatorNode.is(operator) && ['in', 'not in'].includes(operator.operator);
     if (!isIn || !PrimitiveValueListNode.is(list) || !list.values.every(isExactInJson))
       return super.visitBinaryOperation(node);
@@ -58,7 +87,70 @@ class Compiler extends SqliteQueryCompiler {
     this.appendValue(storedValuesOf(list.values));
     this.append('))');
   }
+
+  /** Accepts no rows, and rows that omit different columns. Kysely would write NULL instead of a column's default. */
+  protected override visitInsertQuery(node: InsertQueryNode): void {
+    const { into, columns = [], values } = node;
+    const first = this.#firstColumnOf(into);
+    if (first === undefined || values === undefined || !ValuesNode.is(values))
+      return super.visitInsertQuery(node);
+    if (values.values.length === 0) {
+      const noRows = RawNode.createWithSql('select null where false');
+      return super.visitInsertQuery({ ...node, columns: [first], values: noRows });
+    }
+    const withDefault = (value: OperationNode, at: number): OperationNode => {
+      if (!DefaultInsertValueNode.is(value)) return value;
+      const name = `${into?.table.identifier.name}.${columns[at]?.column.name}`;
+      return RawNode.createWithSql(this.#defaults.get(name.toLowerCase()) ?? 'null');
+    };
+    const rows = values.values.map((row) =>
+      ValueListNode.is(row) ? ValueListNode.create(row.values.map(withDefault)) : row,
+    );
+    super.visitInsertQuery({ ...node, values: ValuesNode.create(rows) });
+  }
+
+  /** Accepts changes that are all undefined. The statement still counts and returns its rows. */
+  protected override visitUpdateQuery(node: UpdateQueryNode): void {
+    const first = node.updates?.length === 0 ? this.#firstColumnOf(node.table) : undefined;
+    if (first === undefined) return super.visitUpdateQuery(node);
+    super.visitUpdateQuery({ ...node, updates: [ColumnUpdateNode.create(first, first)] });
+  }
+
+  protected override visitOnConflict(node: OnConflictNode): void {
+    const first = node.updates?.length === 0 ? this.#firstColumnOf(this.#insertedTable) : undefined;
+    if (first === undefined) return super.visitOnConflict(node);
+    super.visitOnConflict({ ...node, updates: [ColumnUpdateNode.create(first, first)] });
+  }
+
+  /** SQLite accepts OFFSET only after LIMIT. */
+  protected override visitOffset(node: OffsetNode): void {
+    const select = this.parentNode;
+    if (select !== undefined && SelectQueryNode.is(select) && select.limit === undefined)
+      this.append('limit -1 ');
+    super.visitOffset(node);
+  }
+
+  get #insertedTable(): TableNode | undefined {
+    return (this.parentNode as InsertQueryNode | undefined)?.into;
+  }
+
+  #firstColumnOf(table: OperationNode | undefined): ColumnNode | undefined {
+    if (table === undefined || !TableNode.is(table)) return undefined;
+    const name = this.#tables.get(table.table.identifier.name.toLowerCase())?.[0]?.[0];
+    return name === undefined ? undefined : ColumnNode.create(name);
+  }
 }
+
+/** Kysely writes `tags <> ['a']` as `tags <> ('a')`, which holds for every row. The list is one value of a JSON column. */
+const comparesWithList = ({ leftOperand, operator }: BinaryOperationNode): boolean =>
+  (ReferenceNode.is(leftOperand) || JSONReferenceNode.is(leftOperand)) &&
+  OperatorNode.is(operator) &&
+  EQUALITIES.has(operator.operator);
+
+const EQUALITIES: ReadonlySet<string> = new Set([
+  ...['=', '==', '!=', '<>'],
+  ...['is', 'is not', 'is distinct from', 'is not distinct from'],
+]);
 
 const isExactInJson = (value: unknown): boolean =>
   typeof value === 'string' || Number.isSafeInteger(value);
