@@ -149,6 +149,18 @@ for (const [edition, isOnPages] of [
       expect(asShown(message)).to.contain('pass the parameters as a list');
     });
 
+    it('warns if a parameter such as $2 gets another value than its number says', () => {
+      read((db) => db.get("SELECT $1 AS a, '$3' AS b, $2 AS c, $1 AS d, :name AS e", [1, 2, 3]));
+      read((db) => db.get('SELECT ?2 AS a, ?1 AS b, $3 AS c', [1, 2, 3]));
+      read((db) => db.get('SELECT $0 AS a, $1 AS b', [1, 2]));
+      expect(warnings).to.deep.equal([]);
+      const changed = write((db) =>
+        db.run('UPDATE posts SET audience = $2 WHERE id = $1', ['diary', 'all']),
+      );
+      expect(changed).to.deep.equal({ kind: 'value', value: 0 });
+      expect(warnings.join()).to.contain('in own.write, $2 gets parameter 1');
+    });
+
     it('warns when half an emoji is stored', () => {
       write((db) => db.run('UPDATE posts SET audience = ?', [HALF]));
       expect(database.get('SELECT hex(audience) AS bytes FROM posts')).to.deep.equal({

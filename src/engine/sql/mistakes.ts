@@ -69,6 +69,26 @@ export function quotedTextInSchema(db: Database): string[] {
     });
 }
 
+/** Names the first parameter such as `$2` that gets another value than the second. SQLite reads it as a name. */
+export function misnumberedParameterIn(sql: string): string[] {
+  const names = new Set<string>();
+  let count = 0;
+  for (const [token] of sql.matchAll(TOKENS)) {
+    if (token === '?') count++;
+    else if (token.startsWith('?')) count = Math.max(count, Number(token.slice(1)));
+    else if (/^[$:@]./.test(token) && !names.has(token)) {
+      names.add(token);
+      count++;
+      const number = token.slice(1);
+      if (/^[1-9]\d*$/.test(number) && Number(number) !== count && !names.has(`${token[0]}0`))
+        return [
+          `${token} gets parameter ${count}, because SQLite reads it as a name: write ?${number}`,
+        ];
+    }
+  }
+  return [];
+}
+
 /** Names each column that hides another one when a row becomes an object. */
 export function repeatedColumnsIn(db: StatementDatabase, sql: string): string[] {
   const columns = db.columnsOf?.(sql) ?? [];

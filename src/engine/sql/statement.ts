@@ -17,7 +17,13 @@ import type {
   StatementDatabase,
 } from '../../platform/ports/database.js';
 import { REPLACED_FUNCTIONS, unportableCallIn } from './functions.js';
-import { HALF_CHARACTER, hasHalfCharacter, quotedTextIn, repeatedColumnsIn } from './mistakes.js';
+import {
+  HALF_CHARACTER,
+  hasHalfCharacter,
+  misnumberedParameterIn,
+  quotedTextIn,
+  repeatedColumnsIn,
+} from './mistakes.js';
 import { type ParameterUse, parameterUsesOf } from './parameter-flow.js';
 import { explain, type Instruction } from './program.js';
 import { RowOrder } from './row-order.js';
@@ -111,7 +117,7 @@ export class Statement {
     this.#hasLeadingComment = sql.slice(0, start).trim() !== '';
     if (role === 'merge') return;
 
-    this.#mistakes = quotedTextIn(db, sql, params);
+    this.#mistakes = [...quotedTextIn(db, sql, params), ...misnumberedParameterIn(sql)];
     if (this.#writes && hasHalfCharacter(sql)) this.#mistakes.push(HALF_CHARACTER);
     const calls = callsIn(pieces);
     // A later EXPLAIN would reset the count that `run` returns in edition 1.

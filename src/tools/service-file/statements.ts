@@ -10,7 +10,11 @@ import { runInNewContext } from 'node:vm';
 import { thrownText } from '../../base/errors.js';
 import { COMMENT_BEFORE_SEMICOLON, PARAMETERS_AS_LIST } from '../../compat/stored-errors.js';
 import type { Database } from '../../platform/ports/database.js';
-import { quotedTextIn, repeatedColumnsIn } from '../../engine/sql/mistakes.js';
+import {
+  misnumberedParameterIn,
+  quotedTextIn,
+  repeatedColumnsIn,
+} from '../../engine/sql/mistakes.js';
 import { quoted } from '../../engine/sql/schema.js';
 import { hasWord, piecesOf, withoutEnding } from '../../engine/sql/syntax.js';
 import { type CompiledService, sourceFinder, sourcePositionText } from './compiled.js';
@@ -75,6 +79,7 @@ function faultsOf(db: Database, { sql: written, hasNamedParameters }: FoundState
   return [
     ...quotedTextIn(db, sql),
     ...repeatedColumnsIn(db, sql),
+    ...misnumberedParameterIn(sql),
     ...(hasNamedParameters === true ? [PARAMETERS_AS_LIST] : []),
     ...(writes && sql !== written ? [COMMENT_BEFORE_SEMICOLON] : []),
   ];

@@ -57,6 +57,10 @@ describe('the SQL of a service file', function () {
       ],
       ["  db.get('SELECT :name', { name });", `18:3: ${PARAMETERS_AS_LIST}`],
       ["  db.run('DELETE FROM items; -- all');", `19:3: ${COMMENT_BEFORE_SEMICOLON}`],
+      [
+        "  db.get('SELECT $2, $1', [1, 2]);",
+        '20:3: $2 gets parameter 1, because SQLite reads it as a name: write ?2',
+      ],
       ['}'],
       ['export const g = (db: any, sql: string) => db.run(sql);'],
     ];
