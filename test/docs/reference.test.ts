@@ -8,4 +8,10 @@ describe('the generated reference', () => {
       expect(read(page), 'run "npm run docs"').to.equal(text);
     });
   }
+
+  it('names the loss beside every flag that gives up updates', () => {
+    const rows = read('docs/reference/cli.md').match(/^\| `--(force|replace)`.*/gm);
+    expect(rows).to.have.length(3);
+    for (const row of rows ?? []) expect(row).to.match(/(give up the|loss of) updates/);
+  });
 });

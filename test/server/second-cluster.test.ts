@@ -90,6 +90,7 @@ describe('a founder without its disk', function () {
       await world.until('the founder reports the old cluster', () =>
         founder.warnings.some((line) => line.startsWith('keeps the restored backup')),
       );
+      expect(founder.warnings.join()).to.contain('gives up the updates that the backup lacks');
       const joiner = world.machine('rm-4');
       await world.start(joiner);
       await world.passMs(10_000);

@@ -14,7 +14,7 @@ export const describeJoinWithBackup = (restored: RestoredBackup): string =>
 
 export const describeOldCluster = ({ clusterId, teller }: FirstCluster): string =>
   `keeps the restored backup, but cluster ${clusterId} still runs at ${teller}: ` +
-  'stop its replicas, empty their data folders, and start them with --join';
+  'stop its replicas, empty their data folders, and start them with --join, which gives up the updates that the backup lacks';
 
 /** Explains a joiner's error if the cluster did not begin with the restored backup. Returns other errors unchanged. */
 export function withRestoreRemedy(error: unknown, restored: RestoredBackup | null): unknown {
