@@ -34,15 +34,21 @@ describe('sites that restart every night', function () {
     const calendar = await chain(6);
     const away = ['rm-5', 'rm-6'];
     const upgraded = shopService(2);
+    const versions = (): unknown[] =>
+      world.replicas.map(({ driver }) => driver?.report(false)['serviceVersion']);
+    let versionsWhileAway: unknown[] = [];
     for (let day = 0; day < DAYS; day++) {
       const isAway = Math.floor((3 * day) / DAYS) === 1;
       for (const site of world.replicas) {
         if (day > DAYS * (away.includes(site.name) ? 0.75 : 0.4)) site.service = upgraded;
       }
       await calendar.play(isAway ? { cutOff: away } : { closed: inTurns(day) });
+      if (isAway) versionsWhileAway = versions();
     }
+    expect(versionsWhileAway).to.deep.equal([2, 2, 2, 2, 1, 1]);
     expect(calendar.origins.at(-1), calendar.origins.join()).to.be.at.most(3 * 6);
     expect(await calendar.audit()).to.deep.equal([]);
+    expect(versions()).to.deep.equal([2, 2, 2, 2, 2, 2]);
   });
 
   it('shorten their timestamps after an upgrade, although they are never all connected', async () => {
