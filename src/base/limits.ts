@@ -198,6 +198,8 @@ export const LIMITS = {
   bufferedBytes: 32 * 1024 * 1024,
   /** One slice of a frame between servers. Beyond: another slice. */
   sliceBytes: 64 * 1024,
+  /** Messages of the event log that wait for a thin link, with ten lines each. Beyond: the oldest are left out. */
+  waitingEventMessages: 500,
   /** Announced front ends. They fit into one message. Beyond: omitted. */
   frontendsTold: 256,
   /** A service's deflated signature. Three fit into a hello. Beyond: schemas are omitted. */

@@ -233,7 +233,10 @@ export const REPLICA_FLAGS = {
   ...IDENTITY,
   init: toggle('--init', 'create a new cluster, unless the replica finds an existing one'),
   ...CLUSTER,
-  replace: toggle('--replace', 'if there is no data, replace the dead replica of the same name, and give up the updates that only it held'),
+  replace: toggle(
+    '--replace',
+    'if there is no data, replace the dead replica of the same name, and give up the updates that only it held',
+  ),
   stayRetired: toggle(
     '--stay-retired',
     'after "hearsay retire", exit at every start instead of rejoining',

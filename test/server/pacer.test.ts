@@ -84,6 +84,22 @@ describe('Pacer', () => {
     expect(link.line.carriedBytes).to.be.within(PIECE_BYTES, 1.1 * PIECE_BYTES);
   });
 
+  it('sends an answer before waiting events, and counts the events beyond its limit', () => {
+    const link = new SharedLine(1_000_000, 80);
+    const events = Array.from(
+      { length: LIMITS.waitingEventMessages + 3 },
+      (_, at): Message => ({ kind: 'events', events: [{ at, host: 'rm-1', event: 'received' }] }),
+    );
+    link.send([...events, ANSWER]);
+    link.scheduler.runUntil(10_000);
+    const count = { at: 3, host: 'rm-1', event: '3 more lines left out' };
+    expect(link.arrived).to.deep.equal([
+      ANSWER,
+      { kind: 'events', events: [count] },
+      ...events.slice(3),
+    ]);
+  });
+
   it('continues after the receipts of a whole window were lost', () => {
     const link = new SharedLine(1_000_000, 80);
     link.losesReceipts = true;

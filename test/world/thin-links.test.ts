@@ -191,6 +191,25 @@ describe('a thin link', function () {
     await world.expectBacklogOnce(world.down, await world.write(1, ['set', 'put'], 8, 100_000));
   });
 
+  it('shows a member that catches up as active, while an operator follows the event log', async () => {
+    await start(2, 1);
+    await world.cut();
+    await world.write(1, ['set'], 800, 500);
+    world.network.mendAll();
+    await world.run(20_000);
+    const operator = await world.clientAt(1);
+    let lines = 0;
+    operator.watch(({ host }) => void (lines += Number(host === 'rm-3')));
+    const statuses = new Set<string | undefined>();
+    for (let look = 0; look < 20; look++) {
+      await world.run(1000);
+      const { members } = await world.until(operator.status());
+      statuses.add(members.find(({ name }) => name === 'rm-3')?.status.value);
+    }
+    expect([...statuses]).to.deep.equal(['ACTIVE']);
+    expect(lines).to.be.above(500);
+  });
+
   it('carries a backlog once while fresh reads wait for it', async () => {
     await start(2, 1);
     await world.cut();

@@ -30,6 +30,8 @@ import { refusalOf } from './admission.js';
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
 const HASH_MS = 5000;
 const REPORT_MS = 2000;
+/** A distant member gets more time, because a thin link has a queue in each direction (rule A36). */
+const REPORT_ROUND_TRIPS = 2;
 
 type RelayedRequest =
   | SetStatus
@@ -96,7 +98,12 @@ export class OperatorRequests {
         report: assemble(this.#init, reports),
       });
     };
-    const timer = scheduler.after(hash ? HASH_MS : REPORT_MS, finish);
+    const tripMs = Math.max(
+      0,
+      ...[...state.replicas.values()].map((each) => each.roundTripMs ?? 0),
+    );
+    const reportMs = Math.min(HASH_MS, REPORT_MS + REPORT_ROUND_TRIPS * tripMs);
+    const timer = scheduler.after(hash ? HASH_MS : reportMs, finish);
     this.#timers.add(timer);
     for (const { name } of cluster.known.members) {
       const link = state.replicas.get(name)?.link ?? null;

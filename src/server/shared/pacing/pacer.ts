@@ -1,6 +1,6 @@
 /**
  * Paces one connection between servers (rule A36). Data that exceed the send window wait here, and leave in
- * slices. Heartbeats, votes and other short messages between replicas overtake them.
+ * slices. Heartbeats, votes and other short messages between replicas overtake them. The event log goes last.
  */
 
 import { deflateSync } from 'fflate';
@@ -9,9 +9,10 @@ import { LIMITS } from '../../../base/limits.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { Flow, LinkPacer, PacedLink } from '../../../platform/runtime/pacing.js';
 import { decodeFrame } from '../../../wire/codec.js';
-import { kindsSent, type Message, type MessageKind } from '../../../wire/messages.js';
+import { type Events, kindsSent, type Message, type MessageKind } from '../../../wire/messages.js';
 import { SendWindow } from './send-window.js';
 import { SliceReader } from './slice-reader.js';
+import { WaitingEvents } from './waiting-events.js';
 
 /** The kinds that keep their order in the queue. */
 const DATA_KINDS = new Set([
@@ -32,6 +33,7 @@ const DATA_KINDS = new Set([
 DATA_KINDS.delete('heartbeat');
 DATA_KINDS.delete('applied');
 const isData = ({ kind }: Message): boolean => DATA_KINDS.has(kind);
+const isEvents = (message: Message): message is Events => message.kind === 'events';
 
 /**
  * The kinds that are compressed. A compressed length reveals how similar values are, even under TLS. So this omits
@@ -79,6 +81,7 @@ export class Pacer implements LinkPacer {
   readonly #window = new SendWindow();
   readonly #reader = new SliceReader();
   readonly #queue: Outgoing[] = [];
+  readonly #events = new WaitingEvents();
   queuedBytes = 0;
   #isStarted: boolean;
   #isNear = false;
@@ -131,7 +134,9 @@ export class Pacer implements LinkPacer {
       return null;
     }
     const urgent = messages.filter((message) => !isData(message));
-    const data = messages.filter(isData);
+    for (const message of messages.filter(isEvents)) this.#events.add(message);
+    const data = messages.filter((message) => isData(message) && !isEvents(message));
+    if (data.length === 0) return urgent;
     for (const part of deflates ? data.map((message) => [message]) : [data]) {
       const encoded = part.length === messages.length ? frames : this.#link.encode(part);
       for (const frame of encoded) this.#enqueue(frame, deflates && part.every(isBulk));
@@ -141,7 +146,7 @@ export class Pacer implements LinkPacer {
 
   pump(): void {
     const window = this.#window;
-    while (this.#queue.length > 0 && window.room > 0) this.#sendSlice(this.#nextSliceBytes());
+    while (this.#hasQueue() && window.room > 0) this.#sendSlice(this.#nextSliceBytes());
     if (2 * window.unmarkedBytes >= window.bytes) this.#sendMark();
     const sinceMs = window.awaitsSinceMs;
     if (sinceMs === undefined || this.#scheduler.monotonicMs() - sinceMs < STALLED_MS) return;
@@ -165,6 +170,13 @@ export class Pacer implements LinkPacer {
     this.#receivesUntilMs = this.#scheduler.monotonicMs() + (message.hasMore ? STALLED_MS : 0);
     const frame = this.#reader.read(message);
     return frame === null ? [] : decodeFrame(frame);
+  }
+
+  /** Refills an empty queue with one message of the event log, so later data wait only for that message. */
+  #hasQueue(): boolean {
+    if (this.#queue.length === 0 && !this.#events.isEmpty)
+      for (const frame of this.#link.encode(this.#events.next())) this.#enqueue(frame, false);
+    return this.#queue.length > 0;
   }
 
   #onReceipt(serial: number): [] {
