@@ -23,7 +23,34 @@ async function untilCount(count: () => Promise<number>, wanted: number): Promise
   while ((await count()) < wanted) await sleep(POLL_MS);
 }
 
-export const prepareHearsay: Prepare = async ({ folder, servers }, link, backlog) => {
+interface Serve {
+  readonly name: string;
+  readonly port: number;
+  readonly clientPort: number;
+  readonly advertised: string;
+  readonly words: readonly string[];
+}
+
+/** Starts `hearsay serve` with `kv`, and resolves once its replica and its front end are ready. */
+export async function startServe({ folder, servers }: PeerInit, serve: Serve): Promise<void> {
+  const { name, port, clientPort, advertised, words } = serve;
+  servers.start(name, process.execPath, [
+    ...[PROGRAM, 'serve', '--name', name, '--service', 'kv', '--data', folder],
+    ...['--listen', `${HOST}:${port}`, '--client-listen', `${HOST}:${clientPort}`],
+    ...['--advertise', advertised, '--gossip-log', 'off', ...words],
+  ]);
+  for (const each of [port, clientPort])
+    await servers.untilReady(name, async () => (await fetch(`http://${HOST}:${each}/readyz`)).ok);
+}
+
+/** Resolves with the number of updates that the replica at this port has executed. */
+export async function executedAt(port: number): Promise<number> {
+  const metrics = await (await fetch(`http://${HOST}:${port}/metrics`)).text();
+  const series = [...metrics.matchAll(/^hearsay_updates_executed_total\S* (\d+)/gm)];
+  return series.reduce((sum, [, count]) => sum + Number(count), 0);
+}
+
+export const prepareHearsay: Prepare = async (init, link, backlog) => {
   const [office = 0, shop = 0, officeClients = 0, shopClients = 0] = await reservePorts(4);
   const addresses = {
     office: await link.expose('office', office),
@@ -33,14 +60,8 @@ export const prepareHearsay: Prepare = async ({ folder, servers }, link, backlog
     ['office', office, officeClients],
     ['shop', shop, shopClients],
   ] as const) {
-    servers.start(name, process.execPath, [
-      ...[PROGRAM, 'serve', '--name', name, '--service', 'kv', '--data', folder],
-      ...['--listen', `${HOST}:${port}`, '--client-listen', `${HOST}:${clientPort}`],
-      ...['--advertise', addresses[name], '--gossip-log', 'off'],
-      ...(name === 'office' ? ['--init'] : ['--join', addresses.office]),
-    ]);
-    for (const each of [port, clientPort])
-      await servers.untilReady(name, async () => (await fetch(`http://${HOST}:${each}/readyz`)).ok);
+    const words = name === 'office' ? ['--init'] : ['--join', addresses.office];
+    await startServe(init, { name, port, clientPort, advertised: addresses[name], words });
   }
   link.cut();
   const client = await connect([`${HOST}:${officeClients}`]);
@@ -50,11 +71,7 @@ export const prepareHearsay: Prepare = async ({ folder, servers }, link, backlog
   } finally {
     await client.close();
   }
-  const executed = async (): Promise<number> => {
-    const metrics = await (await fetch(`http://${HOST}:${shop}/metrics`)).text();
-    const series = [...metrics.matchAll(/^hearsay_updates_executed_total\S* (\d+)/gm)];
-    return series.reduce((sum, [, count]) => sum + Number(count), 0);
-  };
+  const executed = (): Promise<number> => executedAt(shop);
   assert((await executed()) === 0, 'an update has bypassed the link');
   return () => untilCount(executed, backlog.length);
 };

@@ -4,16 +4,11 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { wholeNumber } from '../../src/platform/flags/values.js';
 import { couchdb } from '../beside/couchdb.js';
-import { folderWith, foldersOnPath } from '../beside/programs.js';
-import { Servers } from '../beside/servers.js';
 import { markdownOf } from '../table.js';
-import { ShapedLink } from './shaped-link.js';
+import { hasCouchdb, overLink } from './over-link.js';
 import { type Prepare, prepareCouchdb, prepareHearsay } from './stores.js';
 
 const ROUND_TRIP_MS = 600;
@@ -32,22 +27,10 @@ const backlog = Array.from({ length }, (_, index) => ({
   value: randomBytes(valueBytes).toString('base64').slice(0, valueBytes),
 }));
 const backlogBytes = backlog.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-const couchFolder = folderWith(couchdb.programs, [...foldersOnPath(), ...couchdb.folders()]);
 
-async function measure(title: string, prepare: Prepare): Promise<string[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-thin-link-'));
-  const stopped = new AbortController();
-  const servers = new Servers({ folder, signal: stopped.signal });
-  const link = new ShapedLink({ kilobits, roundTripMs: ROUND_TRIP_MS });
-  const stop = (): Promise<void> => {
-    stopped.abort();
-    return servers.stop('SIGKILL');
-  };
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void stop());
-  try {
-    const program = (name: string): string => join(couchFolder ?? '', name);
-    const password = randomBytes(12).toString('hex');
-    const catchUp = await prepare({ folder, servers, program, password }, link, backlog);
+const measure = (title: string, prepare: Prepare): Promise<string[]> =>
+  overLink({ kilobits, roundTripMs: ROUND_TRIP_MS }, async (init, link) => {
+    const catchUp = await prepare(init, link, backlog);
     const [bytesBefore, startMs] = [link.bytes, performance.now()];
     link.isCut = false;
     await catchUp();
@@ -60,16 +43,10 @@ async function measure(title: string, prepare: Prepare): Promise<string[]> {
       (bytes / backlogBytes).toFixed(2),
       seconds.toFixed(0),
     ];
-  } finally {
-    await stop();
-    link.close();
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
+  });
 
 const rows = [await measure('hearsay', prepareHearsay)];
-if (couchFolder === null) process.stderr.write(`To compare with CouchDB, ${couchdb.install}.\n`);
-else rows.push(await measure(couchdb.title, prepareCouchdb));
+if (hasCouchdb()) rows.push(await measure(couchdb.title, prepareCouchdb));
 const titles = [
   `${Math.round(backlogBytes / 1000)} kB at ${kilobits} kbit/s`,
   'kB on the link',
