@@ -34,6 +34,8 @@ const REPORT_MS = 2000;
 /** How long the front end of a branch waits for its connections to the members, and how often it looks. */
 const CONNECT_MS = 3000;
 const CONNECT_POLL_MS = 20;
+/** A distant member gets more time, because a thin link has a queue in each direction (rule A36). */
+const REPORT_ROUND_TRIPS = 2;
 
 type RelayedRequest =
   | SetStatus
@@ -132,7 +134,12 @@ export class OperatorRequests {
         report: assemble(this.#init, reports),
       });
     };
-    const timer = scheduler.after(hash ? HASH_MS : REPORT_MS, finish);
+    const tripMs = Math.max(
+      0,
+      ...[...state.replicas.values()].map((each) => each.roundTripMs ?? 0),
+    );
+    const reportMs = Math.min(HASH_MS, REPORT_MS + REPORT_ROUND_TRIPS * tripMs);
+    const timer = scheduler.after(hash ? HASH_MS : reportMs, finish);
     this.#timers.add(timer);
     for (const name of [
       ...cluster.known.members.map((member) => member.name),
