@@ -102,6 +102,12 @@ export class InvariantBook {
     return this.#recordsByUpdate.get(update) ?? [];
   }
 
+  /** Lists the origins in which this identity has stored records. */
+  originsOf(id: MemberId | null): Origin[] {
+    const origins = new Set([...this.#recordsByUpdate.values()].flat().map(({ origin }) => origin));
+    return [...origins].filter((origin) => memberOf(origin) === id);
+  }
+
   /** Lists the records that are void, or whose creator is neither a member nor settled. `isGone`: no other record is left. */
   discardedRecords(): { update: string; creator: MemberId; isGone: boolean }[] {
     const members = this.#membership === null ? [] : replicasIn(this.#membership.configuration);

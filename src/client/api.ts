@@ -408,6 +408,8 @@ export interface PageClient extends Client {
 export interface BackupClient extends Client {
   /** Which cluster and service it is connected to; null while there is no connection. */
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
+  /** Whether its front end belongs to a branch. */
+  readonly isAtBranch?: boolean;
   /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. */
   snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
   /** Like `changes`, but yields whole batches, with all that a replay needs. */

@@ -129,6 +129,10 @@ export class SessionClient implements PageClient, BackupClient {
     return this.#connection.frontend?.cluster ?? null;
   }
 
+  get isAtBranch(): boolean {
+    return this.#connection.frontend?.isAtBranch === true;
+  }
+
   get operations(): readonly OperationDescription[] {
     return this.#connection.frontend?.operations ?? [];
   }

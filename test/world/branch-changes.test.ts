@@ -113,6 +113,28 @@ describe('the members of a cluster with branches', function () {
     await scene.expectVisits(22);
   });
 
+  it('name the remedy if the old disk of a branch lacks what a session has seen', async () => {
+    await start();
+    const branch = world.replica('br-1');
+    const copy = branch.copyDisk();
+    await scene.cutOff('br-1');
+    const client = await scene.clientAt('br-1', { timeoutMs: 3000 });
+    await scene.visit(client);
+    await world.until(branch.crash());
+    if (copy !== null) branch.putBack(copy);
+    scene.reconnect('br-1');
+    await world.until(branch.start());
+    await world.run(3000);
+    for (const site of ['br-1', 'rm-1']) {
+      scene.move(client, site);
+      expect((await scene.failureOf(client.query('count', VISITS))).message).to.include(
+        'older copy of its disk, run `hearsay retire br-1`',
+      );
+    }
+    await world.until(client.retire('br-1'));
+    expect(await world.until(client.query('count', VISITS))).to.include({ value: 0 });
+  });
+
   it('take the updates of their branches after a recovery from a lost majority', async () => {
     await start();
     const client = await scene.clientAt('br-1');

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { BranchReport } from '../../src/server/replica/report.js';
+import { DegradedResults } from '../../src/tools/lines/degraded-results.js';
 import { BranchScene, VISIT, VISITS } from './branch-scene.js';
 import { between, cut } from './crowd.js';
 import type { World } from './world.js';
@@ -122,6 +123,22 @@ describe('a branch', function () {
     await world.run(2000);
     expect(await scene.visitsAt('br-2')).to.equal(11);
     await scene.expectVisits(11);
+  });
+
+  it('causes no warnings about its ordinary results in the commands', async () => {
+    await start();
+    const warningsAt = async (site: string): Promise<string[]> => {
+      const warnings: string[] = [];
+      const results = new DegradedResults(
+        await scene.clientAt(site),
+        (line) => void warnings.push(line),
+      );
+      results.noteAnswer({ value: 1, guarantee: 'causal', timestamp: {} });
+      await world.until(results.noteUpdate({ result: null, copies: 1, timestamp: {} }));
+      return warnings;
+    };
+    expect(await warningsAt('br-1')).to.deep.equal([]);
+    expect(await warningsAt('rm-1')).to.have.length(2);
   });
 
   it('leaves a relay that is cut off from the other members', async () => {

@@ -1,7 +1,9 @@
 /** Faults of branches (rules K). A plan with branches draws some of these on top of its other faults. */
 
+import type { Origin } from '../../../src/base/ids.js';
 import { between } from '../../faults/partitions.js';
 import { drawMs } from '../../faults/scene.js';
+import { converge } from '../liveness.js';
 import type { ReplicaHost } from '../replica-host.js';
 import type { SimulatedScene } from '../scene.js';
 import type { FaultKind } from './fault.js';
@@ -89,7 +91,26 @@ const mutedBranch = branchFault('retries at another site', async (scene, branch)
   return true;
 });
 
-/** A fault of a disk destroys data, so the judge must know the identity on that disk. */
+/** No peer notices that an old disk lacks a whole origin, so the operator follows the advice of the sessions' errors. */
+async function retireIfForgetful(
+  scene: SimulatedScene,
+  branch: ReplicaHost,
+  origins: readonly Origin[],
+): Promise<string[]> {
+  const { world } = scene;
+  const held = Object.keys(branch.driver?.report(false)['valueTS'] ?? {});
+  const isLost = (origin: Origin): boolean =>
+    !held.includes(origin) && world.book.membership?.finalOf(origin) === null;
+  if (!origins.some(isLost)) return [];
+  scene.note(`${branch.name} is retired for its old disk, and joins again`);
+  if (!(await scene.retire(branch, false))) return [`${branch.name} cannot be retired at rest`];
+  await scene.waitFor(() => !world.isWanted(branch), CHANGE_PATIENCE_MS);
+  world.readmit(branch);
+  await scene.bringUp(branch);
+  const { trouble } = await converge(world, world.replicas, { isWhole: true });
+  return trouble === null ? [] : [`after the return of ${branch.name}: ${trouble}`];
+}
+
 const oldDisk = branchFault('old disk of a branch', async (scene, branch) => {
   const { world, random } = scene;
   const copy = branch.copyDisk();
@@ -101,6 +122,8 @@ const oldDisk = branchFault('old disk of a branch', async (scene, branch) => {
   scene.note(`the disk of ${branch.name} is put back as it was`);
   scene.takeBranchLoss(branch);
   await branch.stop();
+  const origins = world.book.originsOf(branch.memberId);
+  scene.checksAtRest.add(() => retireIfForgetful(scene, branch, origins));
   branch.putBack(copy);
   const cutting = random.chance(1, 2) && cutOff(scene, branch, drawMs(random, 500, 3000));
   await scene.bringUp(branch);

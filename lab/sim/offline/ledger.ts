@@ -114,8 +114,11 @@ export class Ledger {
   }
 
   suspect(words: string, excuses: Partial<Omit<Suspicion, 'words'>> = {}): void {
-    if (!this.suspicions.has(words))
-      this.suspicions.set(words, { words, mayBeLost: [], ...excuses });
+    // An update must last from the moment at which any attempt gets two copies.
+    const mayBeLost = excuses.mayBeLost?.filter(({ copies }) => copies < 2) ?? [];
+    const known = this.suspicions.get(words);
+    if (known === undefined || mayBeLost.length < known.mayBeLost.length)
+      this.suspicions.set(words, { words, ...excuses, mayBeLost });
   }
 
   onRestored(backedUp: Readonly<Record<string, number>>): void {

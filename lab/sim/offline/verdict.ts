@@ -60,11 +60,8 @@ export function checkExecutions(ledger: Ledger, clockSkewMs: number): void {
 }
 
 /** As in a history, a forced update and an update with two copies are never lost. */
-const lossOf = (
-  { isForced, copies, sent }: MarkUpdate,
-  { losses }: FinalState,
-): Loss | undefined =>
-  isForced || copies >= 2 || sent === null ? undefined : losses.get(idOf(sent));
+const lossOf = ({ isForced, sent }: MarkUpdate, { losses }: FinalState): Loss | undefined =>
+  isForced || sent === null ? undefined : losses.get(idOf(sent));
 
 /** Returns what the client may conclude. A stored update that is not listed at the end counts as done. */
 function fateOf(update: MarkUpdate): 'done' | 'refused' | 'unknown' | 'rejected' | 'withdrawn' {

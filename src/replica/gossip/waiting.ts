@@ -7,7 +7,7 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import { assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/errors.js';
-import { memberOf, nameOf } from '../../base/ids.js';
+import { memberOf, nameOf, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { numberOf } from '../../log/record.js';
@@ -230,6 +230,10 @@ function remedy({ state }: Turn, missing: readonly MissingRange[]): string {
       return `. Those updates are merged when ${absent} has rejoined; run \`hearsay retire ${absent}\` to continue without them`;
     }
     const maker = peers.find(({ name }) => name === nameOf(origin));
+    if (isForgottenByBranch(state, origin, to)) {
+      const name = nameOf(origin);
+      return `. The branch ${name} lacks them too. If it runs on an older copy of its disk, run \`hearsay retire ${name}\` and start it again`;
+    }
     if (maker === undefined || maker.link !== null) continue;
     if (peers.some(({ link, timestamp }) => link !== null && timestamp.get(origin) >= to)) continue;
     const giveUp = state.membership.isForming
@@ -238,4 +242,17 @@ function remedy({ state }: Turn, missing: readonly MissingRange[]): string {
     return `. Only ${maker.name} may hold those updates: bring it back, or ${giveUp} to continue without them`;
   }
   return '';
+}
+
+/** Whether a branch has started again without these records of its own. No peer can notice that, if they were unsent. */
+function isForgottenByBranch(
+  { membership, self, peers, received }: Turn['state'],
+  origin: Origin,
+  seq: number,
+): boolean {
+  if (!membership.isBranch(memberOf(origin))) return false;
+  const peer = peers.get(nameOf(origin));
+  if (memberOf(origin) === self.memberId)
+    return origin !== self.origin && received.get(origin) < seq;
+  return peer?.link != null && peer.origin !== origin && peer.timestamp.get(origin) < seq;
 }

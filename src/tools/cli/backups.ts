@@ -108,7 +108,7 @@ async function beginAttempt(client: BackupClient, scheduler: Scheduler): Promise
 /** A branch runs a fresh query only on demand (rule K4). */
 async function latestPosition(client: BackupClient): Promise<QueryResult> {
   const answer = await client.query(NOW.name);
-  if (answer.guarantee === 'fresh' || (await client.status()).branch === undefined) return answer;
+  if (answer.guarantee === 'fresh' || client.isAtBranch !== true) return answer;
   try {
     return await client.query(NOW.name, {}, { consistency: 'fresh', timeoutMs: LINK_MS });
   } catch (error) {
