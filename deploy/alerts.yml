@@ -99,6 +99,36 @@ groups:
             Clients get different answers. `hearsay status` names the replicas. Fix the service, then run
             `hearsay rebuild NAME --from PEER`, which replaces the state of NAME.
 
+      # A closed branch is no fault. Scrape only the voting members, which report on all branches.
+      - alert: HearsayBranchAway
+        expr: min by (job, branch) (hearsay_branch_absent_seconds) > 7 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The branch {{ $labels.branch }} is away for {{ $value | humanizeDuration }}
+          description: >-
+            The members keep all updates that the branch lacks, and its own updates have one copy. Bring it back,
+            or remove it with `hearsay retire {{ $labels.branch }}`.
+
+      - alert: HearsayBranchOutdated
+        expr: max by (job, branch) (hearsay_branch_outdated) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The branch {{ $labels.branch }} receives no updates
+          description: Its service is too old for the cluster's updates. Upgrade the branch.
+
+      - alert: HearsayBranchDiverged
+        expr: max by (job, branch) (hearsay_branch_diverged) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The branch {{ $labels.branch }} has another state after the same updates
+          description: >-
+            Fix the service, and let the branch send its updates. Then start it with an empty directory and --replace.
+
       - alert: HearsayDiskSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, process, le) (rate(hearsay_journal_sync_seconds_bucket[5m]))) > 0.25
@@ -187,8 +217,11 @@ groups:
             Client errors are not counted. docs/reference/errors.md explains the outcomes; `hearsay status` shows which replicas are
             missing.
 
+      # A backlog for a closed branch is normal.
       - alert: HearsayBacklogOnDisk
-        expr: max by (job) (hearsay_backlog_bytes) > 0
+        expr: >-
+          max by (job) (hearsay_backlog_bytes) > 0
+          unless on (job) min by (job, branch) (hearsay_branch_connected) == 0
         for: 10m
         labels:
           severity: warning
@@ -203,7 +236,7 @@ groups:
           severity: critical
         annotations:
           summary: The backlog will fill the disk of {{ $labels.process }} within a week
-          description: Updates then fail. Bring back the member that `hearsay status` names, or enlarge the disk.
+          description: Updates then fail. Bring back the member or branch that `hearsay status` names, or enlarge the disk.
 
       - alert: HearsayLogDoesNotShrink
         expr: >-

@@ -2,6 +2,7 @@
 
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { isAtBranch } from '../../frontend/branch.js';
 import { type FrontendState, openRequests } from '../../frontend/state.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { OperationDescription } from '../../wire/messages.js';
@@ -117,12 +118,14 @@ export function figuresOf(
   { sent: { frames, messages, bytes }, size }: Pick<Links, 'sent' | 'size'>,
 ): FrontendFigures {
   const { sentBack, replicaByLink, known, replicas } = state;
+  // The front end of a branch dials the members only on demand, so a missing connection is no fault.
+  const members = isAtBranch(state) ? [] : (known?.configuration.members ?? []);
   return {
     pendingRequests: openRequests(state),
     updatesSentBack: sentBack,
     connections: size,
     reachableReplicas: replicaByLink.size,
-    members: (known?.configuration.members ?? []).map(({ name }) => ({
+    members: members.map(({ name }) => ({
       name,
       isConnected: (replicas.get(name)?.link ?? null) !== null,
     })),

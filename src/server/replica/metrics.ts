@@ -27,6 +27,11 @@ const ofComparisons =
       value: value(member),
     }));
 
+const ofBranches =
+  (value: (branch: ReplicaFigures['branches'][number]) => number) =>
+  ({ figures }: ReplicaReading): readonly Sample[] =>
+    figures.branches.map((branch) => ({ labels: { branch: branch.name }, value: value(branch) }));
+
 const ofOperations =
   (key: 'slowOperations' | 'stoppedOperations') =>
   ({ figures }: ReplicaReading): readonly Sample[] =>
@@ -135,6 +140,36 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     'Age of the changes here that have not been compared with the state of that member.',
     ofComparisons(({ uncomparedMs }) => uncomparedMs / 1000),
     ['member'],
+  ),
+  gauge(
+    'hearsay_branch_connected',
+    '1 while that branch has a connection to this member, else 0.',
+    ofBranches(({ absentSinceMs }) => (absentSinceMs === null ? 1 : 0)),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_absent_seconds',
+    'Time since the branch was last connected to this member; 0 while it is connected.',
+    ofBranches(({ absentMs }) => absentMs / 1000),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_lag_records',
+    'Records and forced updates that the branch has not confirmed.',
+    ofBranches(({ records }) => records),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_outdated',
+    '1 while a connected branch receives no updates until its service is upgraded, else 0.',
+    ofBranches(({ isOutdated }) => (isOutdated ? 1 : 0)),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_diverged',
+    '1 if the latest comparison found another state at that branch after the same updates, else 0.',
+    ofBranches(({ differs }) => (differs ? 1 : 0)),
+    ['branch'],
   ),
   gauge(
     'hearsay_epoch',

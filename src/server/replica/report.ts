@@ -1,7 +1,7 @@
 /** The report of a replica for `hearsay status`, and its figures for /metrics. */
 
 import { nameOf } from '../../base/ids.js';
-import type { PeerLag } from '../../base/peer-lag.js';
+import type { BranchReport, PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import { branchesIn } from '../../log/membership.js';
 import { isBranchPeer } from '../../replica/gossip/branches.js';
@@ -79,18 +79,6 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     waitsFor: obstacleOf(replica),
     view: viewOf(state),
   };
-}
-
-/** What a member knows of one branch. */
-export interface BranchReport extends PeerLag {
-  /** The branch has chosen this member as its relay. */
-  readonly isRelayed: boolean;
-  readonly roundTripMs: number | null;
-  readonly serviceVersion: number | null;
-  /** The branch takes no updates until its service is upgraded. */
-  readonly isOutdated: boolean;
-  /** Its state differed at the latest comparison. */
-  readonly differs: boolean;
 }
 
 function lagsOf({ state, disk, rollout, comparison }: Assembly): {
@@ -173,6 +161,10 @@ export function replicaFigures(replica: Assembly) {
     outstandingFetches: state.fetches.size,
     fetches: state.nextFetchSerial - 1,
     members: lags.members.map((lag) => memberLag(lag, scheduler.wallMs())),
+    branches: lags.branches.map((branch) => ({
+      ...branch,
+      absentMs: Math.max(0, scheduler.wallMs() - (branch.absentSinceMs ?? Infinity)),
+    })),
     comparisons: comparison.members,
     unacknowledgedUpdates: state.unacknowledged.size,
     connections: links.size,

@@ -20,6 +20,8 @@ const reachable = (process: string, member: string): string =>
 const up = of('up', 'instance="10.0.0.1:7200"');
 const lag = of('hearsay_member_lag_seconds', 'process="rm-1",member="rm-2"');
 const diverged = of('hearsay_member_diverged', 'process="rm-1",member="rm-2"');
+const ofBranch = (name: string): string =>
+  of(`hearsay_branch_${name}`, 'process="rm-1",branch="shop-1"');
 const clock = of('hearsay_clock_ahead_seconds', 'process="rm-1"');
 const doubted = of('hearsay_clock_doubted_seconds', 'process="rm-1"');
 const floor = of('hearsay_floor_ahead_seconds', 'process="rm-1"');
@@ -191,6 +193,30 @@ const CASES: readonly Case[] = [
     but: { [backlog]: '5+1x40' },
     fires: ['HearsayBacklogFillsDisk', 'HearsayBacklogOnDisk'],
   },
+  {
+    when: 'a branch is closed for a weekend, and its updates wait on disk',
+    but: {
+      [ofBranch('connected')]: '0x40',
+      [ofBranch('absent_seconds')]: '250000+60x40',
+      [backlog]: '5x40',
+    },
+    fires: [],
+  },
+  {
+    when: 'a branch is away for weeks',
+    but: { [ofBranch('absent_seconds')]: '1300000+60x40' },
+    fires: ['HearsayBranchAway'],
+  },
+  {
+    when: 'a branch is outdated',
+    but: { [ofBranch('outdated')]: '1x40' },
+    fires: ['HearsayBranchOutdated'],
+  },
+  {
+    when: 'a branch differs',
+    but: { [ofBranch('diverged')]: '1x40' },
+    fires: ['HearsayBranchDiverged'],
+  },
   { when: 'a log stays large', but: { [logBytes]: '90x40' }, fires: ['HearsayLogDoesNotShrink'] },
   { when: 'a log stays long', but: { [log]: '90x40' }, fires: ['HearsayLogDoesNotShrink'] },
 ];
@@ -200,7 +226,7 @@ describe('alert rules', () => {
     const rules = [...read('deploy/alerts.yml').matchAll(/- alert: (\w+)/g)].map(
       ([, name]) => name,
     );
-    expect(rules).to.have.length(20);
+    expect(rules).to.have.length(23);
     expect(new Set(CASES.flatMap(({ fires }) => fires))).to.deep.equal(new Set(rules));
   });
 

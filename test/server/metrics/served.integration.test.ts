@@ -136,7 +136,8 @@ describe('metrics of real processes', () => {
 
   it('are what the alert rules ask for', async () => {
     const served = new Set((await texts()).flatMap(servedIn));
-    const named = read('deploy/alerts.yml').match(/\bhearsay_\w+/g) ?? [];
+    // This cluster has no branches. test/tools/page/branches.integration.test.ts checks their metrics.
+    const named = read('deploy/alerts.yml').match(/\bhearsay_(?!branch_)\w+/g) ?? [];
     expect(named).to.have.length.above(7);
     expect([...served]).to.include.members(named);
   });
@@ -145,7 +146,7 @@ describe('metrics of real processes', () => {
     if (!isInstalled) return this.skip();
     const prometheus = await RealPrometheus.start(JOB, addresses, access);
     try {
-      let silent = dashboardQueries();
+      let silent = dashboardQueries().filter((query) => !query.includes('hearsay_branch_'));
       expect(silent).to.have.length.above(20);
       await until('an answer to each', async () => {
         await useAll(client);
