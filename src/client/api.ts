@@ -2,7 +2,7 @@
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import type { PeerLag } from '../base/peer-lag.js';
+import type { BranchStatus, PeerLag } from '../base/peer-lag.js';
 import type { Change, ChangesOptions } from '../wire/history/change.js';
 import type { ChangeBatch } from '../wire/history/batch.js';
 import type { OperationDescription } from '../base/operation-description.js';
@@ -165,6 +165,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly address: string;
   readonly pid: number | null;
   readonly status: { readonly value: StatusValue | 'UNREACHABLE'; readonly source: string };
+  /** Present if the front end has no connection to the member, but these other members have one. */
+  readonly connectedTo?: readonly string[];
   /** The member's `--zone`, or null. */
   readonly zone?: string | null;
   /** The round trip from the front end that answered; null if it is not measured. */
@@ -207,8 +209,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly floorAheadMs?: number;
   /** How far the latest write time in its data is ahead of the clocks, ms; 0 up to a minute. */
   readonly stampsAheadMs?: number;
-  /** The primary orders forced updates. */
-  readonly role: 'primary' | 'backup' | null;
+  /** The primary orders forced updates. Only `ClusterStatus.branch` has the role `branch`. */
+  readonly role: 'primary' | 'backup' | 'branch' | null;
   /** The latest view that the member knows, or null. */
   readonly view: { readonly n: number; readonly owner: string } | null;
   /** False while the member may have forgotten an earlier vote. */
@@ -258,6 +260,15 @@ export interface ClusterStatus {
   /** The view of the forced log; null while there is none. */
   readonly view: { readonly n: number; readonly owner: string } | null;
   readonly members: readonly MemberStatus[];
+  /** The branches, which `members` omits. Absent if there are none, or if no voting member answers. */
+  readonly branches?: readonly BranchStatus[];
+  /** Present if the front end of a branch answered: the report of that branch, or null if it sent none. */
+  readonly branch?:
+    | (MemberStatus & {
+        /** Why the branch receives no updates until it is upgraded, or null. */
+        readonly outdated?: string | null;
+      })
+    | null;
   /** All known front ends. Only the front end that answered has a process id. */
   readonly frontends: readonly (ProcessVersions & {
     readonly name: string;
@@ -279,6 +290,8 @@ export interface Disturbed {
   readonly cutOff: readonly string[];
   /** The region of each process, with `hearsay up --regions`. `cut-off` and `connect` accept a region's name. */
   readonly regions?: Readonly<Record<string, string>>;
+  /** The address at which each branch serves clients, with `hearsay up --branches`. */
+  readonly branches?: Readonly<Record<string, string>>;
 }
 
 /**

@@ -27,3 +27,4 @@ export type {
   UpdateResult,
 } from './api.js';
 export type { ClientEvent, ClientEvents, ClientListener } from './events.js';
+export type { BranchStatus } from '../base/peer-lag.js';

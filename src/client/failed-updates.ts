@@ -4,6 +4,7 @@ import { HearsayError } from '../base/errors.js';
 import { NOW } from '../base/operation-description.js';
 import { DISCARD, type FailedUpdate, RETRY } from '../wire/failed-updates.js';
 import type { BackupClient } from './api.js';
+import { replicasOf } from './member-notes.js';
 
 type Operator = Pick<BackupClient, 'status' | 'query' | 'update' | 'failedUpdatesAt'>;
 
@@ -21,10 +22,10 @@ export interface FailedListing {
 
 /** Asks every member, since an update may fail at one replica only. */
 export async function listFailed(client: Operator): Promise<FailedListing> {
-  const { members } = await client.status();
+  const replicas = replicasOf(await client.status());
   const byId = new Map<string, ListedUpdate>();
   const unreachable: string[] = [];
-  for (const { name, status, failedUpdates } of members) {
+  for (const { name, status, failedUpdates } of replicas) {
     if (status.value === 'UNREACHABLE') unreachable.push(name);
     if ((failedUpdates ?? 0) === 0) continue;
     for await (const update of failedAt(client, name)) {
@@ -33,7 +34,7 @@ export async function listFailed(client: Operator): Promise<FailedListing> {
       byId.set(update.id, listed);
     }
   }
-  if (unreachable.length === members.length) {
+  if (unreachable.length === replicas.length) {
     throw new HearsayError('UNAVAILABLE', 'no replica can be reached; see hearsay status');
   }
   return {

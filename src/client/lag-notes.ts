@@ -21,16 +21,19 @@ export function lagNote(members: readonly Reporter[], name: string): string | nu
     .flatMap(({ peerLags = [] }) => peerLags.filter((lag) => lag.name === name))
     .toSorted((one, other) => other.records - one.records);
   const connected = lags.filter(({ absentSinceMs }) => absentSinceMs === null);
-  if (connected.length > 0) return catchUpNote(connected.find(({ catchUp }) => catchUp !== null));
   // The peer that has lost the member last has its newest report.
   const [last] = lags.toSorted((one, other) => sinceOf(other) - sinceOf(one));
-  return last === undefined ? null : `absent since ${timeOf(sinceOf(last))}, and ${lacks(last)}`;
+  const lag = connected.length > 0 ? connected.find(({ catchUp }) => catchUp !== null) : last;
+  return lag === undefined ? null : describeLag(lag);
 }
 
 const sinceOf = ({ absentSinceMs }: PeerLag): number => absentSinceMs ?? 0;
 
-function catchUpNote(lag: PeerLag | undefined): string | null {
-  if (lag?.catchUp == null) return null;
+/** Describes an absent or lagging replica; null if it is connected and up to date. */
+export function describeLag(lag: PeerLag): string | null {
+  if (lag.absentSinceMs !== null)
+    return `absent since ${timeOf(lag.absentSinceMs)}, and ${lacks(lag)}`;
+  if (lag.catchUp === null) return null;
   const { sinceMs, received } = lag.catchUp;
   const percent = Math.floor((100 * received) / (received + lag.records));
   return `catching up since ${timeOf(sinceMs)} (${percent}% done), and ${lacks(lag)}`;
@@ -42,7 +45,7 @@ function lacks({ records, oldestMs }: PeerLag): string {
   return oldestMs === null ? count : `${count} from ${timeOf(oldestMs)} on`;
 }
 
-function timeOf(ms: number): string {
+export function timeOf(ms: number): string {
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) return 'an unknown time';
   return `${date.toISOString().slice(0, -':00.000Z'.length).replace('T', ' ')} UTC`;

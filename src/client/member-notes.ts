@@ -7,15 +7,22 @@ import { doubtedClockNote } from '../base/doubted-clock.js';
 import { span } from '../base/phrases.js';
 import { LIMITS } from '../base/limits.js';
 import { recoveryCommand } from '../base/recovery-command.js';
-import type { MemberStatus } from './api.js';
+import type { ClusterStatus, MemberStatus } from './api.js';
 
 /** A clock that is further than this from the others' is wrong. */
 const CLOCK_WRONG_MS = 10_000;
 
+/** Lists the members, and the branch whose front end has answered. */
+export const replicasOf = ({ members, branch }: ClusterStatus): readonly MemberStatus[] =>
+  branch == null ? members : [...members, branch];
+
 /** Describes awaited replicas, returning sites, unsettled updates and long timestamps (rules D10 to D13). */
-export const absenceNotes = (members: readonly MemberStatus[]): string[] => [
+export const absenceNotes = (
+  members: readonly MemberStatus[],
+  branches: ClusterStatus['branches'] = [],
+): string[] => [
   ...[...new Set(members.flatMap(({ awaited = [] }) => awaited))].map((name) =>
-    members.some((member) => member.name === name)
+    [...members, ...branches].some((replica) => replica.name === name)
       ? `${name} has returned, and its updates are being merged`
       : awaitedNote(name),
   ),
@@ -42,19 +49,55 @@ function originNotes(members: readonly MemberStatus[]): string[] {
 }
 
 /** Names the remedies while too few members answer. If all missing members have new disks, `waitsFor` does that. */
-export function majorityNotes(members: readonly MemberStatus[]): string[] {
+export function majorityNotes({ members, branch }: ClusterStatus): string[] {
+  // A branch cannot tell a lost majority from a fault of its own link.
+  if (branch !== undefined) return [];
   const silent = members.filter(({ status }) => status.value === 'UNREACHABLE');
   const lost = members.filter((member) => silent.includes(member) || member.isMember === false);
   const survivors = members.filter((member) => !lost.includes(member));
   if (silent.length === 0 || survivors.length === 0 || survivors.length > lost.length) return [];
   // The front end of a returning site ignores the other members, which may well have a majority.
   if (members.some(({ standsIn }) => standsIn === true)) return [];
-  const namesOf = (some: readonly MemberStatus[]): string[] => some.map(({ name }) => name);
+  // A member that its peers hear is not lost.
+  const heard = silent.filter(({ connectedTo }) => connectedTo !== undefined);
+  if (survivors.length + heard.length > lost.length - heard.length) return [];
   return [
     `no majority answers: start or reconnect ${namesOf(silent).join(', ')}`,
     `only if the missing disks are gone for good, with the updates that only they held, run: ${recoveryCommand(namesOf(survivors), namesOf(lost))}`,
   ];
 }
+
+const namesOf = (members: readonly MemberStatus[]): string[] => members.map(({ name }) => name);
+
+/** Names the voting members that run but lack a connection, which is typical of sites behind NAT. */
+export function connectionNotes({ members, branch }: ClusterStatus): string[] {
+  const isSilent = ({ status }: MemberStatus): boolean => status.value === 'UNREACHABLE';
+  const running = members.filter(
+    (member) =>
+      member.isMember !== false && (!isSilent(member) || member.connectedTo !== undefined),
+  );
+  const lacks = ({ peerLags = [] }: MemberStatus, peer: MemberStatus): boolean =>
+    peerLags.some(({ name, absentSinceMs }) => name === peer.name && absentSinceMs !== null);
+  const apart = running.flatMap((member, index) => {
+    const peers = running
+      .slice(index + 1)
+      .filter((peer) => lacks(member, peer) || lacks(peer, member));
+    return peers.length === 0
+      ? []
+      : [
+          `${member.name} has no connection to ${namesOf(peers).join(', ')}, although all of them run`,
+        ];
+  });
+  const hidden = (branch === undefined ? running.filter(isSilent) : []).map(
+    ({ name, address, connectedTo = [] }) =>
+      `${name} is connected to ${connectedTo.join(', ')}, but this front end cannot dial it at ${address}`,
+  );
+  const causes = [...hidden, ...apart];
+  return causes.length === 0 ? [] : [...causes, CONNECTION_REMEDY];
+}
+
+const CONNECTION_REMEDY =
+  'voting members must reach each other: if this lasts, check firewalls and --advertise; a site behind NAT needs "hearsay serve --branch" (docs/operating/branches.md)';
 
 /** A replica with a new disk serves nothing until it is a member, whatever its load. */
 export const statusOf = ({ status, isMember }: MemberStatus): string =>
@@ -130,8 +173,8 @@ function differ(one: StateReport, other: StateReport): boolean {
   );
 }
 
-/** A replica is a learner until the members have accepted its join or its restart. */
+/** A replica is a learner until the members have accepted its join or its restart. A branch serves without them. */
 export function roleOf({ role, epoch }: Pick<MemberStatus, 'role' | 'epoch'>): string {
   if (role === null) return '-';
-  return epoch === 0 ? 'learner' : role;
+  return epoch === 0 && role !== 'branch' ? 'learner' : role;
 }

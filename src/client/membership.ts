@@ -81,7 +81,13 @@ async function historyHandedOver(name: Name, { scheduler, status }: ClusterAcces
   }
 }
 
-function reachableMember({ members }: ClusterStatus, name: Name): MemberStatus {
+function reachableMember({ members, branches = [] }: ClusterStatus, name: Name): MemberStatus {
+  if (branches.some((each) => each.name === name)) {
+    throw new HearsayError(
+      'REFUSED',
+      `${name} is a branch, and only voting members take part in a rebuild; to replace the state of a branch, start it with an empty directory and --replace`,
+    );
+  }
   const member = members.find((each) => each.name === name);
   if (member === undefined) {
     const names = members.map((each) => each.name).join(', ');
@@ -154,10 +160,7 @@ async function withMajorityRemedy(
   failure: HearsayError,
   { status }: ClusterAccess,
 ): Promise<HearsayError> {
-  const notes = await status().then(
-    ({ members }) => majorityNotes(members),
-    () => [],
-  );
+  const notes = await status().then(majorityNotes, () => []);
   if (notes.length === 0) return failure;
   const message = ['retiring a replica needs a majority, even with --force', ...notes].join('; ');
   return new HearsayError(failure.code, message, { definite: failure.definite, cause: failure });

@@ -4,6 +4,7 @@ import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { UnsettledPage, UnsettledUpdate } from '../wire/membership-messages.js';
 import type { BackupClient } from './api.js';
+import { replicasOf } from './member-notes.js';
 
 type Operator = Pick<BackupClient, 'status' | 'unsettledAt'>;
 
@@ -20,21 +21,21 @@ export interface UnsettledListing {
 }
 
 export async function listUnsettled(client: Operator): Promise<UnsettledListing> {
-  const { members } = await client.status();
+  const replicas = replicasOf(await client.status());
   const byId = new Map<string, HeldUpdate>();
   const unreachable: string[] = [];
-  for (const { name, status, unsettledUpdates = 0 } of members) {
+  for (const { name, status, unsettledUpdates = 0 } of replicas) {
     if (status.value === 'UNREACHABLE') unreachable.push(name);
     for (let from = unsettledUpdates > 0 ? 0 : null; from !== null; ) {
       const page: UnsettledPage = await client.unsettledAt(name, { action: 'list', ids: [], from });
       for (const update of page.updates) {
-        const replicas = [...(byId.get(update.id)?.replicas ?? []), name];
-        byId.set(update.id, { ...update, replicas });
+        const holders = [...(byId.get(update.id)?.replicas ?? []), name];
+        byId.set(update.id, { ...update, replicas: holders });
       }
       from = page.next;
     }
   }
-  if (unreachable.length === members.length)
+  if (unreachable.length === replicas.length)
     throw new HearsayError('UNAVAILABLE', 'no replica can be reached; see hearsay status');
   const updates = [...byId.values()].sort((one, other) => one.timeMs - other.timeMs);
   return { updates, unreachable };

@@ -2,6 +2,7 @@
 
 import { ERROR_CODES, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
+import type { PeerLag } from '../../base/peer-lag.js';
 import { isAtBranch, isOwnBranch, ownBranchOf } from '../../frontend/branch.js';
 import { primaryOf } from '../../frontend/on-forced.js';
 import type { FrontendState } from '../../frontend/state.js';
@@ -27,6 +28,7 @@ import type {
 } from '../../wire/messages.js';
 import type { ProcessVersions } from '../shared/signatures/signature.js';
 import { refusalOf } from './admission.js';
+import { type BranchReporter, mergeBranches } from './branch-status.js';
 
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
 const HASH_MS = 5000;
@@ -247,40 +249,53 @@ export interface ClusterKnown {
 type Report = Readonly<Record<string, unknown>>;
 
 function assemble(
-  { cluster: { known }, state, zone = null, versionsOf, watchdog }: OperatorRequestsInit,
+  { cluster: { known }, state, zone = null, versionsOf, watchdog, scheduler }: OperatorRequestsInit,
   reports: ReadonlyMap<Name, Report>,
 ): unknown {
   const limitsOff = watchdog?.whyOff ?? null;
   const [branch] = ownBranchOf(state);
   const merged = mergeAll([...reports.values()].map(({ replicaTS }) => replicaTS));
+  const reporters = known.members.map(
+    ({ name }): BranchReporter => ({ ...reports.get(name), name }),
+  );
+  const branches = mergeBranches(reporters, scheduler.wallMs());
+  const shownOf = (name: Name, report: Report): Report => {
+    const { frontendZones: _, frontendVersions: __, ...shown } = report;
+    return {
+      epoch: null,
+      waitsFor: null,
+      failedUpdates: null,
+      history: null,
+      ...shown,
+      ...seenOf(name),
+      // Clients take a member without `serviceVersion` for a release that cannot be rebuilt.
+      ...('serviceVersion' in report ? versionsOf(name) : null),
+      lagRecords: lagOf(report['replicaTS'], merged),
+    };
+  };
+  const seenOf = (name: Name): Report => {
+    const replica = state.replicas.get(name);
+    return { zone: replica?.zone ?? null, roundTripMs: replica?.roundTripMs ?? null };
+  };
+  const own = branch && reports.get(branch);
   return {
     clusterId: known.clusterId,
     epoch: known.epoch,
     view: latestView([...reports.values()]),
-    ...(branch !== undefined && { branch: reports.get(branch) ?? null }),
+    ...(branch !== undefined && { branch: own ? shownOf(branch, own) : null }),
+    ...(branches.length > 0 && { branches }),
     members: known.members
       .toSorted((one, other) => compareNames(one.name, other.name))
       .map(({ name, address }) => {
         const report = reports.get(name);
-        const replica = state.replicas.get(name);
-        const seen = {
-          zone: replica?.zone ?? null,
-          roundTripMs: replica?.roundTripMs ?? null,
-          // Clients take a member without `serviceVersion` for a release that cannot be rebuilt.
-          ...(report === undefined || 'serviceVersion' in report ? versionsOf(name) : null),
-        };
-        if (report === undefined)
-          return { ...unreachable(name, address), ...seen, roundTripMs: null };
-        const { frontendZones: _, frontendVersions: __, ...shown } = report;
-        const lagRecords = lagOf(report['replicaTS'], merged);
+        if (report !== undefined) return shownOf(name, report);
+        const seen = { ...seenOf(name), ...versionsOf(name), roundTripMs: null };
+        // A member that has just died keeps its connections for a while, also the one to this front end.
+        const connectedTo = state.replicas.get(name)?.link == null ? peersOf(name, reports) : [];
         return {
-          epoch: null,
-          waitsFor: null,
-          failedUpdates: null,
-          history: null,
-          ...shown,
+          ...unreachable(name, address),
           ...seen,
-          lagRecords,
+          ...(connectedTo.length > 0 && { connectedTo }),
         };
       }),
     frontends: known.frontends.map((frontend) => ({
@@ -290,6 +305,16 @@ function assemble(
         : reportedOf(frontend.name, reports)),
     })),
   };
+}
+
+/** Returns the replicas that report a connection to a member. */
+function peersOf(member: Name, reports: ReadonlyMap<Name, Report>): Name[] {
+  const isConnected = ({ name, absentSinceMs }: PeerLag): boolean =>
+    name === member && absentSinceMs === null;
+  return [...reports]
+    .filter(([, { peerLags }]) => Array.isArray(peerLags) && peerLags.some(isConnected))
+    .map(([name]) => name)
+    .toSorted(compareNames);
 }
 
 /** Front ends do not connect to each other, so the replicas report their zones and versions. */

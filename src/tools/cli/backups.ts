@@ -12,6 +12,7 @@ import type { BackupClient, MemberStatus, PlainTimestamp } from '../../client/ap
 import { cursorOfSnapshot } from '../../wire/history/cursor.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
+import { replicasOf } from '../../client/member-notes.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import { SnapshotDownload } from '../../server/replica/life/snapshot-download.js';
@@ -65,9 +66,9 @@ export async function takeBackup(
   for (;;) {
     const attempt = await beginAttempt(client, scheduler);
     attempts.push(attempt);
-    const { members } = await client.status();
-    for (const name of members.flatMap((member) => member.awaited ?? [])) awaited.add(name);
-    const donor = donorOf(members, attempt.timestamp);
+    const replicas = replicasOf(await client.status());
+    for (const name of replicas.flatMap((replica) => replica.awaited ?? [])) awaited.add(name);
+    const donor = donorOf(replicas, attempt.timestamp);
     const { cluster } = client;
     let trouble = new HearsayError('UNAVAILABLE', 'no replica holds all that was acknowledged');
     try {
@@ -117,14 +118,14 @@ const covers = (held: PlainTimestamp, wanted: PlainTimestamp): boolean =>
 
 /**
  * Chooses a replica that covers `timestamp`. Avoids the primary, because a snapshot stalls its replica
- * briefly.
+ * briefly. Prefers a branch, whose snapshot crosses no link.
  */
 export function donorOf(
   members: readonly MemberStatus[],
   timestamp: PlainTimestamp,
 ): string | null {
   const cost = ({ role, status }: MemberStatus): number =>
-    (status.value === 'ACTIVE' ? 0 : 2) + (role === 'primary' ? 1 : 0);
+    (status.value === 'ACTIVE' ? 0 : 2) + (role === 'primary' ? 1 : role === 'branch' ? -1 : 0);
   const [best] = members
     .filter(({ valueTS }) => valueTS !== null && covers(valueTS, timestamp))
     .toSorted((one, other) => cost(one) - cost(other));

@@ -10,14 +10,16 @@ import { changeMembers, CLUSTER } from '../cli/reach.js';
 import type { Surroundings } from '../cli/surroundings.js';
 
 export const retireCommand = command({
-  about: 'removes a running or dead replica from the cluster for good',
+  about: 'removes a running or dead replica or branch from the cluster for good',
   notes: [
     'A running replica hands over its updates, renames its data folder to NAME.retired-DATE and exits.',
     'The cluster awaits the updates of an unreachable replica, until you give --force.',
+    'Retiring a branch needs an answer from every voting member, unless you give --force.',
+    'A branch that was away hands in its updates and rejoins if it returns. To lock it out, also rotate the keys.',
     'Exit status: 0 retired, 2 no such replica, 3 outcome unknown (safe to retry).',
   ],
   options: {
-    name: argument('NAME', 'the name of the replica to retire', processName).required(),
+    name: argument('NAME', 'the name of the replica or branch to retire', processName).required(),
     force: toggle('--force', 'give up the updates that only unreachable replicas hold'),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
@@ -34,11 +36,14 @@ export const retireCommand = command({
         }
       }
       const change = await client.retire(name, { force });
-      const isSilent = before.members.some((each) => each.name === name && each.id === null);
+      const isSilent =
+        before.members.some((each) => each.name === name && each.id === null) ||
+        before.branches?.some((each) => each.name === name && each.absentSinceMs !== null);
       const { members } = isSilent ? await client.status().catch(() => before) : before;
       if (!force && members.some(({ awaited }) => awaited?.includes(name)))
         surroundings.stderr.write(`${awaitedNote(name)}\n`);
-      return change;
+      const isBranch = before.branches?.some((each) => each.name === name) === true;
+      return isBranch ? { ...change, message: `the branch ${name} is retired` } : change;
     });
   },
 });

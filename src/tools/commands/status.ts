@@ -1,6 +1,6 @@
 import { printableJson } from '../../base/printable.js';
 import { statusTable } from '../lines/status-table.js';
-import { argument, usageError } from '../../platform/flags/options.js';
+import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { either, processName, valueType } from '../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { CLUSTER, printAnswer } from '../cli/reach.js';
@@ -18,10 +18,12 @@ export const statusCommand = command({
   notes: [
     'The STATE column is a hash of the whole state of each replica. It shows "-" while a replica is ' +
       'still hashing a large state: run the command again.',
+    'Branches get one summary, and a row only if they need attention. A closed branch is no fault.',
   ],
   options: {
     name: argument('NAME', 'the replica to change', processName),
     value: argument(CHOICES.join('|'), 'the new status', statusInAnyCase),
+    branches: toggle('--branches', 'list every branch'),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
   },
@@ -31,10 +33,10 @@ export const statusCommand = command({
     throw usageError(`the new status of ${name} is missing: ${CHOICES.join('|')}`);
   },
 
-  run: ({ name, value, cluster, json }, surroundings) =>
+  run: ({ name, value, branches, cluster, json }, surroundings) =>
     printAnswer({ cluster, json }, surroundings, async (client) => {
       if (name !== undefined && value !== undefined) await client.setStatus(name, value);
       const status = await client.status({ hash: true });
-      return json ? printableJson(status) : statusTable(client.service, status);
+      return json ? printableJson(status) : statusTable(client.service, status, branches);
     }),
 });

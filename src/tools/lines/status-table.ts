@@ -3,19 +3,30 @@
 import { describeBytes } from '../../base/bytes.js';
 import { NEAR_MS } from '../../base/distance.js';
 import { compareNames } from '../../base/ids.js';
+import type { BranchStatus } from '../../base/peer-lag.js';
 import type {
   ClusterStatus,
   MemberStatus,
   PlainTimestamp,
   ProcessVersions,
 } from '../../client/api.js';
-import { lagNotes } from '../../client/lag-notes.js';
+import {
+  branchesOfConcern,
+  branchRemedies,
+  branchSummary,
+  concernsOf,
+  isUnlinked,
+  ownBranchNotes,
+} from '../../client/branch-notes.js';
+import { lagNotes, timeOf } from '../../client/lag-notes.js';
 import {
   absenceNotes,
   clockWarnings,
+  connectionNotes,
   DIVERGENCE_REMEDY,
   divergences,
   majorityNotes,
+  replicasOf,
   roleOf,
   statusOf,
 } from '../../client/member-notes.js';
@@ -25,14 +36,24 @@ import { printable } from '../../base/printable.js';
 /** Digits of a state hash that tell equal states from different ones on a screen. */
 const HASH_SHOWN = 8;
 
-/** One line for the cluster, and one for each process. */
-export function statusTable(service: string, status: ClusterStatus): string {
-  const { clusterId, epoch, view, members, frontends } = status;
+/** The most branches that get a row, unless the user asks for all. */
+const BRANCH_ROWS = 10;
+
+/** One line for the cluster, one for each process, and a summary of the branches. */
+export function statusTable(service: string, status: ClusterStatus, listsBranches = false): string {
+  const { clusterId, epoch, view, members, frontends, branches = [] } = status;
+  const replicas = replicasOf(status);
+  // A branch without a link gets no list of the branches.
+  const isBranch: IsBranch = (name) =>
+    isUnlinked(status)
+      ? !name.startsWith('!') && !members.some((member) => member.name === name)
+      : branches.some((each) => each.name === name);
   const [primaryName = ''] = view?.owner.split('.') ?? [];
-  const primary = view === null ? ', no primary' : `, view ${view.n} led by ${primaryName}`;
+  const leaderless = isUnlinked(status) ? ', no link' : ', no primary';
+  const primary = view === null ? leaderless : `, view ${view.n} led by ${primaryName}`;
   const rows = [
     ['NAME', 'ROLE', 'STATUS', 'PID', 'ADDRESS', 'RECORDS', 'LAG', 'COUNTED', 'STATE', 'APPLIED'],
-    ...members.map(memberRow),
+    ...replicas.map((replica) => memberRow(replica, isBranch)),
     ...frontends.map(({ name, pid, address }) => [name, 'front end', '', orDash(pid), address]),
   ];
   const lines = [
@@ -41,15 +62,18 @@ export function statusTable(service: string, status: ClusterStatus): string {
     ...aligned(rows),
     ...siteLines(status),
     ...versionLines(status),
-    ...lagLines(members),
-    ...waits(members),
-    ...majorityNotes(members),
-    ...failures(members),
-    ...diskWarnings(members),
-    ...limitWarnings(status),
-    ...mathLines(members),
-    ...absenceNotes(members),
-    ...clockWarnings(members),
+    ...branchLines(branches, listsBranches),
+    ...paragraph(ownBranchNotes(status)),
+    ...paragraph(lagNotes(members)),
+    ...waits(replicas),
+    ...paragraph(connectionNotes(status)),
+    ...majorityNotes(status),
+    ...failures(replicas),
+    ...diskWarnings(replicas),
+    ...limitWarnings([...replicas, ...frontends]),
+    ...mathLines(replicas),
+    ...absenceNotes(replicas, branches),
+    ...clockWarnings(replicas),
     ...divergenceLines(members),
   ];
   return lines.map((line) => printable(line)).join('\n');
@@ -79,9 +103,11 @@ function siteLines({ members, frontends }: ClusterStatus): string[] {
 }
 
 /** Lists the processes by the versions that they run. An upgrade is complete when one line of each kind remains. */
-function versionLines({ members, frontends }: ClusterStatus): string[] {
+function versionLines(status: ClusterStatus): string[] {
+  const { members, frontends } = status;
   const processes = [...members, ...frontends];
-  if (processes.every(({ serviceVersion }) => serviceVersion === undefined)) return [];
+  if (isUnlinked(status) || processes.every(({ serviceVersion }) => serviceVersion === undefined))
+    return [];
   // Scripts find a process by its name, so names are repeated only while they matter.
   const linesOf = (describe: (process: ProcessVersions) => string, all: string): string[] => {
     const groups = new Map<string, string[]>();
@@ -110,9 +136,42 @@ function describeService({ serviceVersion, serviceDigest, protocol }: ProcessVer
   return `service version ${serviceVersion} (${code}), protocol ${protocol ?? '-'}`;
 }
 
-function lagLines(members: readonly MemberStatus[]): string[] {
-  const lines = lagNotes(members);
-  return lines.length === 0 ? [] : ['', ...lines];
+const paragraph = (lines: readonly string[]): string[] =>
+  lines.length === 0 ? [] : ['', ...lines];
+
+/** Summarizes the branches, and lists those that need attention, or all of them. */
+function branchLines(branches: readonly BranchStatus[], listsAll: boolean): string[] {
+  if (branches.length === 0) return [];
+  const listed = listsAll ? branches : branchesOfConcern(branches).slice(0, BRANCH_ROWS);
+  const rows = listed.map((branch) => [
+    branch.name,
+    branch.absentSinceMs === null ? 'connected' : `away since ${timeOf(branch.absentSinceMs)}`,
+    branch.relay ?? '-',
+    String(branch.records),
+    orDash(branch.serviceVersion),
+    concernsOf(branch),
+  ]);
+  const hint = listed.length < branches.length ? '; "hearsay status --branches" lists all' : '';
+  return [
+    '',
+    `${branchSummary(branches)}${hint}`,
+    ...branchVersionLines(branches),
+    ...(rows.length === 0
+      ? []
+      : aligned([['BRANCH', 'LINK', 'RELAY', 'LAG', 'VERSION', 'NOTE'], ...rows])),
+    ...branchRemedies(branches),
+  ];
+}
+
+/** Counts the branches by the version of the service that they ran last. */
+function branchVersionLines(branches: readonly BranchStatus[]): string[] {
+  const versions = branches.flatMap(({ serviceVersion }) => serviceVersion ?? []);
+  const counts = [...new Set(versions)]
+    .toSorted((one, other) => one - other)
+    .map(
+      (version) => `${versions.filter((each) => each === version).length} with version ${version}`,
+    );
+  return counts.length === 0 ? [] : [`the service at the branches: ${counts.join(', ')}`];
 }
 
 function failures(members: readonly MemberStatus[]): string[] {
@@ -137,8 +196,8 @@ function diskWarnings(members: readonly MemberStatus[]): string[] {
   return lines.length === 0 ? [] : ['', ...lines, 'delete data, free space or enlarge the disk'];
 }
 
-function limitWarnings({ members, frontends }: ClusterStatus): string[] {
-  const lines = [...members, ...frontends].flatMap(({ name, limitsOff = null }) =>
+function limitWarnings(processes: readonly Pick<MemberStatus, 'name' | 'limitsOff'>[]): string[] {
+  const lines = processes.flatMap(({ name, limitsOff = null }) =>
     limitsOff === null ? [] : [`LIMITS OFF: ${name} cannot stop service code: ${limitsOff}`],
   );
   return lines.length === 0 ? [] : ['', ...lines];
@@ -151,7 +210,9 @@ function mathLines(members: readonly MemberStatus[]): string[] {
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
-function memberRow(member: MemberStatus): string[] {
+type IsBranch = (name: string) => boolean;
+
+function memberRow(member: MemberStatus, isBranch: IsBranch): string[] {
   const { name, status, pid, address, logRecords, lagRecords, counted, stateHash, valueTS } =
     member;
   return [
@@ -159,12 +220,13 @@ function memberRow(member: MemberStatus): string[] {
     roleOf(member),
     status.source === 'auto' ? statusOf(member) : `${status.value} (${status.source})`,
     orDash(pid),
-    address,
+    // No process dials a branch.
+    member.role === 'branch' ? '-' : address,
     orDash(logRecords),
     orDash(lagRecords),
     counted === null ? '-' : counted ? 'yes' : 'no',
     stateHash?.slice(0, HASH_SHOWN) ?? '-',
-    valueTS === null ? '-' : shortTimestamp(valueTS),
+    valueTS === null ? '-' : shortTimestamp(valueTS, isBranch),
   ];
 }
 
@@ -184,11 +246,12 @@ function waits(members: readonly MemberStatus[]): string[] {
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
-/** Counts by member, over all its starts: how many records of each are applied. */
-function shortTimestamp(timestamp: PlainTimestamp): string {
+/** Counts the applied records of each member, over all its starts. All branches share one count. */
+function shortTimestamp(timestamp: PlainTimestamp, isBranch: IsBranch): string {
   const counts = new Map<string, number>();
   for (const [origin, count] of Object.entries(timestamp)) {
-    const [name = origin] = origin.split('.');
+    const [replica = origin] = origin.split('.');
+    const name = isBranch(replica) ? 'branches' : replica;
     counts.set(name, (counts.get(name) ?? 0) + count);
   }
   const entries = [...counts].sort(([one], [other]) => compareNames(one, other));

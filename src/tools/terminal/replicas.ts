@@ -4,8 +4,9 @@
  */
 
 import type { ClusterStatus, MemberStatus } from '../../client/api.js';
+import { branchSummary, isUnlinked, ownBranchNotes } from '../../client/branch-notes.js';
 import { lagNotes } from '../../client/lag-notes.js';
-import { clockWarnings, roleOf, statusOf } from '../../client/member-notes.js';
+import { clockWarnings, connectionNotes, roleOf, statusOf } from '../../client/member-notes.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
 import { only, type Step } from './request.js';
 import { around, clamp, type Move, scrolled } from './scroll.js';
@@ -120,7 +121,14 @@ const HEADING: Line = [
 ];
 
 /** Draws cluster, epoch and primary, and what blocks a membership change. */
-function headLines({ clusterId, epoch, view, members }: ClusterStatus, columns: number): Line[] {
+function headLines(status: ClusterStatus, columns: number): Line[] {
+  const { clusterId, epoch, view, members, branches } = status;
+  const warnings = [
+    ...ownBranchNotes(status),
+    ...lagNotes(members),
+    ...connectionNotes(status),
+    ...clockWarnings(members),
+  ];
   const [primary = ''] = view?.owner.split('.') ?? [];
   const waits = new Set(members.flatMap(({ waitsFor }) => (waitsFor === null ? [] : [waitsFor])));
   return [
@@ -130,12 +138,11 @@ function headLines({ clusterId, epoch, view, members }: ClusterStatus, columns: 
       span('   epoch ', 'faint'),
       span(String(epoch), 'strong'),
       ...(view === null
-        ? [span('   no primary', 'warning')]
+        ? [span(isUnlinked(status) ? '   no link' : '   no primary', 'warning')]
         : [span('   view ', 'faint'), span(`${view.n}`), span(' led by ', 'faint'), span(primary)]),
     ],
-    ...[...lagNotes(members), ...clockWarnings(members)].flatMap((warning) =>
-      wrap(warning, columns, 'warning'),
-    ),
+    ...(branches === undefined ? [] : wrap(branchSummary(branches), columns, 'plain')),
+    ...warnings.flatMap((warning) => wrap(warning, columns, 'warning')),
     ...[...waits].flatMap((words) => wrap(`waits for ${words}`, columns, 'warning')),
     [],
   ];

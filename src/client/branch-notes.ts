@@ -1,0 +1,100 @@
+/** Describes the branches for `status`, the terminal and the page. A branch that is away for a few days is normal. */
+
+import type { BranchStatus } from '../base/peer-lag.js';
+import { span } from '../base/phrases.js';
+import type { ClusterStatus } from './api.js';
+import { describeLag } from './lag-notes.js';
+
+/** Longer than a weekend with holidays. The alert HearsayBranchAway has the same limit. */
+const LONG_ABSENCE_MS = 7 * 86_400_000;
+
+interface Concern {
+  /** Returns null if the concern does not apply to the branch. */
+  readonly describe: (branch: BranchStatus) => string | null;
+  readonly remedy: string | null;
+}
+
+/** The most urgent concern comes first. */
+const CONCERNS: readonly Concern[] = [
+  {
+    describe: ({ differs }) => (differs ? 'has another state after the same updates' : null),
+    remedy:
+      'if the state of a branch differs, fix the service, let the branch send its updates, and start it with an empty directory and --replace',
+  },
+  {
+    describe: ({ isOutdated }) => (isOutdated ? 'is outdated' : null),
+    remedy: 'upgrade an outdated branch: it sends its updates, but receives none',
+  },
+  {
+    describe: ({ absentMs }) =>
+      absentMs >= LONG_ABSENCE_MS ? `is away for ${span(absentMs)}` : null,
+    remedy:
+      'the members keep all updates that an absent branch lacks; if the branch will not return, run: hearsay retire NAME',
+  },
+  {
+    describe: ({ unreached }) =>
+      unreached.length === 0 ? null : `does not reach ${unreached.join(', ')}`,
+    remedy: 'a branch dials every voting member: add the missing addresses to its --join',
+  },
+  {
+    describe: (branch) => (branch.catchUp === null ? null : `is ${describeLag(branch)}`),
+    remedy: null,
+  },
+];
+
+/** Describes what needs an operator's attention at a branch; empty if nothing does. */
+export const concernsOf = (branch: BranchStatus): string =>
+  CONCERNS.flatMap(({ describe }) => describe(branch) ?? []).join('; ');
+
+/** Returns the branches that need attention, the most urgent first. */
+export const branchesOfConcern = (branches: readonly BranchStatus[]): BranchStatus[] => [
+  ...new Set(
+    CONCERNS.flatMap(({ describe }) => branches.filter((each) => describe(each) !== null)),
+  ),
+];
+
+export const branchRemedies = (branches: readonly BranchStatus[]): string[] =>
+  CONCERNS.flatMap(({ describe, remedy }) =>
+    remedy !== null && branches.some((each) => describe(each) !== null) ? [remedy] : [],
+  );
+
+/** Counts the branches, as in `50 branches: 38 connected, 12 away, 1 needs attention`. */
+export function branchSummary(branches: readonly BranchStatus[]): string {
+  const away = branches.filter(({ absentSinceMs }) => absentSinceMs !== null).length;
+  const concerns = branchesOfConcern(branches).length;
+  const counts = [
+    `${branches.length - away} connected`,
+    `${away} away`,
+    ...(concerns === 0 ? [] : [`${concerns} need${concerns === 1 ? 's' : ''} attention`]),
+  ];
+  return `${branches.length} branch${branches.length === 1 ? '' : 'es'}: ${counts.join(', ')}`;
+}
+
+/** Whether the status comes from a branch that no voting member answers. */
+export const isUnlinked = ({ branch, members }: ClusterStatus): boolean =>
+  branch !== undefined && members.every(({ status }) => status.value === 'UNREACHABLE');
+
+/** Describes the link of the branch whose front end has answered. */
+export function ownBranchNotes(status: ClusterStatus): string[] {
+  const { branch, members } = status;
+  if (branch == null) return [];
+  const { name, outdated = null, peerLags = [] } = branch;
+  const upgrade =
+    outdated === null ? [] : [`${name} receives no updates until it is upgraded: ${outdated}`];
+  if (isUnlinked(status)) {
+    const unsent = peerLags.length === 0 ? 0 : Math.min(...peerLags.map(({ records }) => records));
+    return [
+      `${name} is a branch without a link: no voting member answers`,
+      `${name} serves causal updates and reads alone; forced updates and fresh reads need the link`,
+      ...(unsent === 0 ? [] : [`records that ${name} sends when the link returns: ${unsent}`]),
+      ...upgrade,
+    ];
+  }
+  const silent = members.filter((member) => member.status.value === 'UNREACHABLE');
+  if (silent.length === 0) return upgrade;
+  const names = silent.map((member) => member.name).join(', ');
+  return [
+    `the branch ${name} does not reach ${names}; check its link, and run "hearsay status" at a voting member`,
+    ...upgrade,
+  ];
+}
