@@ -395,3 +395,21 @@ export const serviceSettings = (service: Service): Option<Readonly<Record<string
     settingsOf(service, settings, settingFlag);
     return settings;
   });
+
+/** The flags that only `hearsay serve` has. */
+export const SERVE_FLAGS = {
+  clientListen: flag(
+    '--client-listen HOST:PORT',
+    'address to bind for clients',
+    address,
+  ).required(),
+  clientAdvertise: flag(
+    '--client-advertise HOST:PORT',
+    'address that clients dial, if it differs from --client-listen',
+    address,
+  ).default(null),
+  branch: toggle(
+    '--branch',
+    'only dial out, and have no vote: for a site behind NAT, or one that is often off',
+  ),
+};

@@ -1,6 +1,6 @@
 /** What whoever started a process does to it while it runs, so that people can see what comes of it. */
 
-import type { ControlAction } from '../../wire/messages.js';
+import type { ControlAction, TraceEvent } from '../../wire/messages.js';
 
 export interface Disturbance {
   /** `off`: a replica sends no gossip, and the others fetch what they need. */
@@ -18,3 +18,9 @@ export type FollowDisturbance = (listener: (disturbance: Disturbance) => void) =
 
 /** Asks the launcher to inject or undo a fault. Resolves with the faults that are in effect. */
 export type ControlProcess = (name: string, action: ControlAction) => Promise<unknown>;
+
+/** Carries the events of branches through the launcher to the other front ends. A branch's own link carries none. */
+export interface BranchEventChannel {
+  send(event: TraceEvent): void;
+  follow(listener: (event: TraceEvent) => void): void;
+}

@@ -17,7 +17,7 @@ import { CoreLoop } from '../../platform/runtime/core-loop.js';
 import { type LinkId, Links } from '../../platform/runtime/links.js';
 import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
-import type { FrontendHello, Hello, MemberAddress } from '../../wire/messages.js';
+import type { FrontendHello, Hello, MemberAddress, TraceEvent } from '../../wire/messages.js';
 import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
 import { Pacer } from '../shared/pacing/pacer.js';
 import { figuresOf, type FrontendFigures } from './metrics.js';
@@ -135,6 +135,11 @@ export class FrontendDriver {
   /** Figures for /metrics. */
   get figures(): FrontendFigures {
     return figuresOf(this.#state, this.#links);
+  }
+
+  /** Shows an event of another process to the clients that follow the event log. */
+  passEvent(event: TraceEvent): void {
+    this.#parts.eventLog.pass(event);
   }
 
   /** Listens, and begins to look for replicas. Rejects with FatalError when the address cannot be bound. */

@@ -25,6 +25,7 @@ import { openDiscovery, SeedList } from '../../platform/discovery/open.js';
 import { dnsNameIn } from '../../platform/discovery/place.js';
 import type { DiscoveryComponents } from '../../platform/discovery/polling.js';
 import { formatTraceJson } from '../../platform/observe/json.js';
+import { toTraceEvent } from '../../platform/observe/trace.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
@@ -67,7 +68,7 @@ export async function openAdapters(
   const scheduler = new RealScheduler(options.clockOffsetMs);
   const random = new SystemRandom();
   const sinks = await openSinks(options);
-  const { sink } = sinks;
+  const sink = sharingBranchEvents(sinks.sink, options);
   const service = withLoggedLeftovers(options.service, sink);
   const network = openNetwork(options, scheduler, sink, role === 'replica');
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
@@ -145,9 +146,9 @@ function openNetwork(
 /** A branch that joins by `wss://` never dials a member without TLS, whatever address that member advertises. */
 function withTlsOfSeeds(
   inner: Transport,
-  { branch, join: seeds }: ReplicaOptions | FrontendOptions,
+  { branch, seedsUseTls }: ReplicaOptions | FrontendOptions,
 ): Transport {
-  if (branch !== true || !seeds.some((seed) => seed.startsWith('wss://'))) return inner;
+  if (branch !== true || seedsUseTls !== true) return inner;
   return {
     listen: (init) => inner.listen(init),
     dial: (address) => inner.dial(`wss://${withoutScheme(address)}`),
@@ -164,6 +165,19 @@ function disturbable(
   const transport = new DisturbedTransport({ inner, scheduler });
   followDisturbance((disturbance) => transport.disturb(disturbance));
   return transport;
+}
+
+/** Also sends the events of a branch to its launcher, if it has one. */
+function sharingBranchEvents(
+  sink: EventSink,
+  { name, branch, branchEvents }: ReplicaOptions | FrontendOptions,
+): EventSink {
+  if (branch !== true || branchEvents === undefined) return sink;
+  const trace: EventSink['trace'] = (noted, atMs) => {
+    sink.trace(noted, atMs);
+    branchEvents.send(toTraceEvent(noted, nameOf(name), atMs));
+  };
+  return { ...sink, trace };
 }
 
 interface Sinks {

@@ -101,6 +101,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
         (await answers(path)) ?? (page ? pageFile(path, options.pageUser) : null),
     },
   );
+  options.branchEvents?.follow((event) => driver.passEvent(event));
   const api = new Api({
     ...components,
     service,

@@ -1,7 +1,11 @@
 /** What `runReplica` and `runFrontend` take and return. */
 
 import type { Claims } from '../../base/claims.js';
-import type { ControlProcess, FollowDisturbance } from '../../platform/ports/disturbance.js';
+import type {
+  BranchEventChannel,
+  ControlProcess,
+  FollowDisturbance,
+} from '../../platform/ports/disturbance.js';
 import type { Transport } from '../../platform/ports/transport.js';
 import type { Service } from '../../engine/contract/define.js';
 import type { Address, FrontendFlags, ReplicaFlags } from '../flags.js';
@@ -15,8 +19,11 @@ interface ProcessOptions {
   readonly printsFaults?: boolean;
   /** Subscribes to the network faults that a launcher injects. */
   readonly followDisturbance?: FollowDisturbance;
+  readonly branchEvents?: BranchEventChannel;
   /** The process is a branch, under `hearsay serve --branch`. @default false */
   readonly branch?: boolean;
+  /** `--join` or `--discover` names a `wss://` address. @default false */
+  readonly seedsUseTls?: boolean;
   /** Adds the route between the two servers of `hearsay serve`. */
   readonly wrapTransport?: (transport: Transport) => Transport;
 }

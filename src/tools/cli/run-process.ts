@@ -82,9 +82,13 @@ async function serve(
 /** Connects a process to its launcher. A process without a launcher reports its progress on stderr. */
 export function launcherOptions({
   launcher,
-}: Surroundings): Pick<FrontendOptions, 'speaks' | 'control' | 'followDisturbance'> {
+}: Surroundings): Pick<
+  FrontendOptions,
+  'speaks' | 'control' | 'followDisturbance' | 'branchEvents'
+> {
   if (launcher === null) return { speaks: true };
-  return { control: launcher.control, followDisturbance: launcher.followDisturbance };
+  const { control, followDisturbance, branchEvents } = launcher;
+  return { control, followDisturbance, branchEvents };
 }
 
 /** If the process has key or certificate files, SIGHUP reloads them. It ends the process only if the terminal closed. */

@@ -8,8 +8,8 @@ import type { Readable } from 'node:stream';
 import type { Disturbed } from '../../client/api.js';
 import { writeWords } from '../../platform/flags/options.js';
 import type { Disturbance } from '../../platform/ports/disturbance.js';
-import { FRONTEND_FLAGS, REPLICA_FLAGS, settingFlag } from '../../server/flags.js';
-import type { ControlAction } from '../../wire/messages.js';
+import { FRONTEND_FLAGS, REPLICA_FLAGS, SERVE_FLAGS, settingFlag } from '../../server/flags.js';
+import type { ControlAction, TraceEvent } from '../../wire/messages.js';
 import { PROGRAM } from '../cli/package.js';
 import { yieldingTo } from '../cli/setting-conflicts.js';
 import type { Obstacle, ProcessSpec } from './runner.js';
@@ -30,6 +30,7 @@ export type ChildMessage =
   | { readonly kind: 'removed' }
   /** Answers `ask-position` with a digest of the executed updates, or null if the replica has more to execute. */
   | { readonly kind: 'position'; readonly position: string | null }
+  | BranchEvents
   /** A user asks to inject or undo a fault. The reply repeats `id`. */
   | {
       readonly kind: 'control';
@@ -42,9 +43,16 @@ export type ChildMessage =
 export type LauncherMessage =
   | ControlReply
   | DisturbanceMessage
+  | BranchEvents
   | { readonly kind: 'ask-position' }
   /** Gives a standby its command line. */
   | { readonly kind: 'begin'; readonly words: readonly string[] };
+
+/** Events of a branch. The launcher passes them to the front ends, so the page shows both sides of a cut link. */
+export interface BranchEvents {
+  readonly kind: 'events';
+  readonly events: readonly TraceEvent[];
+}
 
 /** The faults in effect. `trouble` is the reason if the request was refused. */
 export interface ControlReply {
@@ -103,11 +111,20 @@ export function commandLineOf(spec: ProcessSpec): string[] {
     const ownsAll = flags.members === undefined;
     return ['replica', ...writeWords(REPLICA_FLAGS, { ...flags, ownsAll })];
   }
+  const settingWords = Object.entries(settings).map(
+    ([name, value]) => `${settingFlag(name)}=${value}`,
+  );
+  if (spec.role === 'branch') {
+    const table = yieldingTo(settings, { ...SERVE_FLAGS, ...REPLICA_FLAGS, ...FRONTEND_FLAGS });
+    const { listen: _, ...shared } = flags;
+    const values = { ...shared, branch: true, clientListen: spec.address };
+    return ['serve', ...writeWords(table, values), ...settingWords];
+  }
   const logDirectory = data === null ? null : join(data, 'log');
   return [
     'frontend',
     ...writeWords(yieldingTo(settings, FRONTEND_FLAGS), { logDirectory, ...flags }),
-    ...Object.entries(settings).map(([name, value]) => `${settingFlag(name)}=${value}`),
+    ...settingWords,
   ];
 }
 

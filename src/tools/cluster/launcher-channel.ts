@@ -2,17 +2,27 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Disturbed } from '../../client/api.js';
-import type { Disturbance, FollowDisturbance } from '../../platform/ports/disturbance.js';
+import type {
+  BranchEventChannel,
+  Disturbance,
+  FollowDisturbance,
+} from '../../platform/ports/disturbance.js';
 import { Questions } from '../../platform/runtime/questions.js';
-import type { ControlAction } from '../../wire/messages.js';
+import type { ControlAction, TraceEvent } from '../../wire/messages.js';
 import type { ChildMessage, ControlReply, LauncherMessage } from './child-process.js';
 
 export type IpcChannel = Pick<NodeJS.Process, 'connected' | 'on' | 'send'>;
+
+/** A branch sends its events in batches, and drops the events that exceed a batch. */
+const EVENTS_MS = 50;
+const EVENTS_MAX = 500;
 
 export class LauncherChannel {
   readonly #process: IpcChannel;
   readonly #questions = new Questions<ControlReply>();
   readonly #followers: ((disturbance: Disturbance) => void)[] = [];
+  readonly #unsentEvents: TraceEvent[] = [];
+  #onEvent: (event: TraceEvent) => void = () => {};
   #disturbance: Disturbance | null = null;
   #onBegin: (words: readonly string[]) => void = () => {};
   /** Resolves with the command line of a standby. */
@@ -51,6 +61,20 @@ export class LauncherChannel {
     });
   };
 
+  readonly branchEvents: BranchEventChannel = {
+    send: (event) => {
+      const unsent = this.#unsentEvents;
+      if (unsent.length >= EVENTS_MAX || unsent.push(event) > 1) return;
+      setTimeout(
+        () => void this.tell({ kind: 'events', events: unsent.splice(0) }),
+        EVENTS_MS,
+      ).unref();
+    },
+    follow: (listener) => {
+      this.#onEvent = listener;
+    },
+  };
+
   /**
    * Asks the launcher to inject or undo a fault. Rejects with HearsayError INVALID if the launcher
    * refuses.
@@ -66,6 +90,10 @@ export class LauncherChannel {
   #onMessage(message: LauncherMessage): void {
     if (message.kind === 'controlled') {
       this.#questions.end(message.id, message);
+      return;
+    }
+    if (message.kind === 'events') {
+      for (const event of message.events) this.#onEvent(event);
       return;
     }
     if (message.kind === 'begin') return this.#onBegin(message.words);

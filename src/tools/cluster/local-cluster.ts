@@ -30,6 +30,7 @@ const PAUSE_JITTER_MS = 400;
 export interface LocalClusterOptions extends ProcessFlags {
   readonly frontends: number;
   readonly regions?: number;
+  readonly branches?: number;
   readonly service: string;
   readonly data: string | null;
 }
@@ -51,6 +52,7 @@ export class LocalCluster<R extends Runner = Runner> {
   #founding: Founding | null = null;
   #replicas: readonly ProcessSpec[] = [];
   #frontends: readonly ProcessSpec[] = [];
+  #branches: readonly ProcessSpec[] = [];
   #isStopped = false;
   /** The ports that a restart keeps, by process name. */
   #ports: ReadonlyMap<string, number> = new Map();
@@ -71,7 +73,7 @@ export class LocalCluster<R extends Runner = Runner> {
   }
 
   get processes(): readonly ProcessSpec[] {
-    return [...this.#replicas, ...this.#frontends];
+    return [...this.#replicas, ...this.#frontends, ...this.#branches];
   }
 
   /** The URLs of the front ends. */
@@ -149,23 +151,29 @@ export class LocalCluster<R extends Runner = Runner> {
   async #attemptStart(): Promise<void> {
     const { replicas } = this.#plan;
     const { ports, firstPorts } = this.#components;
-    const [frontendPorts = [], replicaPorts = []] = await ports.find(HOST, [
-      { from: firstPorts.frontend, count: this.#options.frontends },
+    const { frontends, branches = 0 } = this.#options;
+    const [clientPorts = [], replicaPorts = []] = await ports.find(HOST, [
+      { from: firstPorts.frontend, count: frontends + branches },
       { from: firstPorts.replica, count: replicas.length },
     ]);
     if (this.#isStopped) throw new StartError('stopped before it started', 3, null);
     this.#replicas = replicas.map((name, index) =>
       this.#specOf('replica', name, replicaPorts[index] ?? 0),
     );
-    this.#frontends = frontendPorts.map((port, index) =>
-      this.#specOf('frontend', `fe-${index + 1}`, port),
-    );
+    this.#frontends = clientPorts
+      .slice(0, frontends)
+      .map((port, index) => this.#specOf('frontend', `fe-${index + 1}`, port));
+    this.#branches = clientPorts
+      .slice(frontends)
+      .map((port, index) => this.#specOf('branch', `br-${index + 1}`, port));
     this.#founding = this.#plan.founding();
     // No other process may start before the founding is on disk (rule C1).
     const founder = this.#replicas.find(({ name }) => this.#mustFound(name));
     if (founder !== undefined) await this.#runner.start([founder], true);
     if (this.#founding?.isDone === false) await this.#founding.finish();
-    await this.#runner.start(this.processes.filter((each) => each !== founder));
+    const office = [...this.#replicas, ...this.#frontends].filter((each) => each !== founder);
+    await this.#runner.start(office, branches > 0);
+    if (branches > 0) await this.#runner.start(this.#branches);
   }
 
   #mustFound(name: string): boolean {
@@ -175,7 +183,8 @@ export class LocalCluster<R extends Runner = Runner> {
   #specOf(role: ProcessSpec['role'], name: string, freePort: number): ProcessSpec {
     const address = `${HOST}:${this.#ports.get(name) ?? freePort}`;
     const { regions } = this.#options;
-    const region = regions === undefined ? {} : { zone: regionOf(name, regions) };
+    const region =
+      regions === undefined || role === 'branch' ? {} : { zone: regionOf(name, regions) };
     const flags = (): ProcessFlags => ({
       ...this.#options,
       ...region,

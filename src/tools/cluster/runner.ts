@@ -13,7 +13,8 @@ export interface ProcessFlags
 }
 
 export interface ProcessSpec {
-  readonly role: 'replica' | 'frontend';
+  /** A branch is a replica and a front end in one process, and has the address of that front end. */
+  readonly role: 'replica' | 'frontend' | 'branch';
   readonly name: string;
   /** `HOST:PORT`. It stays the same across restarts, because the peers know it. */
   readonly address: string;

@@ -7,6 +7,7 @@ import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import { Backoff } from '../../platform/runtime/retry.js';
 import type { ControlAction } from '../../wire/messages.js';
 import {
+  type BranchEvents,
   type CheckReadiness,
   type Child,
   type ChildMessage,
@@ -54,6 +55,7 @@ export interface SupervisedInit {
   readonly onGivenUp: (givenUp: GivenUp) => void;
   /** Handles a user's request for a fault, which the child forwards. */
   readonly onControl: (request: ControlRequest) => ControlReply;
+  readonly onEvents: (events: BranchEvents) => void;
   /** Returns the current network faults of this process. */
   readonly disturbance: () => DisturbanceMessage;
 }
@@ -133,6 +135,10 @@ export class SupervisedProcess {
 
   sendDisturbance(): void {
     this.#process?.tell(this.#init.disturbance());
+  }
+
+  sendEvents(events: BranchEvents): void {
+    this.#process?.tell(events);
   }
 
   /** Asks the child to exit and cancels restarts. Resolves once the child has exited. */
@@ -221,6 +227,9 @@ export class SupervisedProcess {
         break;
       case 'position':
         this.#onPosition(message.position);
+        break;
+      case 'events':
+        this.#init.onEvents(message);
         break;
       case 'control':
         this.#process?.tell(this.#init.onControl(message));

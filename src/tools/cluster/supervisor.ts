@@ -6,7 +6,7 @@
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { ControlAction } from '../../wire/messages.js';
-import type { ControlReply, DisturbanceMessage } from './child-process.js';
+import type { BranchEvents, ControlReply, DisturbanceMessage } from './child-process.js';
 import { type ProcessSpec, type Runner, StartError } from './runner.js';
 import {
   type ControlRequest,
@@ -215,7 +215,18 @@ export class ProcessSupervisor implements Runner {
     const onControl = (request: ControlRequest): ControlReply => this.#control(request);
     const disturbance = (): DisturbanceMessage =>
       this.#disturbances.of(supervised, this.#processes);
-    const init = { spec, restart: this.#restart, onReady, onGivenUp, onControl, disturbance };
+    const onEvents = (events: BranchEvents): void => {
+      for (const each of this.#processes) if (each.role === 'frontend') each.sendEvents(events);
+    };
+    const init = {
+      spec,
+      restart: this.#restart,
+      onReady,
+      onGivenUp,
+      onControl,
+      onEvents,
+      disturbance,
+    };
     const supervised = new SupervisedProcess(init, this.#components);
     return supervised;
   }
@@ -230,7 +241,11 @@ export class ProcessSupervisor implements Runner {
       each.zone === undefined ? [] : [[each.name, each.zone] as const],
     );
     const regions = zones.length === 0 ? {} : { regions: Object.fromEntries(zones) };
-    const disturbed = { held: Object.fromEntries(held), silent, cutOff, ...regions };
+    const addresses = this.#processes.flatMap((each) =>
+      each.role === 'branch' ? [[each.name, each.address] as const] : [],
+    );
+    const branches = addresses.length === 0 ? {} : { branches: Object.fromEntries(addresses) };
+    const disturbed = { held: Object.fromEntries(held), silent, cutOff, ...regions, ...branches };
     return { kind: 'controlled', id, trouble, disturbed };
   }
 
@@ -240,7 +255,8 @@ export class ProcessSupervisor implements Runner {
     const [child] = named;
     // A front end has no data to show a recovery with, and the web page may depend on it.
     const allowsFrontend = action === 'cut-off' || action === 'connect';
-    if (child === undefined || !(allowsFrontend || name.startsWith('rm-'))) {
+    const isReplica = child?.name === name && child.role !== 'frontend';
+    if (child === undefined || !(allowsFrontend || isReplica)) {
       return `there is no ${allowsFrontend ? 'process' : 'replica'} ${name}`;
     }
     if (!isDisturbance(action)) return child.control(action);

@@ -1,7 +1,13 @@
 import { isName } from '../../base/ids.js';
-import { flag, forbid, toggle, usageError, type Values } from '../../platform/flags/options.js';
+import {
+  flag,
+  forbid,
+  type Option,
+  usageError,
+  type Values,
+} from '../../platform/flags/options.js';
 import { address } from '../../platform/flags/values.js';
-import { FRONTEND_FLAGS, REPLICA_FLAGS, serviceSettings } from '../../server/flags.js';
+import { FRONTEND_FLAGS, REPLICA_FLAGS, SERVE_FLAGS, serviceSettings } from '../../server/flags.js';
 import type { RunInit } from '../../server/process/replica.js';
 import type { FrontendOptions, ReplicaOptions, Running } from '../../server/shared/options.js';
 import { frontendName, startBoth } from '../../server/process/both-servers.js';
@@ -9,23 +15,18 @@ import { command } from '../cli/command.js';
 import { runUnlessRetired } from '../cli/stay-retired.js';
 import { checkReplicaFlags, replicaOptions } from './replica.js';
 
-const CLIENT_ADDRESS = {
-  clientListen: flag(
-    '--client-listen HOST:PORT',
-    'address to bind for clients',
-    address,
-  ).required(),
-  clientAdvertise: flag(
-    '--client-advertise HOST:PORT',
-    'address that clients dial, if it differs from --client-listen',
-    address,
-  ).default(null),
-};
-
 /** No peer dials a branch, so its port serves only metrics and health checks. */
 const BRANCH_LISTEN = '127.0.0.1:0';
 
-type ServeOptions = ReplicaOptions & FrontendOptions & Values<typeof CLIENT_ADDRESS>;
+/** Parsed addresses have no scheme, so this option reads the typed text. */
+const SEEDS_USE_TLS: Option<boolean> = {
+  syntax: [],
+  read: (given) =>
+    ['--join', '--discover'].some((name) => String(given.get(name)).includes('wss://')),
+  write: () => [],
+};
+
+type ServeOptions = ReplicaOptions & FrontendOptions & Values<typeof SERVE_FLAGS>;
 
 export const serveCommand = command({
   about: 'runs one replica and one front end in one process',
@@ -35,7 +36,7 @@ export const serveCommand = command({
     'A site that the other replicas cannot dial, or that is often off, needs --branch and --join.',
   ],
   options: (service) => ({
-    ...CLIENT_ADDRESS,
+    ...SERVE_FLAGS,
     ...REPLICA_FLAGS,
     ...FRONTEND_FLAGS,
     advertise: REPLICA_FLAGS.advertise,
@@ -44,10 +45,7 @@ export const serveCommand = command({
       'address to bind for replicas; a branch needs none',
       address,
     ),
-    branch: toggle(
-      '--branch',
-      'only dial out, and have no vote: for a site behind NAT, or one that is often off',
-    ),
+    seedsUseTls: SEEDS_USE_TLS,
     settings: serviceSettings(service),
   }),
 
@@ -59,7 +57,7 @@ export const serveCommand = command({
       ['--init', '--members'],
       'a branch joins the voting members with --join',
     );
-    
+
     if (flags.listen === undefined && !flags.branch)
       throw usageError('serve needs --listen HOST:PORT');
     if (!isName(frontendName(flags.name))) {

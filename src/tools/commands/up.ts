@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
 import {
   argument,
   flag,
@@ -120,6 +121,11 @@ const optionsFor = (service: Service) => ({
     `the round trip between regions (default: ${REGION_ROUND_TRIP_MS})`,
     wholeNumber(0, 2 * SLOW_MAX_MS),
   ),
+  branches: flag(
+    '--branches N',
+    'also start this many branches, which only dial the replicas and have no vote',
+    wholeNumber(0, LIMITS.branches),
+  ).default(0),
   page: FRONTEND_FLAGS.page,
   allowOrigins: FRONTEND_FLAGS.allowOrigins,
   administrator: FRONTEND_FLAGS.administrator,
@@ -137,6 +143,7 @@ export const upCommand = command({
   about: 'starts a cluster on this machine and opens a client in this terminal',
   notes: [
     'With --regions, FE and RM default to 1 and 2 for each region.',
+    'Branches that an earlier run has started on the same data count as away until you start them again.',
     'With --token-key, the client logs in as USER with the role admin, unless $HEARSAY_TOKEN has a token.',
     'The cluster stops when the client exits, unless you pass --no-client.',
   ],
@@ -169,6 +176,7 @@ function checkRegions({ regions, replicas, roundTripMs, slowMs }: UpOptions): vo
 
 function checkWatch({ watch, reset, service, state }: UpOptions, given: Given): void {
   forbid(given, '--ephemeral', ['--watch', '--reset'], 'an ephemeral cluster keeps no data');
+  forbid(given, '--watch', ['--branches'], 'a reload cannot stop the clients of a branch');
   if (watch && !isServiceFile(service))
     throw usageError('--watch needs the file of your own service: add --service FILE');
   if (reset && !isInDataFolder(state))
@@ -248,21 +256,26 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
     // The names of all settings decide how a front end's flags are spelled.
     const settings = settingsOf(running, options.settings);
     const pageUser = options.user ?? options.userArgument ?? '1';
-    return new LocalCluster({ ...options, service: code, data, pageUser, settings }, plan, {
-      ...surroundings,
-      ports,
-      firstPorts,
-      newRunner: () =>
-        new ProcessSupervisor(
-          {
-            spawnChild: reloader?.standbys.spawnChild ?? spawnChild,
-            checkReadiness,
-            scheduler,
-            say,
-          },
-          { ...options, stateBytes: plan.stateBytes, announces: isFinal && !isReady },
-        ),
-    });
+    const branches = isFinal ? options.branches : 0;
+    return new LocalCluster(
+      { ...options, service: code, data, pageUser, settings, branches },
+      plan,
+      {
+        ...surroundings,
+        ports,
+        firstPorts,
+        newRunner: () =>
+          new ProcessSupervisor(
+            {
+              spawnChild: reloader?.standbys.spawnChild ?? spawnChild,
+              checkReadiness,
+              scheduler,
+              say,
+            },
+            { ...options, stateBytes: plan.stateBytes, announces: isFinal && !isReady },
+          ),
+      },
+    );
   };
   const settle = async (earlier: Service, code: string): Promise<boolean> => {
     const plan = await Promise.race([planFor(earlier), interrupted]);
