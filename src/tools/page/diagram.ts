@@ -120,6 +120,15 @@ export class Diagram {
     if (this.#dots.length > DOTS_MAX * 1.25) this.#forget();
   }
 
+  /** Removes the lanes of these hosts, with their events. */
+  remove(hosts: readonly string[]): void {
+    const isRemoved = ({ event }: Dot): boolean => hosts.includes(event.host);
+    const dropped = this.#dots.filter(isRemoved);
+    this.#dots = this.#dots.filter((dot) => !isRemoved(dot));
+    this.#drop(dropped);
+    this.lanes = this.lanes.filter((host) => !hosts.includes(host));
+  }
+
   /** Removes the dots since a time, and returns them in their order. */
   #takeBack(sinceMs: number): PlacedDot[] {
     const kept = this.#dots.findLastIndex(({ clock }) => clock.atMs < sinceMs) + 1;
@@ -194,10 +203,14 @@ export class Diagram {
   /** Drops the oldest events with their arrows and pauses. */
   #forget(): void {
     const dropped = this.#dots.splice(0, this.#dots.length - DOTS_MAX);
+    this.#forgotten = dropped.at(-1)?.clock ?? null;
+    this.#drop(dropped);
+  }
+
+  #drop(dropped: readonly PlacedDot[]): void {
     const gone = new Set<Dot>(dropped);
     const isKept = (dot: Dot): boolean => !gone.has(dot);
-    this.#forgotten = dropped.at(-1)?.clock ?? null;
-    this.arrows = this.arrows.filter(({ from }) => isKept(from));
+    this.arrows = this.arrows.filter(({ from, to }) => isKept(from) && isKept(to));
     this.pauses = this.pauses.filter(({ next }) => isKept(next));
     for (const [host, dots] of this.#dotsOf) this.#dotsOf.set(host, dots.filter(isKept));
     for (const { sends } of dropped) for (const key of sends) this.#senders.delete(key);

@@ -27,6 +27,15 @@ describe('the space-time diagram', () => {
     expect(diagram.lanes).to.deep.equal(['fe-1', 'fe-2', 'rm-2', 'rm-10']);
   });
 
+  it('removes a lane with its events and arrows', () => {
+    const diagram = new Diagram();
+    diagram.add(GOSSIP);
+    diagram.remove(['rm-2']);
+    expect(diagram.lanes).to.deep.equal(['rm-1']);
+    expect(diagram.dots).to.have.length(1);
+    expect(diagram.arrows).to.have.length(0);
+  });
+
   it('sorts front ends first, whatever they are called', () => {
     const diagram = new Diagram();
     diagram.know(['b-fe', 'a-fe'], ['fern', 'a']);

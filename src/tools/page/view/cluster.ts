@@ -7,6 +7,7 @@ import { thrownText } from '../../../base/errors.js';
 import {
   connect,
   HearsayError,
+  type Client,
   type ClientOptions,
   type ClusterStatus,
   type Disturbed,
@@ -25,6 +26,12 @@ const BATCH_MS = 250;
 const LOOK_MS = 1000;
 /** The minimum interval between hash requests, which read the whole state. */
 const HASH_MS = 5000;
+/** The diagram has lanes for so many branches at first, and at most. */
+const BRANCHES_AT_FIRST = 2;
+const BRANCHES_MAX = 4;
+
+/** The hosts of a branch's events: its front end and its replica. */
+export const hostsOf = (branch: string): [string, string] => [`${branch}-fe`, branch];
 
 /** Returns a canonical text for a timestamp. */
 const textOf = (timestamp: PlainTimestamp): string =>
@@ -59,6 +66,10 @@ export class Cluster {
   isLogRefused = false;
   /** The dots that carry the name of an update. */
   named: readonly Dot[] = [];
+  /** The branches that the user has chosen to see in detail. Null until the status names branches. */
+  #shownBranches: readonly string[] | null = null;
+  /** A session at each branch that the user has sent a request to. */
+  readonly #branchClients = new Map<string, Promise<Client>>();
   readonly #who: ClientOptions;
   readonly #onChange: () => void;
   /** Recent events come again with every new connection. */
@@ -86,6 +97,66 @@ export class Cluster {
     this.#isClosed = true;
     for (const timer of this.#timers) clearInterval(timer);
     void this.client?.close();
+    for (const opened of this.#branchClients.values())
+      opened.then((client) => client.close()).catch(() => {});
+  }
+
+  get shownBranches(): readonly string[] {
+    return this.#shownBranches ?? [];
+  }
+
+  get #hiddenBranches(): string[] {
+    const names = (this.status?.branches ?? []).map(({ name }) => name);
+    return names.filter(
+      (name) => !this.shownBranches.includes(name) && name !== this.status?.branch?.name,
+    );
+  }
+
+  /** Shows or hides a branch. If too many are shown, hides the branch that was chosen first. */
+  toggleBranch(name: string): void {
+    const shown = this.shownBranches;
+    this.#shownBranches = shown.includes(name)
+      ? shown.filter((each) => each !== name)
+      : [...shown, name].slice(-BRANCHES_MAX);
+    this.#arrangeBranches();
+    this.#onChange();
+  }
+
+  /** Sums up the entries of hidden branches in a timestamp. */
+  shortened(timestamp: PlainTimestamp): PlainTimestamp {
+    const hidden = this.#hiddenBranches;
+    const entries = new Map<string, number>();
+    for (const [origin, count] of Object.entries(timestamp)) {
+      const key = hidden.includes(origin.replace(/\..*/, '')) ? 'other branches' : origin;
+      entries.set(key, (entries.get(key) ?? 0) + count);
+    }
+    return Object.fromEntries(entries);
+  }
+
+  /** Connects to a branch of the launcher. The session is separate, so it does not wait for the office's updates. */
+  clientAt(branch: string): Promise<Client> {
+    const opened =
+      this.#branchClients.get(branch) ??
+      connect(`ws://${this.disturbed?.branches?.[branch]}`, this.#who).catch((error: unknown) => {
+        this.#branchClients.delete(branch);
+        throw error;
+      });
+    this.#branchClients.set(branch, opened);
+    return opened;
+  }
+
+  /** Gives lanes to the shown branches whose events reach this page. */
+  #arrangeBranches(): void {
+    const { status, disturbed, diagram } = this;
+    const own = status?.branch?.name;
+    const launched = this.shownBranches.filter((name) => disturbed?.branches?.[name] !== undefined);
+    const hidden = this.#hiddenBranches.flatMap(hostsOf);
+    if (diagram.lanes.some((host) => hidden.includes(host))) diagram.remove(hidden);
+    for (const name of own === undefined ? launched : [own]) {
+      const [frontend, replica] = hostsOf(name);
+      diagram.know([frontend], [replica]);
+      for (const host of [frontend, replica]) diagram.setZone(host, `branch ${name}`);
+    }
   }
 
   /** Fetches the status of all processes. */
@@ -112,7 +183,7 @@ export class Cluster {
   };
 
   /** An unreachable process reports no zone, so it keeps its last zone or gets the launcher's. */
-  #knowProcesses({ frontends, members }: ClusterStatus): void {
+  #knowProcesses({ frontends, members, branches }: ClusterStatus): void {
     const processes = [...frontends, ...members];
     this.diagram.know(
       frontends.map(({ name }) => name),
@@ -121,6 +192,8 @@ export class Cluster {
     for (const [name, zone] of Object.entries(this.disturbed?.regions ?? {}))
       this.diagram.setZone(name, zone);
     for (const { name, zone } of processes) if (zone != null) this.diagram.setZone(name, zone);
+    this.#shownBranches ??= branches?.slice(0, BRANCHES_AT_FIRST).map(({ name }) => name) ?? null;
+    this.#arrangeBranches();
   }
 
   /** Injects or removes a fault in a process or a region. */
@@ -189,7 +262,12 @@ export class Cluster {
   #drawEvents(): void {
     if (this.#events.length === 0) return;
     const events = this.#events.splice(0).sort((one, other) => one.at - other.at);
-    this.diagram.add(events);
+    const hidden = new Set(this.#hiddenBranches.flatMap(hostsOf));
+    this.diagram.add(
+      events.filter(
+        ({ host, to = '', from = '' }) => ![host, to, from].some((name) => hidden.has(name)),
+      ),
+    );
     this.named = namedDots(this.diagram.dots);
     for (const event of events) this.ways.add(event);
     this.#onChange();

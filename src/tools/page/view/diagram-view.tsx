@@ -318,7 +318,8 @@ function WayView({
           {host} <small>{after(atMs)}</small>
         </li>
       ));
-  const replicas = cluster.status?.members.length ?? 0;
+  const { members = [], branches = [] } = cluster.status ?? {};
+  const replicas = members.length + branches.length;
   const last = way.executed.reduce((latest, { atMs }) => Math.max(latest, atMs), 0);
   const isEverywhere = replicas > 0 && way.executed.length >= replicas;
   return (

@@ -3,7 +3,7 @@
 import { render } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
 import { shopOperations } from '../../shop/model.js';
-import { Cluster } from './cluster.js';
+import { Cluster, hostsOf } from './cluster.js';
 import { DiagramView } from './diagram-view.js';
 import type { Swimlanes } from './drawing.js';
 import { OperationsView } from './operations-view.js';
@@ -130,8 +130,9 @@ function lanesOf({ status, disturbed }: Cluster): Swimlanes {
   const gone = (status?.members ?? [])
     .filter((member) => ['UNREACHABLE', 'OFFLINE'].includes(member.status.value))
     .map(({ name }) => name);
-  const { silent = [], cutOff = [] } = disturbed ?? {};
-  return { gone, silent, cutOff };
+  const { silent = [], cutOff = [], held = {}, branches = {} } = disturbed ?? {};
+  const closed = Object.keys(held).filter((name) => name in branches);
+  return { gone: [...gone, ...closed.flatMap(hostsOf)], silent, cutOff };
 }
 
 const root = document.getElementById('page');

@@ -20,9 +20,13 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
   const [name, setName] = useState('');
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const [consistency, setConsistency] = useState<Consistency>('auto');
+  const [chosenSite, setSite] = useState('');
   const [results, setResults] = useState<readonly Result[]>([]);
   const operation = operations.find((each) => each.name === name) ?? operations[0];
   if (operation === undefined) return null;
+  const { branches = {}, held = {} } = cluster.disturbed ?? {};
+  const sites = Object.keys(branches).filter((branch) => branch !== cluster.status?.branch?.name);
+  const site = sites.includes(chosenSite) ? chosenSite : '';
 
   const ask = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -32,8 +36,8 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
     });
     const asked = [operation.name, ...pairs.map(([key, text]) => `${key}=${text}`)].join(' ');
     const beganMs = performance.now();
-    const result = await answerOf(cluster, operation, pairs, consistency);
-    const note = `${result.note}, ${Math.round(performance.now() - beganMs)} ms`;
+    const result = await answerOf(cluster, site, operation, pairs, consistency);
+    const note = `${site === '' ? '' : `at ${site}, `}${result.note}, ${Math.round(performance.now() - beganMs)} ms`;
     setResults((before) => [{ asked, ...result, note }, ...before].slice(0, RESULTS_KEPT));
   };
   return (
@@ -42,6 +46,21 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
         <h2>Try it</h2>
       </header>
       <form onSubmit={(event) => void ask(event)}>
+        {sites.length === 0 ? null : (
+          <label>
+            Site
+            <select
+              name="site"
+              value={site}
+              onChange={(event) => setSite(event.currentTarget.value)}
+            >
+              <option value="">{cluster.status?.branch?.name ?? 'the office'}</option>
+              {sites.map((branch) => (
+                <option value={branch}>{branch in held ? `${branch} (closed)` : branch}</option>
+              ))}
+            </select>
+          </label>
+        )}
         <label>
           Operation
           <select value={operation.name} onChange={(event) => setName(event.currentTarget.value)}>
@@ -102,12 +121,16 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
 }
 
 async function answerOf(
-  { client }: Cluster,
+  cluster: Cluster,
+  site: string,
   operation: OperationDescription,
   pairs: readonly (readonly [string, string])[],
   consistency: Consistency,
 ): Promise<Omit<Result, 'asked'>> {
   try {
+    if (cluster.disturbed?.held[site] !== undefined)
+      throw new HearsayError('UNAVAILABLE', `${site} is closed: open it first`, { definite: true });
+    const client = site === '' ? cluster.client : await cluster.clientAt(site);
     if (client === null) throw new HearsayError('UNAVAILABLE', 'there is no connection yet');
     const args = readArguments(operation, pairs);
     if (operation.kind === 'query') {

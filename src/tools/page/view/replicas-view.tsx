@@ -2,14 +2,17 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../../browser.js';
+import { ownBranchNotes } from '../../../client/branch-notes.js';
 import { backlogNotes, lagNote } from '../../../client/lag-notes.js';
 import {
   absenceNotes,
   clockWarnings,
+  connectionNotes,
   DIVERGENCE_REMEDY,
   divergences,
 } from '../../../client/member-notes.js';
-import type { ControlAction } from '../../../wire/messages.js';
+import { BranchesView } from './branches-view.js';
+import { Buttons } from './buttons.js';
 import type { Cluster } from './cluster.js';
 import { describeRoundTrip, type Site, sitesOf } from './sites.js';
 
@@ -21,33 +24,30 @@ const FAULTS = [
   ['pause', 'Pause', 'freezes the process; its connections stay open'],
   ['stop', 'Stop', 'shuts the process down until you start it'],
 ] as const;
-/** Faults that one button turns on and off. */
-const SWITCHES = {
-  silent: [
-    ['gossip-off', 'Mute', 'stops its gossip; peers still fetch records on demand'],
-    ['gossip-on', 'Unmute', 'resumes gossip and sends the backlog'],
-  ],
-  cutOff: [
-    ['cut-off', 'Cut off', 'partitions it from the processes that are not cut off'],
-    ['connect', 'Connect', 'ends the partition'],
-  ],
-} as const;
-const REPAIRS = {
-  pause: ['resume', 'Resume', 'unfreezes the process'],
-  stop: ['start', 'Start', 'restarts the process'],
-} as const;
 
 export function ReplicasView({ cluster }: { cluster: Cluster }) {
   const members = (cluster.status?.members ?? []).toSorted((one, other) =>
     one.name.localeCompare(other.name, 'en', { numeric: true }),
   );
   const diverged = divergences(members);
+  const { status, disturbed } = cluster;
+  const warnings = [
+    ...(status === null ? [] : ownBranchNotes(status)),
+    // Under a launcher, the user has cut the connections.
+    ...(status === null || disturbed !== null ? [] : connectionNotes(status)),
+    ...absenceNotes(members, status?.branches),
+    ...backlogNotes(members),
+    ...clockWarnings(members),
+  ];
+  const alike = status?.branches === undefined ? 'All' : 'All voting members';
   return (
     <section class="card replicas" aria-label="Replicas">
       <header>
         <h2>Replicas</h2>
         <p class="hint">
-          {cluster.areAlike === true && diverged.length === 0 ? 'All have the same state.' : ''}
+          {cluster.areAlike === true && diverged.length === 0
+            ? `${alike} have the same state.`
+            : ''}
         </p>
         {cluster.disturbed === null ? null : <GossipSwitch cluster={cluster} />}
       </header>
@@ -61,16 +61,15 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
           <p>{DIVERGENCE_REMEDY}</p>
         </div>
       )}
-      {[...absenceNotes(members), ...backlogNotes(members), ...clockWarnings(members)].map(
-        (warning) => (
-          <p key={warning} class="trouble">
-            {warning}
-          </p>
-        ),
-      )}
+      {warnings.map((warning) => (
+        <p key={warning} class="trouble">
+          {warning}
+        </p>
+      ))}
       {sitesOf(cluster).map((site) => (
         <SiteView key={site.zone} cluster={cluster} site={site} />
       ))}
+      <BranchesView cluster={cluster} />
     </section>
   );
 }
@@ -144,59 +143,6 @@ function GossipSwitch({ cluster }: { cluster: Cluster }) {
   );
 }
 
-/** Shows the fault buttons of a process, if a launcher started the cluster. */
-function Buttons({
-  cluster,
-  name,
-  breaks = [],
-  switches,
-}: {
-  cluster: Cluster;
-  name: string;
-  breaks?: typeof FAULTS | readonly [];
-  switches: readonly (keyof typeof SWITCHES)[];
-}) {
-  const [trouble, setTrouble] = useState<string | null>(null);
-  const { disturbed } = cluster;
-  if (disturbed === null) return null;
-  const button = (
-    [action, words, about]: readonly [ControlAction, string, string],
-    isUndoing: boolean,
-  ) => (
-    <button
-      type="button"
-      title={about}
-      class={isUndoing ? 'on' : ''}
-      onClick={() => {
-        const done = cluster.control(name, action).then(
-          () => setTrouble(null),
-          (error: unknown) => setTrouble(error instanceof Error ? error.message : String(error)),
-        );
-        void done.then(cluster.look);
-      }}
-    >
-      {words}
-    </button>
-  );
-  const held = disturbed.held[name];
-  return (
-    <>
-      <div class="buttons">
-        {held !== undefined
-          ? button(REPAIRS[held], true)
-          : [
-              ...breaks.map((each) => button(each, false)),
-              ...switches.map((each) => {
-                const isOn = disturbed[each].includes(name);
-                return button(SWITCHES[each][isOn ? 1 : 0], isOn);
-              }),
-            ]}
-      </div>
-      {trouble === null ? null : <p class="trouble">{trouble}</p>}
-    </>
-  );
-}
-
 function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStatus }) {
   const { name, status, role, lagRecords, valueTS, waitsFor } = member;
   const [trouble, setTrouble] = useState<string | null>(null);
@@ -237,7 +183,11 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
           ))}
         </select>
       </div>
-      {valueTS === null ? <p class="timestamp">unknown</p> : <Timestamp entries={valueTS} />}
+      {valueTS === null ? (
+        <p class="timestamp">unknown</p>
+      ) : (
+        <Timestamp entries={cluster.shortened(valueTS)} />
+      )}
       {lag === null ? null : <p class="hint">{lag}</p>}
       {waitsFor === null ? null : <p class="hint">waits for {waitsFor}</p>}
       <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['silent', 'cutOff']} />

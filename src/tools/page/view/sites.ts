@@ -1,7 +1,7 @@
 /** Groups the processes of a cluster by zone. */
 
 import type { MemberStatus } from '../../../browser.js';
-import type { Cluster } from './cluster.js';
+import { type Cluster, hostsOf } from './cluster.js';
 
 export interface Site {
   /** Empty for the processes without a zone. */
@@ -14,7 +14,11 @@ const inOrder = (one: string, other: string): number =>
   one.localeCompare(other, 'en', { numeric: true });
 
 export function sitesOf({ status, disturbed, diagram }: Cluster): Site[] {
-  const { members = [], frontends: reached = [] } = status ?? {};
+  const { members = [], frontends: listed = [], branch } = status ?? {};
+  // The front end of a branch is listed with its branch.
+  const reached = listed.filter(
+    ({ name }) => branch == null || !hostsOf(branch.name).includes(name),
+  );
   const known = new Set([...members, ...reached].map(({ name }) => name));
   // Front ends behind a partition stay listed, so that the user can reconnect them.
   const launched = new Set([
