@@ -53,7 +53,7 @@ export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCl
   const spawnAndRecord: SpawnChild = (spec, observer) => {
     const child = spawnChild(spec, observer);
     const { name, role, address } = spec;
-    processes.set(name, { name, role, pid: child.pid, address });
+    if (role !== 'branch') processes.set(name, { name, role, pid: child.pid, address });
     return child;
   };
   const newRunner = (): ProcessSupervisor =>

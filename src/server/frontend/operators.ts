@@ -124,6 +124,7 @@ export class OperatorRequests {
     const { state, scheduler, links, cluster } = this.#init;
     const reports = new Map<Name, Report>();
     const awaited = new Set<number>();
+    const asked = new Set<Name>();
     const finish = (): void => {
       timer.cancel();
       this.#timers.delete(timer);
@@ -131,7 +132,7 @@ export class OperatorRequests {
       links.send(client, {
         kind: 'status-report',
         requestId,
-        report: assemble(this.#init, reports),
+        report: assemble(this.#init, reports, asked),
       });
     };
     const timer = scheduler.after(hash ? HASH_MS : REPORT_MS, finish);
@@ -148,6 +149,7 @@ export class OperatorRequests {
         if (awaited.size === 0) finish();
       }, link);
       awaited.add(id);
+      asked.add(name);
       links.send(link, { kind: 'status-request', requestId: id, hash });
     }
     if (awaited.size === 0) finish();
@@ -251,6 +253,7 @@ type Report = Readonly<Record<string, unknown>>;
 function assemble(
   { cluster: { known }, state, zone = null, versionsOf, watchdog, scheduler }: OperatorRequestsInit,
   reports: ReadonlyMap<Name, Report>,
+  asked: ReadonlySet<Name>,
 ): unknown {
   const limitsOff = watchdog?.whyOff ?? null;
   const [branch] = ownBranchOf(state);
@@ -291,7 +294,7 @@ function assemble(
         if (report !== undefined) return shownOf(name, report);
         const seen = { ...seenOf(name), ...versionsOf(name), roundTripMs: null };
         // A member that has just died keeps its connections for a while, also the one to this front end.
-        const connectedTo = state.replicas.get(name)?.link == null ? peersOf(name, reports) : [];
+        const connectedTo = asked.has(name) ? [] : peersOf(name, reports);
         return {
           ...unreachable(name, address),
           ...seen,
