@@ -19,7 +19,7 @@ export const retireCommand = command({
     'Exit status: 0 retired, 2 no such replica, 3 outcome unknown (safe to retry).',
   ],
   options: {
-    name: argument('NAME', 'the name of the replica or branch to retire', processName).required(),
+    name: argument('NAME', 'the name of the replica to retire', processName).required(),
     force: toggle('--force', 'give up the updates that only unreachable replicas hold'),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
