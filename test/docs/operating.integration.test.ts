@@ -7,8 +7,11 @@ import { zipSync } from 'fflate';
 import initSqlJs from 'sql.js';
 import { LonePostgres } from '../../bench/beside/lone-postgres.js';
 import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
+import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 import { lagNotes } from '../../src/client/lag-notes.js';
+import { statusTable } from '../../src/tools/lines/status-table.js';
+import { type Nginx, nginxPath, startNginx } from '../integration/support/nginx.js';
 import { PostcodeSite } from '../integration/support/postcode-site.js';
 import { RealEtcd } from '../platform/discovery/real-etcd.js';
 import { blocks, filesIn, read, ROOT } from './pages.js';
@@ -176,6 +179,64 @@ describe('the operating pages (left out without one of their programs)', functio
     });
   });
 
+  describe('at an office with two shops', () => {
+    let site: Site;
+    let nginx: Nginx | undefined;
+
+    /** Moves a shop's commands to its own machine. */
+    const atShop = (number: number, script: string): string =>
+      script
+        .replaceAll('shop-1', `shop-${number}`)
+        .replaceAll('127.0.0.1:7100', `10.0.0.${number + 1}:7100`);
+    const untilSold = (number: number, count: number) =>
+      until(`${count} sales at shop-${number}`, async () => {
+        const [, query = ''] = block('branches', 'key=sold').split('\n');
+        return (await site.shell(atShop(number, query))) === `${count}\n`;
+      });
+    const sell = (): Promise<string> =>
+      site.shell(atShop(1, block('branches', 'key=sold').split('\n')[0] ?? ''));
+
+    before(() => {
+      site = new Site();
+    });
+
+    after(async () => {
+      await site.close();
+      await nginx?.stop();
+    });
+
+    it('start the office, one shop directly and one through nginx', async () => {
+      await site.run(block('branches', 'key make'));
+      await site.run(block('branches', '--name office'));
+      const shop = block('branches', '--branch');
+      let second = atShop(2, shop);
+      const server = block('branches', 'proxy_pass');
+      if (nginxPath !== undefined) {
+        const proxy = `127.0.0.1:${await reservePort()}`;
+        const named = server
+          .replaceAll('/etc/hearsay/', '')
+          .replace('listen 443', `listen ${proxy}`);
+        const frontends = [await site.localize('10.0.0.1:7100')];
+        nginx = await startNginx({ frontends, more: await site.localize(named) });
+        site.environment['NODE_EXTRA_CA_CERTS'] = nginx.caFile;
+        second = second.replace('10.0.0.1:7200', `wss://${proxy}`);
+      }
+      await site.run(atShop(1, shop) + second);
+      await sell();
+      await untilSold(2, 1);
+    });
+
+    it('replace one shop, and remove the other', async () => {
+      await site.stop('--name shop-1');
+      await site.shell('rm -r /var/lib/hearsay', '10.0.0.2');
+      await site.run(atShop(1, block('branches', '--replace')));
+      await untilSold(1, 1);
+      expect(await site.shell(block('branches', 'hearsay retire'))).to.include(
+        'the branch shop-2 is retired',
+      );
+    });
+  });
+
   describe('on one machine', () => {
     let site: Site;
 
@@ -269,6 +330,28 @@ describe('the operating pages (left out without one of their programs)', functio
       expect(block('monitoring', 'catching up').trim().split('\n')).to.deep.equal(
         lagNotes(members as never),
       );
+    });
+
+    it('show branches as `status` does', () => {
+      const usual = {
+        absentSinceMs: null,
+        absentMs: 0,
+        relay: 'office',
+        serviceVersion: 2,
+        unreached: [],
+        catchUp: null,
+      };
+      const away = { absentSinceMs: Date.parse('2026-03-02T18:45Z'), relay: null };
+      const special: Record<number, object> = {
+        7: { isOutdated: true, serviceVersion: 1, records: 412 },
+        31: { ...away, absentMs: 12 * 86_400_000, records: 90_022 },
+      };
+      const branches = Array.from({ length: 50 }, (_, index) => ({
+        ...{ name: `shop-${index + 1}`, ...usual },
+        ...(index > 38 ? away : special[index + 1]),
+      }));
+      const status = { view: null, members: [], frontends: [], branches };
+      expect(statusTable('kv', status as never)).to.include(block('branches', 'need attention'));
     });
 
     it('have no block that no test runs', () => {

@@ -103,7 +103,7 @@ export class Site {
   }
 
   async #start(command: string): Promise<void> {
-    const [, machine = '10.0.0.1'] = /--listen ([\d.]+):/.exec(command) ?? [];
+    const [, machine = '10.0.0.1'] = /-listen ([\d.]+):/.exec(command) ?? [];
     this.#machines.add(machine);
     const child = spawn('bash', await this.#wordsOf(`exec ${command}`, machine), {
       ...this.#options,

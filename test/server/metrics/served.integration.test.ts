@@ -110,7 +110,8 @@ describe('metrics of real processes', () => {
       [replicas.join(''), REPLICA_METRICS],
     ] as const) {
       const served = servedIn(text).map((name) => name.replace(/_(bucket|sum|count)$/, ''));
-      expect(served).to.include.members(metrics.map(({ name }) => name));
+      const expected = metrics.filter(({ labels }) => !labels.includes('branch'));
+      expect(served).to.include.members(expected.map(({ name }) => name));
     }
   });
 
