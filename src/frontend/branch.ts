@@ -5,8 +5,8 @@
 
 import type { Name } from '../base/ids.js';
 import type { ClientUpdate } from '../wire/messages.js';
+import type { FrontendEffect } from './events.js';
 import type { FrontendState, Pending, Replica } from './state.js';
-import type { Turn } from './turn.js';
 
 export const isAtBranch = ({ self }: FrontendState): boolean => self.isAtBranch === true;
 
@@ -36,6 +36,12 @@ export function mayBranchAsk(
 }
 
 /** Has the driver connect to the members, and stay connected for a while. */
-export function reachMembers({ state, effects }: Turn): void {
+export function reachMembers({
+  state,
+  effects,
+}: {
+  readonly state: FrontendState;
+  readonly effects: FrontendEffect[];
+}): void {
   if (isAtBranch(state)) effects.push({ kind: 'reach-members' });
 }

@@ -32,7 +32,6 @@ import {
   wrongValue,
 } from '../platform/flags/values.js';
 import type { Service } from '../engine/contract/define.js';
-import { withoutScheme } from '../platform/runtime/address-book.js';
 import { services } from '../services/registry.js';
 import { isWebAddress, settingsOf } from '../engine/contract/settings.js';
 
@@ -61,13 +60,7 @@ const member: ValueType<Address> = {
 };
 
 const members = listOf(member, ({ name, address }) => [name, address]);
-
-/** Keeps `wss://`, which makes a branch without a certificate dial with TLS. */
-const seed: ValueType<string> = {
-  parse: (typed, label) =>
-    `${typed.startsWith('wss://') ? 'wss://' : ''}${address.parse(typed, label)}`,
-};
-const seeds = listOf(seed, (each) => [withoutScheme(each)]);
+const addresses = listOf(address, (each) => [each]);
 
 const versionRange: ValueType<readonly [number, number]> = {
   parse(typed, label) {
@@ -193,7 +186,7 @@ const IDENTITY = {
 };
 
 const CLUSTER = {
-  join: flag('--join HOST:PORT,…', 'one or more replicas of the cluster', seeds).default([]),
+  join: flag('--join HOST:PORT,…', 'one or more replicas of the cluster', addresses).default([]),
   discover: flag(
     '--discover SOURCE',
     'look up the replicas in dns://NAME:PORT or etcd://HOST:PORT/PREFIX',
@@ -405,3 +398,21 @@ export const serviceSettings = (service: Service): Option<Readonly<Record<string
     settingsOf(service, settings, settingFlag);
     return settings;
   });
+
+/** The flags that only `hearsay serve` has. */
+export const SERVE_FLAGS = {
+  clientListen: flag(
+    '--client-listen HOST:PORT',
+    'address to bind for clients',
+    address,
+  ).required(),
+  clientAdvertise: flag(
+    '--client-advertise HOST:PORT',
+    'address that clients dial, if it differs from --client-listen',
+    address,
+  ).default(null),
+  branch: toggle(
+    '--branch',
+    'only dial out, and have no vote: for a site behind NAT, or one that is often off',
+  ),
+};

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
-import type { BranchReport } from '../../src/server/replica/report.js';
+import type { BranchReport } from '../../src/base/peer-lag.js';
 import { DegradedResults } from '../../src/tools/lines/degraded-results.js';
 import { BranchScene, VISIT, VISITS } from './branch-scene.js';
 import { between, cut } from './crowd.js';

@@ -110,7 +110,8 @@ describe('metrics of real processes', () => {
       [replicas.join(''), REPLICA_METRICS],
     ] as const) {
       const served = servedIn(text).map((name) => name.replace(/_(bucket|sum|count)$/, ''));
-      expect(served).to.include.members(metrics.map(({ name }) => name));
+      const expected = metrics.filter(({ labels }) => !labels.includes('branch'));
+      expect(served).to.include.members(expected.map(({ name }) => name));
     }
   });
 
@@ -136,7 +137,8 @@ describe('metrics of real processes', () => {
 
   it('are what the alert rules ask for', async () => {
     const served = new Set((await texts()).flatMap(servedIn));
-    const named = read('deploy/alerts.yml').match(/\bhearsay_\w+/g) ?? [];
+    // This cluster has no branches. test/tools/page/branches.integration.test.ts checks their metrics.
+    const named = read('deploy/alerts.yml').match(/\bhearsay_(?!branch_)\w+/g) ?? [];
     expect(named).to.have.length.above(7);
     expect([...served]).to.include.members(named);
   });
@@ -145,7 +147,7 @@ describe('metrics of real processes', () => {
     if (!isInstalled) return this.skip();
     const prometheus = await RealPrometheus.start(JOB, addresses, access);
     try {
-      let silent = dashboardQueries();
+      let silent = dashboardQueries().filter((query) => !query.includes('hearsay_branch_'));
       expect(silent).to.have.length.above(20);
       await until('an answer to each', async () => {
         await useAll(client);
