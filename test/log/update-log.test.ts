@@ -243,7 +243,7 @@ describe('UpdateLog', () => {
     expect(again.withNumber(session(1), 2)).to.deep.equal([]);
   });
 
-  it('gives records of a forgotten origin to nobody, and counts on in it when it begins again', () => {
+  it('gives the records of a forgotten origin only to a replica that may lack them', () => {
     const { log } = fill([
       [0, 0, 1, '0'.repeat(32)],
       [1, 0, 2, '0'.repeat(32)],
@@ -252,8 +252,9 @@ describe('UpdateLog', () => {
     log.forget(originAt(0));
     expect(log.origins()).to.deep.equal([originAt(1)]);
     expect(log.firstUncovered(VectorTimestamp.of([[originAt(1), 1]]))).to.equal(3);
+    expect(log.firstUncovered({ get: () => 0, mayLack: () => true })).to.equal(0);
     const all = [{ origin: originAt(0), from: 1, to: 9 }];
-    expect(log.inRanges(all, 3, 9)).to.deep.equal([]);
+    expect(log.inRanges(all, 3, 9)).to.have.length(2);
     expect(log.at(0).origin).to.equal(originAt(0));
     expect(log.keptAt(1).collected.get(originAt(0))).to.equal(1);
     expect(log.keptAt(3).collected.get(originAt(0))).to.equal(0);

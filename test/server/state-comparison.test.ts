@@ -46,7 +46,12 @@ class SlowReplica {
       peerByLink: new Map(peers.map((peer) => [peer.link, peer])),
       log: { base: 0, firstUncovered: () => 0 },
       forced: { executed: 0, executing: 0, log: { base: 0 } },
-      membership: { generation: 0, dropped: this.dropped, configuration: { members } },
+      membership: {
+        generation: 0,
+        dropped: this.dropped,
+        configuration: { members },
+        isBranch: () => false,
+      },
     };
     this.comparison = new StateComparison({
       state: state as unknown as ReplicaState,
