@@ -37,13 +37,13 @@ type ChaosFault = Fault<ChaosScene>;
 
 const pickProcess = (scene: Scene): string => scene.random.pick(processNames(scene));
 
-const kill: ChaosFault = {
+export const kill: Fault = {
   name: 'kill',
   replicasAtLeast: 1,
   strike: (scene) => killAndStart(scene, pickProcess(scene), 1600),
 };
 
-const end: ChaosFault = {
+export const end: Fault = {
   name: 'end',
   replicasAtLeast: 1,
   strike: (scene) => shutDownAndStart(scene, pickProcess(scene), 800),
@@ -73,7 +73,7 @@ const clock: ChaosFault = {
   },
 };
 
-const killPrimary: ChaosFault = {
+export const killPrimary: Fault = {
   name: 'kill-primary',
   replicasAtLeast: 1,
   async strike(scene) {

@@ -20,22 +20,22 @@ export class Proxy {
   /** `HOST:PORT` to dial. */
   readonly address: string;
   readonly #server: Server;
-  readonly #target: Target;
+  readonly #target: Target | (() => Target);
   readonly #lanes: Readonly<Record<Direction, Lane>> = { there: new Lane(), back: new Lane() };
   readonly #connections = new Set<ProxiedConnection>();
   #torn = 0;
 
-  /** Listens on any free port of the target's host. The target need not be there. */
-  static async listen(target: Target): Promise<Proxy> {
+  /** Listens on any free port of this machine. The target need not be there. A function chooses it for each connection. */
+  static async listen(target: Target | (() => Target)): Promise<Proxy> {
     const server = createServer({ allowHalfOpen: true });
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen({ host: target.host, port: 0 }, resolve);
+      server.listen({ host: '127.0.0.1', port: 0 }, resolve);
     });
     return new Proxy(server, target);
   }
 
-  private constructor(server: Server, target: Target) {
+  private constructor(server: Server, target: Target | (() => Target)) {
     const { address, port } = server.address() as AddressInfo;
     this.address = `${address}:${port}`;
     this.#server = server;
@@ -77,9 +77,10 @@ export class Proxy {
 
   #connect(near: Socket): void {
     const { there, back } = this.#lanes;
+    const target = typeof this.#target === 'function' ? this.#target() : this.#target;
     const connection = new ProxiedConnection({
       near,
-      far: connect({ ...this.#target, allowHalfOpen: true }),
+      far: connect({ ...target, allowHalfOpen: true }),
       there,
       back,
       onTorn: () => void this.#torn++,

@@ -144,13 +144,13 @@ export class PartProcess {
   }
 
   /** Waits until it says that nothing is missing. */
-  async ready(): Promise<void> {
+  async ready(patienceMs?: number): Promise<void> {
     const look = async (): Promise<boolean> => {
       if (this.#child === null) throw new Error(`${this.name} ended: ${this.printed}`);
       // Before it listens there is nobody to ask.
       return this.#hasListened && (await this.readiness()) === 'ready';
     };
-    await until(`${this.name} to be ready`, look, READY_LOOK_MS);
+    await until(`${this.name} to be ready`, look, READY_LOOK_MS, patienceMs);
   }
 
   /** What it says of its being ready, `ready` or what it waits for; empty while it does not answer. */

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { until } from '../../lab/processes/until.js';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
-import { Machines } from './machines.js';
+import { Machines } from '../../lab/processes/machines.js';
 import type { Workload } from './recipes.js';
 import { confine } from './sandbox.js';
 

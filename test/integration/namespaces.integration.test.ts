@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { until } from '../../lab/processes/until.js';
-import { Machines } from '../deploy/machines.js';
+import { Machines } from '../../lab/processes/machines.js';
 
 const PROGRAM = fileURLToPath(new URL('../../src/program/main.js', import.meta.url));
 const run = promisify(execFile);

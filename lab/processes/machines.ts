@@ -1,4 +1,4 @@
-/** Four machines as network namespaces, joined by a bridge in a fifth. They have no route to any other network. */
+/** Machines as network namespaces, joined by a bridge in one more. They have no route to any other network. */
 
 import { type ChildProcess, execFile, spawn, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,11 +8,15 @@ const ip = (...words: readonly string[]) => promisify(execFile)('ip', words);
 
 export class Machines {
   readonly #subnet: string;
+  readonly #numbers: readonly number[];
+  readonly #owner: number;
   readonly #processes: ChildProcess[] = [];
 
-  /** Machine N has the address `subnet` followed by N. */
-  constructor(subnet: string) {
+  /** Machine N has the address `subnet` followed by N. `owner` is the id of the process that makes the machines. */
+  constructor(subnet: string, count = 4, owner = process.pid) {
     this.#subnet = subnet;
+    this.#numbers = Array.from({ length: count }, (_, index) => index + 1);
+    this.#owner = owner;
   }
 
   addressOf(number: number): string {
@@ -20,12 +24,12 @@ export class Machines {
   }
 
   async make(): Promise<void> {
-    const hub = nameOf(0);
+    const hub = this.#nameOf(0);
     await ip('netns', 'add', hub);
     await ip('-n', hub, 'link', 'add', 'bridge', 'type', 'bridge');
     await ip('-n', hub, 'link', 'set', 'bridge', 'up');
-    for (const number of [1, 2, 3, 4]) {
-      const name = nameOf(number);
+    for (const number of this.#numbers) {
+      const name = this.#nameOf(number);
       await ip('netns', 'add', name);
       const ends = ['link', 'add', `to-${number}`, 'type', 'veth', 'peer', 'name', 'eth0'];
       await ip('-n', hub, ...ends, 'netns', name);
@@ -37,20 +41,25 @@ export class Machines {
     }
   }
 
+  /** Returns the words that run a command on a machine. */
+  starterOf(number: number): string[] {
+    return ['ip', 'netns', 'exec', this.#nameOf(number)];
+  }
+
   start(number: number, command: readonly string[], stdio: StdioOptions = 'ignore'): ChildProcess {
-    const child = spawn('ip', ['netns', 'exec', nameOf(number), ...command], { stdio });
+    const child = spawn('ip', ['netns', 'exec', this.#nameOf(number), ...command], { stdio });
     this.#processes.push(child);
     return child;
   }
 
   /** Runs a command to its end and returns its output. */
   async ask(number: number, command: readonly string[]): Promise<string> {
-    return (await ip('netns', 'exec', nameOf(number), ...command)).stdout.trim();
+    return (await ip('netns', 'exec', this.#nameOf(number), ...command)).stdout.trim();
   }
 
   /** Disconnects or reconnects a machine. */
   async plug(number: number, state: 'up' | 'down'): Promise<void> {
-    await ip('-n', nameOf(0), 'link', 'set', `to-${number}`, state);
+    await ip('-n', this.#nameOf(0), 'link', 'set', `to-${number}`, state);
   }
 
   async close(): Promise<void> {
@@ -62,9 +71,11 @@ export class Machines {
         await ended;
       }),
     );
-    for (const number of [0, 1, 2, 3, 4])
-      await ip('netns', 'delete', nameOf(number)).catch(() => {});
+    for (const number of [0, ...this.#numbers])
+      await ip('netns', 'delete', this.#nameOf(number)).catch(() => {});
+  }
+
+  #nameOf(number: number): string {
+    return `hearsay-${this.#owner}-${number}`;
   }
 }
-
-const nameOf = (number: number): string => `hearsay-${process.pid}-${number}`;
