@@ -35,7 +35,8 @@ function traitsOf(plan: Plan): string[] {
 function coveringPlans(): Plan[] {
   const missing = new Set(drawn.flatMap(traitsOf));
   const gainOf = (plan: Plan): number =>
-    traitsOf(plan).filter((trait) => missing.has(trait)).length / Math.max(3, plan.replicas);
+    traitsOf(plan).filter((trait) => missing.has(trait)).length /
+    Math.max(3, plan.replicas + plan.branches);
   const chosen: Plan[] = [];
   while (missing.size > 0) {
     const best = drawn.reduce((one, other) => (gainOf(other) > gainOf(one) ? other : one));
@@ -74,9 +75,22 @@ describe('seeds that cover the simulator', function () {
   it('saw every kind of fault', () => {
     const struck = Object.keys(summary.figures.faults);
     expect(struck).to.have.members([...FAULT_KINDS, ...BRANCH_FAULTS].map(({ name }) => name));
-    const { lost, duplicated, reordered } = summary.figures.frames;
-    for (const count of [lost, duplicated, reordered]) expect(count).to.be.greaterThan(0);
   });
+
+  for (const kind of ['lost', 'duplicated', 'reordered']) {
+    it(`saw ${kind} frames`, async () => {
+      // A short fault may meet no frame, so further seeds with that fault run until one does.
+      const further = drawn.filter(({ faults }) =>
+        faults.some(({ name }) => name === `${kind} frames`),
+      );
+      let count = summary.figures.frames[kind];
+      for (const { seed } of further.slice(0, 5)) {
+        if (count === 0)
+          count = (await playSeed(seed, components, { trace: false })).figures.frames[kind];
+      }
+      expect(count).to.be.greaterThan(0);
+    });
+  }
 
   it('played every workload, and draws clusters of every size', () => {
     const names = new Set(plans.flatMap(({ workloads }) => workloads.map(({ name }) => name)));

@@ -104,8 +104,15 @@ describe('the change feed', () => {
       { operation: '!discard', args: { id }, result: null, keys: [] },
     ]);
     const after = changes[1]?.cursor ?? '';
-    expect(linesIn(await (await get(`?after=${after}`)).text())).to.deep.equal(changes.slice(2));
-    expect(linesIn(await atCluster('changes', '--after', after))).to.deep.equal(changes.slice(2));
+    // Each replica lists its own record of an update first, so cursors depend on the replica that answers.
+    const withoutCursors = (lines: readonly unknown[]): object[] =>
+      lines.map((line) => ({ ...(line as Change), cursor: '' }));
+    const texts = [
+      await (await get(`?after=${after}`)).text(),
+      await atCluster('changes', '--after', after),
+    ];
+    for (const text of texts)
+      expect(withoutCursors(linesIn(text))).to.deep.equal(withoutCursors(changes.slice(2)));
     expect((await get(`?after=${after.slice(0, -3)}`)).status).to.equal(400);
   });
 
