@@ -1,13 +1,13 @@
 /** Bugs in branches (rules K). */
 
 import type * as branch from '../../src/frontend/branch.js';
+import type * as membership from '../../src/log/membership.js';
 import type * as links from '../../src/replica/branch-links.js';
 import type * as summary from '../../src/replica/gossip/branch-summary.js';
 import type * as branches from '../../src/replica/gossip/branches.js';
 import type * as relay from '../../src/replica/gossip/relay.js';
 import type * as absence from '../../src/replica/members/absence.js';
 import type * as order from '../../src/replica/order/order.js';
-import type * as handshake from '../../src/server/replica/handshake.js';
 import type { Mutant } from './mutant.js';
 import { aroundReplica, wrap } from './wrappers.js';
 
@@ -16,13 +16,18 @@ const CHANGES = 'test/world/branch-changes.test.ts';
 
 export const BRANCH_MUTANTS: readonly Mutant[] = [
   {
-    id: 'branch-votes',
+    id: 'branches-count-in-quorum',
     rule: 'K1',
-    about: 'a branch joins as a voting member',
+    about: 'a fresh query waits for the branches too',
     wrappers: [
-      wrap<typeof handshake>('src/server/replica/handshake.ts', {
-        counterpartOf: (real) => (hello) => ({ ...real(hello), branch: undefined }),
-      }),
+      wrap<typeof membership>(
+        'src/log/membership.ts',
+        {
+          readQuorumIn: (real) => (configuration) =>
+            real(configuration) + (configuration.branches?.length ?? 0),
+        },
+        'src/frontend/state.ts',
+      ),
     ],
     test: { file: SERVING, title: 'hold up no forced update' },
   },
