@@ -143,6 +143,11 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --seed 102').to.deep.equal([]);
   });
 
+  it('relays entries to a branch that has fetched earlier entries, which are compacted', async () => {
+    const { problems } = await playSeed(1496, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 1496').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

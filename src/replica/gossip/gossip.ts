@@ -111,7 +111,7 @@ function gossipTo(turn: Turn, peer: Peer): void {
   }
   peer.sentUpTo = position;
   if (records.length + entries.length === 0) return;
-  peer.branchLink.sentEntries += entries.length;
+  peer.branchLink.sentEntries = entries.at(-1)?.seq ?? peer.branchLink.sentEntries;
   const serial = peer.nextSerial++;
   // A pause after a full message would gather nothing, and the peer would fall behind a stream of large values.
   const isFull = position < state.durableLength;

@@ -37,10 +37,10 @@ export function isRelayed({ membership, peers }: GossipState, { origin }: LogRec
 
 /** Returns the committed entries that a relay has yet to send. */
 export function entriesFor(state: GossipState, peer: Peer): readonly ForcedEntry[] {
-  const { durable } = state.forced;
-  return isBranchPeer(state, peer)
-    ? durable.slice(peer.branchLink.sentEntries + 1, durable.commit)
-    : [];
+  const { durable, log } = state.forced;
+  // The branch may have fetched entries while the gossip paused, and those may be compacted.
+  const sent = Math.max(peer.branchLink.sentEntries, log.base);
+  return isBranchPeer(state, peer) ? durable.slice(sent + 1, durable.commit) : [];
 }
 
 /** Offers all that is durable, in place of a long message. A relay pauses until the branch has pulled all of that. */
