@@ -1,6 +1,7 @@
 /** Branches that are replaced, retired or outdated, and members that recover without them (rules K7, K8). */
 
 import { expect } from 'chai';
+import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import type { BackupClient } from '../../src/client/api.js';
@@ -32,6 +33,32 @@ describe('the members of a cluster with branches', function () {
     world.loseDisk('br-1');
     await scene.expectVisits(3);
     expect(world.replica('br-1').memberId).not.to.equal(memberId);
+  });
+
+  it('keep a cursor valid at a new branch that has not copied the older history yet', async () => {
+    let withholdsHistory = true;
+    await start({
+      keepHistoryMs: 3_600_000,
+      wrapTransport: (_host, transport) =>
+        new TappedTransport(transport, () => ({
+          onSend: (messages) =>
+            !withholdsHistory || messages.every(({ kind }) => kind !== 'segment'),
+          onReceive: () => true,
+        })),
+    });
+    const office = await scene.clientAt('rm-1');
+    await scene.visit(office, 3);
+    const after = (await world.until(office.changes().next())).value?.cursor;
+    await world.until(world.crash('br-1'));
+    world.loseDisk('br-1');
+    await world.until(world.startReplica('br-1'));
+    await world.run(10_000);
+    await scene.cutOff('br-1');
+    const next = (await scene.clientAt('br-1')).changes({ after, follow: true }).next();
+    expect(await world.until(Promise.race([next, world.pause(5000)]))).to.equal(undefined);
+    withholdsHistory = false;
+    scene.reconnect('br-1');
+    expect((await world.until(next)).value).to.include({ operation: 'add' });
   });
 
   it('retire a branch only once the member with its last updates answers', async () => {

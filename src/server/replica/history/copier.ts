@@ -44,6 +44,12 @@ export class HistoryCopier {
     return this.#sources().length > 0;
   }
 
+  /** Whether every member has reported that it has no older history. */
+  get hasAskedAllMembers(): boolean {
+    const { members } = this.#context.state.membership.configuration;
+    return members.every(({ id }) => this.#exhausted.has(id));
+  }
+
   /** Asks all peers again. */
   restart(): void {
     this.#exhausted.clear();

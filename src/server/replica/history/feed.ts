@@ -1,6 +1,7 @@
 /** Connects a replica's history to its driver, its front ends and its peers (rule A30). */
 
 import { HearsayError } from '../../../base/errors.js';
+import { isBranch } from '../../../replica/gossip/branches.js';
 import { positionOfSnapshot } from '../../../wire/history/cursor.js';
 import { encodeBatch } from '../../../wire/history/batch.js';
 import { Positions } from '../../../wire/history/position.js';
@@ -109,6 +110,9 @@ export class ChangeFeed implements DriverPart {
       isCopying && request.after === null ? null : await readBatch(this.#context, history, request);
     if (batch !== null) return batch;
     if (isCopying) throw new HearsayError('UNAVAILABLE', `${name} is still copying older history`);
+    // The front end of a branch asks no other replica, so it would report this replica's EXPIRED as final.
+    if (isBranch(state) && this.#copier?.hasAskedAllMembers === false)
+      throw new HearsayError('UNAVAILABLE', `${name} needs its link to copy older history`);
     const keptMs = Math.max(0, this.#context.scheduler.wallMs() - history.oldest.openedMs);
     throw new HearsayError(
       'EXPIRED',
