@@ -106,6 +106,9 @@ export const whyNoPrimary = (state: FrontendState, nowMs: number): string | null
 const describeNeed = (turn: Pick<Turn, 'state' | 'nowMs'>): string =>
   `${FORCED_NEEDS} ${majorityWords(turn.state)} that reach each other; ${describeReach(turn)}`;
 
+const SLOW_LINK =
+  'the voting members did not answer this branch in time; its link may be slow or broken';
+
 /** How long a replica's report of the primary stays valid. */
 const HINT_MS = 2000;
 
@@ -226,5 +229,8 @@ function expire(turn: Turn, pending: PendingForced): void {
   const told = [...pending.declined.values()].find(({ code }) => code !== 'UNAVAILABLE');
   if (told !== undefined) return fail(turn, pending, told.code, told.message, false);
   const neverSent = !pending.wasSent && !pending.unknown && pending.request.attempt === 1;
-  fail(turn, pending, 'UNAVAILABLE', describeNeed(turn), neverSent);
+  // A branch forwards forced updates itself, so its front end's connections to the members say nothing.
+  const isLinkedBranch = isAtBranch(turn.state) && whyNoPrimary(turn.state, turn.nowMs) === null;
+  const message = isLinkedBranch ? SLOW_LINK : describeNeed(turn);
+  fail(turn, pending, 'UNAVAILABLE', message, neverSent);
 }

@@ -98,6 +98,19 @@ describe('a branch', function () {
     }
   });
 
+  it('blames its link, not the members, if a forced update gets no answer', async () => {
+    await start({
+      wrapTransport: (_host, transport) =>
+        new TappedTransport(transport, () => ({
+          onSend: (messages) => messages.every(({ kind }) => kind !== 'forward'),
+          onReceive: () => true,
+        })),
+    });
+    const shop = await scene.clientAt('br-1', { timeoutMs: 2000 });
+    const { message } = await scene.failureOf(shop.update('stock', { key: 'tea', amount: 1 }));
+    expect(message).to.include('its link may be slow');
+  });
+
   it('gets each update once, and moves to another member when its relay dies', async () => {
     let bodies = 0;
     await start({

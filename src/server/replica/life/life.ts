@@ -154,8 +154,10 @@ export class ReplicaLife {
     if (this.#driver === null)
       return this.#joiner?.waitsFor ?? this.#lookout?.waitsFor ?? this.#copying ?? 'its data';
     if (this.#driver.isBranch) return this.#driver.waitsFor;
-    if (!this.#driver.isMember && !this.#driver.isRejected)
-      return this.#driver.lostMajority ?? 'the primary to make it a member, once it has caught up';
+    if (!this.#driver.isMember && !this.#driver.isRejected) {
+      const role = this.#init.branch === true ? 'a branch' : 'a member';
+      return this.#driver.lostMajority ?? `the primary to make it ${role}, once it has caught up`;
+    }
     return (
       this.#driver.waitsFor ?? (this.#driver.isCounted ? null : 'the updates of the other members')
     );
