@@ -148,6 +148,11 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --seed 1496').to.deep.equal([]);
   });
 
+  it('lets an answer show a refusal that a restore then undoes', async () => {
+    const { problems } = await playSeed(1815, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 1815').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

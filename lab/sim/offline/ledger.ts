@@ -43,6 +43,8 @@ export interface MarkUpdate {
   /** A front end could not rule out an effect of an attempt that it answered with an error. */
   hasIndefiniteError: boolean;
   hasWaited: boolean;
+  /** A replica has refused the forced update. A restore can undo that refusal before the device has stored it. */
+  wasRefusedInOrder: boolean;
   /** The device's log has the update's success. */
   isDone: boolean;
   /** A logout has erased the done update from the device. */
@@ -99,6 +101,7 @@ export class Ledger {
       ...{ doubts: new Set(), hasWaited: false, isDone: false, isWithdrawn: false, failures: [] },
       key: `${KEY_PREFIX}${this.updates.size + 1}`,
       ...{ call: 'open', position: 0, claimsAtMs: [], sent: null, copies: 0 },
+      wasRefusedInOrder: false,
       ...{ hasIndefiniteError: false, failure: null, isDismissed: false, outcome: null },
     };
     this.updates.set(update.key, update);
@@ -142,7 +145,9 @@ export class Ledger {
       },
       applyForced: (db, operation, args, context) => {
         const decision = service.applyForced(db, operation, args, context);
-        if (decision.kind === 'value') this.#noteExecuted(db, this.find(args), context.stamp);
+        const update = this.find(args);
+        if (decision.kind === 'value') this.#noteExecuted(db, update, context.stamp);
+        else if (update !== undefined) update.wasRefusedInOrder = true;
         return decision;
       },
       forget: (db, before) => {

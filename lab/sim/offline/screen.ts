@@ -114,6 +114,7 @@ export class Screen {
         continue;
       }
       // An answer can show that an update has failed, before the update's own reply arrives.
+      if (update.wasRefusedInOrder) continue;
       const isExcused = (): boolean =>
         update.failure !== null || (update.isRefusable && update.failures.length > 0);
       this.#suspect(`a state without its own ${update.key}`, { mayBeLost: [update], isExcused });
