@@ -3,8 +3,10 @@
 import { expect } from 'chai';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import { LIMITS } from '../../src/base/limits.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { between, cut, expectRest, mend } from './crowd.js';
-import { startWorld, type World } from './world.js';
+import { startWorld, World } from './world.js';
 
 let world: World;
 let acknowledged: number;
@@ -118,6 +120,41 @@ describe('the origins of earlier starts', function () {
     world.network.mendAll();
     await world.until((await world.client()).retire('rm-3'));
     await addAt('rm-1');
+    await expectAllCounted();
+  });
+});
+
+describe('a cluster of an earlier release whose members never all meet', function () {
+  this.timeout(60_000);
+  const STARTS = 30;
+  afterEach(() => world.close());
+
+  it('drops the origins of its earlier starts after an upgrade', async () => {
+    world = new World({ seed: 1, service: kv, trace: false, replicas: 3, frontends: 1 });
+    for (const host of world.replicas) host.versions = [1, 4];
+    await world.start();
+    acknowledged = 0;
+    await world.until(world.crash('rm-3'));
+    while (acknowledged < STARTS) {
+      await addAt('rm-1');
+      await world.until(world.crash('rm-1'));
+      await world.until(world.startReplica('rm-1'));
+    }
+    await world.run(5000);
+    expect(originsAt('rm-1')).to.have.length(STARTS);
+    for (const host of world.replicas) host.versions = CLUSTER_VERSIONS;
+    await restart('rm-1');
+    for (const [closing, opening] of [
+      ['rm-2', 'rm-3'],
+      ['rm-3', 'rm-2'],
+      ['rm-2', 'rm-3'],
+    ] as const) {
+      await world.until(world.crash(closing));
+      await world.until(world.startReplica(opening));
+      await world.run(20_000);
+      await addAt(opening);
+    }
+    expect(originsAt('rm-1')).to.have.length.below(5);
     await expectAllCounted();
   });
 });
