@@ -227,9 +227,10 @@ export const lastLatencyMs = ({ latenciesMs, latencyIndex }: FrontendState): num
  * Returns the hedge delay, max(150 ms, 3 x p99) of recent latencies (rules H). The cap of one second keeps one
  * stalled replica from slowing the reaction to the next stall.
  */
-export function hedgeAfterMs(state: FrontendState): number {
-  const sorted = [...state.latenciesMs].sort((a, b) => a - b);
-  const p99 = sorted[Math.floor(sorted.length * 0.99)] ?? 0;
+export function hedgeAfterMs({ latenciesMs }: FrontendState): number {
+  // This runs at every tick, so it sorts only the latencies that can raise the delay.
+  const slow = latenciesMs.filter((ms) => 3 * ms > HEDGE_MIN_MS).sort((a, b) => a - b);
+  const p99 = slow.at(Math.floor(latenciesMs.length * 0.99) - latenciesMs.length) ?? 0;
   return Math.min(Math.max(HEDGE_MIN_MS, 3 * p99), HEDGE_MAX_MS);
 }
 
