@@ -5,6 +5,7 @@
  */
 
 import { trace } from '../base/followed-requests.js';
+import { replicasIn } from '../log/membership.js';
 import { isOwnBranch } from './branch.js';
 import type { FrontendEvent } from './events.js';
 import { advanceForced } from './on-forced.js';
@@ -36,7 +37,9 @@ export function onConfiguration(turn: Turn, { configuration, cut }: Configuratio
   noteMembers(state);
   trace(turn, () => ({
     event: `epoch ${epoch}`,
-    detail: configuration.members.map(({ name }) => name).join(' '),
+    detail: replicasIn(configuration)
+      .map(({ name }) => name)
+      .join(' '),
   }));
   for (const pending of distinctPending(state)) {
     forgetStrangers(state, pending);

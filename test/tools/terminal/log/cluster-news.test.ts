@@ -43,6 +43,15 @@ describe('the event log of a cluster that changes', () => {
       .filter((line) => line !== '');
   }
 
+  it('reports a branch that joins once, and no branch as gone', async () => {
+    await world.close();
+    world = await startWorld({ replicas: 3, branches: 1, serves: true, trace: true });
+    await watch();
+    await world.until(world.addBranch().start());
+    await world.run(10_000);
+    expect(pane().join('\n')).to.include('br-2 joined; ').and.not.to.include('left');
+  });
+
   /** The lines after the cluster's start, without the hints. */
   const news = (): string[] =>
     pane().filter((line) => !/^(?:cluster started|Send|Each)/.test(line));
