@@ -6,6 +6,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { between, cut, expectRest, mend } from './crowd.js';
+import { sessionNumber } from './raw-frontend.js';
 import { startWorld, World } from './world.js';
 
 let world: World;
@@ -134,14 +135,17 @@ describe('a cluster of an earlier release whose members never all meet', functio
     for (const host of world.replicas) host.versions = [1, 4];
     await world.start();
     acknowledged = 0;
-    await world.until(world.crash('rm-3'));
+    for (const name of ['rm-2', 'rm-3']) await world.until(world.crash(name));
     while (acknowledged < STARTS) {
-      await addAt('rm-1');
+      const frontend = await world.rawFrontend('rm-1');
+      const session = sessionNumber(++acknowledged);
+      await world.until(frontend.update('add', { key: 'visits', amount: 1 }, { session }));
       await world.until(world.crash('rm-1'));
       await world.until(world.startReplica('rm-1'));
     }
+    await world.until(world.startReplica('rm-2'));
     await world.run(5000);
-    expect(originsAt('rm-1')).to.have.length(STARTS);
+    expect(originsAt('rm-2')).to.have.length(STARTS);
     for (const host of world.replicas) host.versions = CLUSTER_VERSIONS;
     await restart('rm-1');
     for (const [closing, opening] of [
