@@ -132,6 +132,7 @@ const entries = [
   'src/testing.ts',
   'src/kysely.ts',
   'src/offline-node.ts',
+  'src/device-node.ts',
   'src/react.ts',
   // Webpack fails if a thread's file is missing, even if the program never starts that thread.
   'src/engine/sqlite/pages/disk-main.ts',
@@ -140,8 +141,9 @@ const entries = [
 ].filter((path) => existsSync(join(root, path)));
 if (entries.length > 0) await bundleLibrary(entries, LIBRARY, 'node');
 if (existsSync(join(root, 'src/browser.ts'))) {
+  const forDevices = ['src/device-browser.ts', 'src/kysely.ts'];
   await bundleLibrary(
-    ['src/browser.ts', 'src/offline-browser.ts', 'src/react.ts'],
+    ['src/browser.ts', 'src/offline-browser.ts', 'src/react.ts', ...forDevices],
     BROWSER_LIBRARY,
     'browser',
   );
@@ -192,8 +194,7 @@ async function bundleLibrary(entryPoints, place, platform) {
     platform,
     packages: 'external',
     external: ['#sqlite-wasm'],
-    alias: { ws: './node_modules/ws/wrapper.mjs' },
-    define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
+    ...(platform === 'browser' ? withSqlJs() : withWs()),
     plugins: [{ name: 'import-builtins', setup: importBuiltins }],
     format: 'esm',
     target: 'es2023',
@@ -203,6 +204,20 @@ async function bundleLibrary(entryPoints, place, platform) {
   removeOthers(folder, Object.keys(metafile.outputs));
   const licenses = licensesOf(Object.keys(metafile.inputs));
   if (licenses !== '') writeFileSync(join(folder, 'LICENSES.txt'), licenses);
+}
+
+function withWs() {
+  return {
+    alias: { ws: './node_modules/ws/wrapper.mjs' },
+    define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
+  };
+}
+
+/** `hearsay/device` carries sql.js and its WebAssembly module, so that an application's bundler needs no setting. */
+function withSqlJs() {
+  const script = './node_modules/sql.js/dist/sql-wasm-browser.js';
+  const module = readFileSync(join(root, script.replace(/js$/, 'wasm')), 'base64');
+  return { alias: { 'sql.js': script }, define: { SQLITE_WASM: JSON.stringify(module) } };
 }
 
 /** Turns each `require` of a module of Node into an import. An application's bundler cannot follow `REQUIRE`. */

@@ -52,6 +52,7 @@ const MAY_IMPORT = {
   server: `${FORMATS} replica platform engine services node pino prom-client csv-parse fflate yauzl`,
   client: `${CLIENT} jose`,
   offline: `${CLIENT} client node`,
+  device: `${CLIENT} offline engine sql.js`,
 
   tools: `${FORMATS} platform engine services server client browser node computed blessed esbuild preact`,
   // The checker judges what clients saw, so it must not know the protocol.

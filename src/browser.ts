@@ -9,3 +9,8 @@ export * from './client/exports.js';
 export type { Disturbed, PageClient } from './client/api.js';
 export type { TraceEvent } from './wire/messages.js';
 export { connect } from './client/browser-connect.js';
+export { refuse } from './base/refusal.js';
+export { defineQuery, defineUpdate } from './engine/contract/contract.js';
+export { defineService } from './engine/contract/define-in-page.js';
+export { defineTable } from './engine/merged/definition.js';
+export { rowsAsArrays } from './engine/sql/rows-as-arrays.js';

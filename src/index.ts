@@ -40,6 +40,7 @@ export type {
   Outside,
   Query,
   QueryContext,
+  ScopeDefinition,
   ServiceDefinition,
   ServiceInput,
   Setting,

@@ -44,6 +44,12 @@ export class MemoryDevice {
         if (at !== -1) this.#entries = [summary, ...this.#entries.slice(at + 1)];
         await hooks.after?.(step);
       },
+      clear: async () => {
+        const step = { kind: 'replace', texts: [] } as const;
+        await hooks.before?.(step);
+        this.#entries = [];
+        await hooks.after?.(step);
+      },
       close: async () => void this.#tabs.delete(log),
     };
     this.#tabs.set(log, hooks);

@@ -122,6 +122,15 @@ export const LIMITS = {
   /** Cached answers, as JSON. Beyond: the oldest is dropped. */
   cachedAnswers: 1000,
   cachedBytes: 32 * 1024 * 1024,
+  /** Rows of one scope, and their values as JSON. Beyond: its local queries fail with TOO_LARGE. */
+  scopeRows: 100_000,
+  scopeBytes: 64 * 1024 * 1024,
+  /** Scopes that a store keeps on the device. Beyond: the scope that was opened longest ago is dropped. */
+  storedScopes: 16,
+  /** Rows of all scopes whose ids a replica keeps in memory. Beyond: it reads the least used scope again when asked. */
+  indexedRows: 500_000,
+  /** Cells of a device's sketch (rule A41), enough for 1,400 changed rows. Beyond: the device sends all its ids. */
+  sketchCells: 4096,
 
   // Load
 

@@ -49,12 +49,19 @@ export type Optimistic<Known extends Operations = AnyOperations> = {
   };
 };
 
+/** What `onDevice` of `hearsay/device` returns. */
+export interface OnDevice {
+  readonly attach: (host: never) => unknown;
+}
+
 export interface StoreOptions<Known extends Operations = AnyOperations>
   extends Omit<ConnectInput, 'pipeline' | 'signal' | 'reconnect' | 'user'> {
   /** The name of the IndexedDB database, or in Node a folder. Use one for each cluster. Each user gets a separate part. */
   readonly storage: string;
   /** Required, unless `token` is text or all operations are anonymous. @default the token's user, or '' */
   readonly user?: string;
+  /** `onDevice(service)`: the store holds the rows of the service's scopes, and runs their queries itself. */
+  readonly device?: OnDevice;
   readonly optimistic?: Optimistic<Known>;
   /**
    * What an update that must wait holds back: all later updates of the queue, or only those that name it in `dependsOn`.
@@ -108,12 +115,14 @@ export interface QueryState<Value = unknown> {
   readonly value: Value | undefined;
   /** `cached` unless the front end in use has given this answer and reports its changes. Null without an answer. */
   readonly guarantee: 'fresh' | 'causal' | 'cached' | null;
-  /** An optimistic function has changed the value. */
+  /** An optimistic function has changed the value, or a pending update has written a table of a local query. */
   readonly isOptimistic: boolean;
   /** When the answer arrived, by the local clock. */
   readonly answeredAtMs: number | null;
   /** Why the query or an optimistic function has failed. Being offline is no error. */
   readonly error: HearsayError | null;
+  /** While a local query waits for its rows, the share of them that has arrived, from 0 to 1. */
+  readonly progress?: number | null;
 }
 
 /** A test of `operation` narrows the type of `args`. */
@@ -223,7 +232,7 @@ export interface Store<Known extends Operations = AnyOperations> {
   dismiss(id: string): Promise<void>;
 
   /**
-   * Deletes this user's answers and results from the device, and closes the store in all tabs. Pending and failed
+   * Deletes this user's answers, rows and results from the device, and closes the store in all tabs. Pending and failed
    * updates stay for the user's return, unless `updates` is true.
    */
   erase(options?: { readonly updates?: boolean }): Promise<void>;

@@ -5,6 +5,7 @@ export type {
   FailedUpdate,
   Failure,
   LostUpdates,
+  OnDevice,
   Operations,
   OperationsOf,
   Optimistic,

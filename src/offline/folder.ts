@@ -1,7 +1,7 @@
 /** A shared log in a folder, with one LevelDB for each user. LevelDB locks it, so one process has it at a time. */
 
 import { createHash } from 'node:crypto';
-import { readdir } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { makeDirectory, syncDirectory } from '../platform/files/atomic-file.js';
@@ -19,6 +19,12 @@ const folderOf = (user: string): string =>
 
 export const openFolder = (storage: string, user: string): Promise<SharedLog> =>
   openAt(join(storage, folderOf(user)));
+
+export const hasFolder = (storage: string, user: string): Promise<boolean> =>
+  stat(join(storage, folderOf(user))).then(
+    () => true,
+    ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT',
+  );
 
 /** Lists the logs of all users but one. */
 export async function listFolders({ storage, except }: UnsentOptions): Promise<OpenUserLog[]> {
@@ -107,6 +113,10 @@ class FolderLog implements SharedLog {
     await this.#level.compactRange(FIRST, keyAt(position)).catch((cause: unknown) => {
       throw new HearsayError('UNAVAILABLE', this.#describe('compact', cause), { cause });
     });
+  }
+
+  clear(): Promise<void> {
+    return this.replace({ position: this.#last, text: '' });
   }
 
   close(): Promise<void> {

@@ -32,6 +32,7 @@ export interface IdbObjectStore {
   add(text: string): unknown;
   put(text: string, key: number): unknown;
   delete(keys: object | number): unknown;
+  clear(): unknown;
   count(key: number): IdbRequest<number>;
   getAll(range: object): IdbRequest<string[]>;
   getAllKeys(range: object): IdbRequest<number[]>;

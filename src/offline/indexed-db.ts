@@ -32,6 +32,15 @@ const nameOf = (storage: string, user: string): string =>
 export const openIndexedDb = (storage: string, user: string): Promise<SharedLog> =>
   openNamed(nameOf(storage, user));
 
+export async function hasIndexedDb(storage: string, user: string): Promise<boolean> {
+  try {
+    return (await indexedDB.databases()).some(({ name }) => name === nameOf(storage, user));
+  } catch {
+    // An older browser cannot list its databases.
+    return true;
+  }
+}
+
 /** Lists the logs of all users but one. */
 export async function listIndexedDbs({ storage, except }: UnsentOptions): Promise<OpenUserLog[]> {
   const prefix = nameOf(storage, '').slice(0, -'"]'.length);
@@ -110,6 +119,13 @@ class IndexedDbLog implements SharedLog {
     // Another tab's later summary came first. This summary is then unused, but may hold answers that were erased.
     await this.#transact(true, (entries) => {
       entries.delete(position);
+      return [];
+    });
+  }
+
+  async clear(): Promise<void> {
+    await this.#transact(true, (entries) => {
+      entries.clear();
       return [];
     });
   }

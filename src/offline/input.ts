@@ -14,7 +14,7 @@ import type { StoreOptions, UnsentOptions } from './api.js';
 
 const OPTIONS = [
   ...['storage', 'user', 'optimistic', 'order', 'cacheVersion', 'keep', 'reconnect', 'token', 'ca'],
-  ...['convert', 'consistency', 'timeoutMs', 'minCopies', 'minZones', 'copies'],
+  ...['device', 'convert', 'consistency', 'timeoutMs', 'minCopies', 'minZones', 'copies'],
 ];
 
 function expectKnown(call: string, given: object, names: readonly string[]): void {
@@ -53,6 +53,8 @@ export function settingsOf(options: StoreOptions): Required<ClientOptions> {
     throw wrong('cacheVersion', 'a text or a number', cacheVersion);
   if (!Array.isArray(keep) || keep.some((name) => typeof name !== 'string'))
     throw wrong('keep', 'a list with the names of queries', keep);
+  if (options.device !== undefined && typeof options.device?.attach !== 'function')
+    throw new HearsayError('INVALID', "device must be onDevice(service), from 'hearsay/device'");
   const isTable = typeof convert === 'object' && (convert as unknown) !== null;
   if (!isTable || Object.values(convert).some((each) => typeof each !== 'function'))
     throw wrong('convert', 'an object with a function for each query', convert);

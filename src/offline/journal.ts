@@ -25,6 +25,8 @@ interface Write {
 
 export class StoreLog {
   readonly drafts = new Drafts();
+  /** Deletes data that can be fetched again, if the storage is full. */
+  makeRoom: (() => Promise<void>) | undefined;
   readonly #log: SharedLog;
   readonly #predict: Predict;
   readonly #onChange: () => void;
@@ -117,7 +119,8 @@ export class StoreLog {
     await Promise.resolve();
     while (this.#waiting.length > 0) {
       const writes = this.#waiting.splice(0);
-      await this.#exchange(writes).then(
+      const exchanged = this.#exchange(writes);
+      await (this.makeRoom ? this.#repeatWithRoom(exchanged, writes) : exchanged).then(
         () => this.#summarizeIfDue(writes),
         (error: unknown) => this.#onFailed(writes, error),
       );
@@ -125,9 +128,19 @@ export class StoreLog {
     this.#running = null;
   }
 
+  /** Later writes wait meanwhile, so the updates keep their order. */
+  async #repeatWithRoom(first: Promise<void>, writes: readonly Write[]): Promise<void> {
+    try {
+      await first;
+    } catch (error) {
+      if (!isFullStorage(error) || writes.every(({ isDispensable }) => isDispensable)) throw error;
+      await this.makeRoom?.();
+      await this.#exchange(writes);
+    }
+  }
+
   #onFailed(writes: readonly Write[], error: unknown): void {
-    const isFull = error instanceof HearsayError && error.code === 'TOO_LARGE';
-    const mayFitAlone = isFull && writes.some(({ isDispensable }) => isDispensable);
+    const mayFitAlone = isFullStorage(error) && writes.some(({ isDispensable }) => isDispensable);
     const retried = mayFitAlone ? writes.filter(({ isDispensable }) => !isDispensable) : [];
     this.#waiting = [...retried, ...this.#waiting];
     const failed = mayFitAlone ? writes.filter(({ isDispensable }) => isDispensable) : writes;
@@ -203,3 +216,6 @@ export class StoreLog {
     }
   }
 }
+
+const isFullStorage = (error: unknown): boolean =>
+  error instanceof HearsayError && error.code === 'TOO_LARGE';

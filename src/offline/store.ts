@@ -36,6 +36,15 @@ import { RestoreCheck } from './restore-check.js';
 import { hasLostItsBasis } from './retry.js';
 import { Sender } from './sender.js';
 import { numberIn, type Pending, sizeOf } from './state.js';
+import {
+  clearRows,
+  type DeviceHost,
+  type DeviceRows,
+  type HasLog,
+  type LiveQuery,
+  type OpenLog,
+  rowStorageOf,
+} from './stored-rows.js';
 import { UpdateLists } from './update-lists.js';
 import { Watches } from './watches.js';
 
@@ -47,10 +56,10 @@ export interface Network {
   readonly addresses: readonly string[];
 }
 
-export type OpenLog = (storage: string, user: string) => Promise<SharedLog>;
-
 interface StoreInit extends Network {
   readonly log: SharedLog;
+  readonly openLog: OpenLog;
+  readonly hasLog: HasLog;
   readonly options: StoreOptions;
   readonly settings: Required<ClientOptions>;
   readonly predict: Predict;
@@ -68,6 +77,11 @@ export class OfflineStore implements Store {
   readonly #readables = new Readables();
   readonly #outcomes = new Outcomes();
   readonly #watches: Watches;
+  /** Absent without the option `device`. */
+  readonly #rows: DeviceRows | undefined;
+  readonly #clearRows: () => Promise<void>;
+  /** Why the rows are still stored after an erasure. */
+  #unerased: unknown = null;
   readonly #lists = new UpdateLists();
   /** The updates that are being stored. They count towards the limits. */
   readonly #storing = { updates: 0, bytes: 0 };
@@ -87,13 +101,14 @@ export class OfflineStore implements Store {
     network: Network,
     openLog: OpenLog,
     options: StoreOptions,
+    hasLog: HasLog = async () => false,
   ): Promise<OfflineStore> {
     let store: OfflineStore | undefined;
     try {
       const settings = settingsOf(options);
       const predict = predictorOf(options, settings.user);
       const log = await openLog(options.storage, settings.user);
-      store = new OfflineStore({ ...network, log, options, settings, predict });
+      store = new OfflineStore({ ...network, log, openLog, hasLog, options, settings, predict });
       await store.#start(network.components);
       return store;
     } catch (error) {
@@ -102,7 +117,8 @@ export class OfflineStore implements Store {
     }
   }
 
-  private constructor({ components, addresses, log, options, settings, predict }: StoreInit) {
+  private constructor(init: StoreInit) {
+    const { components, addresses, log, openLog, hasLog, options, settings, predict } = init;
     const onChange = (): void => this.#advance();
     const journal = new StoreLog(log, predict, onChange);
     const link = new StoreLink({
@@ -127,6 +143,16 @@ export class OfflineStore implements Store {
       onChange,
     };
     this.#watches = new Watches(this.#context);
+    const host: DeviceHost = {
+      context: this.#context,
+      watches: this.#watches,
+      cacheVersion: options.cacheVersion,
+      openLog: (name) => openLog(rowStorageOf(options.storage, name), this.user),
+    };
+    const rows = options.device?.attach(host as never) as DeviceRows | undefined;
+    this.#rows = rows;
+    journal.makeRoom = rows && (() => rows.makeRoom());
+    this.#clearRows = () => clearRows(openLog, hasLog, options.storage, this.user);
     this.#sender = new Sender(this.#context, 'queue');
     this.#waitingSender = new Sender(this.#context, 'waiting');
     this.#restoreCheck = new RestoreCheck(this.#context);
@@ -175,7 +201,9 @@ export class OfflineStore implements Store {
         error: watch?.error ?? projection?.error ?? failure,
       };
     };
-    return this.#readables.of(read, () => this.#watches.subscribe(query));
+    const remote: LiveQuery = { read, subscribe: () => this.#watches.subscribe(query) };
+    const live = this.#rows?.query(operation, args, remote) ?? remote;
+    return this.#readables.of(live.read, live.subscribe);
   }
 
   async update(
@@ -248,8 +276,11 @@ export class OfflineStore implements Store {
 
   async erase({ updates = false }: { readonly updates?: boolean } = {}): Promise<void> {
     this.#expectOpen();
+    // The rows go first, because nothing would delete them if this tab died after the entry.
+    if (this.#rows !== undefined) await this.#rows.erase();
     await this.#context.journal.append({ kind: 'erase', updates });
     await this.close();
+    if (this.#unerased !== null) throw this.#unerased;
   }
 
   close({ refresh = false }: { readonly refresh?: boolean } = {}): Promise<void> {
@@ -268,10 +299,11 @@ export class OfflineStore implements Store {
     this.#refreshTimer?.cancel();
     this.#watches.close();
     const parts = [link, this.#sender, this.#waitingSender, this.#restoreCheck];
-    await Promise.all(parts.map((part) => part.close()));
-    await journal.close({
-      summarizes: this.#erasures !== null && journal.state.erasures !== this.#erasures,
-    });
+    await Promise.all([...parts.map((part) => part.close()), this.#rows?.close()]);
+    const isErased = this.#erasures !== null && journal.state.erasures !== this.#erasures;
+    // Each tab deletes the rows that it was still writing.
+    if (isErased) await this.#clearRows().catch((error: unknown) => (this.#unerased = error));
+    await journal.close({ summarizes: isErased });
     this.#outcomes.close(journal.state);
     this.#readables.notify();
   }
@@ -285,6 +317,7 @@ export class OfflineStore implements Store {
     this.#sender.advance();
     this.#waitingSender.advance();
     this.#watches.advance();
+    this.#rows?.advance();
     this.#outcomes.settle(state);
     this.#readables.notify();
   }
@@ -323,7 +356,9 @@ export class OfflineStore implements Store {
         this.#restoreCheck.error ??
         this.#sender.error ??
         this.#misnamed ??
-        this.#lists.error,
+        this.#lists.error ??
+        this.#rows?.error ??
+        null,
     };
   }
 

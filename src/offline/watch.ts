@@ -6,7 +6,7 @@ import { type HeldAnswer, heldAfter, NOTHING_HELD } from '../client/held-answer.
 import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { POLL_MS, QueryPace } from '../platform/runtime/query-pace.js';
-import type { Answered, Failed } from '../wire/messages.js';
+import type { Answered, Arguments, ClientQuery, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
 import { keysInAllVersions } from './converted-answers.js';
 import { foundIn, type Question, questionOf } from './inclusion.js';
@@ -30,6 +30,15 @@ export interface WatchedQuery
   readonly key: string;
 }
 
+/**
+ * Turns the answer of a watch into the answer to cache. `ask` repeats the query with further arguments, the same
+ * dependencies and no watch, so its reply may take the place of `head`.
+ */
+export type Completion = (
+  head: Answered,
+  ask: (more: Arguments) => Promise<Answered | Failed>,
+) => Promise<Answered | Failed>;
+
 /** The latest reply. The front end announces changes only for the connection and the value of that reply. */
 interface Reply {
   readonly connection: number;
@@ -44,6 +53,7 @@ export class Watch {
   readonly id: number;
   readonly #context: TabContext;
   readonly #query: WatchedQuery;
+  readonly #complete: Completion | undefined;
   readonly #pace = new QueryPace();
   #reply: Reply | null = null;
   #last: { readonly era: number; readonly answer: CachedAnswer } | null = null;
@@ -56,7 +66,8 @@ export class Watch {
   #isStopped = false;
   #timer: TimerHandle | null = null;
 
-  constructor(context: TabContext, id: number, query: WatchedQuery) {
+  constructor(context: TabContext, id: number, query: WatchedQuery, complete?: Completion) {
+    this.#complete = complete;
     this.#context = context;
     this.id = id;
     this.#query = query;
@@ -172,7 +183,7 @@ export class Watch {
     );
     this.#isAsking = true;
     this.#isStale = false;
-    const reply = await link.ask<Answered>((requestId) => ({
+    const requestWith = (requestId: number, more: Partial<ClientQuery>): ClientQuery => ({
       kind: 'client-query',
       requestId,
       session: tracks,
@@ -183,10 +194,18 @@ export class Watch {
       user: options.user,
       timeoutMs: options.timeoutMs,
       ...(options.copies === 1 ? { acceptsOneCopy: true } : {}),
-      watch: { id: this.id, waitedMs, base: base.digest },
       tracks,
       ...(seeks.length === 0 ? {} : { seeks: seeks.map(({ session, n }) => ({ session, n })) }),
-    }));
+      ...more,
+    });
+    const watch = { id: this.id, waitedMs, base: base.digest };
+    let reply = await link.ask<Answered>((requestId) => requestWith(requestId, { watch }));
+    if (this.#complete !== undefined && reply.kind === 'answered' && !this.#isStopped) {
+      const { digest: _, difference: __, ...whole } = reply;
+      reply = await this.#complete({ ...whole, value: heldAfter(base, reply).value }, (more) =>
+        link.ask((requestId) => requestWith(requestId, { args: { ...args, ...more } })),
+      );
+    }
     if (this.#isStopped) return;
     const atMs = scheduler.monotonicMs();
     this.#pace.onRun(beganMs, atMs);

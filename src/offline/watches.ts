@@ -1,7 +1,7 @@
 /** The watches of one tab. A query is watched while it has a subscriber, or until its old answer is refreshed. */
 
 import type { TabContext } from './context.js';
-import { Watch, type WatchedQuery } from './watch.js';
+import { type Completion, Watch, type WatchedQuery } from './watch.js';
 
 export class Watches {
   readonly #context: TabContext;
@@ -21,10 +21,10 @@ export class Watches {
   }
 
   /** Returns the function that ends the subscription. */
-  subscribe(query: WatchedQuery): () => void {
+  subscribe(query: WatchedQuery, complete?: Completion): () => void {
     if (this.#isClosed) return () => {};
     const watched = this.#watched.get(query.key) ?? {
-      watch: new Watch(this.#context, this.#nextId++, query),
+      watch: new Watch(this.#context, this.#nextId++, query, complete),
       subscribers: 0,
     };
     this.#watched.set(query.key, watched);

@@ -50,10 +50,22 @@ type CallOf<Operations extends Schemas, Kind> = {
   };
 }[keyof Operations];
 
+type CallOfScope<Name> = Name extends string
+  ? {
+      readonly operation: Name;
+      readonly kind: 'query';
+      readonly args: Readonly<Record<string, string | number>>;
+    }
+  : never;
+
 /** If `Attempt` itself were a union, a released rule could not read it in the `default` of a complete `switch`. */
-export interface TypedAttempt<Queries extends Schemas, Updates extends Schemas> {
+export interface TypedAttempt<
+  Queries extends Schemas,
+  Updates extends Schemas,
+  Scopes extends string = never,
+> {
   /** The attempt's `operation`, `kind` and `args`. A test of `call.operation` narrows the type of `call.args`. */
-  readonly call: CallOf<Queries, 'query'> | CallOf<Updates, 'update'>;
+  readonly call: CallOf<Queries, 'query'> | CallOf<Updates, 'update'> | CallOfScope<Scopes>;
 }
 
 export interface UpdateContext extends QueryContext {
@@ -239,6 +251,16 @@ export interface Setting {
   readonly about: string;
 }
 
+/** Rows that a device may hold, and the queries that run on them there. A device gets every column of these rows. */
+export interface ScopeDefinition {
+  /** The key columns with which all the tables begin, such as `['team']`. Each query has them as arguments. */
+  readonly by: readonly string[];
+  /** The names of merged tables. */
+  readonly tables: readonly string[];
+  /** The names of queries that read only these tables, and only the rows that their arguments select. */
+  readonly queries: readonly string[];
+}
+
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- only its lack of keys matters
 export type NoTables = Record<never, never>;
 
@@ -250,6 +272,7 @@ export interface ServiceInput<
   ClaimsSchema extends z.ZodObject = z.ZodObject,
   Value extends Returned = Json,
   MoreOfAttempt = unknown,
+  Scopes extends string = never,
 > {
   readonly name: string;
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
@@ -270,6 +293,11 @@ export interface ServiceInput<
   readonly migrations?: Readonly<Record<number, string>>;
   /** Causal tables that merge by themselves. Updates write them with `db.put` and the other methods of MergedDatabase. */
   readonly tables?: Tables;
+  /**
+   * What devices may hold, by the name of each scope. The rule judges a scope like a query with that name, whose
+   * arguments are the columns of `by`. @default no table leaves the cluster
+   */
+  readonly scopes?: { readonly [Name in Scopes]: ScopeDefinition };
   /** Forced tables, and causal tables that the service merges by hand. All table names must differ. */
   readonly schema?: Schema;
   /**
@@ -296,7 +324,10 @@ export interface ServiceInput<
    */
   authorize?(
     db: Database,
-    attempt: Attempt<z.output<ClaimsSchema>, NoInfer<(keyof Queries | keyof Updates) & string>> &
+    attempt: Attempt<
+      z.output<ClaimsSchema>,
+      NoInfer<((keyof Queries | keyof Updates) & string) | Scopes>
+    > &
       MoreOfAttempt,
   ): Refusal | undefined;
   /** The time and memory that one operation may take (docs/reference/limits.md). A change needs no new version. */

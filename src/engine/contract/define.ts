@@ -9,6 +9,7 @@ import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
+import type { ScopePrefix } from '../../base/rows-query.js';
 import type { ServiceLimits } from '../../base/service-limits.js';
 import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
@@ -16,7 +17,6 @@ import { DeclaredLimits } from './declared-limits.js';
 import { UserCheck } from './argument-check.js';
 import { isRefusal, type Refusal } from '../../base/refusal.js';
 import type {
-  ApplyContext,
   Arguments,
   CallerContext,
   Json,
@@ -37,6 +37,7 @@ import { failureText } from '../../base/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
 import { RepeatedTransforms } from '../merged/repeated-transforms.js';
+import { type Scope, scopesOf } from '../merged/scope.js';
 import { forgetWrites } from '../merged/sweep.js';
 import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
 import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
@@ -75,7 +76,7 @@ import { quotedTextInSchema } from '../sql/mistakes.js';
 import { schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { StatementGuard } from '../sql/statement-guard.js';
-import { fractionOf, timeOfStamp } from '../environment/update-time.js';
+import { applyContextOf } from './apply-context.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
 
 // A service's file imports this module before it runs its own top level.
@@ -101,6 +102,15 @@ type AroundRun = (
   context: CallerContext,
 ) => Json;
 
+/** What devices may hold of a service (rule A40). */
+export interface ServiceScopes {
+  /** The argument of `defineService`, whose queries and updates a device runs. */
+  readonly definition: object;
+  readonly byName: ReadonlyMap<string, Scope>;
+  /** Throws HearsayError INVALID for an invalid user, and UNAUTHORIZED if the caller may not hold these rows. */
+  admit(db: Database, scope: Scope, prefix: ScopePrefix, user: string, claims?: Claims): void;
+}
+
 /** A service as the rest of the system uses it. A new member needs a default in `src/compat/service.ts`. */
 export interface Service {
   readonly name: string;
@@ -124,6 +134,8 @@ export interface Service {
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
   readonly sharing: Sharing;
+  /** Absent if the service declares no scope. */
+  readonly scopes?: ServiceScopes;
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
   /** Returns an operation's arguments as JSON Schema. */
@@ -261,6 +273,7 @@ export function defineService<
   Results = unknown,
   const Tables extends TableDefinitions = NoTables,
   ClaimsSchema extends z.ZodObject = z.ZodObject,
+  Scopes extends string = never,
 >(
   definition: ServiceInput<
     Queries,
@@ -268,7 +281,8 @@ export function defineService<
     Tables,
     ClaimsSchema,
     Returned,
-    NoInfer<TypedAttempt<Queries, Updates>>
+    NoInfer<TypedAttempt<Queries, Updates, Scopes>>,
+    Scopes
   > &
     Outcomes<Values, Orderings, Results> &
     JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
@@ -317,7 +331,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   /** Returns the context of a query or check, once the service's permissions allow the call. */
   function admitted(
     db: Database,
-    { name: operation, kind }: OperationDescription,
+    { name: operation, kind }: Pick<OperationDescription, 'name' | 'kind'>,
     args: Arguments,
     user: string,
     claims: Claims | undefined,
@@ -346,6 +360,18 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     );
   }
 
+  const scopes: ServiceScopes = {
+    definition,
+    byName: scopesOf(definition, merged),
+    admit(db, scope, prefix, user, claims) {
+      const isAnonymous = (query: string): boolean => known(queries, query).description.anonymous;
+      if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))
+        users.check(scope.name, user);
+      // A rule may change a query's arguments. It must fail here, because the device would get the unchanged prefix.
+      const args = new Proxy(scope.fieldsOf(prefix), { set: () => rejectChange(scope) });
+      admitted(db, { name: scope.name, kind: 'query' }, args, user, claims);
+    },
+  };
   const { allowed, declared } = shareableQueries(definition);
   const service: Service = {
     name,
@@ -377,6 +403,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       declared,
       isOwn: (other) => other.parse === service.parse && other.query === service.query,
     },
+    ...(scopes.byName.size === 0 ? {} : { scopes }),
     ...(permissions === null ? {} : { permissions: permissions.outline }),
 
     schemaOf: (operation) => (queries.get(operation) ?? updates.get(operation))?.given.jsonSchema,
@@ -547,6 +574,10 @@ export function inputOfService(service: Service): ServiceInput<Schemas, Schemas>
   return definition;
 }
 
+function rejectChange({ name }: Scope): never {
+  throw new InvariantError(`authorize changes the arguments of the scope ${name}: refuse instead`);
+}
+
 function wholeSchema(handWritten: Schema, merged: MergedTables): Schema {
   if (merged.size === 0) return handWritten;
   const statements = [...merged.values()].map((table) => table.schema);
@@ -583,19 +614,4 @@ function checkHeader(definition: ServiceInput<Schemas, Schemas>): void {
       `the name of a setting of ${name} is a lower-case letter, then up to 31 letters, digits or "-", not ${show(setting)}`,
     );
   }
-}
-
-/**
- * Derives the time and random numbers of `apply` from the update, so that all replicas agree. Later releases
- * replay old logs, so this derivation must never change.
- */
-function applyContextOf({ user, stamp, id }: UpdateContext): ApplyContext {
-  let draws = 0;
-  return {
-    user,
-    stamp,
-    id,
-    timeMs: timeOfStamp(stamp),
-    random: () => fractionOf(`${id} ${stamp} ${draws++}`),
-  };
 }

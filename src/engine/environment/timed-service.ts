@@ -2,7 +2,8 @@
 
 import type { UpdateContext } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
-import { atTime, timeOfStamp } from './update-time.js';
+import { abandonCall } from './service-calls.js';
+import { atTime, endPins, timeOfStamp } from './update-time.js';
 
 /** The caller pins the time, and not `defineService`, because an older copy of the package may have built the service. */
 export const atWriteTime = (service: Service): Service => ({
@@ -16,3 +17,9 @@ export const atWriteTime = (service: Service): Service => ({
 
 const during = <Result>({ id, stamp }: UpdateContext, work: () => Result): Result =>
   atTime(timeOfStamp(stamp), `${id} ${stamp}`, work);
+
+/** Ends all pins and the current call. Call it after terminating service code, which skips `finally`. */
+export function restoreRealTime(): void {
+  endPins();
+  abandonCall();
+}

@@ -7,7 +7,6 @@
 /* oxlint-disable no-restricted-globals, no-restricted-properties -- this file replaces the clock and chance */
 
 import { digestOf } from '../../base/digest.js';
-import { abandonCall } from './service-calls.js';
 
 interface Pin {
   readonly timeMs: number;
@@ -97,11 +96,10 @@ export const usesTimeOrChance = (work: () => unknown): boolean =>
     return pin?.wasRead === true;
   });
 
-/** Ends all pins and the current call. Call it after terminating service code, which skips `finally`. */
-export function restoreRealTime(): void {
+/** Ends all pins, whose `finally` was skipped. */
+export function endPins(): void {
   if (replaced !== null) install(replaced);
   pin = replaced = null;
-  abandonCall();
 }
 
 function install(globals: Globals): void {

@@ -5,6 +5,7 @@ import type { Claims } from '../../base/claims.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { NOW } from '../../base/operation-description.js';
+import { ROWS } from '../../base/rows-query.js';
 import { SQL } from '../../base/sql-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
@@ -13,6 +14,7 @@ import type { Json } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
 import { failureText } from '../../base/failure-text.js';
 import type { Supervisor } from '../limits/supervisor.js';
+import { ScopeServer } from '../scopes/scope-server.js';
 import { answerSql } from '../sql/read-only-sql.js';
 import { RoundedIntegers } from './rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
@@ -29,6 +31,7 @@ export class QueryReader {
   readonly #supervisor: Pick<Supervisor, 'limit'>;
   readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck'>;
   readonly #rounded: RoundedIntegers;
+  readonly #scopes: ScopeServer | undefined;
 
   constructor(
     service: Service,
@@ -42,6 +45,7 @@ export class QueryReader {
     this.#troubles = troubles;
     this.#supervisor = supervisor;
     this.#bodies = bodies;
+    this.#scopes = service.scopes && new ScopeServer(service.scopes, database);
     this.#rounded = new RoundedIntegers(database, (message) =>
       troubles.tellFault('reading an integer', message),
     );
@@ -83,6 +87,8 @@ export class QueryReader {
       this.#service.authorizeLookup(this.#database, operation, args, user, claims);
       return { kind: 'holds' };
     }
+    if (precondition === null && operation === ROWS.name)
+      return { kind: 'value', value: this.#scopes?.answer(query, claims) ?? { kind: 'foreign' } };
     if (precondition === null) return { kind: 'value', value: this.#answer(query, claims) };
     const parsed = this.#bodies.argumentsOfCheck(query, precondition);
     const refusal = this.#service.check(this.#database, operation, parsed, user, claims);

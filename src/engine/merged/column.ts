@@ -66,6 +66,10 @@ export class Column {
     this.declaration = `"${name}" ${type}${isNullable ? '' : ' NOT NULL'}${defaultClause(this.constantDefault)}`;
   }
 
+  get isText(): boolean {
+    return this.#type === 'TEXT';
+  }
+
   /** Validates a value and returns it as SQLite stores it. Throws InvariantError. */
   parse(value: unknown): SqlValue {
     if (value === undefined && this.constantDefault !== undefined) return this.constantDefault;

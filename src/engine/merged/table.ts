@@ -31,8 +31,10 @@ export type RowKey = readonly SqlValue[];
 
 export class MergedTable {
   readonly name: string;
+  readonly key: readonly Column[];
   readonly columns: readonly Column[];
   readonly counters: readonly string[];
+  readonly indexes: readonly (readonly string[])[];
   /** What follows the name in CREATE TABLE. */
   readonly layout: string;
   /** Creates the table and its indexes. */
@@ -41,7 +43,6 @@ export class MergedTable {
   /** Null if the table has no `removeBy`. */
   readonly prefixTombstones: PrefixTombstones | null;
   readonly #prefixLengths: readonly number[];
-  readonly #key: readonly Column[];
   readonly #names: Readonly<Record<Use, readonly string[]>>;
   readonly #where: string;
   readonly #upsert: string;
@@ -53,11 +54,12 @@ export class MergedTable {
     const columnsOf = (schemas: typeof key): Column[] =>
       Object.entries(schemas).map(([column, schema]) => new Column(name, column, schema));
     this.name = name;
-    this.#key = columnsOf(key);
+    this.key = columnsOf(key);
     this.columns = columnsOf(columns);
     this.counters = counters;
+    this.indexes = indexes;
     assert(
-      this.#key.every(({ canBeKey }) => canBeKey),
+      this.key.every(({ canBeKey }) => canBeKey),
       `each key column of ${name} must be a text, number or boolean, without null or a default`,
     );
 
@@ -68,7 +70,7 @@ export class MergedTable {
     this.#prefixLengths = lengths;
     this.prefixTombstones = lengths.length === 0 ? null : new PrefixTombstones(name, lengths);
     const declarations = [
-      ...[...this.#key, ...this.columns].map(({ declaration }) => declaration),
+      ...[...this.key, ...this.columns].map(({ declaration }) => declaration),
       ...counters.map((counter) => `"${counter}" ${COUNTER_TYPE} NOT NULL DEFAULT 0`),
       `CONSTRAINT ${MERGED_MARK} PRIMARY KEY (${listOf(keys)})`,
       ...lengths.map((length) => `CONSTRAINT ${PREFIX_MARK}${length} CHECK (1)`),
@@ -98,7 +100,7 @@ export class MergedTable {
   }
 
   keyOf(fields: Fields): RowKey {
-    return this.#key.map((column) => column.parse(fields[column.name]));
+    return this.key.map((column) => column.parse(fields[column.name]));
   }
 
   /** Throws InvariantError unless `fields` has a value for exactly the columns of one list of `removeBy`. */
@@ -110,7 +112,7 @@ export class MergedTable {
     const leading = keys.slice(0, names.length);
     const isLeading = isObject && names.every((name) => leading.includes(name));
     if (isLeading && this.#prefixLengths.includes(names.length))
-      return this.#key.slice(0, names.length).map((column) => column.parse(fields[column.name]));
+      return this.key.slice(0, names.length).map((column) => column.parse(fields[column.name]));
 
     const declared = this.#prefixLengths.map((length) => braced(keys.slice(0, length)));
     const given = isObject ? braced(names) : show(fields);
@@ -139,7 +141,7 @@ export class MergedTable {
   /** The inverse of `keyOf` and `prefixOf`, with the values as SQLite stores them. */
   fieldsOf(key: RowKey): Record<string, string | number> {
     const fields: Record<string, string | number> = {};
-    for (const [index, { name }] of this.#key.entries())
+    for (const [index, { name }] of this.key.entries())
       if (index < key.length) fields[name] = key[index] as string | number;
     return fields;
   }

@@ -18,6 +18,8 @@ export interface SharedLog {
   exchange(position: number, added: readonly string[]): Promise<LogEntry[]>;
   /** Replaces all entries up to `summary.position` with `summary`, in one atomic step, unless a later summary came first. */
   replace(summary: LogEntry): Promise<void>;
+  /** Deletes all texts, also if the storage is full. An empty text may stay. Positions continue. */
+  clear(): Promise<void>;
   /** Called when another tab has appended. A notice may be lost. */
   onAppend: () => void;
   close(): Promise<void>;

@@ -6,6 +6,7 @@
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
+import { ROWS } from '../../base/rows-query.js';
 import { SQL } from '../../base/sql-query.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/contract/define.js';
@@ -69,6 +70,7 @@ export class RequestCheck {
     const wanted = kind === 'client-query' ? 'query' : 'update';
     const found = this.#operations.get(operation) ?? RESOLUTIONS.get(operation);
     if (found === undefined && wanted === 'query' && operation === NOW.name) return NOW;
+    if (wanted === 'query' && operation === ROWS.name) return ROWS;
     // `parse` throws an error that suggests similar names.
     if (found?.kind !== wanted) this.#service.parse(wanted, operation, args, user);
     assert(found?.kind === wanted, `${operation} is not among the operations, but was parsed`);

@@ -3,6 +3,7 @@
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { ROWS } from '../../base/rows-query.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/contract/define.js';
 import { selectClaims } from '../../engine/contract/permissions.js';
@@ -13,7 +14,7 @@ const encoder = new TextEncoder();
 
 export class RequestClaims {
   readonly #service: Service;
-  /** The service's rule does not judge the cluster's own operations, such as `!now`. */
+  /** The service's rule does not judge the cluster's own operations, such as `!now`. It does judge the scopes of `!rows`. */
   readonly #operations: ReadonlySet<string>;
   readonly #userClaims: ReadonlyMap<string, Claims>;
   readonly #selected = new WeakMap<Claims, CallerClaims & { readonly bytes: number }>();
@@ -21,7 +22,7 @@ export class RequestClaims {
   constructor(service: Service, userClaims: ReadonlyMap<string, Claims> = new Map()) {
     this.#userClaims = userClaims;
     this.#service = service;
-    const guarded = service.permissions === undefined ? [] : service.operations;
+    const guarded = service.permissions === undefined ? [] : [...service.operations, ROWS];
     this.#operations = new Set(guarded.map(({ name }) => name));
   }
 

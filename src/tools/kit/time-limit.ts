@@ -5,7 +5,7 @@ import { createContext, Script } from 'node:vm';
 import { FatalError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Service } from '../../engine/contract/define.js';
-import { restoreRealTime } from '../../engine/environment/update-time.js';
+import { restoreRealTime } from '../../engine/environment/timed-service.js';
 import { inAsyncScope } from '../../engine/limits/async-scope.js';
 import { discardSharedModules } from '../../engine/sqlite/sql-engine.js';
 

@@ -35,7 +35,7 @@ const COMPILER_HELPS: readonly unknown[] = [
 ];
 
 const MEMBERS: Readonly<
-  Record<Exclude<keyof ReleasedService, 'permissions' | 'sourceFiles'>, string>
+  Record<Exclude<keyof ReleasedService, 'permissions' | 'sourceFiles' | 'scopes'>, string>
 > = {
   name: 'string',
   version: 'number',

@@ -16,7 +16,7 @@ import { Engine } from '../../../src/engine/engine.js';
 import { guardOwnProcess } from '../../../src/engine/environment/process-guard.js';
 import { replaceGlobal, type Undo } from '../../../src/engine/environment/replace-global.js';
 import { currentCall } from '../../../src/engine/environment/service-calls.js';
-import { restoreRealTime } from '../../../src/engine/environment/update-time.js';
+import { restoreRealTime } from '../../../src/engine/environment/timed-service.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { checkConvergence, simulate } from '../../../src/testing.js';
 import { sourceOf } from '../support.js';

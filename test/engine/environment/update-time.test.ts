@@ -3,7 +3,8 @@
 import { runInThisContext } from 'node:vm';
 import { expect } from 'chai';
 import { RealScheduler } from '../../../src/platform/runtime/system.js';
-import { atTime, restoreRealTime } from '../../../src/engine/environment/update-time.js';
+import { restoreRealTime } from '../../../src/engine/environment/timed-service.js';
+import { atTime } from '../../../src/engine/environment/update-time.js';
 
 const TIME_MS = Date.UTC(2001, 1, 3);
 

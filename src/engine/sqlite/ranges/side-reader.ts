@@ -6,6 +6,9 @@ import { isEngineFailure, type SqlConnection, type SqlStatement } from '../sql-e
 /** The texts follow from the schema and the followed groupings, so there are seldom more. */
 const STATEMENTS_MAX = 256;
 
+/** What the analysis of a statement needs. */
+export type RowsReader = Pick<SideReader, 'once' | 'first'>;
+
 export class SideReader {
   readonly #connection: SqlConnection;
   readonly #statements = new Map<string, SqlStatement>();

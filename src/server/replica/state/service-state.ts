@@ -106,7 +106,11 @@ export class ServiceState {
 
   /** Starts to fill `writtenKeys`. */
   recordKeys(): void {
-    this.#database.onMergedWrite = (table, key) => void this.#writtenKeys.push({ table, key });
+    const { onMergedWrite: forScopes } = this.#database;
+    this.#database.onMergedWrite = (table, key) => {
+      forScopes?.(table, key);
+      this.#writtenKeys.push({ table, key });
+    };
   }
 
   /** The merged rows that the last update wrote, even if its writes were undone. A copy, because the history keeps it. */

@@ -1,0 +1,26 @@
+/**
+ * `hearsay/device` in a browser: runs a service's own queries on rows that an offline store holds.
+ *
+ * @module
+ */
+
+import { loadBrowserSqlite } from './device/browser-sqlite.js';
+import type { Sqlite } from './device/connection.js';
+import { deviceOf } from './device/device-rows.js';
+import type { Service } from './engine/contract/define.js';
+import type { OnDevice } from './offline/api.js';
+
+let sqlite: Promise<Sqlite> | undefined;
+
+/**
+ * Returns the option `device` of `openStore`. The store then answers the queries of the service's scopes itself.
+ *
+ * @throws HearsayError INVALID if the service declares no scope, or a malformed one.
+ */
+export function onDevice(service: Service): OnDevice {
+  const load = (): Promise<Sqlite> => (sqlite ??= loadBrowserSqlite());
+  const device = deviceOf(service, load);
+  // SQLite compiles while the store opens. The first scope reports a failure.
+  load().catch(() => {});
+  return device;
+}

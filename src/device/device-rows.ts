@@ -1,0 +1,160 @@
+/** The rows of one tab. It opens a scope for each local query that has a subscriber, and closes unused scopes. */
+
+import { HearsayError } from '../base/errors.js';
+import type { ScopeName } from '../base/rows-query.js';
+import type { Service } from '../engine/contract/define.js';
+import type { Scope } from '../engine/merged/scope.js';
+import type { OnDevice } from '../offline/api.js';
+import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.js';
+import type { TimerHandle } from '../platform/ports/scheduler.js';
+import type { Arguments } from '../wire/arguments.js';
+import type { Sqlite } from './connection.js';
+import { type Device, HeldScope } from './held-scope.js';
+import { LocalQuery, withoutAnswer } from './local-query.js';
+import { type LocalCall, LocalService } from './local-service.js';
+import { nameText, RowStorage } from './row-storage.js';
+import { Visits } from './visits.js';
+
+/** A scope stays in memory for this long after its last query, so that the next screen answers at once. */
+const LINGER_MS = 60_000;
+
+interface Open {
+  readonly held: HeldScope;
+  holders: number;
+  linger: TimerHandle | null;
+}
+
+/** Returns the option `device` of a store. `load` is called once, when the first scope needs SQLite. */
+export function deviceOf(service: Service, load: () => Promise<Sqlite>): OnDevice {
+  const local = new LocalService(service);
+  return { attach: (host: DeviceHost): DeviceRows => new TabRows(host, local, load) };
+}
+
+class TabRows implements DeviceRows {
+  readonly #device: Device;
+  readonly #open = new Map<string, Open>();
+  readonly #visits: Visits;
+  /** Each subscribes a local query at the cluster while its scope is foreign. */
+  readonly #fallbacks = new Set<() => void>();
+  readonly #closing = new Set<Promise<void>>();
+  #isFreed = false;
+  #isClosed = false;
+
+  constructor(host: DeviceHost, service: LocalService, sqlite: () => Promise<Sqlite>) {
+    this.#device = { ...host, service, sqlite, storage: new RowStorage(host) };
+    this.#visits = new Visits(this.#device, (name) => this.#visit(name));
+  }
+
+  get error(): HearsayError | null {
+    const foreign = [...this.#open.values()].find(({ held }) => held.isRead && held.isForeign);
+    if (foreign !== undefined) return foreign.held.error ?? FOREIGN;
+    return this.#device.storage.error ?? (this.#isFreed ? FREED : null);
+  }
+
+  query(operation: string, args: Arguments, remote: LiveQuery): LiveQuery {
+    const { service, context } = this.#device;
+    let call: LocalCall | null;
+    try {
+      call = service.callOf(operation, args);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      return { read: () => withoutAnswer(error, null), subscribe: () => () => {} };
+    }
+    if (call === null) return remote;
+    const { scope, prefix } = call;
+    const name = nameText({ scope: scope.name, prefix });
+    const local = new LocalQuery(service, call, context.options.user);
+    return {
+      read: () => {
+        const held = this.#open.get(name)?.held;
+        return held?.isForeign === true ? { ...remote.read(), progress: null } : local.read(held);
+      },
+      subscribe: () => (this.#isClosed ? () => {} : this.#subscribe(scope, prefix, remote)),
+    };
+  }
+
+  advance(): void {
+    for (const { held } of this.#open.values()) held.advance();
+    for (const follow of this.#fallbacks) follow();
+    this.#visits.advance();
+  }
+
+  erase(): Promise<void> {
+    return this.#device.storage.free();
+  }
+
+  makeRoom(): Promise<void> {
+    this.#isFreed = true;
+    return this.erase();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#visits.close();
+    for (const open of this.#open.values()) this.#close(open);
+    await Promise.all(this.#closing);
+    await this.#device.storage.close();
+  }
+
+  #subscribe(scope: Scope, prefix: ScopeName['prefix'], remote: LiveQuery): () => void {
+    const { held, release } = this.#hold(scope, prefix);
+    if (!held.isRead) {
+      held.isRead = true;
+      held.advance();
+      void this.#device.storage.markOpened(held.name);
+    }
+    let endRemote: (() => void) | null = null;
+    const setRemote = (isWanted: boolean): void => {
+      if (!isWanted) endRemote?.();
+      endRemote = isWanted ? (endRemote ?? remote.subscribe()) : null;
+    };
+    const follow = (): void => setRemote(held.isForeign);
+    this.#fallbacks.add(follow);
+    follow();
+    return () => {
+      this.#fallbacks.delete(follow);
+      setRemote(false);
+      release();
+    };
+  }
+
+  #visit({ scope: name, prefix }: ScopeName): { held: HeldScope; release: () => void } | null {
+    const scope = this.#device.service.scopes.get(name);
+    return scope === undefined ? null : this.#hold(scope, prefix);
+  }
+
+  #hold(scope: Scope, prefix: ScopeName['prefix']): { held: HeldScope; release: () => void } {
+    const open = this.#open.get(nameText({ scope: scope.name, prefix })) ?? {
+      held: new HeldScope(this.#device, scope, prefix),
+      holders: 0,
+      linger: null,
+    };
+    const { held } = open;
+    this.#open.set(held.name, open);
+    open.holders++;
+    open.linger?.cancel();
+    const release = (): void => {
+      if (--open.holders > 0 || this.#isClosed) return;
+      if (!held.isRead) return this.#close(open);
+      open.linger = this.#device.context.scheduler.after(LINGER_MS, () => this.#close(open));
+    };
+    return { held, release };
+  }
+
+  #close({ held, linger }: Open): void {
+    linger?.cancel();
+    this.#open.delete(held.name);
+    const closing = held.close().then(() => void this.#closing.delete(closing));
+    this.#closing.add(closing);
+  }
+}
+
+const FOREIGN = new HearsayError(
+  'VERSION',
+  'the cluster has other tables or scopes than this page, so local queries need the network: reload the page',
+);
+
+const FREED = new HearsayError(
+  'TOO_LARGE',
+  'the storage was full, so the stored rows made room for updates: free space on this device, then reload the page',
+);

@@ -1,0 +1,127 @@
+/** Runs a service's own code on a device: local queries, and `apply` for predictions (rule A43). */
+
+import { isPromise } from '../base/any-realm.js';
+import { NO_CLAIMS } from '../base/claims.js';
+import { HearsayError, thrownText } from '../base/errors.js';
+import { isRefusal } from '../base/refusal.js';
+import type { ScopePrefix } from '../base/rows-query.js';
+import { applyContextOf } from '../engine/contract/apply-context.js';
+import { ArgumentCheck } from '../engine/contract/argument-check.js';
+import type {
+  Arguments,
+  CallerContext,
+  Query,
+  Schemas,
+  ServiceInput,
+} from '../engine/contract/contract.js';
+import type { Service } from '../engine/contract/define.js';
+import { atTime } from '../engine/environment/update-time.js';
+import { type Scope, scopesOf } from '../engine/merged/scope.js';
+import { type MergedTables, mergedTablesOf } from '../engine/merged/tables.js';
+import type { QueuedUpdate } from '../offline/api.js';
+import { sessionIn } from '../offline/state.js';
+import { stampText } from '../timestamp/stamp.js';
+import { type Prediction, recordWrites } from './prediction.js';
+import { type ScopeGuard, storedOf } from './scope-guard.js';
+
+/** A local query with valid arguments. */
+export interface LocalCall {
+  readonly operation: string;
+  readonly args: Arguments;
+  readonly scope: Scope;
+  readonly prefix: ScopePrefix;
+}
+
+export class LocalService {
+  readonly scopes: ReadonlyMap<string, Scope>;
+  readonly #definition: ServiceInput<Schemas, Schemas>;
+  readonly #tables: MergedTables;
+  readonly #checks = new Map<string, ArgumentCheck>();
+  /** By the arguments of each update. The id of a draft can still change. */
+  readonly #predictions = new WeakMap<Arguments, readonly [id: string, Prediction]>();
+
+  /** Throws HearsayError INVALID unless the service has well-formed scopes. */
+  constructor(service: Service) {
+    const definition = service?.scopes?.definition as ServiceInput<Schemas, Schemas> | undefined;
+    if (definition?.scopes === undefined) {
+      const message =
+        'onDevice takes a service that declares `scopes`, as defineService returns it';
+      throw new HearsayError('INVALID', message);
+    }
+    this.#definition = definition;
+    try {
+      this.#tables = mergedTablesOf(definition.tables ?? {}, {});
+      this.scopes = scopesOf(definition, this.#tables);
+    } catch (cause) {
+      throw new HearsayError('INVALID', thrownText(cause), { cause });
+    }
+  }
+
+  /** Returns null if the query is not local. Throws HearsayError INVALID for wrong arguments. */
+  callOf(operation: string, given: Arguments): LocalCall | null {
+    const scope = [...this.scopes.values()].find(({ queries }) => queries.includes(operation));
+    if (scope === undefined) return null;
+    const args = this.#parse(operation, this.#queryOf(operation).args, given);
+    const prefix = scope.prefixOf(scope.by.map((column) => storedOf(args[column])));
+    return { operation, args, scope, prefix };
+  }
+
+  /** Returns the answer as JSON would carry it. Throws HearsayError REFUSED or INVALID. */
+  answer(db: ScopeGuard, { operation, args }: LocalCall, user: string): unknown {
+    const hasClaims = this.#definition.claims !== undefined;
+    const context: CallerContext = {
+      user,
+      get claims() {
+        const remedy =
+          "take the query out of the scope's `queries`, or pass the value as an argument";
+        return hasClaims ? db.reject(`reads claims, which a device lacks: ${remedy}`) : NO_CLAIMS;
+      },
+    };
+    let value: unknown;
+    try {
+      value = this.#queryOf(operation).run(db, args, context);
+      if (db.violation !== null) db.reject(db.violation);
+      if (isPromise(value)) throw new Error('it returned a promise');
+      if (!isRefusal(value))
+        return JSON.parse(JSON.stringify(value) ?? db.reject('returns nothing'));
+    } catch (cause) {
+      if (cause instanceof HearsayError && db.violation === null) throw cause;
+      const what = db.violation ?? `failed: ${thrownText(cause)}; this is a bug in the service`;
+      throw new HearsayError('INVALID', `the local query ${operation} ${what}`, { cause });
+    }
+    throw new HearsayError('REFUSED', value.refused);
+  }
+
+  /** `args` include the results of a lookup, once those are known. A forced update has no prediction. */
+  predict(update: QueuedUpdate, args: Arguments, user: string): Prediction {
+    const { operation, id, timeMs } = update;
+    const [knownId, known = []] = this.#predictions.get(args) ?? [];
+    if (knownId === id) return known;
+    const { updates } = this.#definition;
+    const definition = Object.hasOwn(updates, operation) ? updates[operation] : undefined;
+    if (definition?.ordering !== 'causal') return [];
+    const found = definition.lookup?.found.shape;
+    const schema = found === undefined ? definition.args : definition.args.safeExtend(found);
+    // The real stamp is not known until the update is sent.
+    const stamp = stampText({ physicalMs: timeMs, logical: 0 }, sessionIn(id), '');
+    const prediction = recordWrites(this.#tables, (db) =>
+      atTime(timeMs, `${id} ${stamp}`, () => {
+        // `apply` may change its arguments, and the store's are frozen.
+        const parsed = this.#parse(operation, schema, structuredClone(args));
+        return definition.apply(db, parsed, applyContextOf({ user, stamp, id }));
+      }),
+    );
+    this.#predictions.set(args, [id, prediction]);
+    return prediction;
+  }
+
+  #queryOf(operation: string): Query {
+    return this.#definition.queries[operation] as Query;
+  }
+
+  #parse(operation: string, schema: Schemas[string], given: Arguments): Arguments {
+    const check = this.#checks.get(operation) ?? new ArgumentCheck(operation, schema);
+    this.#checks.set(operation, check);
+    return check.parse(given);
+  }
+}

@@ -1,0 +1,69 @@
+/** The stored form of a scope's rows: a line of JSON, and then the bulk (rule A42). */
+
+import type { Image, Step } from './copy.js';
+
+/** An entry counts only for its `owner`, which names the format, the scope, the prefix and the shape. */
+type Header = { readonly owner: string } & (
+  | ({ readonly kind: 'step' } & Omit<Step, 'put'>)
+  | { readonly kind: 'image'; readonly digest: string; readonly idsLength: number }
+  /** Follows each image, and reserves its position before that. */
+  | { readonly kind: 'mark' }
+);
+
+export interface RowEntry {
+  readonly header: Header;
+  readonly bulk: string;
+}
+
+export const entryText = (header: Header, bulk = ''): string =>
+  `${JSON.stringify(header)}\n${bulk}`;
+
+export const stepText = (owner: string, { put, ...step }: Step): string =>
+  entryText({ kind: 'step', owner, ...step }, put);
+
+export const imageText = (owner: string, { digest, bytes, ids }: Image): string =>
+  entryText({ kind: 'image', owner, digest, idsLength: ids.length }, ids + toBase64(bytes));
+
+/** Returns null for the empty text that `clear` may leave. */
+export function readEntry(text: string): RowEntry | null {
+  if (text === '') return null;
+  const end = text.indexOf('\n');
+  return { header: JSON.parse(text.slice(0, end)) as Header, bulk: text.slice(end + 1) };
+}
+
+export function imageIn({ header, bulk }: RowEntry): Image | null {
+  if (header.kind !== 'image') return null;
+  const { digest, idsLength } = header;
+  // A slice would keep the whole entry in memory.
+  const ids = structuredClone(bulk.slice(0, idsLength));
+  return { digest, ids, bytes: fromBase64(bulk.slice(idsLength)) };
+}
+
+/** Recent browsers convert ten times as fast with these methods. */
+interface Base64Methods {
+  readonly toBase64?: () => string;
+  readonly fromBase64?: (text: string) => Uint8Array;
+}
+
+/** A multiple of 3, so that only the last piece has padding. */
+const PIECE_BYTES = 3 * 4096;
+
+function toBase64(bytes: Uint8Array): string {
+  const native = (bytes as Base64Methods).toBase64?.();
+  if (native !== undefined) return native;
+  const pieces: string[] = [];
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+    const piece = bytes.subarray(at, at + PIECE_BYTES);
+    pieces.push(btoa(Reflect.apply(String.fromCharCode, null, piece) as string));
+  }
+  return pieces.join('');
+}
+
+export function fromBase64(text: string): Uint8Array {
+  const native = (Uint8Array as Base64Methods).fromBase64?.(text);
+  if (native !== undefined) return native;
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+  return bytes;
+}

@@ -1,0 +1,160 @@
+/** The scopes of a service: which rows a device may hold, and which queries run on them (rule A40). */
+
+import { isPlainObject } from '../../base/any-realm.js';
+import { assert } from '../../base/assert.js';
+import { digestOf } from '../../base/digest.js';
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { alternatives, show } from '../../base/phrases.js';
+import type { ScopePrefix } from '../../base/rows-query.js';
+import type { Schemas, ScopeDefinition, ServiceInput } from '../contract/contract.js';
+import type { Column } from './column.js';
+import type { MergedTable } from './table.js';
+import type { MergedTables } from './tables.js';
+
+const NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
+const FIELDS = ['by', 'tables', 'queries'];
+
+type Definition = ServiceInput<Schemas, Schemas>;
+
+/** A table of a scope. The lists omit the columns of the prefix. */
+export interface ScopeTable {
+  readonly table: MergedTable;
+  readonly keys: readonly string[];
+  /** The keys, the other columns and the counters, in the order of a sent row. */
+  readonly columns: readonly string[];
+}
+
+export class Scope {
+  readonly name: string;
+  readonly by: readonly string[];
+  readonly tables: readonly ScopeTable[];
+  readonly queries: readonly string[];
+  /** A replica serves only devices whose scope has the same shape. */
+  readonly shape: string;
+  readonly #prefix: readonly Column[];
+
+  constructor(name: string, { by, tables, queries }: ScopeDefinition, merged: MergedTables) {
+    this.name = name;
+    this.by = by;
+    this.queries = queries;
+    this.tables = [...new Set(tables)].sort().map((each) => {
+      const table = merged.get(each) as MergedTable;
+      const keys = table.key.slice(by.length).map((column) => column.name);
+      const others = table.columns.map((column) => column.name);
+      return { table, keys, columns: [...keys, ...others, ...table.counters] };
+    });
+    this.#prefix = this.tables[0]?.table.key.slice(0, by.length) ?? [];
+    const layouts = this.tables.map(({ table }) => [table.name, table.layout]);
+    this.shape = digestOf(JSON.stringify([by, layouts]));
+  }
+
+  /**
+   * Throws HearsayError INVALID unless each value has its column's type. SQLite would convert another type, and then
+   * return rows that the rule has not judged.
+   */
+  prefixOf(values: readonly unknown[]): ScopePrefix {
+    const fits = ({ isText }: Column, value: unknown): boolean =>
+      isText
+        ? typeof value === 'string' && value.isWellFormed() && value.length <= LIMITS.stringLength
+        : Number.isFinite(value);
+    const isWhole = values.length === this.#prefix.length;
+    if (isWhole && this.#prefix.every((column, at) => fits(column, values[at])))
+      return values as ScopePrefix;
+    const needs = this.#prefix.map(
+      ({ name, isText }) => `${name} as ${isText ? 'text' : 'a number'}`,
+    );
+    const message = `the scope ${this.name} needs ${needs.join(' and ') || 'no key'}, not ${show(values)}`;
+    throw new HearsayError('INVALID', message);
+  }
+
+  /** Returns the prefix with the names of its columns. */
+  fieldsOf(prefix: ScopePrefix): Record<string, string | number> {
+    return Object.fromEntries(this.by.map((name, at) => [name, prefix[at] as string | number]));
+  }
+}
+
+/** Returns a service's scopes by name. Throws InvariantError for a malformed scope. */
+export function scopesOf(definition: Definition, merged: MergedTables): Map<string, Scope> {
+  const { name: service, scopes = {}, edition } = definition;
+  assert(
+    isPlainObject(scopes),
+    `scopes of ${service} must be an object, as in { team: { by: ['team'], tables: […], queries: […] } }`,
+  );
+  const found = new Map<string, Scope>();
+  const local = new Set<string>();
+  for (const [name, scope] of Object.entries(scopes as Record<string, ScopeDefinition>)) {
+    assert(edition === 2, `${service} has scopes, so it needs \`edition: 2\``);
+    checkOutline(definition, name, scope);
+    checkTables(name, scope, merged);
+    for (const query of scope.queries) {
+      checkQuery(definition, name, scope, query);
+      assert(!local.has(query), `the query ${query} is listed twice in scopes: keep one entry`);
+      local.add(query);
+    }
+    found.set(name, new Scope(name, scope, merged));
+  }
+  return found;
+}
+
+function checkOutline(
+  { queries, updates }: Definition,
+  name: string,
+  scope: ScopeDefinition,
+): void {
+  assert(
+    NAME.test(name),
+    `a scope's name is a lower-case letter, then up to 31 letters or digits, not ${show(name)}`,
+  );
+  assert(
+    !Object.hasOwn(queries, name) && !Object.hasOwn(updates, name),
+    `${name} is both a scope and an operation, so the rule could not tell them apart: rename the scope`,
+  );
+  for (const field of Object.keys(Object(scope) as object)) {
+    assert(
+      FIELDS.includes(field),
+      `the scope ${name} has no field ${show(field)}; ${alternatives(field, FIELDS)}`,
+    );
+  }
+  const isNames = (list: unknown): boolean =>
+    Array.isArray(list) && list.every((each) => typeof each === 'string');
+  assert(
+    [scope?.by, scope?.tables, scope?.queries].every(isNames) && scope.tables.length > 0,
+    `the scope ${name} needs the lists \`by\`, \`tables\` and \`queries\`, with at least one table`,
+  );
+}
+
+function checkTables(name: string, { by, tables }: ScopeDefinition, merged: MergedTables): void {
+  const types = new Set<string>();
+  for (const each of tables) {
+    const table = merged.get(each);
+    assert(
+      table !== undefined,
+      `the scope ${name} lists ${show(each)}, which is no merged table; ${alternatives(each, [...merged.keys()])}`,
+    );
+    assert(
+      by.every((column, at) => table.key[at]?.name === column),
+      `the scope ${name} is by ${by.join(', ')}, so the key of ${each} must begin with these columns`,
+    );
+    types.add(String(table.key.slice(0, by.length).map(({ isText }) => isText)));
+  }
+  assert(types.size === 1, `${by.join(', ')} must have the same types in all tables of ${name}`);
+}
+
+function checkQuery(
+  { queries }: Definition,
+  name: string,
+  { by }: ScopeDefinition,
+  query: string,
+): void {
+  const shape = Object.hasOwn(queries, query) ? queries[query]?.args.shape : undefined;
+  assert(
+    shape !== undefined,
+    `the scope ${name} lists ${show(query)}, which is no query; ${alternatives(query, Object.keys(queries))}`,
+  );
+  const missing = by.find((column) => !Object.hasOwn(shape, column));
+  assert(
+    missing === undefined,
+    `the query ${query} needs the argument ${missing}, which selects the rows of the scope ${name}`,
+  );
+}

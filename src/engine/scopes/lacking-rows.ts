@@ -1,0 +1,61 @@
+/** Finds the rows that a device lacks, from its sketch or its ids (rule A41). */
+
+import { ID_DIGITS } from '../../base/row-set.js';
+import { CELL_WORDS, differenceOf } from '../../base/row-sketch.js';
+import type { HeldIds, Holdings, ScopeRows } from '../../base/rows-query.js';
+import type { ReadRow } from './row-reader.js';
+import { changesOf, type ScopeIndex } from './scope-index.js';
+
+/** The characters of rows in one answer. At three bytes each, they still fit into a message. */
+const PAGE_LENGTH = 256 * 1024;
+
+type Found = Pick<ScopeRows, 'changes' | 'through'>;
+
+/** The index must equal the state. */
+export function lackingRows(index: ScopeIndex, { sketch, held }: Holdings): Found {
+  if (held !== undefined) return byIds(index, held);
+  if (sketch !== undefined) return bySketch(index, sketch);
+  return index.latest === undefined ? {} : { changes: index.latest };
+}
+
+function bySketch(index: ScopeIndex, sketch: readonly number[]): Found {
+  const { rows } = index;
+  const differing = differenceOf(rows.sketch(sketch.length / CELL_WORDS), sketch);
+  if (differing === null) return {};
+  const isOwn = (id: string): boolean => rows.keyOf(id) !== undefined;
+  const { texts } = pageOf(index, differing.filter(isOwn));
+  const removed = differing.filter((id) => !isOwn(id));
+  return { changes: changesOf(texts, removed) };
+}
+
+function byIds(index: ScopeIndex, { after, through: end, ids }: HeldIds): Found {
+  const { rows } = index;
+  const held = new Set<string>();
+  for (let at = 0; at < ids.length; at += ID_DIGITS) held.add(ids.slice(at, at + ID_DIGITS));
+  function* lacking(): Generator<string> {
+    for (const id of rows.idsAfter(after)) {
+      if (id > end) return;
+      if (!held.has(id)) yield id;
+    }
+  }
+  const { texts, stoppedAfter: through = end } = pageOf(index, lacking());
+  const removed = [...held].filter((id) => id <= through && rows.keyOf(id) === undefined);
+  return { changes: changesOf(texts, removed), through };
+}
+
+/** Reads at least one row. `stoppedAfter` is the last id of a page that omits further rows. */
+function pageOf(
+  { rows, reader }: ScopeIndex,
+  ids: Iterable<string>,
+): { readonly texts: string[]; readonly stoppedAfter?: string } {
+  const texts: string[] = [];
+  let [length, last] = [0, ''];
+  for (const id of ids) {
+    const { text } = reader.read(rows.keyOf(id) as string) as ReadRow;
+    length += text.length;
+    if (length > PAGE_LENGTH && texts.length > 0) return { texts, stoppedAfter: last };
+    texts.push(text);
+    last = id;
+  }
+  return { texts };
+}

@@ -1,0 +1,177 @@
+/** A device's copy against real engines, without a network (rules A40, A41). */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { LIMITS } from '../../src/base/limits.js';
+import { SeededRandom } from '../../src/base/random.js';
+import { RowSet } from '../../src/base/row-set.js';
+import { differenceOf } from '../../src/base/row-sketch.js';
+import { type Holdings, ROWS, type RowsAnswer } from '../../src/base/rows-query.js';
+import { CatchUp } from '../../src/device/catch-up.js';
+import { Copy } from '../../src/device/copy.js';
+import { defineService } from '../../src/engine/contract/define.js';
+import { Engine } from '../../src/engine/engine.js';
+import type { Scope } from '../../src/engine/merged/scope.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import type { UpdateBody } from '../../src/log/record.js';
+import { sqlite, TRACKER } from './scene.js';
+
+const SCOPE = TRACKER.scopes?.byName.get('workspace') as Scope;
+
+async function newEngine(service = TRACKER): Promise<Engine> {
+  const database = await openSqlDatabase({ edition: 2 });
+  service.createTables(database);
+  return new Engine({ service, database });
+}
+
+let updates = 0;
+
+const bodyOf = (operation: string, args: object, physicalMs = ++updates): UpdateBody =>
+  ({
+    ...{ session: 's', n: ++updates, digest: 'd', user: 'bob', operation },
+    ...{ args: { ws: 'w', ...args }, stamp: { physicalMs, logical: 0 } },
+  }) as unknown as UpdateBody;
+
+function ask(engine: Engine, more: object = {}, user = 'ann'): RowsAnswer | string {
+  const args = { scope: SCOPE.name, prefix: ['w'], shape: SCOPE.shape, ...more };
+  const caller = { claims: '{}' };
+  const outcome = engine.read({ operation: ROWS.name, args, user, precondition: null, caller });
+  return outcome.kind === 'value' ? (outcome.value as RowsAnswer) : outcome.kind;
+}
+
+/** Asks any of the engines until the copy has the rows of an answer. Returns that engine. */
+function catchUp(copy: Copy, pick: () => Engine): Engine {
+  const plan = new CatchUp();
+  for (let holdings: Holdings | null = {}; holdings !== null; holdings = plan.next(copy.ids)) {
+    const engine = pick();
+    const answer = ask(engine, holdings) as RowsAnswer;
+    plan.onAnswer(answer);
+    if (answer.kind !== 'rows') continue;
+    if (answer.changes !== undefined) copy.add(answer.changes);
+    if (copy.digest === answer.digest) return engine;
+  }
+  return catchUp(copy, pick);
+}
+
+const rowsOf = (db: Pick<Copy['db'], 'all'>): unknown[] =>
+  ['issues', 'comments'].map((table) =>
+    db.all(`SELECT * FROM ${table} WHERE ws = 'w' ORDER BY 1, 2, 3`),
+  );
+
+describe('catching up with a scope', function () {
+  this.timeout(30_000);
+
+  it('ends with the rows of a replica, whatever the replicas have executed or undone', async () => {
+    const random = new SeededRandom(1);
+    const engines = [await newEngine(), await newEngine()];
+    const copy = new Copy(sqlite, SCOPE, ['w'], null);
+    const late: UpdateBody[] = [];
+    for (let round = 0; round < 80; round++) {
+      const id = `i${random.below(60)}`;
+      const [operation, args] = random.pick([
+        ['fill', { from: random.below(50), count: random.pick([1, 1, 40]) }],
+        ['fill', { ws: 'other', from: 0, count: 1 }],
+        ['edit', { id, body: 'x'.repeat(random.pick([1, 100_000])) }],
+        ['vote', { id, votes: 1 }],
+        ['remove', { id }],
+        random.chance(1, 5) ? ['wipe', random.pick([{}, { ws: undefined }])] : ['remove', { id }],
+      ] as const);
+      const body = bodyOf(operation, args, 10 * round + random.below(100));
+      engines[0]?.apply(body);
+      engines[1]?.growthBy(body);
+      late.push(body);
+      if (random.chance(1, 4)) for (const each of late.splice(0).reverse()) engines[1]?.apply(each);
+      if (random.chance(1, 2)) continue;
+      const engine = catchUp(copy, () => random.pick(engines));
+      expect(rowsOf(copy.db), `round ${round}`).to.deep.equal(rowsOf(engine.database));
+    }
+    expect(copy.db.all("SELECT 1 FROM issues WHERE ws <> 'w'")).to.deep.equal([]);
+  });
+
+  it('computes the same ids and sketches in every release', async () => {
+    const engine = await newEngine();
+    engine.apply(bodyOf('fill', { from: 0, count: 1 }));
+    const copy = new Copy(sqlite, SCOPE, ['w'], null);
+    catchUp(copy, () => engine);
+    expect([SCOPE.shape, copy.digest, ...copy.ids.sketch(3)]).to.deep.equal([
+      'c131b6d9a667a3721070a4f740166bcc',
+      'd6925ce4df908424a0333e32c0d6f46f',
+      ...[246461142, 1987617641, 2034866930, 3042558219, 2739738073, 2095363521],
+      ...[2692907777, 2221671768, 2185805554],
+    ]);
+  });
+
+  it('finds a difference of 200 ids with 384 cells, and reports a sketch that is too small', () => {
+    const random = new SeededRandom(2);
+    const idOf = (): string =>
+      Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
+    const [one, other] = [new RowSet(), new RowSet()];
+    const differing: string[] = [];
+    for (let n = 0; n < 2000; n++) {
+      const ids = [idOf(), idOf()] as const;
+      one.set(`${n}`, ids[0]);
+      other.set(`${n}`, ids[n < 100 ? 1 : 0]);
+      if (n < 100) differing.push(...ids);
+    }
+    expect(differenceOf(one.sketch(24), other.sketch(24))).to.equal(null);
+    expect(differenceOf(one.sketch(384), other.sketch(384))).to.have.members(differing);
+  });
+
+  it('judges the exact prefix, and rejects malformed requests', async () => {
+    const engine = await newEngine();
+    engine.apply(bodyOf('ban', { user: 'eve' }));
+    expect(ask(engine, {}, 'eve')).to.equal('denied');
+    expect(ask(engine, { shape: 'other' }, 'eve')).to.equal('denied');
+    expect(ask(engine, { scope: 'salaries' })).to.deep.equal({ kind: 'foreign' });
+    for (const prefix of [[], [1], ['w', 'i1'], [null], [['w']]])
+      expect(() => ask(engine, { prefix })).to.throw('the scope workspace needs ws as text');
+    for (const more of [{ sketch: [1] }, { sketch: [-1, 0, 0] }, { held: { after: 'x' } }])
+      expect(() => ask(engine, more)).to.throw('!rows has a malformed');
+  });
+
+  it('refuses a scope with too many rows before it reads them', async () => {
+    const engine = await newEngine();
+    engine.database.run(
+      `WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < ?)
+       INSERT INTO comments SELECT 'w', i, '', '' FROM n`,
+      [LIMITS.scopeRows],
+    );
+    expect(() => ask(engine)).to.throw(/workspace \["w"\] has more than 100000 rows or 64 MiB/);
+  });
+});
+
+describe('the declaration of a scope', () => {
+  const key = { team: z.string(), id: z.string() };
+  const list = { about: '', args: z.object({ team: z.string() }), run: () => null };
+  const define = (scope: object, more: object = {}) =>
+    defineService({
+      ...{ name: 'own', version: 1, edition: 2, queries: { list }, updates: {} },
+      tables: { tasks: { key }, counts: { key: { team: z.int() } }, tags: { key: { id: key.id } } },
+      schema: { forced: 'CREATE TABLE members (team TEXT PRIMARY KEY) WITHOUT ROWID' },
+      scopes: { team: { by: ['team'], tables: ['tasks'], queries: ['list'], ...scope } },
+      ...more,
+    });
+
+  for (const [scope, more, message] of [
+    [{ tables: ['members'] }, {}, 'lists "members", which is no merged table'],
+    [{ tables: ['tags'] }, {}, 'the key of tags must begin with these columns'],
+    [{ tables: ['tasks', 'counts'] }, {}, 'must have the same types'],
+    [{ tables: [] }, {}, 'with at least one table'],
+    [{ queries: ['lists'] }, {}, 'lists "lists", which is no query'],
+    [{ queries: ['list', 'list'] }, {}, 'listed twice'],
+    [{ by: ['team', 'id'] }, {}, 'the query list needs the argument id'],
+    [{ table: [] }, {}, 'has no field "table"'],
+    [{}, { edition: 1 }, 'needs `edition: 2`'],
+    [{}, { queries: { list, team: list } }, 'both a scope and an operation'],
+  ] as const)
+    it(`fails with: ${message}`, () => void expect(() => define(scope, more)).to.throw(message));
+
+  it('fails a rule that changes the prefix, instead of serving rows that it has not judged', async () => {
+    const authorize = (_: unknown, { args }: { args: object }) =>
+      void Object.assign(args, { team: 'own' });
+    const engine = await newEngine(define({}, { authorize }) as never);
+    expect(() => ask(engine, { scope: 'team' })).to.throw(
+      'changes the arguments of the scope team',
+    );
+  });
+});

@@ -1,0 +1,134 @@
+/** A simulated cluster of the tracker, and tabs that hold its rows. */
+
+import type { StorageStep } from '../../lab/sim/memory-log.js';
+import { isRowStorage, MemoryLogs } from '../../lab/sim/memory-logs.js';
+import { TappedTransport } from '../../lab/sim/tapped-transport.js';
+import type { ScopeRows } from '../../src/base/rows-query.js';
+import type { Client } from '../../src/client/api.js';
+import { deviceOf } from '../../src/device/device-rows.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
+import type { QueryState, Store } from '../../src/offline/api.js';
+import { OfflineStore } from '../../src/offline/store.js';
+import type { Message } from '../../src/wire/messages.js';
+import { Scene, type Step, type Tab } from '../offline/scene.js';
+import { trackerOf } from './tracker.js';
+
+export const TRACKER = trackerOf(defineService);
+
+export const sqlite = await loadSqlJsModule(false);
+
+interface TabInit {
+  readonly logs?: MemoryLogs;
+  readonly service?: Service | null;
+  readonly user?: string;
+  readonly isOffline?: boolean;
+  /** Runs before each step of the storage, and may fail it. */
+  readonly before?: (step: StorageStep, isForRows: boolean) => Promise<void> | void;
+}
+
+type Args = Readonly<Record<string, unknown>>;
+
+export interface RowTab {
+  readonly tab: Tab;
+  readonly store: Store;
+  /** The number of rows that the front end has sent. */
+  readonly received: { rows: number };
+  /** Subscribes to a query of the workspace `w`, and returns all states that it shows. */
+  watch(operation: string, args?: Args): QueryState[];
+}
+
+export class RowScene {
+  readonly scene: Scene;
+  readonly logs = new MemoryLogs();
+  readonly #client: Client;
+
+  private constructor(scene: Scene, client: Client) {
+    this.scene = scene;
+    this.#client = client;
+  }
+
+  /** A number among the steps lets so many ms pass at once. */
+  static play(...steps: (number | ((rows: RowScene) => Promise<void>))[]): Promise<void> {
+    let rows: RowScene;
+    const begin: Step = async (scene) => (rows = new RowScene(scene, await scene.client()));
+    const rest = steps.map((step): Step => (typeof step === 'number' ? step : () => step(rows)));
+    return Scene.play([begin, ...rest], { service: TRACKER, replicas: 2, frontends: 1 });
+  }
+
+  /** Updates the workspace `w` as another user. */
+  async update(operation: string, args: Args = {}): Promise<void> {
+    await this.#client.update(operation, { ws: 'w', ...args });
+  }
+
+  async query(operation: string, args: Args = {}): Promise<unknown> {
+    const options = { consistency: 'fresh' } as const;
+    return (await this.#client.query(operation, { ws: 'w', ...args }, options)).value;
+  }
+
+  async open(init: TabInit = {}): Promise<RowTab> {
+    const { logs = this.logs, service = TRACKER, user = 'ann', isOffline, before } = init;
+    const { world } = this.scene;
+    const tab = this.scene.newTab();
+    const received = { rows: 0 };
+    if (isOffline === true) tab.goOffline();
+    const transport = new TappedTransport(world.network.transport(tab.name), {
+      change(message: Message) {
+        const value = message.kind === 'answered' ? (message.value as ScopeRows | null) : null;
+        received.rows += (JSON.parse(value?.changes?.put ?? '[]') as unknown[]).length;
+        return tab.loses.includes(message.kind) ? { kind: 'moved' } : message;
+      },
+    });
+    const components = {
+      scheduler: tab.scheduler,
+      random: world.random.child(tab.name),
+      transport,
+    };
+    const store = await OfflineStore.open(
+      { components, addresses: world.frontends.map(({ address }) => address) },
+      async (storage) =>
+        logs.named(storage).open({ before: (step) => before?.(step, isRowStorage(storage)) }),
+      {
+        storage: 'tracker',
+        user,
+        ...(service && { device: deviceOf(service, async () => sqlite) }),
+      },
+      logs.has,
+    );
+    const watch = (operation: string, args: Args = {}): QueryState[] => {
+      const shown: QueryState[] = [];
+      store.query(operation, { ws: 'w', ...args }).subscribe((state) => shown.push(state));
+      return shown;
+    };
+    return { tab, store, received, watch };
+  }
+
+  /** Waits until a query shows the cluster's answer, with no update predicted. */
+  async agrees(shown: readonly QueryState[], operation: string, args: Args = {}): Promise<void> {
+    const expected = JSON.stringify(await this.query(operation, args));
+    await this.becomes(shown, `the answer ${expected}`, ({ value, guarantee, isOptimistic }) => {
+      return JSON.stringify(value) === expected && guarantee !== 'cached' && !isOptimistic;
+    });
+  }
+
+  async becomes(
+    shown: readonly QueryState[],
+    what: string,
+    isTrue: (state: QueryState) => boolean,
+  ): Promise<QueryState> {
+    await this.scene.becomes(what, () => isTrue(shown.at(-1) as QueryState));
+    return shown.at(-1) as QueryState;
+  }
+
+  answered(shown: readonly QueryState[]): Promise<QueryState> {
+    return this.becomes(shown, 'an answer', ({ value, error }) => value !== undefined || !!error);
+  }
+
+  drained({ status }: Store): Promise<void> {
+    return this.scene.becomes('an empty outbox', () => status.get().pending.length === 0);
+  }
+
+  holds(text: string): boolean {
+    return this.logs.rowTexts.some((each) => each.includes(text));
+  }
+}
