@@ -6,8 +6,10 @@ import { hungry } from '../../src/services/hungry/hungry.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
 import { withMarks } from './marks.js';
 import type { PlayComponents, SimulatedService } from './play.js';
+import { withRooms } from './rows/rooms-service.js';
 import { withTenants } from './tenants.js';
 import { service as boards } from './workloads/boards-service.js';
 import { hungryOutside, hungrySource } from './workloads/hungry.js';
@@ -17,11 +19,12 @@ export async function makeComponents(): Promise<PlayComponents> {
   return {
     openDatabase: (_machine, _member, edition = 1) => openSqlDatabase({ edition }),
     settled: () => new Promise((resolve) => setImmediate(resolve)),
+    deviceSqlite: await loadSqlJsModule(false),
     services: {
       kv: await simulated(kv, NO_SOURCE),
       movies: await simulated(movies, movieSource),
       hungry: { ...(await simulated(hungry, hungrySource)), outside: hungryOutside },
-      boards: await simulated(boards, NO_SOURCE),
+      boards: await simulated(withRooms(boards), NO_SOURCE),
     },
     variantsOfEdition2: {
       kv: await simulated(inEdition2(kv), NO_SOURCE),

@@ -56,6 +56,8 @@ export interface Plan {
   readonly hasTenants: boolean;
   /** Devices with an offline store. If there is one, two clients also send prepared updates. */
   readonly devices: number;
+  /** A further device holds the rows of a scope. Only the boards have one. */
+  readonly hasRows: boolean;
   /** After the faults, the devices stay offline for so many days. */
   readonly awayDays: number;
   /** At last, the devices meet a cluster that was restored from a backup. */
@@ -143,6 +145,7 @@ export function drawPlan(seed: number): Plan {
     // No seed that a test names draws tenants from this stream.
     hasTenants: random.child('tenants-3').chance(1, 6),
     devices,
+    hasRows: service === 'boards' && random.child('rows').chance(2, 3),
     awayDays:
       devices > 0 ? offline.pick([0, 0, 2, offline.child('weeks').pick([14, 30, 90, 130])]) : 0,
     hasRestore: devices > 0 && offline.chance(1, 3),
@@ -202,7 +205,7 @@ export function describePlan(plan: Plan): string {
   return (
     `${replicas} replicas (${members})${sites}, ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
-    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${devices}; faults: ` +
+    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

@@ -26,11 +26,13 @@ import type { ReplicaHost } from './replica-host.js';
 import { SimulatedScene } from './scene.js';
 import { loseSite } from './site-loss.js';
 import { distanceMs, zoneOf } from './sites.js';
+import { RowHolders } from './rows/row-holders.js';
 import { Tenants } from './tenants.js';
 import { LAST_STEPS, Watches, watchUser } from './watches.js';
 import { BURSTS } from './workloads/bursts.js';
 import { userOf } from './workloads/movies.js';
 import type { Play, Step } from './workloads/workload.js';
+import type { Sqlite } from '../../src/device/connection.js';
 import type { Outside } from '../../src/engine/contract/contract.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { World, type WorldComponents } from './world.js';
@@ -47,6 +49,7 @@ export interface SimulatedService {
 }
 
 export interface PlayComponents extends WorldComponents {
+  readonly deviceSqlite: Sqlite;
   readonly services: Readonly<Record<Plan['service'], SimulatedService>>;
   /** The built-in services ship in edition 1, for their released data. */
   readonly variantsOfEdition2: Readonly<Partial<PlayComponents['services']>>;
@@ -99,6 +102,8 @@ class Run {
   readonly #feed: FeedAudit | null;
   readonly #ledger = new Ledger();
   #offline: OfflineClients | null = null;
+  readonly #deviceSqlite: Sqlite;
+  #rowHolders: RowHolders | null = null;
   #tenants: Tenants | null = null;
   #rangeWatches: RangeWatches | null = null;
   #offlineExemptions: readonly Exemption[] = [];
@@ -112,7 +117,8 @@ class Run {
   constructor(plan: Plan, components: PlayComponents, { trace, hasKey = false }: PlayOptions) {
     const variant = plan.edition === 2 ? components.variantsOfEdition2[plan.service] : undefined;
     const { initialState, outside, ...variants } = variant ?? components.services[plan.service];
-    const plain = plan.hasTenants ? variants.serviceWithTenants : variants.service;
+    const hasRule = plan.hasTenants || (plan.hasRows && plan.service === 'boards');
+    const plain = hasRule ? variants.serviceWithTenants : variants.service;
     this.#bursts = plan.hasBursts && plan.service === 'kv' ? new BurstAudit() : null;
     const observed = this.#bursts?.observe(plain) ?? plain;
     const service = plan.devices > 0 ? this.#ledger.observe(observed) : observed;
@@ -126,6 +132,7 @@ class Run {
       ...(plan.hasLargeValues ? { logBytesLimit: LOG_BYTES_LIMIT } : {}),
     };
     this.#plan = plan;
+    this.#deviceSqlite = components.deviceSqlite;
     const storage = new SeededRandom(seed).child('storage');
     this.#world = new World(
       {
@@ -172,7 +179,9 @@ class Run {
       await this.#finishRangeWatches();
       await this.#finishTenants();
       await this.#finishFeed();
+      if (this.#problems.length === 0) await this.#rowHolders?.leave();
       await this.#finishOffline();
+      await this.#finishRows();
       this.#recorder.markFinal();
       await this.#serveEverybody();
       this.#players[0]?.beginAnew();
@@ -297,6 +306,19 @@ class Run {
     this.#offlineExemptions = exemptions;
   }
 
+  async #playRows(): Promise<void> {
+    if (!this.#plan.hasRows || this.#world.service.scopes === undefined) return;
+    this.#rowHolders = new RowHolders(this.#world, this.#deviceSqlite, this.#random.child('rows'));
+    await this.#rowHolders.play(() => this.#isOver());
+  }
+
+  async #finishRows(): Promise<void> {
+    if (this.#rowHolders === null || this.#scene === null || this.#problems.length > 0) return;
+    const { problems, exemptions } = await this.#rowHolders.finish(this.#scene.lostDisks);
+    this.#problems.push(...problems);
+    this.#offlineExemptions = [...this.#offlineExemptions, ...exemptions];
+  }
+
   /** Clients play and faults strike. */
   async #sufferFaults(operator: Client): Promise<void> {
     const world = this.#world;
@@ -316,6 +338,7 @@ class Run {
     const load = [
       ...this.#players.map((player) => player.play()),
       this.#playOffline(),
+      this.#playRows(),
       this.#playTenants(),
       this.#playRangeWatches(),
     ];

@@ -16,6 +16,7 @@ import { defineQuery } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
 import { encodeFrames } from '../../src/wire/codec.js';
 import { marksAt } from './marks.js';
+import { judgeRoom } from './rows/rooms-service.js';
 import type { World } from './world.js';
 
 type Bulletin = { marks: number; reader: string | null };
@@ -28,13 +29,16 @@ const isPersonal = (marks: number): boolean => marks % 3 === 2;
 const isBarred = (user: string, marks: number): boolean => user === BARRED_USER && marks % 2 === 1;
 const BARRED_USER = '3';
 
-/** Adds claims, a rule and two queries. The rule guards those and the marks of tenants, and allows all other requests. */
+/** Adds claims, a rule and two queries. The rule guards those, rooms and the marks of tenants, and allows all other requests. */
 export function withTenants(plain: Service): Service {
   const base = inputOfService(plain);
   return defineService({
     ...base,
     claims: z.object({ tenant: z.string().optional(), mayWrite: z.boolean().default(false) }),
-    authorize(db, { operation, user, args: { key }, claims: { tenant, mayWrite } }) {
+    authorize(db, attempt) {
+      const { operation, user, args, claims } = attempt;
+      const [{ key }, { tenant, mayWrite }] = [args, claims];
+      if (operation === 'roomRows') return judgeRoom(db, attempt);
       if (operation === 'bulletin')
         return isBarred(user, marksIn(db)) ? refuse('barred') : undefined;
       if (operation === 'tenant') return tenant === undefined ? refuse('no tenant') : undefined;

@@ -1,0 +1,225 @@
+/**
+ * A device that holds the rows of rooms in up to three tabs, and a client that writes the same rooms (rules A40 to A43).
+ * After the faults, the device must show the cluster's rows, also after an absence or a restore.
+ */
+
+import { HearsayError } from '../../../src/base/errors.js';
+import type { MemberId } from '../../../src/base/ids.js';
+import type { Random } from '../../../src/base/random.js';
+import type { Client } from '../../../src/client/api.js';
+import { deviceOf } from '../../../src/device/device-rows.js';
+import type { Sqlite } from '../../../src/device/connection.js';
+import type { Exemption } from '../../check/exemptions.js';
+import { converge } from '../liveness.js';
+import { lossesById } from '../losses.js';
+import { MemoryLogs } from '../memory-logs.js';
+import { backUp } from '../offline/restore.js';
+import type { Verdict } from '../offline/verdict.js';
+import type { World } from '../world.js';
+import { type Act, METHODS, roomIn, SECRET_ROOM } from './rooms-service.js';
+import { ROOMS, type RowDevice, RowTab } from './row-tab.js';
+
+/** Bounds the cost of a run with a long overtime. */
+const ACTS_A_PLAY = 60;
+const THINK_MS = 150;
+const PATIENCE_MS = 90_000;
+const POLL_MS = 100;
+
+export class RowHolders {
+  #world: World;
+  readonly #writer: Client;
+  readonly #random: Random;
+  readonly #device: RowDevice;
+  readonly #tabs: (RowTab | null)[];
+  readonly #padding: number;
+  /** Each with the tag of the update whose loss or failure excuses it. */
+  readonly #suspicions = new Map<string, string | undefined>();
+  #isRestored = false;
+  #acts = 0;
+  #lives = 0;
+
+  constructor(world: World, sqlite: Sqlite, random: Random) {
+    this.#world = world;
+    this.#writer = world.newClient([], { user: 'writer' }).client;
+    this.#random = random;
+    this.#tabs = Array.from({ length: 1 + random.below(3) }, () => null);
+    this.#padding = random.pick([0, 0, 100_000]);
+    this.#device = {
+      logs: new MemoryLogs(),
+      device: deviceOf(world.service, async () => sqlite),
+      known: new Map(ROOMS.map((room) => [room, new Set()])),
+      ids: new Map(),
+      failed: new Set(),
+      isOnline: true,
+      hasFaults: false,
+      suspect: (what, tag) => {
+        // A restore takes back updates that the device has shown.
+        if (!this.#isRestored || tag === undefined) this.#suspicions.set(what, tag);
+      },
+    };
+  }
+
+  async play(isOver: () => boolean): Promise<void> {
+    const random = this.#random;
+    const lastAct = this.#acts + ACTS_A_PLAY;
+    const writes = [this.#write(SECRET_ROOM)];
+    this.#device.hasFaults = true;
+    while (!isOver() && this.#acts < lastAct) {
+      const slot = random.below(this.#tabs.length);
+      const tab = this.#tabs[slot];
+      if (random.chance(1, 3)) writes.push(this.#write(this.#drawRoom()));
+      else if (tab?.host.isUp !== true) this.#open(slot);
+      else if (tab.isReady) this.#takeStep(tab);
+      await this.#world.pause(random.below(THINK_MS));
+    }
+    this.#device.hasFaults = false;
+    this.#setOnline(true);
+    await Promise.all(writes);
+  }
+
+  /** Requires the cluster's rows in the running tabs, and then closes them. The cluster must be at rest. */
+  async leave(): Promise<void> {
+    await this.#world.until(this.#catchUp('after the faults', ROOMS));
+    this.#closeTabs();
+  }
+
+  /** Lets the device return, lose a right, and perhaps meet a restored cluster. */
+  async finish(lostDisks: ReadonlySet<MemberId>): Promise<Verdict> {
+    const world = this.#world;
+    const [kept, banned] = ROOMS;
+    await world.until(Promise.all(ROOMS.map((room) => this.#write(room))));
+    await world.until(this.#catchUp('after its absence', ROOMS));
+    if (this.#random.chance(1, 2)) this.#closeTabs();
+    await world.until(this.#writer.update('ban', { room: banned }).catch(ignoreHearsayError));
+    await world.until(this.#expectDropped(banned));
+    if (this.#random.chance(1, 2)) await this.#meetRestore(kept);
+    this.#closeTabs();
+    const { trouble } = await world.until(converge(world, world.replicas, { isWhole: true }));
+    if (trouble !== null) this.#device.suspect(`no rest after the rooms: ${trouble}`);
+    world.features.add('rows on devices');
+    return this.#verdict(lossesById(world, lostDisks));
+  }
+
+  #verdict(losses: ReadonlyMap<string, Exemption>): Verdict {
+    const { ids, failed } = this.#device;
+    const problems: string[] = [];
+    const exempted = new Map<string, Exemption>();
+    for (const [what, tag = ''] of this.#suspicions) {
+      const loss = losses.get(ids.get(tag) ?? '');
+      if (loss !== undefined) exempted.set(tag, loss);
+      else if (!failed.has(tag)) problems.push(`rows: ${what}`);
+    }
+    return { problems, exemptions: [...exempted.values()] };
+  }
+
+  async #meetRestore(room: string): Promise<void> {
+    const lost = this.#world;
+    const backup = await lost.until(backUp(lost));
+    await lost.until(Promise.all([this.#write(room), this.#write(room)]));
+    await lost.until(this.#catchUp('before the restore', [room]));
+    this.#closeTabs();
+    const { service } = lost.replicas[0] ?? lost;
+    const wallStartMs = lost.scheduler.wallMs();
+    const init = {
+      seed: this.#random.below(1000),
+      service,
+      wallStartMs,
+      replicas: 1,
+      frontends: 1,
+    };
+    const world = (this.#world = lost.successor({ ...init, ...backup }));
+    this.#isRestored = true;
+    await world.start();
+    await world.until(this.#catchUp('after the restore', [room]));
+    this.#closeTabs();
+    await world.close();
+    this.#world = lost;
+    lost.features.add('rows after a restore');
+  }
+
+  get #running(): RowTab[] {
+    return this.#tabs.flatMap((tab) => (tab?.host.isUp === true ? [tab] : []));
+  }
+
+  #open(slot: number): void {
+    const name = `holder-tab-${++this.#lives}`;
+    this.#tabs[slot] = new RowTab(this.#world, this.#device, name, this.#random.child(name));
+  }
+
+  #closeTabs(): void {
+    for (const { host } of this.#running) host.crash();
+  }
+
+  #takeStep(tab: RowTab): void {
+    const draw = this.#random.below(40);
+    if (draw < 26) void tab.act('act', this.#drawAct(this.#drawRoom()));
+    else if (draw < 29) void tab.act('forcedAct', { ...this.#drawAct(ROOMS[0]), method: 'none' });
+    else if (draw < 33) this.#setOnline(!this.#device.isOnline);
+    else if (draw < 35) tab.host.crash();
+    else if (draw === 35) void tab.store?.erase().catch(ignoreHearsayError);
+    else tab.host.hurry(5000);
+  }
+
+  /** No connection survives an outage, because it has lost frames. */
+  #setOnline(isOnline: boolean): void {
+    if (this.#device.isOnline === isOnline) return;
+    this.#device.isOnline = isOnline;
+    for (const { host } of this.#running) this.#world.network.breakConnectionsOf(host.name);
+  }
+
+  #drawRoom(): string {
+    return this.#random.pick([...ROOMS, ROOMS[0], ROOMS[0]]);
+  }
+
+  #drawAct(room: string): Act {
+    const random = this.#random;
+    const method = random.chance(1, 3) ? 'put' : random.pick(METHODS);
+    const item = random.pick(['a', 'b', 'c', 'd']);
+    return { room, tag: `${room}-${++this.#acts}`, method, item, padding: this.#padding };
+  }
+
+  async #write(room: string): Promise<void> {
+    await this.#writer.update('act', this.#drawAct(room)).catch(ignoreHearsayError);
+  }
+
+  async #catchUp(when: string, rooms: readonly string[]): Promise<void> {
+    const isCurrent = ({ shown, store }: RowTab): boolean =>
+      store?.status.get().pending.length === 0 &&
+      rooms.every((room) => {
+        const { value, isOptimistic } = shown.get(room) ?? {};
+        const database = this.#world.replicas[0]?.database;
+        return (
+          !isOptimistic &&
+          JSON.stringify(value) === JSON.stringify(database && roomIn(database, room))
+        );
+      });
+    if (!(await this.#areAll(isCurrent)))
+      this.#device.suspect(`the device does not show the cluster's rows ${when}`);
+  }
+
+  async #expectDropped(room: string): Promise<void> {
+    const isBanned = this.#world.replicas.some(({ database }) =>
+      database?.get('SELECT 1 FROM bans'),
+    );
+    const isDropped = ({ shown }: RowTab): boolean =>
+      shown.get(room)?.error?.code === 'UNAUTHORIZED' &&
+      shown.get(room)?.value === undefined &&
+      !this.#device.logs.rowTexts.some((text) => text.includes(`${room}-`));
+    if (isBanned && !(await this.#areAll(isDropped)))
+      this.#device.suspect(`the device keeps the rows of ${room} after its right has ended`);
+  }
+
+  /** Waits until something holds for all tabs. Replaces the tabs that have ended, as after a logout. */
+  async #areAll(holds: (tab: RowTab) => boolean): Promise<boolean> {
+    for (let waitedMs = 0; waitedMs < PATIENCE_MS; waitedMs += POLL_MS) {
+      if (this.#running.length === 0) this.#open(0);
+      if (this.#running.every(holds)) return true;
+      await this.#world.pause(POLL_MS);
+    }
+    return false;
+  }
+}
+
+function ignoreHearsayError(error: unknown): void {
+  if (!(error instanceof HearsayError)) throw error;
+}

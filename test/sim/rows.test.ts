@@ -1,0 +1,30 @@
+/** Simulator runs with a device that holds rows. The mutants of rules A40 to A43 name tests of `test/device`, or this one. */
+
+import { expect } from 'chai';
+import { isolatedReplica } from '../../lab/faults/partitions.js';
+import { makeComponents } from '../../lab/sim/components.js';
+import type { Plan } from '../../lab/sim/plan.js';
+import { playSeed } from '../../lab/sim/play.js';
+import { mergedRows } from '../../lab/sim/workloads/boards.js';
+
+const PLAN: Partial<Plan> = {
+  ...{ service: 'boards', edition: 2, workloads: [mergedRows], hasRows: true, devices: 0 },
+  ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false, sites: null },
+  ...{ clients: 1, loadMs: 4000, faults: [isolatedReplica], healsInTwoSteps: false, minZones: 1 },
+  ...{ hasBursts: false, hasLargeValues: false, hasWatches: false, hasConsumer: false },
+};
+
+describe('a simulated device with rows', function () {
+  this.timeout(120_000);
+
+  it("answers as the service's query would, through crashes, a lost right and a restore", async () => {
+    const components = await makeComponents();
+    const features = new Set<string>();
+    for (const seed of [1, 2, 3]) {
+      const report = await playSeed(seed, components, { trace: false, plan: PLAN });
+      expect(report.problems, `seed ${seed}`).to.deep.equal([]);
+      for (const feature of report.features) features.add(feature);
+    }
+    expect([...features]).to.include.members(['predicted rows', 'rows after a restore']);
+  });
+});
