@@ -1,10 +1,11 @@
 /** The page. Its store talks to the cluster directly, and uses server.js only to log in and to renew its token. */
 
+import { onDevice } from 'hearsay/device';
 import { openStore } from 'hearsay/offline';
 import { createHooks } from 'hearsay/react';
 import { memo, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
-import { optimistic } from './optimistic.js';
+import { service } from './service.js';
 
 async function request(path, options) {
   const response = await fetch(path, options);
@@ -20,7 +21,7 @@ const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = createHooks(
     storage: 'board',
     user,
     token: () => post('token'),
-    optimistic,
+    device: onDevice(service),
     // A new board that waits for a majority must not hold back the tasks.
     order: 'dependencies',
   }),
@@ -39,7 +40,7 @@ function setUser(name) {
   dispatchEvent(new Event('storage'));
 }
 
-/** The address holds the end of each page but the last, so a reload finds the same pages in the cache. */
+/** The address holds the end of each page but the last, so a reload shows the same pages. */
 const linkTo = (board, ends = []) => `#${new URLSearchParams([['board', board], ...ends.map((end) => ['end', end])])}`;
 const useAddress = () => new URLSearchParams(useSyncExternalStore(onHashChange, () => location.hash.slice(1)));
 
@@ -153,25 +154,23 @@ function Entry({ label, button, maxLength, onEnter }) {
   );
 }
 
-/** Returns a function that checks whether a forced update is pending. */
-function usePending() {
-  const { pending } = useStatus();
-  return (operation, { board, name }) =>
-    pending.some((update) => update.operation === operation && update.args.board === board && update.args.name === name);
-}
+/** Returns the arguments of the pending updates of one operation. Only the cluster can decide a forced update. */
+const usePending = (operation) => useStatus().pending.flatMap((update) => (update.operation === operation ? [update.args] : []));
+
+const sortedUnion = (names, more) => [...new Set([...names, ...more])].sort((a, b) => (a < b ? -1 : 1));
 
 const Pending = () => <small className="pending">pending</small>;
 
 function Boards({ current }) {
   const { value: boards = [] } = useQuery('boards');
   const createBoard = useUpdate('createBoard');
-  const isPending = usePending();
+  const created = usePending('createBoard').map(({ board }) => board);
   const create = (board) => createBoard({ board }).then(() => location.assign(linkTo(board)));
   return (
     <nav>
-      {boards.map((board) => (
+      {sortedUnion(boards, created).map((board) => (
         <a key={board} href={linkTo(board)} aria-current={board === current}>
-          {board} {isPending('createBoard', { board }) && <Pending />}
+          {board} {created.includes(board) && <Pending />}
         </a>
       ))}
       <Entry label="New board" button="Create" maxLength={40} onEnter={create} />
@@ -180,8 +179,8 @@ function Boards({ current }) {
 }
 
 function Board({ board }) {
-  const isPending = usePending();
-  const isNew = isPending('createBoard', { board });
+  const isNew = usePending('createBoard').some((args) => args.board === board);
+  const invited = usePending('invite').flatMap((args) => (args.board === board ? [args.name] : []));
   const { value: members, guarantee, answeredAtMs, error } = useQuery('members', isNew ? 'skip' : { board });
   const addTask = useUpdate('addTask');
   const invite = useUpdate('invite');
@@ -196,52 +195,54 @@ function Board({ board }) {
       <Entry label="New task" button="Add" maxLength={200} onEnter={(title) => addTask({ board, title })} />
       <Tasks board={board} />
       <p id="members">
-        {members.map((name) => <span key={name}>{name} {isPending('invite', { board, name }) && <Pending />}</span>)}
+        {sortedUnion(members, invited).map((name) => <span key={name}>{name} {invited.includes(name) && <Pending />}</span>)}
       </p>
       <Entry label="New member" button="Invite" maxLength={20} onEnter={(name) => invite({ board, name })} />
     </section>
   );
 }
 
-/** The status changes with every update, and `memo` keeps those changes away from thousands of tasks. */
-const Tasks = memo(function Tasks({ board }) {
+function Tasks({ board }) {
   const ends = useAddress().getAll('end');
+  const { pending } = useStatus();
+  // A task has the id of the update that added it.
+  const unsent = { added: new Set(pending.map(({ id }) => id)), edited: new Set(pending.map(({ args }) => args.id)) };
   return (
     <div id="tasks">
       {[undefined, ...ends].map((before, index) => (
         <TaskPage
           key={before ?? 'first'}
           range={{ board, before, through: ends[index] }}
+          unsent={unsent}
           onMore={(end) => location.replace(linkTo(board, [...ends, end]))}
         />
       ))}
     </div>
   );
-});
+}
 
-/** Watches one range of the list. "Show more" fixes the page's end, and the next page begins exactly there. */
-function TaskPage({ range, onMore }) {
-  const { value, guarantee, error } = useQuery('tasks', range);
-  // Fixing the end starts another query. The page keeps its tasks until that query answers.
-  const [shown, setShown] = useState(value);
-  if (value && value !== shown) setShown(value);
-  if (error || !shown) return <p>{error?.message ?? 'Waiting for tasks that are not on this device yet.'}</p>;
+/** Shows one range of the list. "Show more" fixes the page's end, and the next page begins exactly there. */
+function TaskPage({ range, unsent, onMore }) {
+  const { value, error, progress } = useQuery('tasks', range);
+  if (!value) return <p>{error?.message ?? <>Loading the tasks <progress value={progress ?? 0} /></>}</p>;
   return (
     <ul>
-      {shown.tasks.map((task) => <Task key={task.id} {...task} />)}
-      {value?.next && <button disabled={guarantee === 'cached'} onClick={() => onMore(value.next)}>Show more</button>}
+      {value.tasks.map((task) => (
+        <Task key={task.id} {...task} isNew={unsent.added.has(task.id)} isPending={unsent.edited.has(task.id)} />
+      ))}
+      {value.next && <button onClick={() => onMore(value.next)}>Show more</button>}
     </ul>
   );
 }
 
-/** Takes the fields as props. Each answer makes a new object of a task with pending edits, and `memo` still skips it. */
+/** The status changes with every update, and `memo` keeps those changes away from thousands of tasks. */
 const Task = memo(function Task({ board, id, title, done, author, likes, isNew, isPending }) {
   const [edit, write] = [useUpdate('editTask'), useUpdate('writeNote')];
   const [like, remove] = [useUpdate('likeTask'), useUpdate('removeTask')];
   const [isOpen, setOpen] = useState(false);
   // Each control sends only its own field, so concurrent edits of other fields survive.
   function send(update, changes = {}) {
-    // A task has the id of the update that added it. If that update fails, the task's edits fail too.
+    // If the update that adds the task fails, the task's edits fail too.
     return update({ board, id, ...changes }, { edits: id, dependsOn: isNew ? id : undefined });
   }
   // The service would refuse an empty title.
@@ -253,7 +254,7 @@ const Task = memo(function Task({ board, id, title, done, author, likes, isNew, 
       {(isNew || isPending) && <Pending />}
       <small className="author">{author}</small>
       <button title="Like" onClick={() => send(like)}>♥ {likes}</button>
-      <button aria-label="Note" aria-expanded={isOpen} disabled={isNew} onClick={() => setOpen(!isOpen)}>✎</button>
+      <button aria-label="Note" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>✎</button>
       <button aria-label="Remove" onClick={() => send(remove)}>×</button>
       {isOpen && <Note board={board} id={id} onWrite={(note) => send(write, { note })} />}
     </li>
@@ -263,7 +264,7 @@ const Task = memo(function Task({ board, id, title, done, author, likes, isNew, 
 function Note({ board, id, onWrite }) {
   const { value, error } = useQuery('note', { board, id });
   const draft = useDraft(value, onWrite);
-  if (value === undefined) return <p>{error?.message ?? 'Waiting for a note that is not on this device yet.'}</p>;
+  if (value === undefined) return <p>{error?.message ?? 'Loading the note'}</p>;
   return <textarea aria-label="Text of the note" rows={6} maxLength={100_000} {...draft} />;
 }
 

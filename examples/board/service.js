@@ -1,6 +1,7 @@
 /**
  * A task board. Names must be unique, so accounts, boards and members change in forced (totally ordered) updates.
  * Tasks are causal: they merge by themselves, and stay writable while replicas are down.
+ * The page imports this file, so it must contain no secret.
  */
 
 import { defineService, refuse } from 'hearsay';
@@ -60,7 +61,7 @@ const members = kysely.selectFrom('members');
 const membersOf = (db, board) =>
   all(db, members.select('user').where('board', '=', board).orderBy('user')).map(({ user }) => user);
 
-/** Runs before every operation. A new operation is for a board's members, unless you list it here. */
+/** Runs before every operation, and before a device gets rows. A new operation is for a board's members, unless you list it here. */
 function authorize(db, { operation, args: { board = '' }, user }) {
   if (['boards', 'createBoard'].includes(operation)) return undefined;
   if (['account', 'register'].includes(operation))
@@ -78,6 +79,8 @@ export const service = defineService({
   edition: 2,
   tables,
   schema,
+  // A member's device holds all tasks of a board, and runs these queries and the causal updates itself.
+  scopes: { boardTasks: { by: ['board'], tables: ['tasks'], queries: ['tasks', 'note'] } },
   authorize,
   queries: {
     account: {

@@ -1,3 +1,5 @@
+// The page imports this file, so it must contain no secret and no server-only import.
+
 import { defineService, refuse } from 'hearsay';
 import { withKysely } from 'hearsay/kysely';
 import { z } from 'zod';
@@ -25,6 +27,8 @@ export const service = defineService({
   edition: 2,
   tables,
   schema,
+  // Each user's device gets all rows of these tables. Keep private rows in other tables.
+  scopes: { everything: { by: [], tables: ['tasks', 'stars'], queries: ['list'] } },
   queries: {
     list: {
       about: "All tasks, with the caller's stars",

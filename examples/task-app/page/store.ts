@@ -1,6 +1,7 @@
+import { onDevice } from 'hearsay/device';
 import { openStore } from 'hearsay/offline';
 import { createHooks } from 'hearsay/react';
-import type { service } from '../service.ts';
+import { service } from '../service.ts';
 
 async function token(): Promise<string | null> {
   const response = await fetch('/auth/token', { method: 'POST' });
@@ -14,18 +15,7 @@ export const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = creat
     storage: 'task-app',
     user,
     token,
-    // Change this when the shape of an answer changes.
-    cacheVersion: 1,
-    // These show each update at once, also without a network.
-    optimistic: {
-      list: {
-        add: (tasks, task) => [...tasks, { ...task, author: user, done: false, starred: null }],
-        mark: (tasks, { id, done }) =>
-          tasks.map((task) => (task.id === id ? { ...task, done } : task)),
-        star: (tasks, { id, starred }) =>
-          tasks.map((task) => (task.id === id ? { ...task, starred } : task)),
-        remove: (tasks, { id }) => tasks.filter((task) => task.id !== id),
-      },
-    },
+    // The device holds the rows, so queries answer and updates show at once, also without a network.
+    device: onDevice(service),
   }),
 );

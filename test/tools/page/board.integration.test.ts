@@ -218,10 +218,10 @@ describe('the task board, from the packed package', function () {
       await dan.getByText(text).waitFor();
     await takePicture(dan, 'offline');
 
-    // The service refuses an empty title, so the like of this task is never sent.
+    // The service refuses an empty title, so this task never shows.
     await submit(dan, 'New task', ' ');
-    await taskOf(dan, 3).getByTitle('Like').click();
-    await dan.getByText('offline, 7 pending').waitFor();
+    await dan.getByText('offline, 6 pending').waitFor();
+    expect(await dan.locator('#tasks li').count()).to.equal(3);
     await site.serve();
     await untilShown(
       [dan],
@@ -237,9 +237,7 @@ describe('the task board, from the packed package', function () {
     await register('zoe', url);
     await dan.locator('.failure', { hasText: 'zoe has no account' }).getByText('Retry').click();
     await dan.locator('#members').getByText('zoe', { exact: true }).waitFor();
-    for (const reason of ['1 to 200 characters', 'depends on the failed update addTask']) {
-      await dan.locator('.failure', { hasText: reason }).getByText('Dismiss').click();
-    }
+    await dan.locator('.failure', { hasText: '1 to 200 characters' }).getByText('Dismiss').click();
     await dan.waitForFunction("document.querySelector('.failure') === null");
 
     // Without its cookie, the page asks for the password and keeps the update.
