@@ -202,8 +202,17 @@ async function bundleLibrary(entryPoints, place, platform) {
     metafile: true,
   });
   removeOthers(folder, Object.keys(metafile.outputs));
+  if (platform === 'browser')
+    for (const path of Object.keys(metafile.outputs)) dropBareImports(path);
   const licenses = licensesOf(Object.keys(metafile.inputs));
   if (licenses !== '') writeFileSync(join(folder, 'LICENSES.txt'), licenses);
+}
+
+/** esbuild imports some chunks only to order their effects. They have none, and a page's bundler would warn of each. */
+function dropBareImports(path) {
+  if (!path.endsWith('.js')) return;
+  const text = readFileSync(join(root, path), 'utf8');
+  writeFileSync(join(root, path), text.replaceAll(/^import "\.\/chunk-\w+\.js";$/gm, ''));
 }
 
 function withWs() {

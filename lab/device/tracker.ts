@@ -33,7 +33,7 @@ export const trackerOf = (define: typeof defineService, hasLabel = false) =>
     version: hasLabel ? 2 : 1,
     edition: 2,
     ...(hasLabel && {
-      migrations: { 2: "ALTER TABLE issues ADD COLUMN label TEXT NOT NULL DEFAULT 'none'" },
+      migrations: { 2: '' },
     }),
     tables: {
       issues: {
@@ -205,5 +205,3 @@ export const trackerOf = (define: typeof defineService, hasLabel = false) =>
       },
     },
   });
-
-export type Tracker = ReturnType<typeof trackerOf>;

@@ -17,6 +17,7 @@ export const ROWS: OperationDescription = {
 /** The values of a scope's leading key columns, as SQLite stores them. */
 export type ScopePrefix = readonly (string | number)[];
 
+/** A request has these fields, `shape`, which is a digest of the scope's tables, and perhaps `Holdings`. */
 export type ScopeName = {
   readonly scope: string;
   readonly prefix: ScopePrefix;
@@ -35,9 +36,6 @@ export type Holdings = {
   readonly sketch?: readonly number[];
   readonly held?: HeldIds;
 };
-
-/** `shape` is a digest of the scope's tables. */
-export type RowsRequest = ScopeName & Holdings & { readonly shape: string };
 
 /** A row: its id, the index of its table in the scope, and its values after the prefix. */
 export type SentRow = readonly [id: string, table: number, ...values: (string | number | null)[]];

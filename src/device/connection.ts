@@ -22,6 +22,9 @@ const PRAGMAS = `
   PRAGMA automatic_index = OFF;
   PRAGMA secure_delete = ON`;
 
+const DAMAGE =
+  /^(?:database disk image is malformed|malformed database schema|file is not a database)/;
+
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
 
 interface Prepared {
@@ -35,6 +38,7 @@ export class Connection implements Database {
   readonly #database: SqlJsDatabase;
   readonly #columnBytes: (handle: number, column: number) => number;
   readonly #prepared = new Map<string, Prepared>();
+  #damage: string | null = null;
 
   constructor(sqlite: Sqlite, image: Uint8Array | null) {
     this.#sqlite = sqlite;
@@ -67,10 +71,16 @@ export class Connection implements Database {
       expectClockUnread();
       return rows;
     } catch (cause) {
+      if (DAMAGE.test(thrownText(cause))) this.#damage = thrownText(cause);
       throw new Error(`${thrownText(cause)}, in SQL: ${sql}`, { cause });
     } finally {
       prepared?.statement.reset();
     }
+  }
+
+  /** Throws if a statement has met damage, even if a query has caught that error. */
+  expectSound(): void {
+    if (this.#damage !== null) throw new Error(this.#damage);
   }
 
   exec(sql: string): void {

@@ -108,7 +108,7 @@ export class HeldScope {
   }
 
   get #answer(): CachedAnswer | undefined {
-    return ownAnswer(this.#device.context, this.#key) ?? this.#watch?.evicted;
+    return ownAnswer(this.#device.context, this.#key);
   }
 
   view(): View | null {
@@ -116,8 +116,15 @@ export class HeldScope {
     const [basis, copy] = [this.#basis, this.#copies.shown];
     const isValid = basis?.era === state.era && digestIn(this.#answer?.value) !== null;
     if (!isValid || copy === null || !basis.follow(state)) return null;
-    copy.predict(basis.predictions(state, drafts));
-    return { copy, answer: basis.answer, isLive: this.#watch?.isLive === true };
+    try {
+      copy.db.expectSound();
+      copy.predict(basis.predictions(state, drafts));
+      return { copy, answer: basis.answer, isLive: this.#watch?.isLive === true };
+    } catch (error) {
+      // An error must not reach the store, which calls this while it writes updates.
+      this.#discardSoon(error);
+      return null;
+    }
   }
 
   /** Follows the store's state. */
@@ -153,10 +160,13 @@ export class HeldScope {
     try {
       if (!copies.moveTo(digest)) return this.#load(digest);
     } catch (error) {
-      return void this.#run(() => this.#discard(error));
+      return this.#discardSoon(error);
     }
     const { era } = this.#device.context.journal.state;
-    if (this.#basis?.answer !== answer) this.#basis = new Basis(answer, era, this.#predict);
+    // A summary of the store's log makes a new object of the same answer.
+    const known = this.#basis?.answer;
+    if (known?.position !== answer.position || known.ahead.length !== answer.ahead.length)
+      this.#basis = new Basis(answer, era, this.#predict);
     const copy = copies.shown as Copy;
     if (this.#log.isImageDue(digest)) void this.#run(() => this.#log.summarize(copy));
   }
@@ -203,6 +213,11 @@ export class HeldScope {
       this.#copies.close();
       if (!(await this.#log.drop())) this.#dropsAtMs = scheduler.monotonicMs() + RETRY_MS;
     });
+  }
+
+  #discardSoon(cause: unknown): void {
+    this.#basis = null;
+    void this.#run(() => this.#discard(cause));
   }
 
   /** Rows that SQLite rejects are damaged, so the device downloads them again. */

@@ -43,11 +43,7 @@ export class LocalService {
   /** Throws HearsayError INVALID unless the service has well-formed scopes. */
   constructor(service: Service) {
     const definition = service?.scopes?.definition as ServiceInput<Schemas, Schemas> | undefined;
-    if (definition?.scopes === undefined) {
-      const message =
-        'onDevice takes a service that declares `scopes`, as defineService returns it';
-      throw new HearsayError('INVALID', message);
-    }
+    if (definition === undefined) throw noScopes();
     this.#definition = definition;
     try {
       this.#tables = mergedTablesOf(definition.tables ?? {}, {});
@@ -55,6 +51,7 @@ export class LocalService {
     } catch (cause) {
       throw new HearsayError('INVALID', thrownText(cause), { cause });
     }
+    if (this.scopes.size === 0) throw noScopes();
   }
 
   /** Returns null if the query is not local. Throws HearsayError INVALID for wrong arguments. */
@@ -125,3 +122,9 @@ export class LocalService {
     return check.parse(given);
   }
 }
+
+const noScopes = (): HearsayError =>
+  new HearsayError(
+    'INVALID',
+    "onDevice takes a service that declares `scopes`, as in { team: { by: ['team'], tables: […], queries: […] } }",
+  );

@@ -34,6 +34,8 @@ export class RowLog {
   /** By the digest from which they lead, oldest first. */
   #steps = new Map<string, Step[]>();
   #stepsLength = 0;
+  /** The log has rows of an earlier shape or scope, which an image removes. */
+  #hasOthers = false;
 
   constructor(storage: RowStorage, name: string, shape: string) {
     this.#storage = storage;
@@ -87,7 +89,7 @@ export class RowLog {
     if (!this.#storage.mayWrite) return false;
     const isLong = this.#stepsLength > Math.max(STEPS_LENGTH_MIN, this.#image.length * STEPS_SHARE);
     // Another tab may be about to show a step from this digest, which the image would delete.
-    return (isLong && !this.#steps.has(digest)) || !this.has(digest);
+    return ((isLong || this.#hasOthers) && !this.#steps.has(digest)) || !this.has(digest);
   }
 
   /** Replaces the log with an image of the copy. The copy must not change meanwhile. */
@@ -125,7 +127,8 @@ export class RowLog {
     const isKnown = position === this.#position && entry?.header.kind === 'step';
     if (entry === null || entry.header.kind === 'image') this.#reset(this.#log);
     this.#position = position;
-    if (entry?.header.owner !== this.#owner || isKnown) return;
+    if (entry === null || isKnown) return;
+    if (entry.header.owner !== this.#owner) return void (this.#hasOthers = true);
     const { header, bulk } = entry;
     if (header.kind === 'image') this.#image = { digest: header.digest, length: text.length };
     if (header.kind !== 'step') return;
@@ -142,6 +145,7 @@ export class RowLog {
     this.#image = { digest: NO_ROWS, length: 0 };
     this.#steps = new Map();
     this.#stepsLength = 0;
+    this.#hasOthers = false;
   }
 
   /** Returns the last step to each digest that can be reached, nearest first. Stops once it has reached `to`. */

@@ -81,7 +81,7 @@ export class OfflineStore implements Store {
   readonly #rows: DeviceRows | undefined;
   readonly #clearRows: () => Promise<void>;
   /** Why the rows are still stored after an erasure. */
-  #unerased: unknown = null;
+  #unerased: Error | null = null;
   readonly #lists = new UpdateLists();
   /** The updates that are being stored. They count towards the limits. */
   readonly #storing = { updates: 0, bytes: 0 };
@@ -302,7 +302,7 @@ export class OfflineStore implements Store {
     await Promise.all([...parts.map((part) => part.close()), this.#rows?.close()]);
     const isErased = this.#erasures !== null && journal.state.erasures !== this.#erasures;
     // Each tab deletes the rows that it was still writing.
-    if (isErased) await this.#clearRows().catch((error: unknown) => (this.#unerased = error));
+    if (isErased) await this.#clearRows().catch((error: Error) => (this.#unerased = error));
     await journal.close({ summarizes: isErased });
     this.#outcomes.close(journal.state);
     this.#readables.notify();

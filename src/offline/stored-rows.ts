@@ -60,7 +60,11 @@ export async function clearRows(
   const clear = async (name: RowLogName): Promise<void> => {
     if (!(await hasLog(rowStorageOf(storage, name), user))) return;
     const log = await openLog(rowStorageOf(storage, name), user);
-    await log.clear().finally(() => log.close());
+    try {
+      await log.clear();
+    } finally {
+      await log.close();
+    }
   };
   // One failure must not keep the other logs.
   const results = await Promise.allSettled(ROW_LOGS.map(clear));

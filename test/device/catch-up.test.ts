@@ -166,10 +166,15 @@ describe('the declaration of a scope', () => {
   ] as const)
     it(`fails with: ${message}`, () => void expect(() => define(scope, more)).to.throw(message));
 
+  it('leaves a field `scopes` with another purpose alone, as earlier releases did', () => {
+    for (const scopes of [['read', 'write'], { read: 'May read' }, null])
+      expect(define({}, { scopes })).to.not.have.property('scopes');
+  });
+
   it('fails a rule that changes the prefix, instead of serving rows that it has not judged', async () => {
     const authorize = (_: unknown, { args }: { args: object }) =>
       void Object.assign(args, { team: 'own' });
-    const engine = await newEngine(define({}, { authorize }) as never);
+    const engine = await newEngine(define({}, { authorize }));
     expect(() => ask(engine, { scope: 'team' })).to.throw(
       'changes the arguments of the scope team',
     );

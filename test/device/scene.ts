@@ -12,7 +12,7 @@ import type { QueryState, Store } from '../../src/offline/api.js';
 import { OfflineStore } from '../../src/offline/store.js';
 import type { Message } from '../../src/wire/messages.js';
 import { Scene, type Step, type Tab } from '../offline/scene.js';
-import { trackerOf } from './tracker.js';
+import { trackerOf } from '../../lab/device/tracker.js';
 
 export const TRACKER = trackerOf(defineService);
 
@@ -35,7 +35,7 @@ export interface RowTab {
   /** The number of rows that the front end has sent. */
   readonly received: { rows: number };
   /** Subscribes to a query of the workspace `w`, and returns all states that it shows. */
-  watch(operation: string, args?: Args): QueryState[];
+  readonly watch: (operation: string, args?: Args) => QueryState[];
 }
 
 export class RowScene {

@@ -4,11 +4,14 @@ import { expect } from 'chai';
 import { MemoryLogs } from '../../lab/sim/memory-logs.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
+import type { Image } from '../../src/device/copy.js';
+import { imageIn, imageText, readEntry, type RowEntry } from '../../src/device/row-entries.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import type { QueryState } from '../../src/offline/api.js';
+import type { LogEntry } from '../../src/platform/ports/shared-log.js';
 import { changesOf, DAY_MS } from '../offline/scene.js';
 import { RowScene } from './scene.js';
-import { trackerOf } from './tracker.js';
+import { trackerOf } from '../../lab/device/tracker.js';
 
 const issuesIn = ({ value }: QueryState): number | undefined =>
   (value as { count: number }[] | undefined)?.reduce((sum, { count }) => sum + count, 0);
@@ -155,18 +158,39 @@ describe('the rows of a scope', function () {
       expect(store.status.get().error).to.equal(null);
     }));
 
-  it('are downloaded again if the stored rows are damaged', () =>
+  for (const [part, damage] of Object.entries({
+    header: (bytes: Uint8Array) => bytes.fill(0, 0, 16),
+    'last pages': (bytes: Uint8Array) => bytes.fill(0xff, 4 * 4096),
+  }))
+    it(`are downloaded again if the stored image has damaged ${part}`, () =>
+      RowScene.play(async (rows) => {
+        await rows.update('fill', { from: 0, count: 3 });
+        for (const id of ['i0', 'i1', 'i2'])
+          await rows.update('edit', { id, body: 'x'.repeat(100_000) });
+        const first = await rows.open();
+        await rows.answered(first.watch('counts'));
+        await first.store.close();
+        const slot = rows.logs.named('tracker/rows/0');
+        const { position, text } = slot.entries[0] as LogEntry;
+        const entry = readEntry(text) as RowEntry;
+        const image = imageIn(entry) as Image;
+        damage(image.bytes);
+        await slot.open().replace({ position, text: imageText(entry.header.owner, image) });
+        const { store, watch } = await rows.open();
+        const shown = watch('counts');
+        await store.update('vote', { ws: 'w', id: 'i0' });
+        await rows.drained(store);
+        await rows.agrees(shown, 'counts');
+      }));
+
+  it('vanish from a tab without a network when another tab learns that the right has ended', () =>
     RowScene.play(async (rows) => {
-      await rows.update('fill', { from: 0, count: 400 });
-      const first = await rows.open();
-      await rows.answered(first.watch('counts'));
-      await first.store.close();
-      const slot = rows.logs.named('tracker/rows/0');
-      const [image] = slot.entries;
-      const text = image?.text.replace(btoa('SQLite'), btoa('Broken')) ?? '';
-      expect(text).to.not.equal(image?.text);
-      await slot.open().replace({ position: image?.position ?? 0, text });
-      await rows.agrees((await rows.open()).watch('counts'), 'counts');
+      await rows.update('create', { title: 'Old' });
+      (await rows.open()).watch('counts');
+      const shown = (await rows.open({ isOffline: true })).watch('counts');
+      await rows.answered(shown);
+      await rows.update('ban', { user: 'ann' });
+      await rows.becomes(shown, 'no answer', ({ value }) => value === undefined);
     }));
 
   it('keep only the scopes that were opened last', () =>

@@ -5,6 +5,7 @@ import { ABSENCE_MUTANTS } from './absence-mutants.js';
 import { BURST_MUTANTS } from './burst-mutants.js';
 import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
+import { DEVICE_MUTANTS } from './device-mutants.js';
 import { DIFFERENCE_MUTANTS } from './difference-mutants.js';
 import { THIN_LINK_MUTANTS } from './thin-link-mutants.js';
 import { DISTANCE_MUTANTS } from './distance-mutants.js';
@@ -40,6 +41,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BURST_MUTANTS,
   ...GROUP_MUTANTS,
   ...OFFLINE_MUTANTS,
+  ...DEVICE_MUTANTS,
   ...HISTORY_MUTANTS,
   ...PERMISSION_MUTANTS,
   ...DIFFERENCE_MUTANTS,

@@ -97,7 +97,7 @@ export function withRooms(plain: Service): Service {
     scopes: { roomRows: { by: ['room'], tables: ['items', 'deeds'], queries: ['room'] } },
     queries: {
       ...base.queries,
-      room: { about: 'A room', args, run: (db, { room }) => roomIn(db, room as string) },
+      room: { about: 'A room', args, run: (db, { room }) => roomIn(db, room) },
     },
     updates: {
       ...base.updates,
@@ -107,7 +107,7 @@ export function withRooms(plain: Service): Service {
         about: "Ends the holder's right to a room",
         ordering: 'causal',
         args,
-        apply: (db, ban) => db.put('bans', ban as { room: string }),
+        apply: (db, ban) => db.put('bans', ban),
       },
     },
   });

@@ -10,6 +10,7 @@ import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { ScopePrefix } from '../../base/rows-query.js';
+import { isSameJson } from '../../base/same-values.js';
 import type { ServiceLimits } from '../../base/service-limits.js';
 import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
@@ -367,9 +368,13 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       const isAnonymous = (query: string): boolean => known(queries, query).description.anonymous;
       if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))
         users.check(scope.name, user);
-      // A rule may change a query's arguments. It must fail here, because the device would get the unchanged prefix.
-      const args = new Proxy(scope.fieldsOf(prefix), { set: () => rejectChange(scope) });
+      const args = scope.fieldsOf(prefix);
       admitted(db, { name: scope.name, kind: 'query' }, args, user, claims);
+      // A rule may change a query's arguments, but the device would get the rows of the unchanged prefix.
+      assert(
+        isSameJson(scope.fieldsOf(prefix), args),
+        `authorize changes the arguments of the scope ${scope.name}: refuse instead`,
+      );
     },
   };
   const { allowed, declared } = shareableQueries(definition);
@@ -572,10 +577,6 @@ export function inputOfService(service: Service): ServiceInput<Schemas, Schemas>
   const definition = definitions.get(service);
   assert(definition !== undefined, `${service.name} does not come from defineService`);
   return definition;
-}
-
-function rejectChange({ name }: Scope): never {
-  throw new InvariantError(`authorize changes the arguments of the scope ${name}: refuse instead`);
 }
 
 function wholeSchema(handWritten: Schema, merged: MergedTables): Schema {

@@ -77,11 +77,10 @@ export class Scope {
 /** Returns a service's scopes by name. Throws InvariantError for a malformed scope. */
 export function scopesOf(definition: Definition, merged: MergedTables): Map<string, Scope> {
   const { name: service, scopes = {}, edition } = definition;
-  assert(
-    isPlainObject(scopes),
-    `scopes of ${service} must be an object, as in { team: { by: ['team'], tables: […], queries: […] } }`,
-  );
   const found = new Map<string, Scope>();
+  // A service of an earlier release may use a field of this name for its own purpose.
+  const isScope = (value: unknown): boolean => 'by' in Object(value) || 'tables' in Object(value);
+  if (!isPlainObject(scopes) || !Object.values(scopes).some(isScope)) return found;
   const local = new Set<string>();
   for (const [name, scope] of Object.entries(scopes as Record<string, ScopeDefinition>)) {
     assert(edition === 2, `${service} has scopes, so it needs \`edition: 2\``);

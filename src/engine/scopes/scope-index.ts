@@ -9,7 +9,7 @@ import type { RowChanges } from '../../base/rows-query.js';
 import type { ReadRow, RowReader } from './row-reader.js';
 
 /** One request reads about so many rows and characters, so that it pauses the replica only briefly. */
-const SLICE_ROWS = 5000;
+const SLICE_ROWS = 2000;
 const SLICE_LENGTH = 4 * 1024 * 1024;
 const STATEMENT_ROWS = 100;
 

@@ -1,0 +1,78 @@
+/** `hearsay/device` in Node, with a real folder, tokens, a state on disk and a migration. */
+
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { trackerOf } from '../../lab/device/tracker.js';
+import { onDevice } from '../../src/device-node.js';
+import { createToken, defineService, kv, type Service, startCluster } from '../../src/index.js';
+import { openStore, type QueryState, type Store } from '../../src/offline-node.js';
+import { drawSecret } from '../../src/platform/access/shared-keys.js';
+import { errorOf } from '../offline/scene.js';
+
+describe('rows in a folder', function () {
+  this.timeout(120_000);
+  const root = mkdtempSync(join(tmpdir(), 'hearsay-rows-'));
+  const [keyFile, storage] = [join(root, 'token.key'), join(root, 'device')];
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  const serve = (service: Service) =>
+    startCluster({
+      service,
+      replicas: 1,
+      tokenKey: keyFile,
+      dataDir: join(root, 'data'),
+      state: 'disk',
+    });
+
+  const open = (where: readonly string[], service: Service): Promise<Store> =>
+    openStore(where, {
+      ...{ storage, user: 'ann', device: onDevice(service) },
+      token: () => createToken({ keyFile, user: 'ann' }),
+    });
+
+  const issueOnce = (store: Store, isTrue: (state: QueryState) => boolean): Promise<unknown> =>
+    new Promise((resolve) =>
+      store
+        .query('detail', { ws: 'w', id: 'i1' })
+        .subscribe((state) => isTrue(state) && resolve(state.value)),
+    );
+
+  const isConfirmed = ({ value, isOptimistic }: QueryState): boolean => !!value && !isOptimistic;
+
+  const filesWith = (text: string): string[] =>
+    readdirSync(storage, { recursive: true, encoding: 'utf8' })
+      .filter((name) => /\.(log|ldb)$/.test(name))
+      .filter((name) => readFileSync(join(storage, name), 'latin1').includes(text));
+
+  it('follow a migration, keep an offline edit across it, and leave the files at a logout', async () => {
+    writeFileSync(keyFile, `${drawSecret()}\n`);
+    const [first, second] = [trackerOf(defineService), trackerOf(defineService, true)];
+    {
+      await using cluster = await serve(first);
+      await using store = await open(cluster.frontends, first);
+      await store.update('fill', { ws: 'w', from: 0, count: 3 });
+      expect(await issueOnce(store, isConfirmed)).to.not.have.property('label');
+    }
+    {
+      await using store = await open(['ws://127.0.0.1:1'], first);
+      await store.update('vote', { ws: 'w', id: 'i1' });
+      expect(await issueOnce(store, ({ value }) => !!value)).to.include({ votes: 1 });
+    }
+    await using cluster = await serve(second);
+    const store = await open(cluster.frontends, second);
+    expect(await issueOnce(store, isConfirmed)).to.include({ votes: 1, label: 'none' });
+    expect(filesWith('Tuesday')).to.not.deep.equal([]);
+    await store.erase();
+    expect(filesWith('Tuesday')).to.deep.equal([]);
+  });
+
+  it('need a service with scopes, passed through onDevice', async () => {
+    expect(() => onDevice(kv)).to.throw('onDevice takes a service that declares `scopes`');
+    const options = { storage, device: trackerOf(defineService) as never };
+    expect(await errorOf(openStore('ws://127.0.0.1:1', options))).to.include(
+      'must be onDevice(service)',
+    );
+  });
+});

@@ -1,0 +1,156 @@
+/** Bugs in the rows that devices hold (rules A40 to A43). */
+
+import type * as basis from '../../src/device/basis.js';
+import type * as prediction from '../../src/device/prediction.js';
+import type * as log from '../../src/device/row-log.js';
+import type * as storage from '../../src/device/row-storage.js';
+import type * as scope from '../../src/engine/merged/scope.js';
+import type * as footprint from '../../src/engine/sqlite/ranges/footprint.js';
+import type * as index from '../../src/engine/scopes/scope-index.js';
+import type * as server from '../../src/engine/scopes/scope-server.js';
+import type * as stored from '../../src/offline/stored-rows.js';
+import type { DirectedTest, Mutant } from './mutant.js';
+import { override, wrap } from './wrappers.js';
+
+const inFile = (name: string, title: string): DirectedTest => ({
+  file: `test/device/${name}.test.ts`,
+  title,
+});
+
+const SIMULATED = { file: 'test/sim/rows.test.ts', title: "answers as the service's query would" };
+
+export const DEVICE_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'scope-without-rule',
+    rule: 'A40',
+    about: 'a replica serves a scope without asking the rule',
+    wrappers: [
+      wrap<typeof server>('src/engine/scopes/scope-server.ts', {
+        ScopeServer: (Real) =>
+          class extends Real {
+            constructor(...[scopes, db]: ConstructorParameters<typeof Real>) {
+              super({ ...scopes, admit: () => {} }, db);
+            }
+          },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'prefix-of-any-type',
+    rule: 'A40',
+    about: 'the rule judges a number, and SQLite selects the rows of its text',
+    wrappers: [
+      wrap<typeof scope>('src/engine/merged/scope.ts', {
+        Scope: (Real) => override(Real, { prefixOf: (values) => values as string[] }),
+      }),
+    ],
+    test: inFile('catch-up', 'judges the exact prefix'),
+  },
+  {
+    id: 'index-misses-remove-all',
+    rule: 'A41',
+    about: 'the index of a scope keeps the rows that `removeAll` has deleted',
+    wrappers: [
+      wrap<typeof index>('src/engine/scopes/scope-index.ts', {
+        ScopeIndex: (Real) =>
+          class extends Real {
+            override onWrite(key: readonly (string | number)[], isWholeKey: boolean): void {
+              if (isWholeKey) super.onWrite(key, true);
+            }
+          },
+      }),
+    ],
+    test: inFile('catch-up', 'ends with the rows of a replica'),
+  },
+  {
+    id: 'download-starts-over',
+    rule: 'A42',
+    about: 'a tab ignores the pages of an interrupted download',
+    wrappers: [
+      wrap<typeof log>('src/device/row-log.ts', {
+        RowLog: (Real) => override(Real, { longestPath: () => [] }),
+      }),
+    ],
+    test: inFile('stored-rows', 'continue after a crash'),
+  },
+  {
+    id: 'rows-outlast-right',
+    rule: 'A42',
+    about: 'the stored rows of a refused scope stay on the device',
+    wrappers: [
+      wrap<typeof storage>('src/device/row-storage.ts', {
+        RowStorage: (Real) => override(Real, { drop: async () => true }),
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'rows-outlast-logout',
+    rule: 'A42',
+    about: 'a page without rows leaves the stored rows at a logout',
+    wrappers: [
+      wrap<typeof stored>('src/offline/stored-rows.ts', { clearRows: () => async () => {} }),
+    ],
+    test: inFile('stored-rows', 'leave the device at a logout'),
+  },
+  {
+    id: 'included-update-predicted',
+    rule: 'A43',
+    about: 'a device predicts a pending update that its rows already include',
+    wrappers: [
+      wrap<typeof basis>('src/device/basis.ts', {
+        Basis: (Real) =>
+          class extends Real {
+            constructor(...[answer, ...rest]: ConstructorParameters<typeof Real>) {
+              super({ ...answer, ahead: [] }, ...rest);
+            }
+          },
+      }),
+    ],
+    test: inFile('local-queries', 'show each update once'),
+  },
+  {
+    id: 'done-update-not-predicted',
+    rule: 'A43',
+    about: 'an acknowledged update is not predicted until the rows include it',
+    wrappers: [
+      wrap<typeof basis>('src/device/basis.ts', {
+        Basis: (Real) => override(Real, { follow: () => true }),
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'predicted-ensure-replaces-row',
+    rule: 'A43',
+    about: 'a predicted `ensure` replaces an existing row',
+    wrappers: [
+      wrap<typeof prediction>('src/device/prediction.ts', {
+        runWrite: (run) => (db, of, write) =>
+          run(db, of, write.method === 'ensure' ? { ...write, method: 'put' } : write),
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'local-query-unchecked',
+    rule: 'A43',
+    about: 'a local query answers from the rows at hand, although it reads beyond its scope',
+    wrappers: [
+      wrap<typeof footprint>(
+        'src/engine/sqlite/ranges/footprint.ts',
+        {
+          footprintOf:
+            (footprintOf) =>
+            (...given) => {
+              const real = footprintOf(...given);
+              return { ...real, reads: real.reads.map((read) => ({ ...read, sameRowsAs: [] })) };
+            },
+        },
+        'src/device/scope-guard.ts',
+      ),
+    ],
+    test: inFile('local-queries', 'report each statement'),
+  },
+];
