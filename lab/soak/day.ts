@@ -4,12 +4,14 @@ import type { Random } from '../../src/base/random.js';
 import { until } from '../processes/until.js';
 import { Desk, type Opening } from './desk.js';
 import type { Device } from './device.js';
-import { BOARD, USER } from './rows.js';
+import { ARCHIVED, BOARD, USER } from './rows.js';
 import { SERVERS, type Site } from './site.js';
 import { TABS, Work } from './work.js';
 
 export interface Sizes {
   readonly tasks: number;
+  /** Older tasks, which the device holds and the tabs do not show. */
+  readonly archived: number;
   /** The pending updates at the end of an outage. */
   readonly queued: number;
 }
@@ -37,9 +39,14 @@ export class Day {
     await register(site, device);
     await using client = await site.connect(USER);
     await client.update('createBoard', { board: BOARD });
-    for (let first = 0; first < sizes.tasks; first += pageRows) {
-      const titles = Array.from({ length: pageRows }, (_, index) => `task ${first + index}`);
-      await Promise.all(titles.map((title) => client.update('addTask', { board: BOARD, title })));
+    for (const [name, count] of [
+      [ARCHIVED, sizes.archived],
+      ['task', sizes.tasks],
+    ] as const) {
+      for (let first = 0; first < count; first += pageRows) {
+        const titles = Array.from({ length: pageRows }, (_, index) => `${name} ${first + index}`);
+        await Promise.all(titles.map((title) => client.update('addTask', { board: BOARD, title })));
+      }
     }
     const work = new Work(sizes.tasks, random.child('work'));
     const desk = new Desk(device, await site.addressOfAll(pageRows), work, random.child('desk'));
@@ -161,6 +168,7 @@ export class Day {
     desk.checkTables(tables);
     desk.startRound(tables);
     await desk.checkTabs();
+    await desk.checkRowCount(tables.tasks.length + this.sizes.archived);
   }
 }
 

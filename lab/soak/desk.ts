@@ -142,6 +142,13 @@ export class Desk {
     );
   }
 
+  async checkRowCount(count: number): Promise<void> {
+    await this.#untilNone(`${count} rows`, WAIT_MS.toShow, async (page) => {
+      const held = await ask(page, 'rowCount');
+      return held === count ? [] : [`the device holds ${held}`];
+    });
+  }
+
   checkTables(tables: Content, ledger = this.#ledger): void {
     expectNone('the tables differ from the ledger', ledger.differencesFrom(rowsOf(tables)));
   }

@@ -1,5 +1,6 @@
 /** A browser whose profile outlives its process, and the tabs that show the board. */
 
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { usageError } from '../../src/platform/flags/options.js';
@@ -49,6 +50,18 @@ export class Device {
     this.#browser = null;
     process.kill(-browser.pid, 'SIGKILL');
     await browser.ended;
+  }
+
+  /** Returns the resident memory of the browser's largest process, which runs a tab. */
+  largestProcessBytes(): number {
+    const words = ['-e', '-o', 'pgid=,rss='];
+    const rows = execFileSync('ps', words, { encoding: 'utf8' }).trim().split('\n');
+    const sizes = rows
+      .map((row) => row.trim().split(/\s+/).map(Number))
+      .flatMap(([group, kibibytes = 0]) =>
+        group === this.#browser?.pid ? [1024 * kibibytes] : [],
+      );
+    return Math.max(0, ...sizes);
   }
 
   async quit(): Promise<void> {

@@ -21,6 +21,10 @@ const FLAGS = {
   minutes: flag('--minutes N', 'start rounds for this long (default: one round)', minutes),
   browser: flag('--browser', 'the browser', oneOf(['chromium', 'firefox'])).default('chromium'),
   small: toggle('--small', 'use a fifth of the tasks and of the queued updates'),
+  large: toggle(
+    '--large',
+    'add older tasks, so that the device holds ten times the rows that it shows',
+  ),
   seed: flag('--seed N', 'determines the updates and the faults (default: random)', seed),
 };
 
@@ -29,8 +33,8 @@ const HELP = helpText('npm run soak --', FLAGS, [
   'Exit status: 0 nothing was lost or doubled, 1 the test failed, 2 wrong arguments.',
 ]);
 
-const FULL: Sizes = { tasks: 5000, queued: 2000 };
-const SMALL: Sizes = { tasks: 1000, queued: 400 };
+const FULL = { tasks: 5000, queued: 2000 };
+const SMALL = { tasks: 1000, queued: 400 };
 const DRAWN_SEEDS = 1_000_000;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -46,14 +50,15 @@ function figureLines({ counts, desk, openings, sizes }: Day): string[] {
   return [
     `updates: ${stored} stored (${notes} of 100 kB, ${forced} forced, ${withdrawn} withdrawn, ${refused} refused by the rule, ${retried} retried), ${uncertain} interrupted in the call`,
     `faults: ${counts.rounds} outages, ${reloads} reloads, ${kills} killed browsers, ${counts.dropped} dropped connections, ${counts.serverKills} killed servers, ${counts.lostMajorities} lost majorities, ${counts.weeks} weeks away`,
-    `opening a store with ${sizes.tasks} rows and ${sizes.queued} pending updates: ${spread(openings.map(({ storeMs }) => storeMs))}`,
+    `opening a store with ${sizes.tasks + sizes.archived} rows and ${sizes.queued} pending updates: ${spread(openings.map(({ storeMs }) => storeMs))}`,
     `loading the page with that store: ${spread(openings.map(({ pageMs }) => pageMs))}`,
   ];
 }
 
 async function soak(options: Values<typeof FLAGS>): Promise<void> {
   const { browser, minutes = 0, seed = new SystemRandom().below(DRAWN_SEEDS) } = options;
-  const sizes = options.small ? SMALL : FULL;
+  const shown = options.small ? SMALL : FULL;
+  const sizes: Sizes = { ...shown, archived: options.large ? 9 * shown.tasks : 0 };
   let fail: (problem: string) => void = () => {};
   const failure = new Promise<never>((_, reject) => {
     fail = (problem) => reject(new Error(problem));
@@ -78,6 +83,7 @@ async function soak(options: Values<typeof FLAGS>): Promise<void> {
       );
     } while (elapsedS() < 60 * minutes);
     for (const line of figureLines(day)) say(line);
+    say(`the browser's largest process: ${Math.round(device.largestProcessBytes() / 1e6)} MB`);
     say(
       `bundle with React: ${Math.round(bytes / 1000)} kB, gzipped ${Math.round(gzippedBytes / 1000)} kB`,
     );

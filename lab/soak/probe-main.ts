@@ -1,7 +1,7 @@
 /** Stands in for `hearsay/offline` in the board's bundle, so that the soak test reaches the page's own store. */
 
 import { openStore as open, type Store } from '../../src/offline-browser.js';
-import type { Content } from './rows.js';
+import { ARCHIVED, BOARD, type Content } from './rows.js';
 
 interface Element {
   readonly id: string;
@@ -66,6 +66,12 @@ const probeOf = (store: Store, openMs: number) => ({
     return { connection, pending: pending.length, failed, error: error?.message };
   },
 
+  /** Counts the board's tasks on the device, also those that the page does not show. */
+  rowCount() {
+    const { value } = store.query('tasks', { board: BOARD, through: '0:' }).get();
+    return (value as Content | undefined)?.tasks.length;
+  },
+
   withdraw: (id: string) => store.withdraw(id),
   retry: (ids: readonly string[]) => Promise.all(ids.map((id) => store.retry(id))),
   dismiss: (id: string) => store.dismiss(id),
@@ -87,7 +93,7 @@ const probeOf = (store: Store, openMs: number) => ({
         likes: Number(task.querySelector('[title=Like]')?.textContent.slice('♥ '.length)),
         ...(note === null ? {} : { note: note.value }),
       };
-    }),
+    }).filter(({ title }) => !title.startsWith(ARCHIVED)),
     boards: Array.from(document.querySelectorAll('nav a'), (link) => link.firstChild.textContent),
   }),
 });

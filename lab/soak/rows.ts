@@ -4,6 +4,8 @@ import type { Row } from './ledger.js';
 
 export const USER = 'ann';
 export const BOARD = 'Shop';
+/** Begins the titles of the tasks that only make the board large. The ledger omits them. */
+export const ARCHIVED = 'old';
 
 export interface Task {
   readonly id: string;

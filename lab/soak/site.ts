@@ -18,13 +18,14 @@ import { Proxy } from '../chaos/proxy.js';
 import { ProcessCluster } from '../processes/cluster.js';
 import { reservePort } from '../processes/ports.js';
 import { until } from '../processes/until.js';
-import { BOARD, type Content, type Task, USER } from './rows.js';
+import { ARCHIVED, BOARD, type Content, type Task, USER } from './rows.js';
 
 export const SERVERS = ['rm-1', 'rm-2', 'rm-3'];
 /** Tabs renew their tokens several times in each round. */
 const TOKEN_SECONDS = 15;
 const LOOK_MS = 100;
 const EXPIRY = { tries: 30, pauseMs: 500 };
+const IS_CURRENT = `title NOT LIKE '${ARCHIVED} %'`;
 const LEAD_FILE = 'lead-ms';
 /** The test's own clock does not jump, so its tokens outlast the jumps. */
 const OWN_TOKEN_DAYS = 30;
@@ -161,7 +162,7 @@ export class Site {
     const tasks = await this.#select<Columns>(
       'id, title, done, likes, note',
       'tasks',
-      `board = '${board}'`,
+      `board = '${board}' AND ${IS_CURRENT}`,
     );
     const boards = await this.#select<[string]>('board', 'members', `user = '${USER}'`);
     return {
@@ -177,7 +178,7 @@ export class Site {
     const tasks = await this.#select<[string, number]>(
       'id, created',
       'tasks',
-      `board = '${BOARD}'`,
+      `board = '${BOARD}' AND ${IS_CURRENT}`,
     );
     const ends = tasks
       .sort(([, one], [, other]) => one - other)
