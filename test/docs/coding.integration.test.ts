@@ -19,6 +19,7 @@ const PAGES = [
   'coding/offline',
   'coding/http',
   'coding/tables',
+  'coding/device',
   'coding/changes',
   'coding/permissions',
   'reference/http',
