@@ -18,6 +18,8 @@ export default defineConfig({
   build: {
     outDir: '../dist',
     emptyOutDir: true,
+    // The page carries SQLite.
+    chunkSizeWarningLimit: 2500,
     // The hooks' "use client" concerns only server components.
     rolldownOptions: { checks: { moduleLevelDirective: false } },
   },
