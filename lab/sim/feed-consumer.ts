@@ -6,6 +6,7 @@ import type { Client } from '../../src/client/api.js';
 import type { Change } from '../../src/wire/history/change.js';
 import { keysOfWrites, type TableWrite } from '../check/boards-model.js';
 import { identityOf } from '../check/meaning.js';
+import { keysInRooms } from './rows/rooms-service.js';
 
 export interface ConsumerProcess {
   readonly client: Pick<Client, 'changes'>;
@@ -94,8 +95,13 @@ export class FeedConsumer {
 }
 
 /** Only the edits of the service `boards` write merged tables, and their arguments list the writes. */
-function hasOwnKeys({ args: { board, writes = [] }, error, keys }: Change): boolean {
-  const written = error === undefined ? keysOfWrites(Number(board), writes as TableWrite[]) : [];
+function hasOwnKeys({ operation, args, error, keys }: Change): boolean {
+  const { board, writes = [] } = args;
+  const own = [
+    ...keysOfWrites(Number(board), writes as TableWrite[]),
+    ...keysInRooms(operation, args),
+  ];
+  const written = error === undefined ? own : [];
   const sorted = (texts: Iterable<string>): string => [...texts].sort().join();
   return sorted(keys.map(identityOf)) === sorted(new Set(written.map(identityOf)));
 }

@@ -11,7 +11,7 @@ const PLAN: Partial<Plan> = {
   ...{ service: 'boards', edition: 2, workloads: [mergedRows], hasRows: true, devices: 0 },
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false, sites: null },
   ...{ clients: 1, loadMs: 4000, faults: [isolatedReplica], healsInTwoSteps: false, minZones: 1 },
-  ...{ hasBursts: false, hasLargeValues: false, hasWatches: false, hasConsumer: false },
+  ...{ hasBursts: false, hasLargeValues: false, hasWatches: false, hasConsumer: true },
 };
 
 describe('a simulated device with rows', function () {

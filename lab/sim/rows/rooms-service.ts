@@ -13,6 +13,7 @@ import {
 } from '../../../src/engine/contract/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
+import type { WrittenKey } from '../../../src/wire/history/change.js';
 
 export const HOLDER = 'holder';
 /** The holder may never have the rows of this room. */
@@ -70,6 +71,16 @@ function act(given: Database, args: Act, { id, stamp }: ApplyContext): null {
   else if (method === 'remove') db.remove('items', key);
   else if (method === 'removeAll') db.removeAll('items', { room });
   return null;
+}
+
+/** Returns the keys that the change feed must list for an update of a room. */
+export function keysInRooms(operation: string, args: object): WrittenKey[] {
+  const { room, tag, method, item } = args as Act;
+  if (operation === 'ban') return [{ table: 'bans', key: { room } }];
+  if (operation !== 'act' && operation !== 'forcedAct') return [];
+  const deed = { table: 'deeds', key: { room, tag } };
+  if (method === 'none') return [deed];
+  return [deed, { table: 'items', key: method === 'removeAll' ? { room } : { room, item } }];
 }
 
 export const roomIn = (db: Database, room: string): Room => ({
