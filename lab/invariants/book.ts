@@ -13,6 +13,7 @@ import {
   type Member,
   Membership,
   type MembershipChange,
+  replicasIn,
 } from '../../src/log/membership.js';
 import { numberOf, type TravellingRecord } from '../../src/log/record.js';
 import { type Ballot, isLater } from '../../src/timestamp/ballot.js';
@@ -101,9 +102,15 @@ export class InvariantBook {
     return this.#recordsByUpdate.get(update) ?? [];
   }
 
+  /** Lists the origins in which this identity has stored records. */
+  originsOf(id: MemberId | null): Origin[] {
+    const origins = new Set([...this.#recordsByUpdate.values()].flat().map(({ origin }) => origin));
+    return [...origins].filter((origin) => memberOf(origin) === id);
+  }
+
   /** Lists the records that are void, or whose creator is neither a member nor settled. `isGone`: no other record is left. */
   discardedRecords(): { update: string; creator: MemberId; isGone: boolean }[] {
-    const members = this.#membership?.configuration.members ?? [];
+    const members = this.#membership === null ? [] : replicasIn(this.#membership.configuration);
     return [...this.#recordsByUpdate].flatMap(([update, records]) => {
       const creators = records.flatMap(({ origin, seq }) => {
         const creator = memberOf(origin);
@@ -146,11 +153,20 @@ export class InvariantBook {
   /** Finds an origin of which `held` lacks a record that `prev` needs. Void records are not needed. */
   missingOrigin(prev: VectorTimestamp, held: Pick<VectorTimestamp, 'get'>): Origin | null {
     for (const [origin, count] of prev.entries()) {
-      if (this.#membership?.dropped.has(origin) === true) continue;
+      if (this.#isDroppedFor(held, origin)) continue;
       const needed = Math.min(count, this.#membership?.finalOf(origin) ?? count);
       if (needed > held.get(origin)) return origin;
     }
     return null;
+  }
+
+  /** A branch may lack the records of a dropped origin until it has the entry of the drop (rule K6). */
+  #isDroppedFor(held: Pick<VectorTimestamp, 'get'>, origin: Origin): boolean {
+    const membership = this.#membership;
+    return (
+      membership?.dropped.has(origin) === true &&
+      !membership.mayLack(origin, held.get(membership.order))
+    );
   }
 
   /** I22: `member` has acknowledged `update` in `epoch`. The next cut may exist already. */

@@ -87,6 +87,8 @@ export const LIMITS = {
   logBytes: 256 * 1024 * 1024,
   /** Starts with updates that an absent member has not confirmed (rule D11). Beyond: OVERLOADED after a restart. */
   openOrigins: 1280,
+  /** Branches of a cluster (rule K1). Beyond: a further branch cannot join. */
+  branches: 50,
   /** Default size of the change feed's history. Beyond: the oldest is dropped. */
   historyBytes: 1024 * 1024 * 1024,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
@@ -203,10 +205,14 @@ export const LIMITS = {
   /** The random pause before a redial. Servers pause at most 200 ms in the first 5 s. */
   reconnectMinMs: 100,
   reconnectMaxMs: 2000,
+  /** The most by which a branch lengthens that pause in a long outage. */
+  branchRedialMs: 30_000,
   /** Output that a peer has not read. Beyond: closed. */
   bufferedBytes: 32 * 1024 * 1024,
   /** One slice of a frame between servers. Beyond: another slice. */
   sliceBytes: 64 * 1024,
+  /** Messages of the event log that wait for a thin link, with ten lines each. Beyond: the oldest are left out. */
+  waitingEventMessages: 500,
   /** Announced front ends. They fit into one message. Beyond: omitted. */
   frontendsTold: 256,
   /** A service's deflated signature. Three fit into a hello. Beyond: schemas are omitted. */

@@ -11,14 +11,14 @@
  */
 
 import { traceRequest } from '../base/followed-requests.js';
-import { insertSorted } from '../base/insert-sorted.js';
 import { numberOf } from '../log/record.js';
 import { laterStamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Acknowledged, Declined } from '../wire/messages.js';
-import type { Name } from '../base/ids.js';
 import { asShown } from '../compat/stored-errors.js';
+import { isAtBranch } from './branch.js';
 import { returnDeclined } from './bursts.js';
+import { countCopies, holders, leadOf, zonesWithCopy } from './copies.js';
 import { groupsOf, mayDelayOthers } from './groups.js';
 import { noteWait } from './lag.js';
 import {
@@ -61,6 +61,7 @@ import {
   refuseIfAllDid,
   conclude,
 } from './turn.js';
+import { askAtBranch, isEnoughAtBranch } from './update-at-branch.js';
 import { inFurtherZones, ZONES_WANTED, zonesOf } from './zones.js';
 
 /** The initial delay before a member that acknowledged in another epoch is asked again. */
@@ -105,9 +106,6 @@ function open(turn: Turn, calls: readonly CausalCall[]): PendingUpdate {
   nextRequestId(turn, pending);
   return pending;
 }
-
-/** All updates of a group want the same copies, so the first speaks for them. */
-const leadOf = ({ calls }: PendingUpdate): CheckedUpdate => (calls[0] as CausalCall).request;
 
 /** Whether some replica has left this update out of its acknowledgement. */
 function isExcepted({ acknowledged }: PendingUpdate, index: number): boolean {
@@ -176,6 +174,8 @@ export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
   if (isOver(turn, pending)) return;
   const { durability, minCopies } = leadOf(pending);
+  if (isAtBranch(state))
+    return (isEnoughAtBranch(turn, pending) ? succeed : askAtBranch)(turn, pending);
   if (durability === 'two-zones') return advanceAcrossZones(turn, pending);
   const wanted = copiesWanted(state);
   const copies = countCopies(turn, pending);
@@ -199,43 +199,6 @@ function advanceAcrossZones(turn: Turn, pending: PendingUpdate): void {
   const ranked = candidates(state, pending, leadOf(pending).session, nowMs);
   sendUpdate(turn, pending, inFurtherZones(ranked, [...held, ...zonesOf(state, asked)]));
   if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
-}
-
-const zonesWithCopy = (turn: Turn, pending: PendingUpdate): Set<string> =>
-  zonesOf(
-    turn.state,
-    copiesOf(turn, pending).map(([name]) => name),
-  );
-
-/** Whether an acknowledgement comes from a current member and carries the current epoch. */
-function isCopy({ state }: Turn, name: Name, message: Acknowledged): boolean {
-  const replica = state.replicas.get(name);
-  return replica !== undefined && isOfEpoch(state, replica, message);
-}
-
-function countCopies(turn: Turn, { acknowledged }: PendingUpdate): number {
-  let count = 0;
-  for (const [name, message] of acknowledged) if (isCopy(turn, name, message)) count++;
-  return count;
-}
-
-/** Returns the acknowledgements that count as copies, sorted by their replicas' names. */
-function copiesOf(turn: Turn, { acknowledged }: PendingUpdate): Copy[] {
-  const copies: Copy[] = [];
-  for (const copy of acknowledged)
-    if (isCopy(turn, copy[0], copy[1])) insertSorted(copies, copy, hasEarlierName);
-  return copies;
-}
-
-const hasEarlierName = (one: Copy, other: Copy): boolean => one[0] < other[0];
-
-/**
- * Returns the acknowledgements for an answer with too few copies. If none counts as a copy, any one is enough. The
- * update is durable at that replica, even if its start is unclaimed or its epoch differs.
- */
-function holders(turn: Turn, pending: PendingUpdate): Copy[] {
-  const copies = copiesOf(turn, pending);
-  return copies.length > 0 ? copies : [...pending.acknowledged].slice(0, 1);
 }
 
 /** Members that acknowledged under another label and can be asked again now. */
@@ -355,7 +318,7 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
       hasExceptions = true;
       continue;
     }
-    const forms = second === undefined ? alone : addToForms(turn, pending, call, first, second);
+    const forms = second === undefined ? alone : formsOf(turn, pending, call, first, second);
     if (forms === null) isHeldBack = true;
     else replyUpdated(turn, call, copies, forms);
   }
@@ -365,6 +328,12 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
   for (const name of pending.outstanding.keys()) noteWait(turn, pending, name);
   conclude(turn, pending);
 }
+
+/** The first form stays complete at a branch, so that a cut blocks no session there (rule K4). */
+const formsOf: typeof addToForms = (turn, pending, call, first, second) =>
+  isAtBranch(turn.state)
+    ? [first[1].timestamp, second[1].timestamp]
+    : addToForms(turn, pending, call, first, second);
 
 function replyUpdated(
   turn: Turn,

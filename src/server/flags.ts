@@ -233,7 +233,10 @@ export const REPLICA_FLAGS = {
   ...IDENTITY,
   init: toggle('--init', 'create a new cluster, unless the replica finds an existing one'),
   ...CLUSTER,
-  replace: toggle('--replace', 'if there is no data, replace the dead replica of the same name'),
+  replace: toggle(
+    '--replace',
+    'if there is no data, replace the dead replica of the same name, and give up the updates that only it held',
+  ),
   stayRetired: toggle(
     '--stay-retired',
     'after "hearsay retire", exit at every start instead of rejoining',
@@ -353,7 +356,9 @@ export function locatesCluster(given: Given): boolean {
   );
   if (first === undefined) return false;
   forbid(given, first, others, 'use one way to find the cluster');
-  if (String(given.get(first)).includes('wss://') && !given.has('--tls-cert')) {
+  // A branch only dials, so it needs no certificate of its own.
+  const hasTls = given.has('--tls-cert') || given.has('--branch');
+  if (String(given.get(first)).includes('wss://') && !hasTls) {
     throw usageError(`${first} names a wss:// address, and TLS needs --tls-cert and --tls-key`);
   }
   return true;
@@ -393,3 +398,21 @@ export const serviceSettings = (service: Service): Option<Readonly<Record<string
     settingsOf(service, settings, settingFlag);
     return settings;
   });
+
+/** The flags that only `hearsay serve` has. */
+export const SERVE_FLAGS = {
+  clientListen: flag(
+    '--client-listen HOST:PORT',
+    'address to bind for clients',
+    address,
+  ).required(),
+  clientAdvertise: flag(
+    '--client-advertise HOST:PORT',
+    'address that clients dial, if it differs from --client-listen',
+    address,
+  ).default(null),
+  branch: toggle(
+    '--branch',
+    'only dial out, and have no vote: for a site behind NAT, or one that is often off',
+  ),
+};

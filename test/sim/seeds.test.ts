@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
+import { BRANCH_FAULTS } from '../../lab/sim/faults/branches.js';
 import type { FaultKind } from '../../lab/sim/faults/fault.js';
 import { drawPlan, type Plan } from '../../lab/sim/plan.js';
 import { type PlayComponents, type PlayOptions, playSeed } from '../../lab/sim/play.js';
@@ -34,7 +35,8 @@ function traitsOf(plan: Plan): string[] {
 function coveringPlans(): Plan[] {
   const missing = new Set(drawn.flatMap(traitsOf));
   const gainOf = (plan: Plan): number =>
-    traitsOf(plan).filter((trait) => missing.has(trait)).length / Math.max(3, plan.replicas);
+    traitsOf(plan).filter((trait) => missing.has(trait)).length /
+    Math.max(3, plan.replicas + plan.branches);
   const chosen: Plan[] = [];
   while (missing.size > 0) {
     const best = drawn.reduce((one, other) => (gainOf(other) > gainOf(one) ? other : one));
@@ -72,10 +74,23 @@ describe('seeds that cover the simulator', function () {
 
   it('saw every kind of fault', () => {
     const struck = Object.keys(summary.figures.faults);
-    expect(struck).to.have.members(FAULT_KINDS.map(({ name }) => name));
-    const { lost, duplicated, reordered } = summary.figures.frames;
-    for (const count of [lost, duplicated, reordered]) expect(count).to.be.greaterThan(0);
+    expect(struck).to.have.members([...FAULT_KINDS, ...BRANCH_FAULTS].map(({ name }) => name));
   });
+
+  for (const kind of ['lost', 'duplicated', 'reordered']) {
+    it(`saw ${kind} frames`, async () => {
+      // A short fault may meet no frame, so further seeds with that fault run until one does.
+      const further = drawn.filter(({ faults }) =>
+        faults.some(({ name }) => name === `${kind} frames`),
+      );
+      let count = summary.figures.frames[kind];
+      for (const { seed } of further.slice(0, 5)) {
+        if (count === 0)
+          count = (await playSeed(seed, components, { trace: false })).figures.frames[kind];
+      }
+      expect(count).to.be.greaterThan(0);
+    });
+  }
 
   it('played every workload, and draws clusters of every size', () => {
     const names = new Set(plans.flatMap(({ workloads }) => workloads.map(({ name }) => name)));
@@ -126,6 +141,11 @@ describe('a seed', function () {
   it('renews the token of a client that has just moved to another front end', async () => {
     const { problems } = await playSeed(102, await makeComponents(), { trace: false });
     expect(problems, 'hearsay sim --seed 102').to.deep.equal([]);
+  });
+
+  it('relays entries to a branch that has fetched earlier entries, which are compacted', async () => {
+    const { problems } = await playSeed(1496, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 1496').to.deep.equal([]);
   });
 
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {

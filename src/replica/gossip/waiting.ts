@@ -7,11 +7,12 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import { assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/errors.js';
-import { memberOf, nameOf } from '../../base/ids.js';
+import { memberOf, nameOf, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { orderedIn } from '../../log/forced-log.js';
 import { numberOf } from '../../log/record.js';
 import { isLater } from '../../timestamp/ballot.js';
-import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Tip } from '../../wire/forced-messages.js';
 import type { LinkId } from '../interface/events.js';
 import { fetchMissing } from './fetch.js';
@@ -52,10 +53,18 @@ export function formsOf(
   return [first, required(state, alternative)];
 }
 
+/** Names the forced log in place of dropped origins, because a branch may still lack their records (rule K6). */
+function afterDrops({ membership, value }: Turn['state'], past: VectorTimestamp): VectorTimestamp {
+  if (membership.configuration.branches === undefined) return past;
+  const seq = orderedIn(value.value());
+  return past.merge(VectorTimestamp.of([[membership.orderAt(seq), seq]]));
+}
+
 /** Keeps awaited records in the dependencies. Without them, a session would miss its own writes (rule D10). */
 function required(state: Turn['state'], past: VectorTimestamp): VectorTimestamp {
   const { membership } = state;
-  const { timestamp, isVoided } = membership.normalise(past);
+  const { timestamp: normalised, isVoided } = membership.normalise(past);
+  const timestamp = normalised === past ? past : afterDrops(state, normalised);
   if (!isVoided) return timestamp;
   const hasResubmitted = Number.isFinite(state.compaction.resubmittedLength);
   let all = timestamp;
@@ -204,7 +213,8 @@ export const allWaiting = (turn: Turn): WaitingRequest[] =>
   );
 
 export function lacking(turn: Turn, told: VectorTimestamp): string {
-  const { self, value } = turn.state;
+  const { self, value, branches } = turn.state;
+  if (branches.outdated !== null) return branches.outdated;
   const prev = required(turn.state, told);
   if (prev.leq(value)) return `${self.name} did not learn the latest forced update in time`;
   const missing = prev.missingFrom(value);
@@ -220,6 +230,10 @@ function remedy({ state }: Turn, missing: readonly MissingRange[]): string {
       return `. Those updates are merged when ${absent} has rejoined; run \`hearsay retire ${absent}\` to continue without them`;
     }
     const maker = peers.find(({ name }) => name === nameOf(origin));
+    if (isForgottenByBranch(state, origin, to)) {
+      const name = nameOf(origin);
+      return `. The branch ${name} lacks them too. If it runs on an older copy of its disk, run \`hearsay retire ${name}\` and start it again`;
+    }
     if (maker === undefined || maker.link !== null) continue;
     if (peers.some(({ link, timestamp }) => link !== null && timestamp.get(origin) >= to)) continue;
     const giveUp = state.membership.isForming
@@ -228,4 +242,17 @@ function remedy({ state }: Turn, missing: readonly MissingRange[]): string {
     return `. Only ${maker.name} may hold those updates: bring it back, or ${giveUp} to continue without them`;
   }
   return '';
+}
+
+/** Whether a branch has started again without these records of its own. No peer can notice that, if they were unsent. */
+function isForgottenByBranch(
+  { membership, self, peers, received }: Turn['state'],
+  origin: Origin,
+  seq: number,
+): boolean {
+  if (!membership.isBranch(memberOf(origin))) return false;
+  const peer = peers.get(nameOf(origin));
+  if (memberOf(origin) === self.memberId)
+    return origin !== self.origin && received.get(origin) < seq;
+  return peer?.link != null && peer.origin !== origin && peer.timestamp.get(origin) < seq;
 }

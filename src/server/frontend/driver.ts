@@ -17,7 +17,7 @@ import { CoreLoop } from '../../platform/runtime/core-loop.js';
 import { type LinkId, Links } from '../../platform/runtime/links.js';
 import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
-import type { FrontendHello, Hello, MemberAddress } from '../../wire/messages.js';
+import type { FrontendHello, Hello, MemberAddress, TraceEvent } from '../../wire/messages.js';
 import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
 import { Pacer } from '../shared/pacing/pacer.js';
 import { figuresOf, type FrontendFigures } from './metrics.js';
@@ -58,6 +58,7 @@ export class FrontendDriver {
         members: isGiven ? names : null,
         firstRequestId,
         ownReplica: init.ownReplica?.name,
+        isAtBranch: init.branch === true,
       },
       { trace: init.trace, queryMsOf: (operation) => service.limitsOf(operation).queryMs },
     );
@@ -136,6 +137,11 @@ export class FrontendDriver {
     return figuresOf(this.#state, this.#links);
   }
 
+  /** Shows an event of another process to the clients that follow the event log. */
+  passEvent(event: TraceEvent): void {
+    this.#parts.eventLog.pass(event);
+  }
+
   /** Listens, and begins to look for replicas. Rejects with FatalError when the address cannot be bound. */
   async start(): Promise<void> {
     if (this.#parts.init.trace) this.#parts.eventLog.note({ event: STARTED });
@@ -209,6 +215,7 @@ export class FrontendDriver {
       operations: this.#parts.service.operations,
       stamps: true,
       moves: true,
+      ...(this.#state.self.isAtBranch === true && { isAtBranch: true }),
     };
   }
 
@@ -219,7 +226,8 @@ export class FrontendDriver {
       const refusal = this.#cluster.onHello(link, hello);
       if (refusal !== null) return refusal;
       this.#parts.rollout.onHello(hello);
-      this.#parts.live.tables.onReplicaUp(link, this.#links.supports(link, 'ranges'));
+      if (this.#cluster.isLasting(link))
+        this.#parts.live.tables.onReplicaUp(link, this.#links.supports(link, 'ranges'));
       return null;
     }
     if (hello.role !== 'client') {
@@ -245,8 +253,9 @@ export class FrontendDriver {
 
   #onDown(link: LinkId): void {
     this.#parts.eventLog.onLinkDown(link);
+    const isLasting = this.#cluster.isLasting(link);
     if (this.#cluster.onDown(link)) {
-      this.#parts.live.onReplicaDown(link);
+      if (isLasting) this.#parts.live.onReplicaDown(link);
       this.#parts.changes.questions.failAll('a replica disconnected before it answered', link);
       return this.#parts.operators.onReplicaDown(link);
     }
@@ -296,6 +305,9 @@ export class FrontendDriver {
           break;
         case 'in-transit':
           this.#links.send(effect.client, { kind: 'in-transit' });
+          break;
+        case 'reach-members':
+          this.#cluster.reachMembers();
           break;
         case 'wake':
           this.#loop.wakeAt(effect.atMs);

@@ -2,6 +2,8 @@
 
 import { ERROR_CODES, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
+import type { PeerLag } from '../../base/peer-lag.js';
+import { isAtBranch, isOwnBranch, ownBranchOf } from '../../frontend/branch.js';
 import { primaryOf } from '../../frontend/on-forced.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { ControlProcess } from '../../platform/ports/disturbance.js';
@@ -26,10 +28,16 @@ import type {
 } from '../../wire/messages.js';
 import type { ProcessVersions } from '../shared/signatures/signature.js';
 import { refusalOf } from './admission.js';
+import { type BranchReporter, mergeBranches } from './branch-status.js';
 
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
 const HASH_MS = 5000;
 const REPORT_MS = 2000;
+/** How long the front end of a branch waits for its connections to the members, and how often it looks. */
+const CONNECT_MS = 3000;
+const CONNECT_POLL_MS = 20;
+/** A distant member gets more time, because a thin link has a queue in each direction (rule A36). */
+const REPORT_ROUND_TRIPS = 2;
 
 type RelayedRequest =
   | SetStatus
@@ -45,7 +53,7 @@ interface OperatorRequestsInit {
   readonly state: FrontendState;
   readonly scheduler: Scheduler;
   readonly links: Links;
-  readonly cluster: { readonly known: ClusterKnown };
+  readonly cluster: { readonly known: ClusterKnown; reachMembers?(): void };
   /** The versions of this front end or of a member; null if they are unknown. */
   readonly versionsOf: (name: Name) => ProcessVersions | null;
   readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
@@ -65,6 +73,34 @@ export class OperatorRequests {
   }
 
   onRequest(link: LinkId, request: RelayedRequest | Control): void {
+    const isLocal =
+      request.kind === 'control' ||
+      ('name' in request &&
+        request.kind !== 'change-members' &&
+        isOwnBranch(this.#init.state, request));
+    if (isLocal) this.#route(link, request);
+    else this.#withMembers(() => this.#route(link, request));
+  }
+
+  /** Runs `action` at once, except that the front end of a branch first connects to the members (rule K4). */
+  #withMembers(
+    action: () => void,
+    untilMs = this.#init.scheduler.monotonicMs() + CONNECT_MS,
+  ): void {
+    const { state, scheduler, cluster } = this.#init;
+    if (!isAtBranch(state)) return action();
+    cluster.reachMembers?.();
+    const isHeard = ({ name }: MemberAddress): boolean =>
+      state.replicas.get(name)?.link != null && state.replicas.get(name)?.roundTripMs !== null;
+    if (cluster.known.members.every(isHeard) || scheduler.monotonicMs() >= untilMs) return action();
+    const timer = scheduler.after(CONNECT_POLL_MS, () => {
+      this.#timers.delete(timer);
+      this.#withMembers(action, untilMs);
+    });
+    this.#timers.add(timer);
+  }
+
+  #route(link: LinkId, request: RelayedRequest | Control): void {
     switch (request.kind) {
       case 'set-status':
       case 'get-backup':
@@ -83,9 +119,14 @@ export class OperatorRequests {
 
   /** Asks every member for its report. Members that do not answer in time are shown as UNREACHABLE. */
   onStatusRequest(client: LinkId, requestId: number, hash: boolean): void {
+    this.#withMembers(() => this.#collectReports(client, requestId, hash));
+  }
+
+  #collectReports(client: LinkId, requestId: number, hash: boolean): void {
     const { state, scheduler, links, cluster } = this.#init;
     const reports = new Map<Name, Report>();
     const awaited = new Set<number>();
+    const asked = new Set<Name>();
     const finish = (): void => {
       timer.cancel();
       this.#timers.delete(timer);
@@ -93,12 +134,20 @@ export class OperatorRequests {
       links.send(client, {
         kind: 'status-report',
         requestId,
-        report: assemble(this.#init, reports),
+        report: assemble(this.#init, reports, asked),
       });
     };
-    const timer = scheduler.after(hash ? HASH_MS : REPORT_MS, finish);
+    const tripMs = Math.max(
+      0,
+      ...[...state.replicas.values()].map((each) => each.roundTripMs ?? 0),
+    );
+    const reportMs = Math.min(HASH_MS, REPORT_MS + REPORT_ROUND_TRIPS * tripMs);
+    const timer = scheduler.after(hash ? HASH_MS : reportMs, finish);
     this.#timers.add(timer);
-    for (const { name } of cluster.known.members) {
+    for (const name of [
+      ...cluster.known.members.map((member) => member.name),
+      ...ownBranchOf(state),
+    ]) {
       const link = state.replicas.get(name)?.link ?? null;
       if (link === null) continue;
       const id = this.#questions.open((outcome) => {
@@ -107,6 +156,7 @@ export class OperatorRequests {
         if (awaited.size === 0) finish();
       }, link);
       awaited.add(id);
+      asked.add(name);
       links.send(link, { kind: 'status-request', requestId: id, hash });
     }
     if (awaited.size === 0) finish();
@@ -208,38 +258,54 @@ export interface ClusterKnown {
 type Report = Readonly<Record<string, unknown>>;
 
 function assemble(
-  { cluster: { known }, state, zone = null, versionsOf, watchdog }: OperatorRequestsInit,
+  { cluster: { known }, state, zone = null, versionsOf, watchdog, scheduler }: OperatorRequestsInit,
   reports: ReadonlyMap<Name, Report>,
+  asked: ReadonlySet<Name>,
 ): unknown {
   const limitsOff = watchdog?.whyOff ?? null;
+  const [branch] = ownBranchOf(state);
   const merged = mergeAll([...reports.values()].map(({ replicaTS }) => replicaTS));
+  const reporters = known.members.map(
+    ({ name }): BranchReporter => ({ ...reports.get(name), name }),
+  );
+  const branches = mergeBranches(reporters, scheduler.wallMs());
+  const shownOf = (name: Name, report: Report): Report => {
+    const { frontendZones: _, frontendVersions: __, ...shown } = report;
+    return {
+      epoch: null,
+      waitsFor: null,
+      failedUpdates: null,
+      history: null,
+      ...shown,
+      ...seenOf(name),
+      // Clients take a member without `serviceVersion` for a release that cannot be rebuilt.
+      ...('serviceVersion' in report ? versionsOf(name) : null),
+      lagRecords: lagOf(report['replicaTS'], merged),
+    };
+  };
+  const seenOf = (name: Name): Report => {
+    const replica = state.replicas.get(name);
+    return { zone: replica?.zone ?? null, roundTripMs: replica?.roundTripMs ?? null };
+  };
+  const own = branch && reports.get(branch);
   return {
     clusterId: known.clusterId,
     epoch: known.epoch,
     view: latestView([...reports.values()]),
+    ...(branch !== undefined && { branch: own ? shownOf(branch, own) : null }),
+    ...(branches.length > 0 && { branches }),
     members: known.members
       .toSorted((one, other) => compareNames(one.name, other.name))
       .map(({ name, address }) => {
         const report = reports.get(name);
-        const replica = state.replicas.get(name);
-        const seen = {
-          zone: replica?.zone ?? null,
-          roundTripMs: replica?.roundTripMs ?? null,
-          // Clients take a member without `serviceVersion` for a release that cannot be rebuilt.
-          ...(report === undefined || 'serviceVersion' in report ? versionsOf(name) : null),
-        };
-        if (report === undefined)
-          return { ...unreachable(name, address), ...seen, roundTripMs: null };
-        const { frontendZones: _, frontendVersions: __, ...shown } = report;
-        const lagRecords = lagOf(report['replicaTS'], merged);
+        if (report !== undefined) return shownOf(name, report);
+        const seen = { ...seenOf(name), ...versionsOf(name), roundTripMs: null };
+        // A member that has just died keeps its connections for a while, also the one to this front end.
+        const connectedTo = asked.has(name) ? [] : peersOf(name, reports);
         return {
-          epoch: null,
-          waitsFor: null,
-          failedUpdates: null,
-          history: null,
-          ...shown,
+          ...unreachable(name, address),
           ...seen,
-          lagRecords,
+          ...(connectedTo.length > 0 && { connectedTo }),
         };
       }),
     frontends: known.frontends.map((frontend) => ({
@@ -249,6 +315,16 @@ function assemble(
         : reportedOf(frontend.name, reports)),
     })),
   };
+}
+
+/** Returns the replicas that report a connection to a member. */
+function peersOf(member: Name, reports: ReadonlyMap<Name, Report>): Name[] {
+  const isConnected = ({ name, absentSinceMs }: PeerLag): boolean =>
+    name === member && absentSinceMs === null;
+  return [...reports]
+    .filter(([, { peerLags }]) => Array.isArray(peerLags) && peerLags.some(isConnected))
+    .map(([name]) => name)
+    .toSorted(compareNames);
 }
 
 /** Front ends do not connect to each other, so the replicas report their zones and versions. */

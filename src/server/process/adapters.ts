@@ -25,9 +25,11 @@ import { openDiscovery, SeedList } from '../../platform/discovery/open.js';
 import { dnsNameIn } from '../../platform/discovery/place.js';
 import type { DiscoveryComponents } from '../../platform/discovery/polling.js';
 import { formatTraceJson } from '../../platform/observe/json.js';
+import { toTraceEvent } from '../../platform/observe/trace.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
+import { withoutScheme } from '../../platform/runtime/address-book.js';
 import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { makeDirectory } from '../../platform/files/atomic-file.js';
 import { RotatingFile } from '../../platform/files/rotating-file.js';
@@ -66,13 +68,22 @@ export async function openAdapters(
   const scheduler = new RealScheduler(options.clockOffsetMs);
   const random = new SystemRandom();
   const sinks = await openSinks(options);
-  const { sink } = sinks;
+  const sink = sharingBranchEvents(sinks.sink, options);
   const service = withLoggedLeftovers(options.service, sink);
   const network = openNetwork(options, scheduler, sink, role === 'replica');
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
   const { transport } = network;
+  const isMetered = role === 'replica' && options.branch === true;
   const keep: KeepConnected = (address, onConnection) =>
-    keepConnected({ transport, address, scheduler, random, onConnection, eagerMs: EAGER_MS });
+    keepConnected({
+      transport,
+      address,
+      scheduler,
+      random,
+      onConnection,
+      eagerMs: EAGER_MS,
+      isMetered,
+    });
   const components = { scheduler, random, transport, keepConnected: keep, sink };
   return { name, service, sinks, discovery, components, ...network };
 }
@@ -106,7 +117,10 @@ function openNetwork(
   const sharedName = dnsNameIn(options.discover ?? '');
   const access = tlsFiles && { identity: tlsFiles.identity, isMutual: guards, sharedName };
   const webSockets = new WebSocketTransport(connectionLimitsFor(openFilesAllowed()), access);
-  const trusted = access === null ? webSockets : checkingAuthorities(webSockets, access, scheduler);
+  const trusted =
+    access === null
+      ? withTlsOfSeeds(webSockets, options)
+      : checkingAuthorities(webSockets, access, scheduler);
   const inner = disturbable(options, scheduler, reportingDials(trusted, scheduler, sink));
   const keys = clusterKey === null ? null : openKeys(clusterKey, onTrouble);
   const keyed = keys && new KeyedTransport({ inner, scheduler, name: nameOf(name), keys, guards });
@@ -129,6 +143,18 @@ function openNetwork(
   return { listen: place, transport: gate, gate, certificates };
 }
 
+/** A branch that joins by `wss://` never dials a member without TLS, whatever address that member advertises. */
+function withTlsOfSeeds(
+  inner: Transport,
+  { branch, seedsUseTls }: ReplicaOptions | FrontendOptions,
+): Transport {
+  if (branch !== true || seedsUseTls !== true) return inner;
+  return {
+    listen: (init) => inner.listen(init),
+    dial: (address) => inner.dial(`wss://${withoutScheme(address)}`),
+  };
+}
+
 /** Lets the launcher cut this process's connections, for demonstrations. */
 function disturbable(
   { followDisturbance }: ReplicaOptions | FrontendOptions,
@@ -139,6 +165,19 @@ function disturbable(
   const transport = new DisturbedTransport({ inner, scheduler });
   followDisturbance((disturbance) => transport.disturb(disturbance));
   return transport;
+}
+
+/** Also sends the events of a branch to its launcher, if it has one. */
+function sharingBranchEvents(
+  sink: EventSink,
+  { name, branch, branchEvents }: ReplicaOptions | FrontendOptions,
+): EventSink {
+  if (branch !== true || branchEvents === undefined) return sink;
+  const trace: EventSink['trace'] = (noted, atMs) => {
+    sink.trace(noted, atMs);
+    branchEvents.send(toTraceEvent(noted, nameOf(name), atMs));
+  };
+  return { ...sink, trace };
 }
 
 interface Sinks {

@@ -1,12 +1,14 @@
 /** The report of a replica for `hearsay status`, and its figures for /metrics. */
 
 import { nameOf } from '../../base/ids.js';
-import type { PeerLag } from '../../base/peer-lag.js';
+import type { BranchReport, PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
+import { branchesIn } from '../../log/membership.js';
+import { isBranchPeer } from '../../replica/gossip/branches.js';
 import { clockAheadMs, clockDoubtedMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
-import { isMember, toldEpoch } from '../../replica/gossip/label.js';
+import { isListed, toldEpoch } from '../../replica/gossip/label.js';
 import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Assembly } from './assembly.js';
@@ -18,6 +20,7 @@ export const obstacleOf = ({ state, rejections, work, feed }: Assembly): string 
 /** This member's entry in `status --json`. The front end adds the lag. */
 export function replicaReport(replica: Assembly, withHash: boolean): Record<string, unknown> {
   const { state, service, loop, init, links, watchdog, rollout, comparison } = replica;
+  const lags = lagsOf(replica);
   return {
     name: state.self.name,
     id: state.self.memberId,
@@ -25,7 +28,9 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     address: replica.address(),
     pid: init.pid,
     peerRoundTripsMs: Object.fromEntries(
-      [...state.peerByLink.values()].map(({ name, roundTripMs }) => [name, roundTripMs]),
+      [...state.peerByLink.values()]
+        .filter((peer) => !isBranchPeer(state, peer))
+        .map(({ name, roundTripMs }) => [name, roundTripMs]),
     ),
     frontendZones: Object.fromEntries(
       [...state.frontends].map(([link, { name }]) => [name, links.zoneOf(link)]),
@@ -43,7 +48,9 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     rebuildsFrom: replica.rebuilder.donor,
     logRecords: state.log.size,
     backlog: replica.disk.backlog.report,
-    peerLags: replica.disk.backlog.progress.lags,
+    peerLags: lags.members,
+    ...(state.membership.configuration.branches !== undefined && { branches: lags.branches }),
+    ...(state.self.branch !== undefined && { outdated: state.branches.outdated }),
     history: replica.feed.report,
     failedUpdates: service.failedCount,
     disk: replica.disk.reserve.reading,
@@ -55,10 +62,10 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     clockDoubtedMs: clockDoubtedMs(state, loop.nowMs()),
     floorAheadMs: floorAheadMs(state, loop.nowMs()),
     stampsAheadMs: stampsAheadMs(state, loop.nowMs()),
-    role: state.forced.role === 'primary' ? 'primary' : 'backup',
+    role: roleOf(state),
     mayVote: state.forced.durable.mayVote,
     epoch: toldEpoch(state),
-    isMember: isMember(state),
+    isMember: isListed(state),
     members: state.membership.configuration.members,
     awaited: (state.membership.absent ?? []).map(({ id }) => nameOf(id)),
     unsettledUpdates: replica.unsettled.count,
@@ -67,6 +74,38 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     waitsFor: obstacleOf(replica),
     view: viewOf(state),
   };
+}
+
+function lagsOf({ state, disk, rollout, comparison }: Assembly): {
+  members: PeerLag[];
+  branches: BranchReport[];
+} {
+  const { lags } = disk.backlog.progress;
+  const listed = new Map(
+    branchesIn(state.membership.configuration).map((each) => [each.name as string, each]),
+  );
+  const differing = new Set(comparison.differingBranches);
+  const branches = lags.flatMap((lag): BranchReport[] => {
+    const branch = listed.get(lag.name);
+    if (branch === undefined) return [];
+    const peer = lag.absentSinceMs === null ? state.peers.get(branch.name) : undefined;
+    return [
+      {
+        ...lag,
+        isRelayed: peer?.branchLink.isRelay === true,
+        roundTripMs: peer?.roundTripMs ?? null,
+        serviceVersion: rollout.peers.serviceVersionOf(branch),
+        isOutdated: peer?.branchLink.isOutdated === true,
+        differs: differing.has(branch.name),
+      },
+    ];
+  });
+  return { members: lags.filter(({ name }) => !listed.has(name)), branches };
+}
+
+function roleOf({ self, forced }: ReplicaState): 'branch' | 'primary' | 'backup' {
+  if (self.branch !== undefined) return 'branch';
+  return forced.role === 'primary' ? 'primary' : 'backup';
 }
 
 /** The view under way here, or null before the first one. */
@@ -82,6 +121,7 @@ export function replicaFigures(replica: Assembly) {
   const { state, service, links, journal, scheduler, comparison, work, updates } = replica;
   const { writer, donor, reserve, backlog } = replica.disk;
   const history = replica.feed.report;
+  const lags = lagsOf(replica);
   return {
     epoch: state.label.epoch,
     snapshotPauseMs: donor.longestPauseMs,
@@ -120,7 +160,11 @@ export function replicaFigures(replica: Assembly) {
     earlyRecords: state.early.size,
     outstandingFetches: state.fetches.size,
     fetches: state.nextFetchSerial - 1,
-    members: backlog.progress.lags.map((lag) => memberLag(lag, scheduler.wallMs())),
+    members: lags.members.map((lag) => memberLag(lag, scheduler.wallMs())),
+    branches: lags.branches.map((branch) => ({
+      ...branch,
+      absentMs: Math.max(0, scheduler.wallMs() - (branch.absentSinceMs ?? Infinity)),
+    })),
     comparisons: comparison.members,
     unacknowledgedUpdates: state.unacknowledged.size,
     connections: links.size,

@@ -10,8 +10,11 @@ import type { ReplicaState } from '../../../replica/state.js';
 import type { BacklogContents } from '../../../wire/backlog.js';
 import type { IdentityEnd } from '../components.js';
 
-export const othersOf = ({ peers }: ReplicaState): IdentityEnd['others'] =>
-  [...peers.values()].map(({ name, address }) => ({ name, address }));
+/** Omits the branches, which no process dials. */
+export const othersOf = (state: ReplicaState): IdentityEnd['others'] =>
+  [...state.peers.values()]
+    .filter(({ branch, address }) => branch === undefined && address !== '')
+    .map(({ name, address }) => ({ name, address }));
 
 type End = Pick<Extract<ReplicaEffect, { kind: 'end' }>, 'reason' | 'finals'>;
 
