@@ -80,7 +80,14 @@ export const service = defineService({
   tables,
   schema,
   // A member's device holds all tasks of a board, and runs these queries and the causal updates itself.
-  scopes: { boardTasks: { by: ['board'], tables: ['tasks'], queries: ['tasks', 'note'] } },
+  scopes: {
+    boardTasks: {
+      by: ['board'],
+      tables: ['tasks'],
+      queries: ['tasks', 'note'],
+      allow: (db, { board }, { user }) => membersOf(db, board).includes(user),
+    },
+  },
   authorize,
   queries: {
     account: {

@@ -28,7 +28,9 @@ export const service = defineService({
   tables,
   schema,
   // Each user's device gets all rows of these tables. Keep private rows in other tables.
-  scopes: { everything: { by: [], tables: ['tasks', 'stars'], queries: ['list'] } },
+  scopes: {
+    everything: { by: [], tables: ['tasks', 'stars'], queries: ['list'], allow: () => true },
+  },
   queries: {
     list: {
       about: "All tasks, with the caller's stars",

@@ -62,6 +62,7 @@ export const trackerOf = (define: typeof defineService, hasLabel = false) =>
         by: ['ws'],
         tables: ['issues', 'comments'],
         queries: ['list', 'detail', 'counts', 'search', 'raw'],
+        allow: (_db, _args, { user }) => user !== 'guest',
       },
     },
     authorize(db, { call, user }) {

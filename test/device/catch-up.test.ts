@@ -143,12 +143,13 @@ describe('catching up with a scope', function () {
 describe('the declaration of a scope', () => {
   const key = { team: z.string(), id: z.string() };
   const list = { about: '', args: z.object({ team: z.string() }), run: () => null };
+  const allow = (): boolean => true;
   const define = (scope: object, more: object = {}) =>
     defineService({
       ...{ name: 'own', version: 1, edition: 2, queries: { list }, updates: {} },
       tables: { tasks: { key }, counts: { key: { team: z.int() } }, tags: { key: { id: key.id } } },
       schema: { forced: 'CREATE TABLE members (team TEXT PRIMARY KEY) WITHOUT ROWID' },
-      scopes: { team: { by: ['team'], tables: ['tasks'], queries: ['list'], ...scope } },
+      scopes: { team: { by: ['team'], tables: ['tasks'], queries: ['list'], allow, ...scope } },
       ...more,
     });
 
@@ -161,6 +162,8 @@ describe('the declaration of a scope', () => {
     [{ queries: ['list', 'list'] }, {}, 'listed twice'],
     [{ by: ['team', 'id'] }, {}, 'the query list needs the argument id'],
     [{ table: [] }, {}, 'has no field "table"'],
+    [{ allow: undefined }, { authorize: () => {} }, 'so it needs `allow`'],
+    [{ allow: true }, {}, 'return true for the callers who may hold them'],
     [{}, { edition: 1 }, 'needs `edition: 2`'],
     [{}, { queries: { list, team: list } }, 'both a scope and an operation'],
   ] as const)

@@ -1,8 +1,11 @@
 /** A simulated cluster of the tracker, and tabs that hold its rows. */
 
+import { trackerOf } from '../../lab/device/tracker.js';
 import type { StorageStep } from '../../lab/sim/memory-log.js';
 import { isRowStorage, MemoryLogs } from '../../lab/sim/memory-logs.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
+import type { WorldInit } from '../../lab/sim/world.js';
+import type { Claims } from '../../src/base/claims.js';
 import type { ScopeRows } from '../../src/base/rows-query.js';
 import type { Client } from '../../src/client/api.js';
 import { deviceOf } from '../../src/device/device-rows.js';
@@ -12,7 +15,7 @@ import type { QueryState, Store } from '../../src/offline/api.js';
 import { OfflineStore } from '../../src/offline/store.js';
 import type { Message } from '../../src/wire/messages.js';
 import { Scene, type Step, type Tab } from '../offline/scene.js';
-import { trackerOf } from '../../lab/device/tracker.js';
+import { between, cut, mend } from '../world/crowd.js';
 
 export const TRACKER = trackerOf(defineService);
 
@@ -23,11 +26,16 @@ interface TabInit {
   readonly service?: Service | null;
   readonly user?: string;
   readonly isOffline?: boolean;
+  /** The only machine that the tab reaches at first. */
+  readonly site?: string;
+  readonly claims?: Claims;
   /** Runs before each step of the storage, and may fail it. */
   readonly before?: (step: StorageStep, isForRows: boolean) => Promise<void> | void;
 }
 
 type Args = Readonly<Record<string, unknown>>;
+
+type RowStep = number | ((rows: RowScene) => Promise<void>);
 
 export interface RowTab {
   readonly tab: Tab;
@@ -36,6 +44,8 @@ export interface RowTab {
   readonly received: { rows: number };
   /** Subscribes to a query of the workspace `w`, and returns all states that it shows. */
   readonly watch: (operation: string, args?: Args) => QueryState[];
+  /** From now on the tab reaches only this machine. */
+  readonly moveTo: (site: string) => void;
 }
 
 export class RowScene {
@@ -49,11 +59,15 @@ export class RowScene {
   }
 
   /** A number among the steps lets so many ms pass at once. */
-  static play(...steps: (number | ((rows: RowScene) => Promise<void>))[]): Promise<void> {
+  static play(...steps: RowStep[]): Promise<void> {
+    return RowScene.playIn({}, ...steps);
+  }
+
+  static playIn(init: Partial<WorldInit>, ...steps: RowStep[]): Promise<void> {
     let rows: RowScene;
     const begin: Step = async (scene) => (rows = new RowScene(scene, await scene.client()));
     const rest = steps.map((step): Step => (typeof step === 'number' ? step : () => step(rows)));
-    return Scene.play([begin, ...rest], { service: TRACKER, replicas: 2, frontends: 1 });
+    return Scene.play([begin, ...rest], { service: TRACKER, replicas: 2, frontends: 1, ...init });
   }
 
   /** Updates the workspace `w` as another user. */
@@ -71,7 +85,14 @@ export class RowScene {
     const { world } = this.scene;
     const tab = this.scene.newTab();
     const received = { rows: 0 };
+    const moveTo = (site: string): void => {
+      const all = world.allFrontends.map(({ name }) => name);
+      cut(world, between([tab.name], all), 0);
+      mend(world, between([tab.name], [site]));
+    };
     if (isOffline === true) tab.goOffline();
+    if (init.site !== undefined) moveTo(init.site);
+    if (init.claims !== undefined) world.tokens.set(tab.name, { user, claims: init.claims });
     const transport = new TappedTransport(world.network.transport(tab.name), {
       change(message: Message) {
         const value = message.kind === 'answered' ? (message.value as ScopeRows | null) : null;
@@ -85,7 +106,7 @@ export class RowScene {
       transport,
     };
     const store = await OfflineStore.open(
-      { components, addresses: world.frontends.map(({ address }) => address) },
+      { components, addresses: world.allFrontends.map(({ address }) => address) },
       async (storage) =>
         logs.named(storage).open({ before: (step) => before?.(step, isRowStorage(storage)) }),
       {
@@ -100,7 +121,7 @@ export class RowScene {
       store.query(operation, { ws: 'w', ...args }).subscribe((state) => shown.push(state));
       return shown;
     };
-    return { tab, store, received, watch };
+    return { tab, store, received, watch, moveTo };
   }
 
   /** Waits until a query shows the cluster's answer, with no update predicted. */

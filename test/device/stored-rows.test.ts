@@ -1,6 +1,7 @@
 /** How rows reach a device, stay there, and leave it (rules A40 to A42), with simulated tabs. */
 
 import { expect } from 'chai';
+import { trackerOf } from '../../lab/device/tracker.js';
 import { MemoryLogs } from '../../lab/sim/memory-logs.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
@@ -11,7 +12,6 @@ import type { QueryState } from '../../src/offline/api.js';
 import type { LogEntry } from '../../src/platform/ports/shared-log.js';
 import { changesOf, DAY_MS } from '../offline/scene.js';
 import { RowScene } from './scene.js';
-import { trackerOf } from '../../lab/device/tracker.js';
 
 const issuesIn = ({ value }: QueryState): number | undefined =>
   (value as { count: number }[] | undefined)?.reduce((sum, { count }) => sum + count, 0);

@@ -4,6 +4,7 @@ import type * as basis from '../../src/device/basis.js';
 import type * as prediction from '../../src/device/prediction.js';
 import type * as log from '../../src/device/row-log.js';
 import type * as storage from '../../src/device/row-storage.js';
+import type * as permissions from '../../src/engine/contract/permissions.js';
 import type * as scope from '../../src/engine/merged/scope.js';
 import type * as footprint from '../../src/engine/sqlite/ranges/footprint.js';
 import type * as index from '../../src/engine/scopes/scope-index.js';
@@ -23,7 +24,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
   {
     id: 'scope-without-rule',
     rule: 'A40',
-    about: 'a replica serves a scope without asking the rule',
+    about: 'a replica serves a scope without asking the service',
     wrappers: [
       wrap<typeof server>('src/engine/scopes/scope-server.ts', {
         ScopeServer: (Real) =>
@@ -35,6 +36,17 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: SIMULATED,
+  },
+  {
+    id: 'scope-by-rule-alone',
+    rule: 'A40',
+    about: 'a replica serves a scope to every caller whom the rule does not refuse',
+    wrappers: [
+      wrap<typeof permissions>('src/engine/contract/permissions.ts', {
+        expectAllowed: () => () => {},
+      }),
+    ],
+    test: inFile('rights', 'gives no rows to a caller'),
   },
   {
     id: 'prefix-of-any-type',

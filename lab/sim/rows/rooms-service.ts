@@ -91,10 +91,9 @@ export const roomIn = (db: Database, room: string): Room => ({
   ),
 });
 
-/** The part of the rule that judges the scope. */
+/** The part of the rule that judges the scope. It leaves the secret room to the scope's `allow`. */
 export function judgeRoom(db: Database, { user, args }: Attempt<unknown>): Refusal | undefined {
-  const room = String(args['room']);
-  const isBanned = room === SECRET_ROOM || db.get('SELECT 1 FROM bans WHERE room = ?', [room]);
+  const isBanned = db.get('SELECT 1 FROM bans WHERE room = ?', [String(args['room'])]);
   return user === HOLDER && isBanned ? refuse('not your room') : undefined;
 }
 
@@ -105,7 +104,12 @@ export function withRooms(plain: Service): Service {
   return defineService({
     ...base,
     tables: { ...base.tables, ...tables },
-    scopes: { roomRows: { by: ['room'], tables: ['items', 'deeds'], queries: ['room'] } },
+    scopes: {
+      roomRows: {
+        ...{ by: ['room'], tables: ['items', 'deeds'], queries: ['room'] },
+        allow: (_db, { room }, { user }) => user !== HOLDER || room !== SECRET_ROOM,
+      },
+    },
     queries: {
       ...base.queries,
       room: { about: 'A room', args, run: (db, { room }) => roomIn(db, room) },

@@ -252,13 +252,22 @@ export interface Setting {
 }
 
 /** Rows that a device may hold, and the queries that run on them there. A device gets every column of these rows. */
-export interface ScopeDefinition {
+export interface ScopeDefinition<Known = Claims> {
   /** The key columns with which all the tables begin, such as `['team']`. Each query has them as arguments. */
   readonly by: readonly string[];
   /** The names of merged tables. */
   readonly tables: readonly string[];
   /** The names of queries that read only these tables, and only the rows that their arguments select. */
   readonly queries: readonly string[];
+  /**
+   * Returns true if the caller may hold all rows with these values of `by`. It runs after the rule, and may only read.
+   * If it returns false, nothing or `refuse(…)`, the caller gets UNAUTHORIZED.
+   */
+  allow(
+    db: Database,
+    args: Readonly<Record<string, string | number>>,
+    context: CallerContext<Known>,
+  ): boolean | Refusal | undefined;
 }
 
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- only its lack of keys matters
@@ -294,10 +303,10 @@ export interface ServiceInput<
   /** Causal tables that merge by themselves. Updates write them with `db.put` and the other methods of MergedDatabase. */
   readonly tables?: Tables;
   /**
-   * What devices may hold, by the name of each scope. The rule judges a scope like a query with that name, whose
-   * arguments are the columns of `by`. @default no table leaves the cluster
+   * What devices may hold, by the name of each scope. Before a scope's own `allow`, the rule judges it like a query with
+   * that name, whose arguments are the columns of `by`. @default no table leaves the cluster
    */
-  readonly scopes?: { readonly [Name in Scopes]: ScopeDefinition };
+  readonly scopes?: { readonly [Name in Scopes]: ScopeDefinition<z.output<ClaimsSchema>> };
   /** Forced tables, and causal tables that the service merges by hand. All table names must differ. */
   readonly schema?: Schema;
   /**

@@ -56,7 +56,12 @@ import {
   unknownOperation,
 } from './operations.js';
 import { impossibleSchemaWarnings } from './impossible-schemas.js';
-import { ignoredRuleWarnings, Permissions, type PermissionsOutline } from './permissions.js';
+import {
+  expectAllowed,
+  ignoredRuleWarnings,
+  Permissions,
+  type PermissionsOutline,
+} from './permissions.js';
 import { shareableQueries, type Sharing } from './sharing.js';
 import type { JsonOperations, Returned } from './returned-types.js';
 import { noteCallers } from './source-files.js';
@@ -369,11 +374,13 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))
         users.check(scope.name, user);
       const args = scope.fieldsOf(prefix);
-      admitted(db, { name: scope.name, kind: 'query' }, args, user, claims);
+      const context = admitted(db, { name: scope.name, kind: 'query' }, args, user, claims);
+      const verdict = scope.allow(guard.open(db, 'read', `allow of ${scope.name}`), args, context);
+      expectAllowed(scope.name, verdict);
       // A rule may change a query's arguments, but the device would get the rows of the unchanged prefix.
       assert(
         isSameJson(scope.fieldsOf(prefix), args),
-        `authorize changes the arguments of the scope ${scope.name}: refuse instead`,
+        `authorize or allow changes the arguments of the scope ${scope.name}: refuse instead`,
       );
     },
   };

@@ -5,7 +5,7 @@ import { assert } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Database } from '../../platform/ports/database.js';
-import type { Refusal } from '../../base/refusal.js';
+import { isRefusal, type Refusal } from '../../base/refusal.js';
 import type { Attempt } from './contract.js';
 import { failureText } from '../../base/failure-text.js';
 import { expectSynchronous } from './returned-values.js';
@@ -82,6 +82,15 @@ export class Permissions {
     const remedy = 'use another token, or --user-claims at a front end without tokens';
     throw new HearsayError('UNAUTHORIZED', failureText(`${cause}; ${remedy}`));
   }
+}
+
+/** Throws HearsayError UNAUTHORIZED unless the `allow` of a scope has returned true (rule A40). */
+export function expectAllowed(scope: string, verdict: unknown): void {
+  if (verdict === true) return;
+  expectSynchronous(`allow of ${scope}`, verdict);
+  if (isRefusal(verdict)) throw new HearsayError('UNAUTHORIZED', failureText(verdict.refused));
+  assert(!verdict, `allow of ${scope} must return true, false or refuse(…)`);
+  throw new HearsayError('UNAUTHORIZED', `you may not hold these rows of the scope ${scope}`);
 }
 
 /**

@@ -52,6 +52,7 @@ export function containLeftovers(
   const inSchema = <Result>(operation: string, work: () => Result): Result =>
     service.parsesPlainly(operation) ? work() : complete('a schema', operation, work);
 
+  const { scopes } = service;
   const contained: Service = {
     ...service,
     parse: (kind, operation, args, user) =>
@@ -80,6 +81,13 @@ export function containLeftovers(
       inSchema(operation, () => service.generatedArgument(operation, args, parse)),
     authorizeLookup: (db, operation, ...rest) =>
       complete('authorize', operation, () => service.authorizeLookup(db, operation, ...rest)),
+    ...(scopes && {
+      scopes: {
+        ...scopes,
+        admit: (db, scope, ...rest) =>
+          complete('authorize or allow', scope.name, () => scopes.admit(db, scope, ...rest)),
+      },
+    }),
   };
 
   function withRule(part: 'check' | 'run'): string {

@@ -65,7 +65,8 @@ export class QueryReader {
       if (error instanceof HearsayError) {
         if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
         // As an outcome, a denial must be as fresh as an answer, and yields to a replica that executed the update.
-        if (error.code === 'UNAUTHORIZED' && query.caller !== undefined)
+        const isJudged = query.caller !== undefined || query.operation === ROWS.name;
+        if (error.code === 'UNAUTHORIZED' && isJudged)
           return { kind: 'denied', message: failureText(error) };
         throw error;
       }

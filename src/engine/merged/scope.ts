@@ -13,7 +13,7 @@ import type { MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 
 const NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
-const FIELDS = ['by', 'tables', 'queries'];
+const FIELDS = ['by', 'tables', 'queries', 'allow'];
 
 type Definition = ServiceInput<Schemas, Schemas>;
 
@@ -32,12 +32,15 @@ export class Scope {
   readonly queries: readonly string[];
   /** A replica serves only devices whose scope has the same shape. */
   readonly shape: string;
+  readonly allow: ScopeDefinition['allow'];
   readonly #prefix: readonly Column[];
 
-  constructor(name: string, { by, tables, queries }: ScopeDefinition, merged: MergedTables) {
+  constructor(name: string, definition: ScopeDefinition, merged: MergedTables) {
+    const { by, tables, queries } = definition;
     this.name = name;
     this.by = by;
     this.queries = queries;
+    this.allow = (...given) => definition.allow(...given);
     this.tables = [...new Set(tables)].sort().map((each) => {
       const table = merged.get(each) as MergedTable;
       const keys = table.key.slice(by.length).map((column) => column.name);
@@ -120,6 +123,12 @@ function checkOutline(
   assert(
     [scope?.by, scope?.tables, scope?.queries].every(isNames) && scope.tables.length > 0,
     `the scope ${name} needs the lists \`by\`, \`tables\` and \`queries\`, with at least one table`,
+  );
+  // Neither the rule nor a query's WHERE can stand in, because their authors did not have whole tables in mind.
+  assert(
+    typeof scope.allow === 'function',
+    `the scope ${name} gives a device every row and column, whatever its queries select, so it needs \`allow\`: ` +
+      'write allow: (db, args, { user, claims }) => …, and return true for the callers who may hold them',
   );
 }
 

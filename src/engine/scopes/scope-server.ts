@@ -69,7 +69,7 @@ export class ScopeServer {
     db.onMergedWrite = (table, key) => this.#onWrite(table, key);
   }
 
-  /** Throws HearsayError: UNAUTHORIZED if the rule refuses, and TOO_LARGE for a scope beyond the limits. */
+  /** Throws HearsayError: UNAUTHORIZED if the service refuses, and TOO_LARGE for a scope beyond the limits. */
   answer({ args, user }: QueryCall, claims: Claims | undefined): RowsAnswer {
     const { data: request, error } = REQUEST.safeParse(args);
     if (request === undefined) {
@@ -79,7 +79,7 @@ export class ScopeServer {
     const scope = this.#scopes.byName.get(request.scope);
     if (scope === undefined) return { kind: 'foreign' };
     const prefix = scope.prefixOf(request.prefix);
-    // The rule comes first, so that a device with other tables also learns that its right has ended.
+    // The right comes first, so that a device with other tables also learns that its right has ended.
     this.#scopes.admit(this.#db, scope, prefix, user, claims);
     if (scope.shape !== request.shape) return { kind: 'foreign' };
     if (this.#isChanging) this.#dropAll();

@@ -5,6 +5,7 @@
 
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
+import { ROWS } from '../../base/rows-query.js';
 import { bodiesIn } from '../../log/forced-log.js';
 import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects.js';
@@ -59,7 +60,7 @@ export class Rollout {
     this.peers = peers;
     this.#service = service;
     this.#name = name;
-    this.#operations = new Set(service.operations.map((each) => each.name));
+    this.#operations = new Set([...service.operations, ROWS].map((each) => each.name));
   }
 
   /** Returns why a new update that this replica has validated must not enter a log yet. */
