@@ -15,7 +15,7 @@ import { durabilityOf, updateMessage } from '../wire/client-update.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
 import { blocksEdits } from './batches.js';
 import { BEHIND_RIVAL, stampsFor, SUPERSEDED } from './call-order.js';
-import { operationOf, seenIn, type TabContext } from './context.js';
+import { asksOutside, operationOf, seenIn, type TabContext } from './context.js';
 import { withReceipts } from './receipts.js';
 import {
   type Attempt,
@@ -114,10 +114,12 @@ export class Delivery {
     const { pending, waiting } = this.#context.journal.state;
     return pending.some((each) => {
       const reason = each.n < this.#first.n ? waiting.get(each.n) : undefined;
-      if (reason === undefined || operationOf(this.#context, each)?.ordering !== 'forced')
-        return false;
+      const operation = reason && operationOf(this.#context, each);
+      if (reason === undefined || operation?.ordering !== 'forced') return false;
       const { code, message } = reason;
       if (each.doubts > 0 && code !== 'EXPIRED' && !isLackOfRoom(reason)) return true;
+      // Without a lookup, these errors concern the cluster, and would soon concern this update too.
+      if ((code === 'TIMEOUT' || code === 'UNAVAILABLE') && !asksOutside(operation)) return true;
       return code === 'OVERLOADED' || message === BEHIND_FORCED.message || isLackOfMajority(reason);
     });
   }

@@ -13,7 +13,7 @@ import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { Backoff } from '../platform/runtime/retry.js';
 import { nextBatch } from './batches.js';
 import { BEHIND_RIVAL } from './call-order.js';
-import { isConnected, operationOf, type TabContext } from './context.js';
+import { asksOutside, isConnected, operationOf, type TabContext } from './context.js';
 import { BEHIND_FORCED, Delivery, type Setback } from './delivery.js';
 import { inDoubt, type Pending } from './state.js';
 
@@ -187,9 +187,6 @@ const setbackOf = (delivery: Delivery): Promise<Setback | null> =>
     if (error instanceof HearsayError) return { error, isSetAside: false, triedUpTo: 0 };
     throw error;
   });
-
-const asksOutside = (operation: OperationDescription | undefined): boolean =>
-  operation?.hasLookup === true && operation.onlyGenerates !== true;
 
 /** A lookup that asks an outside service travels alone, because a front end runs few of those at once. */
 const mayFollow = ({ link }: TabContext, operation: OperationDescription | undefined): boolean =>

@@ -102,6 +102,25 @@ describe("a user's last call", function () {
       expect([(await scene.item()).label, tab.failed]).to.deep.equal(['third', []]);
     }));
 
+  for (const code of ['TIMEOUT', 'UNAVAILABLE'] as const)
+    it(`is ordered after a forced update whose attempts end as ${code}, without an effect`, () =>
+      Scene.play(async (scene) => {
+        const tab = await scene.open({ options: { order: 'dependencies' } });
+        const { store } = tab;
+        // The front end rejects the first update, and the tab gets the error of a lagging replica.
+        tab.change = (message) => {
+          if (message.kind === 'failed') return { ...message, code, message: 'a replica lags' };
+          const isFirst = message.kind === 'client-update' && message.n === 1;
+          return isFirst ? { ...message, operation: 'unknown' } : message;
+        };
+        const first = await store.update('ticket');
+        await scene.becomes('a waiting update', () => store.status.get().waiting.length === 1);
+        await store.update('ticket');
+        await store.outcome(await store.update('sell', { item: 'tea' }));
+        tab.change = (message) => message;
+        expect(await store.outcome(first)).to.include({ result: 1 });
+      }));
+
   it('is ordered last among forced updates when the majority returns, and waits for the same edits', () =>
     Scene.play(async (scene) => {
       const site = between(['fe-1', 'fe-2', 'rm-1'], ['rm-2', 'rm-3']);
