@@ -28,8 +28,7 @@ function outcomeOf(engine: Engine, user: string): unknown {
     prefix: ['w'],
     shape: TRACKER.scopes?.byName.get('workspace')?.shape,
   };
-  const call = { operation: ROWS.name, args, user, precondition: null, caller: { claims: '{}' } };
-  return engine.read(call);
+  return engine.read({ operation: ROWS.name, args, user, precondition: null });
 }
 
 describe('the right to a scope', function () {
