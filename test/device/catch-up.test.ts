@@ -9,8 +9,10 @@ import { differenceOf } from '../../src/base/row-sketch.js';
 import { type Holdings, ROWS, type RowsAnswer } from '../../src/base/rows-query.js';
 import { CatchUp } from '../../src/device/catch-up.js';
 import { Copy } from '../../src/device/copy.js';
+import { recordWrites } from '../../src/device/prediction.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { Engine } from '../../src/engine/engine.js';
+import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
 import type { Scope } from '../../src/engine/merged/scope.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import type { UpdateBody } from '../../src/log/record.js';
@@ -86,6 +88,27 @@ describe('catching up with a scope', function () {
       expect(rowsOf(copy.db), `round ${round}`).to.deep.equal(rowsOf(engine.database));
     }
     expect(copy.db.all("SELECT 1 FROM issues WHERE ws <> 'w'")).to.deep.equal([]);
+  });
+
+  it('predicts `ensure` only for a missing row', async () => {
+    const engine = await newEngine();
+    engine.apply(bodyOf('create', { title: 'Old' }));
+    const copy = new Copy(sqlite, SCOPE, ['w'], null);
+    catchUp(copy, () => engine);
+    const tables = new Map(SCOPE.tables.map(({ table }) => [table.name, table]));
+    const ensure = (id: unknown) =>
+      recordWrites(tables, (db) =>
+        (db as MergedDatabase<TableDefinitions>).ensure('issues', {
+          ws: 'w',
+          id: String(id),
+          title: 'New',
+        }),
+      );
+    copy.predict([ensure(copy.db.get('SELECT id FROM issues')?.['id']), ensure('other')]);
+    expect(copy.db.arrays('SELECT title FROM issues ORDER BY 1', [])).to.deep.equal([
+      ['New'],
+      ['Old'],
+    ]);
   });
 
   it('computes the same ids and sketches in every release', async () => {

@@ -131,7 +131,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
         Basis: (Real) => override(Real, { follow: () => true }),
       }),
     ],
-    test: SIMULATED,
+    test: inFile('local-queries', 'show each update once'),
   },
   {
     id: 'predicted-ensure-replaces-row',
@@ -143,7 +143,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
           run(db, of, write.method === 'ensure' ? { ...write, method: 'put' } : write),
       }),
     ],
-    test: SIMULATED,
+    test: inFile('catch-up', 'predicts `ensure` only for a missing row'),
   },
   {
     id: 'local-query-unchecked',

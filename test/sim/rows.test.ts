@@ -20,7 +20,8 @@ describe('a simulated device with rows', function () {
   it("answers as the service's query would, through crashes, a lost right and a restore", async () => {
     const components = await makeComponents();
     const features = new Set<string>();
-    for (const seed of [1, 2, 3]) {
+    // Half of the seeds end with a restore.
+    for (let seed = 5; seed < 15 && !features.has('rows after a restore'); seed++) {
       const report = await playSeed(seed, components, { trace: false, plan: PLAN });
       expect(report.problems, `seed ${seed}`).to.deep.equal([]);
       for (const feature of report.features) features.add(feature);
