@@ -10,7 +10,8 @@ import { Engine } from '../../src/engine/engine.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { RowScene, TRACKER } from './scene.js';
 
-const { authorize: _, scopes, ...UNGUARDED } = inputOfService(TRACKER);
+const { scopes, ...UNGUARDED } = inputOfService(TRACKER);
+delete UNGUARDED.authorize;
 const { workspace } = scopes as { workspace: ScopeDefinition };
 
 const trackerWith = (allow: ScopeDefinition['allow'], more: object = {}): Service =>
@@ -63,7 +64,7 @@ describe('the right to a scope', function () {
 
   it('begins and ends with the tables that `allow` reads, also in a service without a rule', () => {
     const service = trackerWith(
-      (db, { ws = '' }, { user }) =>
+      (db, { ws }, { user }) =>
         db.all('SELECT 1 FROM comments WHERE ws = ?', [`${ws} ${user}`]).length > 0,
     );
     return RowScene.playIn({ service }, async (rows) => {
@@ -96,6 +97,36 @@ describe('the right to a scope', function () {
       expect(error?.message).to.include('does not have the claim isBlocked yet');
       expect(received.rows).to.equal(0);
     });
+  });
+
+  it('gives `allow` the types of the key columns and the claims', () => {
+    const common = { name: 'teams', version: 1, edition: 2, queries: {}, updates: {} } as const;
+    const tables = { tasks: { key: { team: z.string(), year: z.int(), id: z.string() } } };
+    const byTeam = defineService({
+      ...common,
+      tables,
+      claims: z.object({ teams: z.array(z.string()) }),
+      scopes: {
+        teamTasks: {
+          by: ['team', 'year'],
+          tables: ['tasks'],
+          queries: [],
+          allow(_db, args, { claims }) {
+            // @ts-expect-error -- the scope is not by this column
+            void args.id;
+            // @ts-expect-error -- the year is a number
+            void (args.year satisfies string);
+            return claims.teams.includes(args.team) && args.year > 2000;
+          },
+        },
+      },
+    });
+    const whole = defineService({
+      ...common,
+      tables,
+      scopes: { all: { by: [], tables: ['tasks'], queries: [], allow: () => true } },
+    });
+    expect([byTeam, whole].map((each) => each.scopes?.byName.size)).to.deep.equal([1, 1]);
   });
 
   it('does not exist in a service without scopes, whose writes note nothing for devices', async () => {

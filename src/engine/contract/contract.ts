@@ -251,10 +251,23 @@ export interface Setting {
   readonly about: string;
 }
 
+/** The value of a key column as SQLite stores it, in those tables that have the column. */
+type StoredKey<Table, Name extends string> = Table extends {
+  readonly key: Record<Name, infer Schema>;
+}
+  ? z.output<Schema> extends string
+    ? string
+    : number
+  : never;
+
 /** Rows that a device may hold, and the queries that run on them there. A device gets every column of these rows. */
-export interface ScopeDefinition<Known = Claims> {
+export interface ScopeDefinition<
+  Known = Claims,
+  By extends string = string,
+  Args = Readonly<Record<string, string | number>>,
+> {
   /** The key columns with which all the tables begin, such as `['team']`. Each query has them as arguments. */
-  readonly by: readonly string[];
+  readonly by: readonly By[];
   /** The names of merged tables. */
   readonly tables: readonly string[];
   /** The names of queries that read only these tables, and only the rows that their arguments select. */
@@ -263,11 +276,7 @@ export interface ScopeDefinition<Known = Claims> {
    * Returns true if the caller may hold all rows with these values of `by`. It runs after the rule, and may only read.
    * If it returns false, nothing or `refuse(…)`, the caller gets UNAUTHORIZED.
    */
-  allow(
-    db: Database,
-    args: Readonly<Record<string, string | number>>,
-    context: CallerContext<Known>,
-  ): boolean | Refusal | undefined;
+  allow(db: Database, args: Args, context: CallerContext<Known>): boolean | Refusal | undefined;
 }
 
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- only its lack of keys matters
@@ -282,6 +291,7 @@ export interface ServiceInput<
   Value extends Returned = Json,
   MoreOfAttempt = unknown,
   Scopes extends string = never,
+  By extends string = string,
 > {
   readonly name: string;
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
@@ -306,7 +316,13 @@ export interface ServiceInput<
    * What devices may hold, by the name of each scope. Before a scope's own `allow`, the rule judges it like a query with
    * that name, whose arguments are the columns of `by`. @default no table leaves the cluster
    */
-  readonly scopes?: { readonly [Name in Scopes]: ScopeDefinition<z.output<ClaimsSchema>> };
+  readonly scopes?: {
+    readonly [Name in Scopes]: ScopeDefinition<
+      z.output<ClaimsSchema>,
+      By,
+      NoInfer<{ readonly [Column in By]: StoredKey<Tables[keyof Tables], Column> }>
+    >;
+  };
   /** Forced tables, and causal tables that the service merges by hand. All table names must differ. */
   readonly schema?: Schema;
   /**

@@ -280,6 +280,7 @@ export function defineService<
   const Tables extends TableDefinitions = NoTables,
   ClaimsSchema extends z.ZodObject = z.ZodObject,
   Scopes extends string = never,
+  By extends string = string,
 >(
   definition: ServiceInput<
     Queries,
@@ -288,7 +289,8 @@ export function defineService<
     ClaimsSchema,
     Returned,
     NoInfer<TypedAttempt<Queries, Updates, Scopes>>,
-    Scopes
+    Scopes,
+    By
   > &
     Outcomes<Values, Orderings, Results> &
     JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
