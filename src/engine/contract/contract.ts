@@ -50,10 +50,22 @@ type CallOf<Operations extends Schemas, Kind> = {
   };
 }[keyof Operations];
 
+type CallOfScope<Name> = Name extends string
+  ? {
+      readonly operation: Name;
+      readonly kind: 'query';
+      readonly args: Readonly<Record<string, string | number>>;
+    }
+  : never;
+
 /** If `Attempt` itself were a union, a released rule could not read it in the `default` of a complete `switch`. */
-export interface TypedAttempt<Queries extends Schemas, Updates extends Schemas> {
+export interface TypedAttempt<
+  Queries extends Schemas,
+  Updates extends Schemas,
+  Scopes extends string = never,
+> {
   /** The attempt's `operation`, `kind` and `args`. A test of `call.operation` narrows the type of `call.args`. */
-  readonly call: CallOf<Queries, 'query'> | CallOf<Updates, 'update'>;
+  readonly call: CallOf<Queries, 'query'> | CallOf<Updates, 'update'> | CallOfScope<Scopes>;
 }
 
 export interface UpdateContext extends QueryContext {
@@ -239,6 +251,34 @@ export interface Setting {
   readonly about: string;
 }
 
+/** The value of a key column as SQLite stores it, in those tables that have the column. */
+type StoredKey<Table, Name extends string> = Table extends {
+  readonly key: Record<Name, infer Schema>;
+}
+  ? z.output<Schema> extends string
+    ? string
+    : number
+  : never;
+
+/** Rows that a device may hold, and the queries that run on them there. A device gets every column of these rows. */
+export interface ScopeDefinition<
+  Known = Claims,
+  By extends string = string,
+  Args = Readonly<Record<string, string | number>>,
+> {
+  /** The key columns with which all the tables begin, such as `['team']`. Each query has them as arguments. */
+  readonly by: readonly By[];
+  /** The names of merged tables. */
+  readonly tables: readonly string[];
+  /** The names of queries that read only these tables, and only the rows that their arguments select. */
+  readonly queries: readonly string[];
+  /**
+   * Returns true if the caller may hold all rows with these values of `by`. It runs after the rule, and may only read.
+   * If it returns false, nothing or `refuse(…)`, the caller gets UNAUTHORIZED.
+   */
+  allow(db: Database, args: Args, context: CallerContext<Known>): boolean | Refusal | undefined;
+}
+
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- only its lack of keys matters
 export type NoTables = Record<never, never>;
 
@@ -250,6 +290,8 @@ export interface ServiceInput<
   ClaimsSchema extends z.ZodObject = z.ZodObject,
   Value extends Returned = Json,
   MoreOfAttempt = unknown,
+  Scopes extends string = never,
+  By extends string = string,
 > {
   readonly name: string;
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
@@ -270,6 +312,17 @@ export interface ServiceInput<
   readonly migrations?: Readonly<Record<number, string>>;
   /** Causal tables that merge by themselves. Updates write them with `db.put` and the other methods of MergedDatabase. */
   readonly tables?: Tables;
+  /**
+   * What devices may hold, by the name of each scope. Before a scope's own `allow`, the rule judges it like a query with
+   * that name, whose arguments are the columns of `by`. @default no table leaves the cluster
+   */
+  readonly scopes?: {
+    readonly [Name in Scopes]: ScopeDefinition<
+      z.output<ClaimsSchema>,
+      By,
+      NoInfer<{ readonly [Column in By]: StoredKey<Tables[keyof Tables], Column> }>
+    >;
+  };
   /** Forced tables, and causal tables that the service merges by hand. All table names must differ. */
   readonly schema?: Schema;
   /**
@@ -296,7 +349,10 @@ export interface ServiceInput<
    */
   authorize?(
     db: Database,
-    attempt: Attempt<z.output<ClaimsSchema>, NoInfer<(keyof Queries | keyof Updates) & string>> &
+    attempt: Attempt<
+      z.output<ClaimsSchema>,
+      NoInfer<((keyof Queries | keyof Updates) & string) | Scopes>
+    > &
       MoreOfAttempt,
   ): Refusal | undefined;
   /** The time and memory that one operation may take (docs/reference/limits.md). A change needs no new version. */

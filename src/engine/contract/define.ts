@@ -9,6 +9,8 @@ import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
+import type { ScopePrefix } from '../../base/rows-query.js';
+import { isSameJson } from '../../base/same-values.js';
 import type { ServiceLimits } from '../../base/service-limits.js';
 import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
@@ -16,7 +18,6 @@ import { DeclaredLimits } from './declared-limits.js';
 import { UserCheck } from './argument-check.js';
 import { isRefusal, type Refusal } from '../../base/refusal.js';
 import type {
-  ApplyContext,
   Arguments,
   CallerContext,
   Json,
@@ -37,6 +38,7 @@ import { failureText } from '../../base/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
 import { RepeatedTransforms } from '../merged/repeated-transforms.js';
+import { type Scope, scopesOf } from '../merged/scope.js';
 import { forgetWrites } from '../merged/sweep.js';
 import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
 import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
@@ -54,7 +56,12 @@ import {
   unknownOperation,
 } from './operations.js';
 import { impossibleSchemaWarnings } from './impossible-schemas.js';
-import { ignoredRuleWarnings, Permissions, type PermissionsOutline } from './permissions.js';
+import {
+  expectAllowed,
+  ignoredRuleWarnings,
+  Permissions,
+  type PermissionsOutline,
+} from './permissions.js';
 import { shareableQueries, type Sharing } from './sharing.js';
 import type { JsonOperations, Returned } from './returned-types.js';
 import { noteCallers } from './source-files.js';
@@ -75,7 +82,7 @@ import { quotedTextInSchema } from '../sql/mistakes.js';
 import { schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { StatementGuard } from '../sql/statement-guard.js';
-import { fractionOf, timeOfStamp } from '../environment/update-time.js';
+import { applyContextOf } from './apply-context.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
 
 // A service's file imports this module before it runs its own top level.
@@ -101,6 +108,15 @@ type AroundRun = (
   context: CallerContext,
 ) => Json;
 
+/** What devices may hold of a service (rule A40). */
+export interface ServiceScopes {
+  /** The argument of `defineService`, whose queries and updates a device runs. */
+  readonly definition: object;
+  readonly byName: ReadonlyMap<string, Scope>;
+  /** Throws HearsayError INVALID for an invalid user, and UNAUTHORIZED if the caller may not hold these rows. */
+  admit(db: Database, scope: Scope, prefix: ScopePrefix, user: string, claims?: Claims): void;
+}
+
 /** A service as the rest of the system uses it. A new member needs a default in `src/compat/service.ts`. */
 export interface Service {
   readonly name: string;
@@ -124,6 +140,8 @@ export interface Service {
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
   readonly sharing: Sharing;
+  /** Absent if the service declares no scope. */
+  readonly scopes?: ServiceScopes;
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
   /** Returns an operation's arguments as JSON Schema. */
@@ -261,6 +279,8 @@ export function defineService<
   Results = unknown,
   const Tables extends TableDefinitions = NoTables,
   ClaimsSchema extends z.ZodObject = z.ZodObject,
+  Scopes extends string = never,
+  By extends string = string,
 >(
   definition: ServiceInput<
     Queries,
@@ -268,7 +288,9 @@ export function defineService<
     Tables,
     ClaimsSchema,
     Returned,
-    NoInfer<TypedAttempt<Queries, Updates>>
+    NoInfer<TypedAttempt<Queries, Updates, Scopes>>,
+    Scopes,
+    By
   > &
     Outcomes<Values, Orderings, Results> &
     JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
@@ -317,7 +339,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   /** Returns the context of a query or check, once the service's permissions allow the call. */
   function admitted(
     db: Database,
-    { name: operation, kind }: OperationDescription,
+    { name: operation, kind }: Pick<OperationDescription, 'name' | 'kind'>,
     args: Arguments,
     user: string,
     claims: Claims | undefined,
@@ -346,6 +368,24 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     );
   }
 
+  const scopes: ServiceScopes = {
+    definition,
+    byName: scopesOf(definition, merged),
+    admit(db, scope, prefix, user, claims) {
+      const isAnonymous = (query: string): boolean => known(queries, query).description.anonymous;
+      if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))
+        users.check(scope.name, user);
+      const args = scope.fieldsOf(prefix);
+      const context = admitted(db, { name: scope.name, kind: 'query' }, args, user, claims);
+      const verdict = scope.allow(guard.open(db, 'read', `allow of ${scope.name}`), args, context);
+      expectAllowed(scope.name, verdict);
+      // A rule may change a query's arguments, but the device would get the rows of the unchanged prefix.
+      assert(
+        isSameJson(scope.fieldsOf(prefix), args),
+        `authorize or allow changes the arguments of the scope ${scope.name}: refuse instead`,
+      );
+    },
+  };
   const { allowed, declared } = shareableQueries(definition);
   const service: Service = {
     name,
@@ -377,6 +417,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       declared,
       isOwn: (other) => other.parse === service.parse && other.query === service.query,
     },
+    ...(scopes.byName.size === 0 ? {} : { scopes }),
     ...(permissions === null ? {} : { permissions: permissions.outline }),
 
     schemaOf: (operation) => (queries.get(operation) ?? updates.get(operation))?.given.jsonSchema,
@@ -583,19 +624,4 @@ function checkHeader(definition: ServiceInput<Schemas, Schemas>): void {
       `the name of a setting of ${name} is a lower-case letter, then up to 31 letters, digits or "-", not ${show(setting)}`,
     );
   }
-}
-
-/**
- * Derives the time and random numbers of `apply` from the update, so that all replicas agree. Later releases
- * replay old logs, so this derivation must never change.
- */
-function applyContextOf({ user, stamp, id }: UpdateContext): ApplyContext {
-  let draws = 0;
-  return {
-    user,
-    stamp,
-    id,
-    timeMs: timeOfStamp(stamp),
-    random: () => fractionOf(`${id} ${stamp} ${draws++}`),
-  };
 }
