@@ -6,6 +6,7 @@ import type { WorldInit } from '../../lab/sim/world.js';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import type { BackupClient } from '../../src/client/api.js';
 import { takeBackup } from '../../src/tools/cli/backups.js';
+import type { Change } from '../../src/wire/history/change.js';
 import { BranchScene, VISITS } from './branch-scene.js';
 import { between, cut, expectRest } from './crowd.js';
 import { firstTill, secondTill } from './till-versions.js';
@@ -48,7 +49,7 @@ describe('the members of a cluster with branches', function () {
     });
     const office = await scene.clientAt('rm-1');
     await scene.visit(office, 3);
-    const after = (await world.until(office.changes().next())).value?.cursor;
+    const { cursor: after } = (await world.until(office.changes().next())).value as Change;
     await world.until(world.crash('br-1'));
     world.loseDisk('br-1');
     await world.until(world.startReplica('br-1'));
