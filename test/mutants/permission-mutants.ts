@@ -72,7 +72,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test,
+    test: { file: 'test/world/shared-runs.test.ts', title: 'or differences from byUser' },
   },
   {
     id: 'undeclared-run-is-shared',
@@ -98,12 +98,12 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
           class extends SharedRuns {
             #firstQuery: Answering[2] | undefined;
             override answer(...[call, tracking, query, check]: Answering): Json {
-              if (!this.has(call) || call.operation !== 'bulletin') this.#firstQuery = undefined;
+              if (!this.has(call) || call.operation !== 'common') this.#firstQuery = undefined;
               return super.answer(call, tracking, (this.#firstQuery ??= query), check);
             }
           },
       }),
     ],
-    test,
+    test: { file: 'test/world/shared-runs.test.ts', title: 'share a fresh run' },
   },
 ];
