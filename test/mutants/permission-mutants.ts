@@ -72,7 +72,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/world/shared-runs.test.ts', title: 'or differences from byUser' },
+    test: { file: 'test/world/shared-runs.test.ts', title: 'part and join again' },
   },
   {
     id: 'undeclared-run-is-shared',

@@ -138,10 +138,10 @@ describe('the watches of different users', function () {
   afterEach(() => world.close());
 
   for (const [title, change] of [
-    ['fresh', {}],
-    ['causal', { consistency: 'causal' }],
+    ['share a fresh run', {}],
+    ['share a causal run', { consistency: 'causal' }],
   ] as const) {
-    it(`share a ${title} run that reads no caller, while the rule judges each`, async () => {
+    it(`${title} that reads no caller, while the rule judges each`, async () => {
       await start();
       // Each tracks its own session, like an offline store. A group has room for only two copies of the answer.
       asked = (request) => ({ ...request, ...change, tracks: request.session });
