@@ -49,7 +49,13 @@ export type {
   ApplyContext,
 } from './engine/contract/contract.js';
 export { defineService } from './engine/contract/define.js';
-export type { CallsOf, Decision, Service, TypedService } from './engine/contract/define.js';
+export type {
+  CallsOf,
+  Decision,
+  Service,
+  ServiceScopes,
+  TypedService,
+} from './engine/contract/define.js';
 export { rowsAsArrays } from './engine/sql/rows-as-arrays.js';
 export { defineTable } from './engine/merged/definition.js';
 export type { MergedDatabase, TableDefinition } from './engine/merged/definition.js';
