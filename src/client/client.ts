@@ -44,7 +44,7 @@ import { checkCall, nameOf, namesOf, withDefaults } from './checks.js';
 import { SessionDriver } from './driver.js';
 import type { ClientEvent, ClientListener } from './events.js';
 import type { ClientComponents, FrontendConnection } from './frontend-connection.js';
-import { errorOf } from './link.js';
+import { errorOf, REPLACED } from './link.js';
 import { logIn, type LoginOptions } from './login.js';
 import { type ClusterAccess, rebuildReplica, retireReplica } from './membership.js';
 import { Preparer, readPrepared } from './prepared-updates.js';
@@ -351,11 +351,15 @@ export class SessionClient implements PageClient, BackupClient {
   #clusterAccess(): ClusterAccess {
     const { link, isOpen } = this.#driver;
     const { changes } = link.cluster;
+    const isSameCluster = (): boolean => link.cluster.changes === changes;
     return {
       scheduler: this.#scheduler,
       status: () => this.status(),
-      ask: (make, timeoutMs) => this.#ask(make, timeoutMs),
-      mayGoOn: () => isOpen() && link.cluster.changes === changes,
+      ask: async (make, timeoutMs) => {
+        if (!isSameCluster()) throw new HearsayError('UNAVAILABLE', REPLACED);
+        return this.#ask(make, timeoutMs);
+      },
+      mayGoOn: () => isOpen() && isSameCluster(),
     };
   }
 }

@@ -6,6 +6,7 @@
 import { HearsayError } from '../base/errors.js';
 import { withoutScheme } from '../platform/runtime/address-book.js';
 import { Questions } from '../platform/runtime/questions.js';
+import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
 import type {
   ClientToFrontend,
   Failed,
@@ -21,6 +22,7 @@ import { Login, type LoginHandlers, type LoginOptions } from './login.js';
 import { OwnCluster } from './own-cluster.js';
 
 export const DISCONNECTED = 'the front end disconnected';
+export const REPLACED = 'another cluster has replaced the one that was asked';
 
 interface LinkInit extends Omit<ConnectionHandlers, 'objectionTo' | 'mayMove'>, LoginHandlers {
   readonly components: ClientComponents;
@@ -114,22 +116,23 @@ export class Link {
   #sendWhenConnected(id: number, question: ClientToFrontend): void {
     const { connection } = this;
     if (connection.address !== null) return connection.send(question);
-    const clusterId = connection.frontend?.cluster.clusterId;
+    const clusterId = connection.frontend?.cluster.clusterId ?? UNKNOWN_CLUSTER;
     this.#unsent.set(id, () => {
-      if (clusterId === undefined || clusterId === connection.frontend?.cluster.clusterId)
+      if (clusterId === UNKNOWN_CLUSTER || clusterId === connection.frontend?.cluster.clusterId)
         return connection.send(question);
-      const why = 'another cluster has replaced the one that was asked';
-      this.#questions.end(id, new HearsayError('UNAVAILABLE', why));
+      this.#questions.end(id, new HearsayError('UNAVAILABLE', REPLACED));
     });
   }
 
   #objectionTo({ cluster }: FrontendHello, address: string): string | null {
     const { components, hasPast, onDelay } = this.#init;
+    // A front end that has just started cannot show yet whether it serves the cluster that was asked.
+    const isTooEarly = cluster.clusterId === UNKNOWN_CLUSTER && this.#unsent.size > 0;
     const why = this.cluster.objectionTo({
       cluster,
       address: withoutScheme(address),
       known: this.connection.addresses,
-      hasPast: hasPast(),
+      hasPast: isTooEarly || hasPast(),
       nowMs: components.scheduler.monotonicMs(),
     });
     if (why !== null) onDelay?.(why);

@@ -35,7 +35,7 @@ export class OwnCluster {
     this.#onChanged = onChanged;
   }
 
-  /** How often the session's cluster was replaced. */
+  /** How often the session's cluster was replaced, also before the session had seen anything. */
   get changes(): number {
     return this.#changes;
   }
@@ -67,8 +67,9 @@ export class OwnCluster {
     if (!isOwn && hasPast && !isGone) return words;
     this.#strangers.clear();
     this.#id = clusterId;
-    if (isOwn || !hasPast) return null;
+    if (isOwn) return null;
     this.#changes++;
+    if (!hasPast) return null;
     const isRestored = isContinued(own, clusterId);
     const whatFollows = isRestored
       ? 'the new cluster was restored from a backup, and later updates are lost'

@@ -14,6 +14,7 @@ import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
+import { UNKNOWN_CLUSTER } from '../../src/wire/hello-messages.js';
 import type { ClientUpdate, FrontendHello, Message } from '../../src/wire/messages.js';
 import { passing } from '../sim/passing.js';
 
@@ -106,6 +107,10 @@ class Places {
       this.updates.push(`${clusterId} ${message.n}`);
       this.sessions.add(message.session);
       if (this.answers) say(this.#done(clusterId, message));
+    } else if ('requestId' in message) {
+      const { requestId } = message;
+      const words = `refused by ${clusterId}`;
+      say({ kind: 'failed', requestId, code: 'INVALID', message: words, definite: true });
     }
   }
 
@@ -219,12 +224,43 @@ describe('a client whose cluster was replaced', () => {
     const client = await places.client([1]);
     await places.until(client.update('set'));
     await places.stop(1);
-    await places.start(1, '?');
+    await places.start(1, UNKNOWN_CLUSTER);
     const error = await places.failure(client.update('set', {}, { timeoutMs: 1000 }));
     expect(error.message).to.include('has not found its replicas yet');
     await places.stop(1);
     await places.start(1, OLD);
     await places.until(client.update('set'));
     expect(places.updates).to.deep.equal(['old 1', 'old 3']);
+  });
+});
+
+describe("an operator's request between two connections", () => {
+  /** Asks after the first front end has stopped. The others then follow at its address. */
+  async function replyAfter(first: string, ...later: string[]): Promise<string> {
+    const places = new Places();
+    await places.start(1, first);
+    const client = await places.client([1], { timeoutMs: 60_000 });
+    await places.stop(1);
+    await places.run(100);
+    const reply = client.retire('rm-1').then(String, (error: Error) => error.message);
+    for (const clusterId of later) {
+      await places.start(1, clusterId);
+      await places.run(2000);
+      await places.stop(1);
+    }
+    return places.until(reply);
+  }
+
+  it('waits until a restarted front end has found its replicas', async () => {
+    expect(await replyAfter(OLD, UNKNOWN_CLUSTER, OLD)).to.equal('refused by old');
+  });
+
+  it('goes to any cluster if the client knew none', async () => {
+    expect(await replyAfter(UNKNOWN_CLUSTER, NEW)).to.equal('refused by new');
+  });
+
+  it('never goes to another cluster', async () => {
+    expect(await replyAfter(OLD, NEW)).to.include('another cluster has replaced');
+    expect(await replyAfter(OLD, UNKNOWN_CLUSTER, NEW)).to.include('another cluster has replaced');
   });
 });
