@@ -18,7 +18,7 @@ import { wholeNumber } from '../../src/platform/flags/values.js';
 import { spreadOf } from '../compare-report.js';
 import { startServeCluster } from '../serve-cluster.js';
 import { markdownOf, rounded } from '../table.js';
-import { editCostMs } from './edit-cost.js';
+import { compareEditCosts, WORKSPACES } from './edit-cost.js';
 import { type Figures, NOWHERE, playTurn, type Side, TimedTab } from './tab-turn.js';
 import { startTriplit } from './triplit.js';
 
@@ -99,17 +99,11 @@ const own: Side = { title: 'hearsay', site, urls, processes, stop: () => cluster
 const sides = [own];
 try {
   const writer = await connect(urls, { user: 'bob', timeoutMs: 60_000 });
-  for (let from = 0; from < issues; from += FILL_ISSUES)
-    await writer.update('fill', { ws: 'w', from, count: FILL_ISSUES });
+  for (const ws of turns > 0 ? ['w'] : Object.values(WORKSPACES))
+    for (let from = 0; from < issues; from += FILL_ISSUES)
+      await writer.update('fill', { ws, from, count: FILL_ISSUES });
   if (turns > 0) await measureInChromium(sides, writer);
-  else {
-    const costOf = async (holdsRows: boolean): Promise<string> =>
-      rounded(await editCostMs(own, writer, folder, holdsRows));
-    print([
-      [`${rounded(rows)} rows, 20 devices`, 'rows', 'watched queries'],
-      ["servers' CPU for an edit, ms", await costOf(true), await costOf(false)],
-    ]);
-  }
+  else print(await compareEditCosts(own, writer, folder));
 } catch (error) {
   console.error(error);
   process.exitCode = 1;
