@@ -21,6 +21,12 @@ async function start(init: Partial<WorldInit> = {}): Promise<void> {
   await world.start();
 }
 
+const transferInto = (warnings: string[]) => ({
+  newSpool: () => new MemorySpool(),
+  progressOf: () => () => {},
+  warn: (line: string) => void warnings.push(line),
+});
+
 describe('the members of a cluster with branches', function () {
   this.timeout(60_000);
   afterEach(() => world.close());
@@ -184,11 +190,7 @@ describe('the members of a cluster with branches', function () {
   it('are backed up at a branch: with their latest update, or with all that the branch has once they are gone', async () => {
     await start({ replicas: 1 });
     const warnings: string[] = [];
-    const transfer = {
-      newSpool: () => new MemorySpool(),
-      progressOf: () => () => {},
-      warn: (line: string) => void warnings.push(line),
-    };
+    const transfer = transferInto(warnings);
     const client = await scene.clientAt('br-1');
     const backUp = async () =>
       (await world.until(takeBackup(client as BackupClient, world.scheduler, transfer))).header;
@@ -199,6 +201,21 @@ describe('the members of a cluster with branches', function () {
     await scene.visit(client);
     expect(await backUp()).to.include({ replica: 'br-1', guarantee: 'causal' });
     expect(warnings.join()).to.include('may lack');
+  });
+
+  it('name an absent branch at a backup', async () => {
+    await start({ replicas: 1 });
+    const warnings: string[] = [];
+    const client = (await scene.clientAt('rm-1')) as BackupClient;
+    const backUp = () => world.until(takeBackup(client, world.scheduler, transferInto(warnings)));
+    await backUp();
+    expect(warnings).to.deep.equal([]);
+    await world.until(world.crash('br-1'));
+    await world.run(5000);
+    await backUp();
+    expect(warnings).to.deep.equal([
+      'warning: this snapshot lacks any unsent updates of absent branches: br-1',
+    ]);
   });
 
   it('await no member that has learned of its retirement from another replica than the primary', async () => {

@@ -8,7 +8,13 @@ import type { ByteSource, OnProgress } from '../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
 import { printable, printableJson } from '../../base/printable.js';
-import type { BackupClient, MemberStatus, PlainTimestamp, QueryResult } from '../../client/api.js';
+import type {
+  BackupClient,
+  ClusterStatus,
+  MemberStatus,
+  PlainTimestamp,
+  QueryResult,
+} from '../../client/api.js';
 import { cursorOfSnapshot } from '../../wire/history/cursor.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
@@ -80,6 +86,7 @@ export async function takeBackup(
         const { takenAt, guarantee } = latestCoveredBy(snapshot, attempts);
         if (guarantee === 'causal') transfer.warn(INCOMPLETE);
         for (const name of awaited) transfer.warn(printable(`warning: ${absenceNote(name)}`));
+        warnOfAbsentBranches(status, donor, transfer);
         const { service, schemaHash, clusterId } = cluster;
         const header = {
           ...{ service, schemaHash, clusterId, replica: donor, takenAt, guarantee },
@@ -98,6 +105,20 @@ export async function takeBackup(
     if (scheduler.monotonicMs() >= untilMs) throw trouble;
     await pause(scheduler, AGAIN_MS);
   }
+}
+
+/** A fresh query asks no branch, so its guarantee does not show what the snapshot may lack (rule K4). */
+function warnOfAbsentBranches(
+  { branches = [] }: ClusterStatus,
+  donor: string,
+  transfer: Transfer,
+): void {
+  const absent = branches.filter(({ name, absentMs }) => absentMs > 0 && name !== donor);
+  if (absent.length === 0) return;
+  const names = absent.map(({ name }) => name).join(', ');
+  transfer.warn(
+    printable(`warning: this snapshot lacks any unsent updates of absent branches: ${names}`),
+  );
 }
 
 async function beginAttempt(client: BackupClient, scheduler: Scheduler): Promise<Attempt> {
