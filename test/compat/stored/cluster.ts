@@ -37,8 +37,11 @@ export async function clusterOf(
 ): Promise<WithCluster> {
   const names = Object.keys(fixture.states);
   const [closedPort = 0, ...ports] = await reservePorts(names.length + 2);
-  const [frontend = '', ...join] = ports.map((port) => `127.0.0.1:${port}`);
-  const members = names.map((name, index) => ({ name, address: join[index] ?? '' }));
+  const [frontend = '', ...addresses] = ports.map((port) => `127.0.0.1:${port}`);
+  const replicas = names.map((name, index) => ({ name, address: addresses[index] ?? '' }));
+  const isBranch = (name: string): boolean => fixture.branches?.includes(name) === true;
+  const members = replicas.filter(({ name }) => !isBranch(name));
+  const join = members.map(({ address }) => address);
   const common = {
     service: service.name,
     data,
@@ -51,7 +54,7 @@ export async function clusterOf(
     const release = confineDials(ports, closedPort);
     const running: Running[] = [];
     try {
-      for (const { name, address } of members) {
+      for (const { name, address } of replicas) {
         const flags = withDefaults(REPLICA_FLAGS, {
           ...common,
           name,
@@ -61,7 +64,10 @@ export async function clusterOf(
           keepHistoryMs: TEN_YEARS_MS,
         });
         running.push(
-          await runReplica({ ...flags, service }, { onHalt: console.error, onRemoved: () => {} }),
+          await runReplica(
+            { ...flags, service, branch: isBranch(name) },
+            { onHalt: console.error, onRemoved: () => {} },
+          ),
         );
       }
       const flags = withDefaults(FRONTEND_FLAGS, { ...common, name: 'fe-1', listen: frontend });

@@ -50,12 +50,16 @@ export interface Fixture {
   readonly service: ServiceChoice;
   /** The `--state` of each replica. */
   readonly states: Readonly<Record<string, string>>;
+  /** The replicas that run as branches. */
+  readonly branches?: readonly string[];
   /** The cluster was formed from `--members`. */
   readonly isStatic?: boolean;
   readonly userClaims?: object;
   /** The servers' clocks start here, so the date of a run does not count. */
   readonly openedAtMs: number;
   readonly identity?: Identity;
+  /** A query that has this value once the branches have sent their updates. */
+  readonly merged?: Call;
   readonly stored: readonly Call[];
   /** A `Hearsay-Timestamp` that the release has issued. */
   readonly seen?: string;

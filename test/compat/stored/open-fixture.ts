@@ -15,6 +15,7 @@ import type { Service } from '../../../src/engine/contract/define.js';
 import { openStore } from '../../../src/offline-node.js';
 import type { Optimistic } from '../../../src/offline/api.js';
 import { services } from '../../../src/services/registry.js';
+import { until } from '../../tools/cli/hearsay-process.js';
 import { agreedIdentity, feedOf, PATIENT } from '../answers.js';
 import { expectKept } from '../expect-kept.js';
 import type { Installation } from '../installation.js';
@@ -133,7 +134,12 @@ async function expectContents(
   url: string,
   client: BackupClient,
 ): Promise<void> {
-  const { stored, seen, failed, feed, prepared = [], device, next = [] } = fixture;
+  const { merged, stored, seen, failed, feed, prepared = [], device, next = [] } = fixture;
+  if (merged)
+    await until(
+      "the branches' updates",
+      async () => (await answerOf(client, merged)) === merged[3] || null,
+    );
   await expectAnswers(url, stored);
   if (seen && stored[0]) await expectSession(url, seen, stored[0]);
   if (failed)
@@ -152,9 +158,9 @@ export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
     builtIn ?? (await installation.load<{ default: Service }>(pathToFileURL(code).href)).default;
   const source = unpack(site, fixture.file);
   const data = fixture.isRestored ? mkdtempSync(installation.path('restored-')) : source;
-  const until = fixture.until ? ['--until', fixture.until] : [];
+  const time = fixture.until ? ['--until', fixture.until] : [];
   if (fixture.isRestored)
-    await installation.run('restore', source, '--data', data, '--service', code, ...until);
+    await installation.run('restore', source, '--data', data, '--service', code, ...time);
   if (fixture.postgres)
     await postgres?.ask(gunzipSync(readFileSync(join(folder, fixture.postgres))).toString());
 

@@ -1,7 +1,7 @@
-/** Writes the fixtures of a release with this build: killed replicas, a backup, an archive and an offline store. */
+/** Writes the fixtures of a release with this build: killed replicas and sites, a backup, an archive and an offline store. */
 
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reservePort, reservePorts } from '../../../lab/processes/ports.js';
 import type { Client } from '../../../src/client/api.js';
@@ -171,4 +171,55 @@ export async function recordFixtures(
   } finally {
     await client.close();
   }
+}
+
+const OFFICE_SALES = 300;
+const BRANCH_SALES = 7;
+
+async function sellTea(url: string, count: number): Promise<void> {
+  const client = await connectForCommand([url], { timeoutMs: PATIENT.timeoutMs, user: 'ann' });
+  try {
+    for (let sale = 0; sale < count; sale++) await client.update('sell', { id: 'tea' });
+  } finally {
+    await client.close();
+  }
+}
+
+/** rm-1 has a backlog for rm-2 and for a branch. The branch has sales that it has not sent. */
+export async function recordSites(installation: Installation, folder: string): Promise<void> {
+  const data = installation.path('sites');
+  const ports = await reservePorts(6);
+  const flags = ['--service', installation.serviceFile(SERVICE), '--data', data];
+  const joining = [...flags, '--join', `127.0.0.1:${ports[0]}`];
+  const startBranch = () => installation.serve('br-1', ports.slice(4), [...joining, '--branch']);
+  const office = await installation.serve('rm-1', ports, [
+    ...flags,
+    '--init',
+    '--log-limit',
+    '100',
+  ]);
+  const absent = [await installation.serve('rm-2', ports.slice(2), joining), await startBranch()];
+  const client = await connectForCommand([office.url], PATIENT);
+  const identity = await agreedIdentity(client).finally(() => client.close());
+  for (const { process } of absent) await end(process, 'SIGKILL');
+  await sellTea(office.url, OFFICE_SALES);
+  await until('a backlog', () => readdirSync(join(data, 'rm-1/backlog')).length > 1 || null);
+  await end(office.process, 'SIGKILL');
+  const branch = await startBranch();
+  await sellTea(branch.url, BRANCH_SALES);
+  await end(branch.process, 'SIGKILL');
+
+  const sold: Call = ['ann', 'sold', { id: 'tea' }, OFFICE_SALES + BRANCH_SALES];
+  const fixture: Fixture = {
+    file: pack(data, folder, 'sites'),
+    service: SERVICE,
+    states: { 'rm-1': 'memory', 'rm-2': 'memory', 'br-1': 'memory' },
+    branches: ['br-1'],
+    openedAtMs: Date.now() + 60_000,
+    identity,
+    merged: sold,
+    stored: [],
+    last: [sold],
+  };
+  writeFileSync(join(folder, 'sites.json'), `${JSON.stringify(fixture)}\n`);
 }

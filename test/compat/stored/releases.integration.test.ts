@@ -7,7 +7,7 @@ import { executablePath } from '../../tools/page/browser.js';
 import { Installation } from '../installation.js';
 import { recorded, RELEASED } from '../releases.js';
 import { fixturesIn, openFixture } from './open-fixture.js';
-import { recordFixtures } from './record.js';
+import { recordFixtures, recordSites } from './record.js';
 
 describe('the data', () => {
   let installation: Installation;
@@ -39,7 +39,8 @@ describe('the data', () => {
     const folder = installation.path('recorded');
     mkdirSync(folder);
     await recordFixtures(installation, folder, 'disk');
-    expect(fixturesIn(folder)).to.have.length(3);
+    await recordSites(installation, folder);
+    expect(fixturesIn(folder)).to.have.length(4);
     for (const [, fixture] of fixturesIn(folder))
       await openFixture({ folder, installation }, fixture);
   });
