@@ -95,22 +95,12 @@ class Recorder implements Database {
 
   patch(name: string, key: Fields, changes: Fields): void {
     const table = this.#table(name);
-    table.expectFields('patch', changes);
-    const values = table.columns
-      .filter((column) => changes[column.name] !== undefined)
-      .map((column) => [column.name, column.parse(changes[column.name])] as const);
-    this.#writeAt('patch', table, key, Object.fromEntries(values));
+    this.#writeAt('patch', table, key, Object.fromEntries(table.changesOf(changes)));
   }
 
   add(name: string, key: Fields, amounts: Fields): void {
     const table = this.#table(name);
-    table.expectFields('add', amounts);
-    const values = Object.entries(amounts).filter(([, amount]) => amount !== undefined);
-    assert(
-      values.every(([, amount]) => Number.isSafeInteger(amount)),
-      'a counter adds whole numbers',
-    );
-    this.#writeAt('add', table, key, Object.fromEntries(values) as Write['values']);
+    this.#writeAt('add', table, key, Object.fromEntries(table.amountsOf(amounts)));
   }
 
   remove(name: string, key: Fields): void {

@@ -99,6 +99,26 @@ export class MergedTable {
     throw new InvariantError(`${what} takes ${braced(allowed)}, not ${given}`);
   }
 
+  /** Checks the changes of `db.patch`, and returns the stored value of each given column. */
+  changesOf(changes: Fields): (readonly [string, SqlValue])[] {
+    this.expectFields('patch', changes);
+    return this.columns
+      .filter((column) => changes[column.name] !== undefined)
+      .map((column) => [column.name, column.parse(changes[column.name])] as const);
+  }
+
+  /** Checks the amounts of `db.add`, and returns the amount of each given counter. */
+  amountsOf(amounts: Fields): (readonly [string, number])[] {
+    this.expectFields('add', amounts);
+    return Object.entries(amounts).flatMap(([counter, amount]) => {
+      if (amount === undefined) return [];
+      if (Number.isSafeInteger(amount)) return [[counter, amount as number] as const];
+      throw new InvariantError(
+        `${this.name}.${counter} can add only whole numbers, not ${show(amount)}`,
+      );
+    });
+  }
+
   keyOf(fields: Fields): RowKey {
     return this.key.map((column) => column.parse(fields[column.name]));
   }

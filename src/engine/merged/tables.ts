@@ -55,24 +55,14 @@ export class TableWriter {
 
   patch(name: string, key: Fields, changes: Fields): void {
     const table = this.#table(name);
-    table.expectFields('patch', changes);
-    const values = table.columns
-      .filter((column) => changes[column.name] !== undefined)
-      .map((column) => [column.name, column.parse(changes[column.name])] as const);
+    const values = table.changesOf(changes);
     const row = this.#row(table, key);
     this.#schedule.add((stamp) => row.patch(stamp, values));
   }
 
   add(name: string, key: Fields, amounts: Fields): void {
     const table = this.#table(name);
-    table.expectFields('add', amounts);
-    const values = Object.entries(amounts).flatMap(([counter, amount]) => {
-      if (amount === undefined) return [];
-      if (Number.isSafeInteger(amount)) return [[counter, amount as number] as const];
-      throw new InvariantError(
-        `${name}.${counter} can add only whole numbers, not ${show(amount)}`,
-      );
-    });
+    const values = table.amountsOf(amounts);
     const row = this.#row(table, key);
     this.#schedule.add((stamp) => row.add(stamp, values));
   }
