@@ -36,28 +36,28 @@ function nameOf(run: Run): string {
 
 const ofKeys = (run: Run): string => (writesNewKeys(run) ? ' of new keys' : '');
 
-/** Returns the rates of all stores, and then the headline run in detail. */
+/** Returns the rates of all stores, and then the headline run in detail. Brackets compare the merged table, or else `kv`. */
 export function summarizeBeside(results: readonly PeerResult[]): Table[] {
   const stores = results.filter((result) => result.kind === 'measured');
   const [first] = stores;
   if (first === undefined) return [];
   const titles = stores.map(({ peer, version }) => `${titleOf(peer)} ${version}`.trim());
+  const mergedAt = stores.findIndex(({ peer }) => peer === 'merged');
   const rates = [
     ['Requests in flight', '`kv`', ...titles],
-    ...first.comparisons.map(({ run, isCold, ours }, row) => [
-      `${isCold ? 'cold ' : ''}${nameOf(run)}`,
-      rounded(median(ours)),
-      ...stores.map(({ comparisons }) => {
-        const theirs = median(comparisons[row]?.theirs ?? []);
-        return `${rounded(theirs)} (${rounded(median(ours) / theirs)})`;
-      }),
-    ]),
+    ...first.comparisons.map(({ run, isCold, ours }, row) => {
+      const theirs = stores.map(({ comparisons }) => comparisons[row]?.theirs ?? []);
+      const own = theirs[mergedAt] ?? ours;
+      const cell = (side: readonly RunResult[]): string =>
+        `${rounded(median(side))}${side === own ? '' : ` (${rounded(median(own) / median(side))})`}`;
+      return [`${isCold ? 'cold ' : ''}${nameOf(run)}`, ...[ours, ...theirs].map(cell)];
+    }),
   ];
   // New keys come after overwrites, and compare worse.
   const headline = first.comparisons.findLast(isHeadline);
   if (headline === undefined) return [rates];
   const turns = stores.map(({ comparisons }) => comparisons.findLast(isHeadline)?.theirs ?? []);
-  const merged = turns[stores.findIndex(({ peer }) => peer === 'merged')];
+  const merged = turns[mergedAt];
   const sides = [headline.ours, ...turns];
   const relative = (name: string, ours: readonly RunResult[]): string[] => [
     `speed of ${name} (quartiles)`,

@@ -19,7 +19,7 @@ describe('bench tables for the manual', () => {
     ]);
     expect(rates).to.deep.equal([
       ['Requests in flight', '`kv`', 'merged table', 'etcd 3.4'],
-      ['updates, 64', '12,000', '6,000 (2)', '2,400 (5)'],
+      ['updates, 64', '12,000 (0.5)', '6,000', '2,400 (2.5)'],
     ]);
     expect(details?.slice(1, 3).map((row) => row.slice(1))).to.deep.equal([
       ['', '2.00 (2.00 to 2.00)', '5.00 (5.00 to 5.00)'],
