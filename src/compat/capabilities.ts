@@ -4,7 +4,7 @@
  */
 
 /** The `version` of package.json, which a test compares. Drivers cannot read that file. */
-export const HEARSAY_VERSION = '0.2.0';
+export const HEARSAY_VERSION = '0.3.0';
 
 /** The oldest and newest cluster version that this program can run (rules I). */
 export const CLUSTER_VERSIONS = [1, 5] as const;
@@ -16,7 +16,7 @@ export const RELEASES = {
   '14286d9': { protocol: 4, cluster: 3 },
   '3ff2e899': { protocol: 5, cluster: 4 },
   '0.2.0': { protocol: 6, cluster: 4 },
-  next: { protocol: 7, cluster: 5 },
+  '0.3.0': { protocol: 7, cluster: 5 },
 } as const;
 
 const CAPABILITIES = {
@@ -39,8 +39,8 @@ const CAPABILITIES = {
     postponedRuns: '0.2.0', // A23
     checkedBursts: '0.2.0', // A27
     hearsayVersion: '0.2.0',
-    pacing: 'next', // A36
-    unsettledUpdates: 'next', // D13
+    pacing: '0.3.0', // A36
+    unsettledUpdates: '0.3.0', // D13
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {
@@ -50,9 +50,9 @@ const CAPABILITIES = {
     rebuild: '14286d9', // C6
     resolutions: '14286d9', // A19
     groups: '3ff2e899', // A22
-    backlog: 'next', // A38
-    seals: 'next', // D11
-    branches: 'next', // K1
+    backlog: '0.3.0', // A38
+    seals: '0.3.0', // D11
+    branches: '0.3.0', // K1
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 
