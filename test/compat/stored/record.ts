@@ -199,8 +199,8 @@ export async function recordSites(installation: Installation, folder: string): P
     '100',
   ]);
   const absent = [await installation.serve('rm-2', ports.slice(2), joining), await startBranch()];
-  const client = await connectForCommand([office.url], PATIENT);
-  const identity = await agreedIdentity(client).finally(() => client.close());
+  await using client = await connectForCommand([office.url], PATIENT);
+  const identity = await agreedIdentity(client);
   for (const { process } of absent) await end(process, 'SIGKILL');
   await sellTea(office.url, OFFICE_SALES);
   await until('a backlog', () => readdirSync(join(data, 'rm-1/backlog')).length > 1 || null);
