@@ -35,13 +35,18 @@ describe('the data', () => {
     }
   }
 
-  it('of this build can be recorded for a release, and open whole', async () => {
-    const folder = installation.path('recorded');
-    mkdirSync(folder);
-    await recordFixtures(installation, folder, 'disk');
-    await recordSites(installation, folder);
-    expect(fixturesIn(folder)).to.have.length(4);
-    for (const [, fixture] of fixturesIn(folder))
-      await openFixture({ folder, installation }, fixture);
+  describe('of this build', () => {
+    const folder = (): string => installation.path('recorded');
+    before(() => mkdirSync(folder()));
+    before('record a replica', () => recordFixtures(installation, folder(), 'disk'));
+    before('record sites', () => recordSites(installation, folder()));
+
+    for (const name of ['disk-killed', 'disk-backup', 'disk-archive', 'sites']) {
+      it(`can be recorded for a release, and open whole: ${name}`, async () => {
+        const fixture = new Map(fixturesIn(folder())).get(`${name}.json`);
+        if (fixture === undefined) expect.fail(`${name} was not recorded`);
+        await openFixture({ folder: folder(), installation }, fixture);
+      });
+    }
   });
 });
