@@ -10,9 +10,7 @@ import { memoryOf } from '../../bench/memory.js';
 
 const KEYS = 300;
 
-describe('bench bed', function () {
-  this.timeout(120_000);
-
+describe('bench bed', () => {
   it('has its data after a crash of everything, and sends at a rate', async () => {
     const command = readFlags(['--overload', '--seconds', '1']);
     if (command.kind !== 'cluster') throw new Error('the flags were not read');

@@ -63,8 +63,7 @@ class Dialled {
   }
 }
 
-describe('links between parts', function () {
-  this.timeout(120_000);
+describe('links between parts', () => {
   const echoes = new Map<string, Echo>();
   const dialled: Dialled[] = [];
   let links: Links;

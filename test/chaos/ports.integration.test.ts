@@ -15,9 +15,7 @@ function reserveInTwin(count: number): number[] {
   return JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' })) as number[];
 }
 
-describe('reserved ports', function () {
-  this.timeout(60_000);
-
+describe('reserved ports', () => {
   it('go to no other process, even while no server listens on them', async () => {
     const ports = [...(await reservePorts(5)), ...reserveInTwin(5)];
     expect(new Set(ports).size).to.equal(10);

@@ -45,8 +45,7 @@ class End {
   }
 }
 
-describe('a proxy', function () {
-  this.timeout(120_000);
+describe('a proxy', () => {
   let server: Server;
   let proxy: Proxy;
   const accepted: End[] = [];

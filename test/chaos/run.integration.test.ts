@@ -17,8 +17,7 @@ interface Ended {
   readonly stderr: string;
 }
 
-describe('npm run chaos', function () {
-  this.timeout(240_000);
+describe('npm run chaos', () => {
   let folder: string;
 
   beforeEach(() => {

@@ -32,8 +32,7 @@ interface Recipe {
   readonly createSecrets?: () => Promise<void>;
 }
 
-describe('deployment recipes (left out without root, or without one of their programs)', function () {
-  this.timeout(180_000);
+describe('deployment recipes (left out without root, or without one of their programs)', () => {
   let deployment: Deployment;
   let running: Supervised[];
   let client: string;

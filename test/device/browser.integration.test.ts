@@ -36,8 +36,7 @@ const storedIn = (page: Page, member: string): Promise<unknown> =>
   return text.${member};
 })()`);
 
-describe('rows in a browser', function () {
-  this.timeout(180_000);
+describe('rows in a browser', () => {
   const exceptions: string[] = [];
   let profile: string;
   let site: TabSite;

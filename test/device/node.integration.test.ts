@@ -11,8 +11,7 @@ import { openStore, type QueryState, type Store } from '../../src/offline-node.j
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { errorOf } from '../offline/scene.js';
 
-describe('rows in a folder', function () {
-  this.timeout(120_000);
+describe('rows in a folder', () => {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-rows-'));
   const [keyFile, storage] = [join(root, 'token.key'), join(root, 'device')];
   after(() => rmSync(root, { recursive: true, force: true }));

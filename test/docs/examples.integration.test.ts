@@ -15,9 +15,7 @@ async function output(example: string): Promise<string> {
   return stdout;
 }
 
-describe('examples', function () {
-  this.timeout(60_000);
-
+describe('examples', () => {
   it('quick-start prints what its page shows', async () => {
     const shown = blocks('docs/start/quick-start.md', 'console').find((block) =>
       block.includes('quick-start.js'),

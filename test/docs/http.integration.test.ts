@@ -16,9 +16,7 @@ const hasPython = spawnSync('python3', ['--version']).status === 0;
 /** Between what two commands print. */
 const BORDER = '\n=====\n';
 
-describe('HTTP as the pages show it', function () {
-  this.timeout(60_000);
-
+describe('HTTP as the pages show it', () => {
   let cluster: Cluster;
 
   before(async () => {

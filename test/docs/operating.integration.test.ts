@@ -25,8 +25,7 @@ const PAGES = [
 ];
 const FRONTEND = '--frontend 10.0.0.1:7100';
 
-describe('the operating pages (left out without one of their programs)', function () {
-  this.timeout(120_000);
+describe('the operating pages (left out without one of their programs)', () => {
   const unused = new Set(PAGES.flatMap((page) => blocks(page, '\\w*')));
 
   /** Returns the first block of a page that contains `text`. */

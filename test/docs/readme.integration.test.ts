@@ -19,8 +19,7 @@ const MAIN = `import { createRoot } from 'react-dom/client';
 import { App } from './app.js';
 createRoot(document.body.appendChild(document.createElement('div'))).render(<App />);`;
 
-describe("the README's service and button", function () {
-  this.timeout(60_000);
+describe("the README's service and button", () => {
   let project: ProjectCopy;
   let cluster: ChildProcess | undefined;
 

@@ -9,8 +9,7 @@ import { statusTable } from '../../src/tools/lines/status-table.js';
 
 const LOG_LIMIT = 100;
 
-describe('a backlog on disk', function () {
-  this.timeout(120_000);
+describe('a backlog on disk', () => {
   let cluster: ProcessCluster;
   after(() => cluster.close());
 

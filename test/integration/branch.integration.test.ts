@@ -33,7 +33,6 @@ const outcomeOf = (request: Promise<unknown>): Promise<string> =>
   );
 
 describe('a branch behind nginx', function () {
-  this.timeout(120_000);
   this.bail(true);
 
   let folder: string;

@@ -45,9 +45,7 @@ interface Start {
 
 const REFUSED: Start = { executed: null, isDamageNamed: true };
 
-describe('a replica whose journal was damaged while it was down', function () {
-  this.timeout(120_000);
-
+describe('a replica whose journal was damaged while it was down', () => {
   describe('alone, at its start', () => {
     let parent: string;
     /** The journal of a replica that was killed after it had acknowledged every update; never changed. */

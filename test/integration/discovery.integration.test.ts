@@ -14,8 +14,7 @@ import { until } from '../../lab/processes/until.js';
 /** Longer than it takes to find another front end, or a primary. */
 const TIMEOUT_MS = 60_000;
 
-describe('a cluster that finds itself by etcd', function () {
-  this.timeout(300_000);
+describe('a cluster that finds itself by etcd', () => {
   let etcd: RealEtcd;
   let place: string;
   let cluster: ProcessCluster;

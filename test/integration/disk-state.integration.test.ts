@@ -11,8 +11,7 @@ import { PROGRAM } from '../../src/tools/cli/package.js';
 const ON_DISK = ['--state', 'disk'];
 const valueOf = (n: number): string => `${n}`.padEnd(60_000, '.');
 
-describe('a replica with --state disk', function () {
-  this.timeout(180_000);
+describe('a replica with --state disk', () => {
   let cluster: ProcessCluster;
   let client: Client;
   let folder: string;

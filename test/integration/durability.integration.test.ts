@@ -15,9 +15,7 @@ const FAILOVER_BOUND_MS = 5000;
 /** Long enough for the cluster to be started again while the clients wait. */
 const ACROSS_RESTART = { timeoutMs: 60_000 } as const;
 
-describe('a cluster of processes under load', function () {
-  this.timeout(120_000);
-
+describe('a cluster of processes under load', () => {
   let cluster: ProcessCluster;
 
   before(async () => {

@@ -80,9 +80,7 @@ class Diner {
   }
 }
 
-describe('orders while primaries fail', function () {
-  this.timeout(300_000);
-
+describe('orders while primaries fail', () => {
   let cluster: ProcessCluster;
   let postcodes: PostcodeSite;
   let diners: Diner[];

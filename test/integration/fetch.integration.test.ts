@@ -14,9 +14,7 @@ import { rawFrontend, travellingClient } from './support/raw-clients.js';
 const HOLDER = 'rm-1';
 const LACKING = 'rm-2';
 
-describe('a replica that lacks an update, gossip off', function () {
-  this.timeout(120_000);
-
+describe('a replica that lacks an update, gossip off', () => {
   let cluster: ProcessCluster;
   let holder: RawFrontend;
   let lacking: RawFrontend;

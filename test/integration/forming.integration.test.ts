@@ -3,8 +3,7 @@
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 
-describe('a front end with --members', function () {
-  this.timeout(120_000);
+describe('a front end with --members', () => {
   let cluster: ProcessCluster;
 
   afterEach(() => cluster.close());

@@ -10,9 +10,7 @@ import type { Client } from '../../src/client/api.js';
 const ROUNDS = 20;
 
 for (const gossip of ['on', 'off'] as const) {
-  describe(`two clients at different front ends, gossip ${gossip}`, function () {
-    this.timeout(120_000);
-
+  describe(`two clients at different front ends, gossip ${gossip}`, () => {
     let cluster: ProcessCluster;
 
     before(async () => {

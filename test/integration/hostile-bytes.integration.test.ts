@@ -121,8 +121,7 @@ const NO_WEB_SOCKETS: readonly (readonly [what: string, bytes: Buffer | string, 
     ['another version of WebSocket', upgradeRequest().replace(': 13', ': 99'), /HTTP\/1\.1 4/],
   ];
 
-describe('hostile bytes at every port', function () {
-  this.timeout(120_000);
+describe('hostile bytes at every port', () => {
   let cluster: HostileCluster;
 
   before(async () => {

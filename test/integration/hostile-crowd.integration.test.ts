@@ -14,8 +14,7 @@ import { until } from '../../lab/processes/until.js';
 const CROWD = fileURLToPath(new URL('../platform/transport/silent-crowd.js', import.meta.url));
 const CROWD_SIZE = 10_000;
 
-describe('hostile crowds', function () {
-  this.timeout(120_000);
+describe('hostile crowds', () => {
   let cluster: HostileCluster;
   const children: ChildProcess[] = [];
 

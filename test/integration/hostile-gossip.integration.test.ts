@@ -38,8 +38,7 @@ function record(
   return { origin, seq, prev, body: { ...body, digest } };
 }
 
-describe('a replica with a lying peer', function () {
-  this.timeout(120_000);
+describe('a replica with a lying peer', () => {
   let cluster: HostileCluster;
   let replica: ReplicaHello;
   let liar: ReplicaHello;

@@ -13,8 +13,7 @@ import {
   replicaHelloAt,
 } from './hostile-peer.js';
 
-describe('the handshake', function () {
-  this.timeout(120_000);
+describe('the handshake', () => {
   let cluster: HostileCluster;
   let replica: ReplicaHello;
 
@@ -162,8 +161,7 @@ describe('the handshake', function () {
   });
 });
 
-describe('a cluster that has formed from --members', function () {
-  this.timeout(120_000);
+describe('a cluster that has formed from --members', () => {
   let cluster: HostileCluster;
 
   after(() => cluster?.close());

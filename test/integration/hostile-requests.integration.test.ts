@@ -29,8 +29,7 @@ function framed(message: Message): Uint8Array {
   return frame;
 }
 
-describe('hostile requests', function () {
-  this.timeout(120_000);
+describe('hostile requests', () => {
   let cluster: HostileCluster;
   let replica: ReplicaHello;
 

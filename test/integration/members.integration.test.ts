@@ -31,8 +31,7 @@ const UP_AND_DOWN: Scenario = {
   },
 };
 
-describe('members that change under load', function () {
-  this.timeout(240_000);
+describe('members that change under load', () => {
   let folder: string;
 
   beforeEach(() => {
@@ -59,8 +58,7 @@ describe('members that change under load', function () {
   });
 });
 
-describe('members that come back as others', function () {
-  this.timeout(120_000);
+describe('members that come back as others', () => {
   let cluster: ProcessCluster;
   let client: Client;
   /** Directories of each that were put away before a test. */

@@ -27,8 +27,7 @@ const RELAY = `
     for (const one of [near, far]) one.on('error', () => { near.destroy(); far.destroy(); });
   }).listen(Number(from[1]), from[0]);`;
 
-describe('a cluster on real addresses (left out where no network namespace may be made)', function () {
-  this.timeout(120_000);
+describe('a cluster on real addresses (left out where no network namespace may be made)', () => {
   const machines = new Machines('10.77.0.');
   const data = mkdtempSync(join(tmpdir(), 'hearsay-machines-'));
   const key = join(data, 'cluster.key');

@@ -34,9 +34,7 @@ const PAGES = `server {
   return 200 'an empty page';
 }`;
 
-describe('front ends behind nginx', function () {
-  this.timeout(120_000);
-
+describe('front ends behind nginx', () => {
   let folder: string;
   let keyFile: string;
   let token: string;

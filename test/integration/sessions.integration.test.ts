@@ -13,9 +13,7 @@ import { travellingClient } from './support/raw-clients.js';
 const ROUNDS = 40;
 const CAUSAL = { consistency: 'causal' } as const;
 
-describe('sessions that move between front ends, gossip off', function () {
-  this.timeout(120_000);
-
+describe('sessions that move between front ends, gossip off', () => {
   let cluster: ProcessCluster;
 
   before(async () => {

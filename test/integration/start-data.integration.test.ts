@@ -8,8 +8,7 @@ import { reservePort } from '../../lab/processes/ports.js';
 import { type Ended, HearsayProcess, hearsay } from '../tools/cli/hearsay-process.js';
 import { until } from '../../lab/processes/until.js';
 
-describe('a replica on data that it cannot use', function () {
-  this.timeout(120_000);
+describe('a replica on data that it cannot use', () => {
   let folder: string;
   let made: string;
   let port: number;

@@ -20,8 +20,7 @@ const NAMES = ['rm-1', 'rm-2', 'rm-3'] as const;
 /** Longer than it takes to start all of them. */
 const TIMEOUT_MS = 60_000;
 
-describe('parts that are started in a cluster of hungry', function () {
-  this.timeout(120_000);
+describe('parts that are started in a cluster of hungry', () => {
   let cluster: ProcessCluster;
   let admin: Client;
 

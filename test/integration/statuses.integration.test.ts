@@ -67,9 +67,7 @@ class Takers {
   }
 }
 
-describe('a cluster in use whose replicas change their status', function () {
-  this.timeout(300_000);
-
+describe('a cluster in use whose replicas change their status', () => {
   let cluster: ProcessCluster;
   let load: Load;
   let takers: Takers;

@@ -36,8 +36,7 @@ const until = <Value>(
 ): Promise<Value> =>
   new Promise((resolve) => readable.subscribe((value) => isTrue(value) && resolve(value)));
 
-describe('a store in a folder', function () {
-  this.timeout(60_000);
+describe('a store in a folder', () => {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-offline-'));
   const keyFile = join(root, 'token.key');
   const stores: Store<Shop>[] = [];

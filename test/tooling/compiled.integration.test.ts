@@ -7,8 +7,7 @@ import { type Finished, PROJECT, ProjectCopy } from './project-copy.js';
 
 const PROGRAM = 'dist/src/program';
 
-describe('the compiled command', function () {
-  this.timeout(30_000);
+describe('the compiled command', () => {
   let copy: ProjectCopy;
   const run = (flags: readonly string[], words: readonly string[], wish = ''): Promise<Finished> =>
     copy.run(process.execPath, [...flags, copy.path(`${PROGRAM}/main.js`), ...words], {

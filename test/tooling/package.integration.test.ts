@@ -20,8 +20,7 @@ const MANIFEST = {
   scripts: { prepare: 'node scripts/prepare.mjs' },
 };
 
-describe('npm', function () {
-  this.timeout(120_000);
+describe('npm', () => {
   let project: ProjectCopy;
   const npm = async (words: string, cwd = project.folder): Promise<void> => {
     const options = ['--offline', '--no-audit', '--no-fund', `--cache=${project.path('cache')}`];
@@ -247,8 +246,7 @@ describe('a browser', () => {
   });
 });
 
-describe('the types of the package', function () {
-  this.timeout(60_000);
+describe('the types of the package', () => {
   let user: ProjectCopy;
 
   before(async () => {

@@ -72,8 +72,7 @@ const LIKE_NEXT: Plugin = {
   },
 };
 
-describe('the library', function () {
-  this.timeout(60_000);
+describe('the library', () => {
   let cluster: ProcessCluster;
   let project: ProjectCopy;
 

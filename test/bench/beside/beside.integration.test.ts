@@ -16,9 +16,7 @@ const PROGRAM = fileURLToPath(new URL('../../../bench/main.js', import.meta.url)
 const WORDS =
   '--beside redis --only updates --sessions single --in-flight 16 --seconds 1 --turns 1';
 
-describe('bench --beside redis', function () {
-  // A turn lasts until its side has had its processor time.
-  this.timeout(300_000);
+describe('bench --beside redis', () => {
   let folder: string;
   let data: string;
 

@@ -36,8 +36,7 @@ function expected(name: string): { readonly user: string; readonly runs: readonl
   return { user, runs };
 }
 
-describe('the data of 12d5f3d1', function () {
-  this.timeout(180_000);
+describe('the data of 12d5f3d1', () => {
   let data: string;
   let site: PostcodeSite;
   let releaseDials: () => void;

@@ -31,8 +31,7 @@ const messageOf = (work: Promise<unknown>): Promise<string> =>
     ({ message }: HearsayError) => message,
   );
 
-describe('claims', function () {
-  this.timeout(30_000);
+describe('claims', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-claims-'));
   const keyFile = join(folder, 'token.key');
   const userClaimsFile = join(folder, 'users.json');

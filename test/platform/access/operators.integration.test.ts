@@ -151,8 +151,7 @@ function admits(url: string, origin: string | undefined, messages: Message[]): P
   }).finally(() => socket.terminate());
 }
 
-describe("the guard of operators' requests", function () {
-  this.timeout(30_000);
+describe("the guard of operators' requests", () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-operators-'));
   const keyFile = join(folder, 'cluster.key');
   const clusters = new Map<Caller['cluster'], { cluster: Cluster; replica: string }>();

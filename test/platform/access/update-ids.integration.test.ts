@@ -60,8 +60,7 @@ const codeOf = (work: Promise<unknown>): Promise<string> =>
     ({ code }: HearsayError) => code,
   );
 
-describe('the id of an update', function () {
-  this.timeout(30_000);
+describe('the id of an update', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-update-ids-'));
   const keyFile = join(folder, 'token.key');
   const opened: { close(): Promise<void> }[] = [];

@@ -12,8 +12,7 @@ const SERVICE = ['--service', 'dist/examples/prices.js'];
 const NO_CLAIMS = /prices declares claims \(roles, shop\).* --user-claims FILE.* --token-key FILE/;
 const IGNORED = /a client sent a token, .* --token-key FILE/;
 
-describe('warnings about tokens and claims', function () {
-  this.timeout(60_000);
+describe('warnings about tokens and claims', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-warnings-'));
   const keyFile = join(folder, 'cluster.key');
   let token: string;

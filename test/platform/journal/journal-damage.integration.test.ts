@@ -23,9 +23,7 @@ import { bytesOf, fatalMessage, groupsOf, snapshotsOf } from '../contract/journa
 
 const WRITTEN = Array.from({ length: 12 }, (_, index) => `group ${index + 1}`);
 
-describe('a journal whose files were damaged', function () {
-  this.timeout(120_000);
-
+describe('a journal whose files were damaged', () => {
   let parent: string;
   /** As an orderly process left it; never changed. */
   let pristine: string;

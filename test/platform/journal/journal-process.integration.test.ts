@@ -14,9 +14,7 @@ import { fatalMessage } from '../contract/journal-contract.js';
 
 const PROGRAM = fileURLToPath(new URL('journal-process.js', import.meta.url));
 
-describe('a journal in a process of its own', function () {
-  this.timeout(120_000);
-
+describe('a journal in a process of its own', () => {
   let parent: string;
   let folder: string;
   let children: ChildProcess[];

@@ -15,8 +15,7 @@ import { bytes, eventually } from './support.js';
 const CROWD = fileURLToPath(new URL('./silent-crowd.js', import.meta.url));
 const CROWD_SIZE = 1000;
 
-describe('1,000 connections that say nothing', function () {
-  this.timeout(120_000);
+describe('1,000 connections that say nothing', () => {
   const connections = 400;
   let children: ChildProcess[];
   let reports: CrowdReport[];

@@ -24,9 +24,7 @@ async function errorOf(asking: Promise<unknown>): Promise<HearsayError> {
   return error as HearsayError;
 }
 
-describe('an update of hungry', function () {
-  this.timeout(120_000);
-
+describe('an update of hungry', () => {
   let first: PostcodeSite;
   let second: PostcodeSite;
   let cluster: Cluster;

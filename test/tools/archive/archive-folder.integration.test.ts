@@ -75,7 +75,7 @@ describe("an archive's folder", () => {
     }
     fs.copyFileSync(file('changes-000001'), file('changes-000002'));
     expect(await refusalOf(stored())).to.include('changes-000002 is damaged');
-  }).timeout(20_000);
+  });
 
   it('refuses a newer format, and a folder with other content', async () => {
     const text = fs.readFileSync(file('archive'), 'utf8');

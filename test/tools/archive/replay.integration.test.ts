@@ -22,8 +22,7 @@ import { ledgerOf } from './ledger-service.js';
 const HOUR_MS = 3_600_000;
 const DUE_BYTES = 64 * 1024;
 
-describe('a replay', function () {
-  this.timeout(30_000);
+describe('a replay', () => {
   let database: StateDatabase;
   let store: ScratchStore;
   let differences: string[];

@@ -49,8 +49,7 @@ function modelOf(calls: readonly Call[]): unknown {
   };
 }
 
-describe('restore --until', function () {
-  this.timeout(120_000);
+describe('restore --until', () => {
   const calls: Call[] = [];
   const closing: (Client | Cluster)[] = [];
   let folder: string;

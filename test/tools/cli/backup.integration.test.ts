@@ -24,8 +24,7 @@ const PATIENCE_MS = 30_000;
 /** Stamps may be ahead of the clock by a minute: what comes after such an update must be later still. */
 const AHEAD_MS = 50_000;
 
-describe('backup and restore', function () {
-  this.timeout(120_000);
+describe('backup and restore', () => {
   let folder: string;
   let backup: string;
   const clusters: Cluster[] = [];

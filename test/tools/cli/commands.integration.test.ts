@@ -8,9 +8,7 @@ import { reservePort } from '../../../lab/processes/ports.js';
 import type { ClusterStatus } from '../../../src/client/api.js';
 import { HearsayProcess, hearsay, PROGRAM, until } from './hearsay-process.js';
 
-describe('hearsay commands', function () {
-  this.timeout(180_000);
-
+describe('hearsay commands', () => {
   it('say that their output was not written, as on a full disk', function () {
     if (!existsSync('/dev/full')) this.skip();
     const full = openSync('/dev/full', 'w');

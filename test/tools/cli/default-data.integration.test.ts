@@ -61,8 +61,7 @@ describe("the user's data folder", () => {
   });
 });
 
-describe("data in a package's folder", function () {
-  this.timeout(120_000);
+describe("data in a package's folder", () => {
   let folder: string;
   let said: string[];
 
@@ -133,7 +132,7 @@ describe("data in a package's folder", function () {
     await unlock();
   });
 
-  it('survive an update by npm', function () {
+  it('survive an update by npm', () => {
     const modules = join(folder, 'prefix/lib/node_modules');
     const home = join(folder, 'home');
     const source = join(folder, 'source');

@@ -14,8 +14,7 @@ const IN_A_CLONE = [
   'docs/concepts/regions.md',
 ];
 
-describe('the first pages of the manual', function () {
-  this.timeout(180_000);
+describe('the first pages of the manual', () => {
   let reader: GuideReader;
 
   beforeEach(() => {

@@ -14,8 +14,7 @@ import { tickets } from './tickets-service.js';
 const FILE = fileURLToPath(new URL('tickets-service.js', import.meta.url));
 const LIBRARY = new URL('../../../src/library/index.js', import.meta.url).href;
 
-describe('a service of one’s own', function () {
-  this.timeout(120_000);
+describe('a service of one’s own', () => {
   let folder: string;
 
   before(() => {

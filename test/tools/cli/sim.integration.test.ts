@@ -11,8 +11,7 @@ const [SEED, NEXT_SEED] = ['1101', '1102'];
 
 const run = (...words: string[]) => new HearsayProcess(...words).ended;
 
-describe('hearsay sim', function () {
-  this.timeout(120_000);
+describe('hearsay sim', () => {
   let folder: string;
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'hearsay-sim-'));

@@ -25,8 +25,7 @@ const failureOf = (work: Promise<unknown>): Promise<string> =>
     ({ code, message }: { code: string; message: string }) => `${code} ${message}`,
   );
 
-describe('hearsay sql', function () {
-  this.timeout(120_000);
+describe('hearsay sql', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-sql-'));
   const clients: Client[] = [];
   let postgres: LonePostgres | null = null;

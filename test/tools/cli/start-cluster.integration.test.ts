@@ -14,8 +14,7 @@ import {
 } from '../../../src/index.js';
 import { hearsay, until } from './hearsay-process.js';
 
-describe('startCluster', function () {
-  this.timeout(180_000);
+describe('startCluster', () => {
   let cluster: Cluster;
   let client: Client;
 

@@ -78,8 +78,7 @@ class Load {
   }
 }
 
-describe('parts that end under load', function () {
-  this.timeout(120_000);
+describe('parts that end under load', () => {
   let cluster: ProcessCluster;
 
   beforeEach(async () => {
@@ -122,7 +121,7 @@ describe('parts that end under load', function () {
     await expectAgreement(client);
   });
 
-  it('a replica whose disk takes no more ends with 4 and says so; the others go on', async function () {
+  it('a replica whose disk takes no more ends with 4 and says so; the others go on', async () => {
     const part = cluster.part('rm-2');
     await part.end();
     // A file that would grow beyond 256 KiB cannot be written, as on a full disk.
@@ -144,8 +143,7 @@ describe('parts that end under load', function () {
   });
 });
 
-describe('a peer of another version', function () {
-  this.timeout(120_000);
+describe('a peer of another version', () => {
   let cluster: ProcessCluster;
 
   before(async () => {
@@ -216,8 +214,7 @@ describe('a peer of another version', function () {
   });
 });
 
-describe('a cluster whose launcher ends', function () {
-  this.timeout(120_000);
+describe('a cluster whose launcher ends', () => {
   let folder: string;
 
   beforeEach(() => {

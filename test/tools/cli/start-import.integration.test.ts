@@ -57,8 +57,7 @@ function line2(line: string): (text: string) => string {
   return (text) => text.replace(/\n[^\n]+\n/, `\n${line}\n`);
 }
 
-describe('hearsay import of a folder with faults', function () {
-  this.timeout(120_000);
+describe('hearsay import of a folder with faults', () => {
   let folder: string;
 
   beforeEach(() => {
@@ -86,8 +85,7 @@ describe('hearsay import of a folder with faults', function () {
   }
 });
 
-describe('operations on films that cannot be', function () {
-  this.timeout(120_000);
+describe('operations on films that cannot be', () => {
   let at: string[];
 
   before(async () => {

@@ -7,8 +7,7 @@ import { expect } from 'chai';
 import { reservePort } from '../../../lab/processes/ports.js';
 import { HearsayProcess, hearsay, until } from './hearsay-process.js';
 
-describe('hearsay up on data of before', function () {
-  this.timeout(180_000);
+describe('hearsay up on data of before', () => {
   let folder: string;
 
   beforeEach(() => {

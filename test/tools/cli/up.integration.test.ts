@@ -22,8 +22,7 @@ function shippedRatings(movieId: number, withoutUser: number): number[] {
     .map(([, , rating = 0]) => rating);
 }
 
-describe('hearsay up', function () {
-  this.timeout(180_000);
+describe('hearsay up', () => {
   let folder: string;
 
   beforeEach(() => {

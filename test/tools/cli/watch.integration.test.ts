@@ -43,8 +43,7 @@ export default defineService({
 const connectTo = async (up: HearsayProcess): Promise<PageClient> =>
   (await connect(up.urls('fe'), { user: 'ann', timeoutMs: 60_000 })) as PageClient;
 
-describe('hearsay up --watch', function () {
-  this.timeout(120_000);
+describe('hearsay up --watch', () => {
   let folder: string;
   let up: HearsayProcess;
   let client: PageClient;

@@ -47,8 +47,7 @@ async function takePicture(page: Page, name: string): Promise<void> {
   if (folder) await page.screenshot({ path: join(folder, `board-${name}.png`) });
 }
 
-describe('the task board, from the packed package', function () {
-  this.timeout(240_000);
+describe('the task board, from the packed package', () => {
   let site: BoardSite;
   let browser: Browser;
   const exceptions: string[] = [];

@@ -9,8 +9,7 @@ import { read } from '../../docs/pages.js';
 import { HearsayProcess, until } from '../cli/hearsay-process.js';
 import { ARGUMENTS, executablePath } from './browser.js';
 
-describe('an office with branches', function () {
-  this.timeout(180_000);
+describe('an office with branches', () => {
   let data: string;
   let cluster: HearsayProcess;
   let browser: Browser | undefined;

@@ -8,8 +8,7 @@ import { ARGUMENTS, executablePath } from './browser.js';
 const PATIENCE_MS = 60_000;
 const USER = '42"><b>$&é';
 
-describe('the page', function () {
-  this.timeout(180_000);
+describe('the page', () => {
   let cluster: HearsayProcess;
   let browser: Browser;
   let page: Page;

@@ -5,8 +5,7 @@ import { type Browser, chromium, type Page } from 'playwright-core';
 import { HearsayProcess, hearsay, until } from '../cli/hearsay-process.js';
 import { ARGUMENTS, executablePath } from './browser.js';
 
-describe('a cluster in regions', function () {
-  this.timeout(180_000);
+describe('a cluster in regions', () => {
   let cluster: HearsayProcess;
   let browser: Browser;
   let page: Page;

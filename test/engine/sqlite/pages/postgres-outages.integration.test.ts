@@ -16,9 +16,7 @@ host all secure 127.0.0.1/32 reject
 hostnossl all all 127.0.0.1/32 scram-sha-256
 `;
 
-describe('a page store while PostgreSQL', function () {
-  this.timeout(120_000);
-
+describe('a page store while PostgreSQL', () => {
   let server: LonePostgres;
   let caFile: string;
   let schemas = 0;
