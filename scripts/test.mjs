@@ -39,6 +39,8 @@ const LONG_JOBS = [
   'tools/page/',
   'bench/',
   'docs/',
+  'tools/service-file/',
+  'tools/cli/watch.',
   'tools/cli/',
 ];
 /** These tests skip without the right to create namespaces, which no installed program can give. */
