@@ -43,7 +43,9 @@ describe('the data', () => {
 
     for (const name of ['disk-killed', 'disk-backup', 'disk-archive', 'sites']) {
       it(`can be recorded for a release, and open whole: ${name}`, async () => {
-        const fixture = new Map(fixturesIn(folder())).get(`${name}.json`);
+        const fixtures = new Map(fixturesIn(folder()));
+        expect(fixtures.size).to.equal(4);
+        const fixture = fixtures.get(`${name}.json`);
         if (fixture === undefined) expect.fail(`${name} was not recorded`);
         await openFixture({ folder: folder(), installation }, fixture);
       });
