@@ -175,8 +175,11 @@ export interface StoreStatus<Known extends Operations = AnyOperations> {
   readonly waiting: readonly WaitingUpdate<Known>[];
   /** The refused and unknown updates, until the application dismisses or retries them. */
   readonly failed: readonly FailedUpdate<Known>[];
-  /** The losses that `failed` cannot list, until the application dismisses them or calls `erase`. */
-  readonly lost: readonly LostUpdates[];
+  /**
+   * The losses that `failed` cannot list, until the application dismisses them or calls `erase`. A store always sets this
+   * list. It is optional so that a status written for 0.2.0, such as an initial value, compiles.
+   */
+  readonly lost?: readonly LostUpdates[];
   /** Why the storage fails or the queue pauses, or that `lost` has entries. Being offline is no error. */
   readonly error: HearsayError | null;
 }
