@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
+import type { Service } from '../../src/engine/contract/define.js';
 import { ROOT } from '../docs/pages.js';
 import { ProjectCopy } from '../tooling/project-copy.js';
 import { HearsayProcess, until } from '../tools/cli/hearsay-process.js';
@@ -56,6 +57,11 @@ export class Installation {
       `import { ${name} } from './${name}.mjs';\nexport default ${name}(${version}, ${JSON.stringify(options)});`,
     );
     return this.path(file);
+  }
+
+  async loadService(choice: ServiceChoice): Promise<Service> {
+    const url = pathToFileURL(this.serviceFile(choice)).href;
+    return (await this.load<{ default: Service }>(url)).default;
   }
 
   start(...words: readonly string[]): HearsayProcess {

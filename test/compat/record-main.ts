@@ -13,7 +13,7 @@ import {
   recordedInterface,
 } from './interface/interface.js';
 import { recorded } from './releases.js';
-import { recordFixtures, recordSites } from './stored/record.js';
+import { recordFixtures, recordRows, recordSites } from './stored/record.js';
 
 const target = recorded(HEARSAY_VERSION);
 if (existsSync(target)) {
@@ -32,6 +32,7 @@ try {
   for (const state of ['memory', 'disk'] as const)
     await recordFixtures(installation, folder, state);
   await recordSites(installation, folder);
+  await recordRows(installation, folder);
   cpSync(folder, target, { recursive: true });
   writeFileSync(INTERFACE_FILE, asRecord(facts));
   console.log(`wrote ${target} and ${INTERFACE_FILE}`);

@@ -27,7 +27,7 @@ window.visit = async (databases, visit) => {
     await new Promise((onsuccess, onerror) => Object.assign(request, { onsuccess, onerror }));
     request.result.close();
   }
-  return visitStore(openStore, optimistic, visit);
+  return visitStore(openStore, { optimistic }, visit);
 };`;
 
 export async function visitInBrowser(

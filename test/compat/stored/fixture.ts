@@ -35,6 +35,8 @@ export interface Device {
   /** The packed folder of a store in Node, or the name of a store in `databases`. */
   readonly storage: string;
   readonly databases?: readonly IndexedDbDump[];
+  /** The store in the folder holds rows, and runs the service's queries on them. */
+  readonly hasRows?: boolean;
   readonly users: readonly StoredUser[];
 }
 

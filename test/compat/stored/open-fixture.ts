@@ -3,7 +3,6 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import type { LonePostgres } from '../../../bench/beside/lone-postgres.js';
@@ -11,14 +10,14 @@ import { reservePort } from '../../../lab/processes/ports.js';
 import { HearsayError } from '../../../src/base/errors.js';
 import type { BackupClient, Client } from '../../../src/client/api.js';
 import { connect, connectForCommand } from '../../../src/client/connect.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import { onDevice } from '../../../src/device-node.js';
 import { openStore } from '../../../src/offline-node.js';
 import type { Optimistic } from '../../../src/offline/api.js';
 import { services } from '../../../src/services/registry.js';
 import { until } from '../../tools/cli/hearsay-process.js';
 import { agreedIdentity, feedOf, PATIENT } from '../answers.js';
 import { expectKept } from '../expect-kept.js';
-import type { Installation } from '../installation.js';
+import type { Installation, ServiceChoice } from '../installation.js';
 import { visitInBrowser } from './browser-store.js';
 import { clusterOf } from './cluster.js';
 import type { Call, Device, Fixture } from './fixture.js';
@@ -108,11 +107,12 @@ async function expectDevice(
   url: string,
   client: Client,
   device: Device,
+  service: ServiceChoice,
 ): Promise<void> {
   const { databases, users } = device;
-  const { optimistic } = await site.installation.load<{ optimistic: Optimistic }>(
-    './optimistic.mjs',
-  );
+  const code = device.hasRows
+    ? { device: onDevice(await site.installation.loadService(service)) }
+    : await site.installation.load<{ optimistic: Optimistic }>('./optimistic.mjs');
   const storage = databases ? device.storage : unpack(site, device.storage);
   const nowhere = `ws://127.0.0.1:${await reservePort()}`;
   for (const user of users) {
@@ -120,7 +120,7 @@ async function expectDevice(
     const visit = { ...user, storage, url, nowhere };
     const found = await (databases
       ? visitInBrowser(databases, visit)
-      : visitStore(openStore, optimistic, visit));
+      : visitStore(openStore, code, visit));
     expectKept(found, { offline, outcomes, pending: [] }, `the store of ${user.options.user}`);
     const done = Object.keys(outcomes).filter((id) => outcomes[id] === 'done');
     const executed = (await feedOf(client)).map(({ id }) => id).filter((id) => done.includes(id));
@@ -146,7 +146,7 @@ async function expectContents(
     expectKept((await client.failedUpdatesAt('rm-1', '')).updates, failed, 'failed updates');
   if (feed) await expectFeed(client, feed);
   for (const update of [...prepared, ...prepared]) await client.send(update);
-  if (device) await expectDevice(site, url, client, device);
+  if (device) await expectDevice(site, url, client, device, fixture.service);
   await expectAnswers(url, next);
 }
 
@@ -154,8 +154,7 @@ export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
   const { folder, installation, postgres } = site;
   const builtIn = services.get(fixture.service.name);
   const code = builtIn?.name ?? installation.serviceFile(fixture.service);
-  const service =
-    builtIn ?? (await installation.load<{ default: Service }>(pathToFileURL(code).href)).default;
+  const service = builtIn ?? (await installation.loadService(fixture.service));
   const source = unpack(site, fixture.file);
   const data = fixture.isRestored ? mkdtempSync(installation.path('restored-')) : source;
   const time = fixture.until ? ['--until', fixture.until] : [];

@@ -1,4 +1,4 @@
-/** Writes the fixtures of a release with this build: killed replicas and sites, a backup, an archive and an offline store. */
+/** Writes the fixtures of a release with this build: killed replicas and sites, a backup, an archive and offline stores. */
 
 import { execFileSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { reservePort, reservePorts } from '../../../lab/processes/ports.js';
 import type { Client } from '../../../src/client/api.js';
 import { connectForCommand } from '../../../src/client/connect.js';
+import { onDevice } from '../../../src/device-node.js';
 import { openStore } from '../../../src/offline-node.js';
 import type { Optimistic } from '../../../src/offline/api.js';
 import { type HearsayProcess, until } from '../../tools/cli/hearsay-process.js';
@@ -222,4 +223,59 @@ export async function recordSites(installation: Installation, folder: string): P
     last: [sold],
   };
   writeFileSync(join(folder, 'sites.json'), `${JSON.stringify(fixture)}\n`);
+}
+
+/** Six pages of this length make a device store an image of its rows. */
+const PAGE_LENGTH = 60_000;
+
+/** A device holds rows and two unsent updates. A removal has passed its outbox at the quota, which needs log format 3. */
+export async function recordRows(installation: Installation, folder: string): Promise<void> {
+  const [data, storage] = [installation.path('rows'), installation.path('rows-device')];
+  const service = { name: 'wiki' };
+  const ports = await reservePorts(2);
+  const flags = ['--init', '--service', installation.serviceFile(service), '--data', data];
+  const [team, text] = [TEXT, 'x'.repeat(PAGE_LENGTH)];
+  const unlimited = await installation.serve('rm-1', ports, flags);
+  await using client = await connectForCommand([unlimited.url], { ...PATIENT, user: 'ann' });
+  for (const id of 'abcdef') await client.update('write', { team, id, text });
+  const identity = await agreedIdentity(client);
+  await end(unlimited.process, 'SIGTERM');
+
+  const full = await installation.serve('rm-1', ports, [...flags, '--quota', '100KiB']);
+  const options = { user: 'ann' };
+  const device = onDevice(await installation.loadService(service));
+  const store = await openStore(full.url, { ...options, storage, device });
+  const query = ['totals', { team }] as const;
+  const totals = store.query(...query);
+  const shows = (ids: string): Promise<unknown> =>
+    awaited(totals, ({ value }) => (value as { ids: string } | undefined)?.ids === ids);
+  await shows('abcdef');
+  const write = await store.update('write', { team, id: 'g', text: 'new' });
+  await store.outcome(await store.update('remove', { team, id: 'a' }));
+  // Another client's removal reaches the device only with the cluster's rows, as a step after the image.
+  await client.update('remove', { team, id: 'c' });
+  await shows('bdefg');
+  await end(full.process, 'SIGKILL');
+  const like = await store.update('like', { team, id: 'b' });
+  const { pending } = store.status.get();
+  await store.close();
+
+  const value = { ids: 'bdefg', length: 4 * PAGE_LENGTH + 3, likes: 1 };
+  const offline = { status: { pending }, answer: { value, isOptimistic: true } };
+  const outcomes = { [write]: 'done', [like]: 'done' };
+  const fixture: Fixture = {
+    file: pack(data, folder, 'rows'),
+    service,
+    states: { 'rm-1': 'memory' },
+    openedAtMs: Date.now() + 60_000,
+    identity,
+    stored: [['ann', ...query, { ids: 'bdef', likes: 0 }]],
+    device: {
+      storage: pack(storage, folder, 'rows-device'),
+      hasRows: true,
+      users: [{ options, query, offline, retried: [], outcomes }],
+    },
+    last: [['ann', ...query, value]],
+  };
+  writeFileSync(join(folder, 'rows.json'), `${JSON.stringify(fixture)}\n`);
 }

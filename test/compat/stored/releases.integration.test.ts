@@ -7,7 +7,7 @@ import { executablePath } from '../../tools/page/browser.js';
 import { Installation } from '../installation.js';
 import { recorded, RELEASED } from '../releases.js';
 import { fixturesIn, openFixture } from './open-fixture.js';
-import { recordFixtures, recordSites } from './record.js';
+import { recordFixtures, recordRows, recordSites } from './record.js';
 
 describe('the data', () => {
   let installation: Installation;
@@ -40,11 +40,12 @@ describe('the data', () => {
     before(() => mkdirSync(folder()));
     before('record a replica', () => recordFixtures(installation, folder(), 'disk'));
     before('record sites', () => recordSites(installation, folder()));
+    before('record rows', () => recordRows(installation, folder()));
 
-    for (const name of ['disk-killed', 'disk-backup', 'disk-archive', 'sites']) {
+    for (const name of ['disk-killed', 'disk-backup', 'disk-archive', 'sites', 'rows']) {
       it(`can be recorded for a release, and open whole: ${name}`, async () => {
         const fixtures = new Map(fixturesIn(folder()));
-        expect(fixtures.size).to.equal(4);
+        expect(fixtures.size).to.equal(5);
         const fixture = fixtures.get(`${name}.json`);
         if (fixture === undefined) expect.fail(`${name} was not recorded`);
         await openFixture({ folder: folder(), installation }, fixture);

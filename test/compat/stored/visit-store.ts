@@ -1,7 +1,7 @@
 /** Opens one user's stored part, first without a cluster and then with one. This file also runs in a browser. */
 
 import type { openStore } from '../../../src/offline-node.js';
-import type { Optimistic, Readable } from '../../../src/offline/api.js';
+import type { Readable, StoreOptions } from '../../../src/offline/api.js';
 import type { StoredUser } from './fixture.js';
 
 export interface Visit extends StoredUser {
@@ -28,12 +28,17 @@ export async function awaited<Value>(
 
 export async function visitStore(
   open: typeof openStore,
-  optimistic: Optimistic,
+  code: Pick<StoreOptions, 'optimistic' | 'device'>,
   visit: Visit,
 ): Promise<unknown> {
-  const options = { ...visit.options, storage: visit.storage, optimistic, timeoutMs: 60_000 };
+  const options = { ...visit.options, storage: visit.storage, ...code, timeoutMs: 60_000 };
   let store = await open(visit.nowhere, options);
-  const offline = { status: store.status.get(), answer: store.query(...visit.query).get() };
+  const [status, query] = [store.status.get(), store.query(...visit.query)];
+  // A cached answer is there at once, but rows load with their first subscriber.
+  const answer = code.device
+    ? await awaited(query, ({ value }) => value !== undefined)
+    : query.get();
+  const offline = { status, answer };
   await store.close();
 
   store = await open(visit.url, options);
