@@ -90,6 +90,19 @@ describe('the two builds of SQLite', () => {
           expect(valueOf('quote(?)', value as never)).to.equal(`'${value}'`);
       });
 
+      it('binds every byte of long texts, also of two in one statement', () => {
+        for (const unit of ['a', '\0', 'é', '東', '😀']) {
+          // A MiB holds 349,525 characters of three bytes.
+          for (const count of [30_000, 349_524, 349_525]) {
+            const texts = ['一', '二'].map((last) => unit.repeat(count) + last);
+            const hex = Buffer.from(texts.join('')).toString('hex').toUpperCase();
+            expect(valueOf('hex(?) || hex(?)', ...texts) === hex, `${count} of ${unit}`).to.equal(
+              true,
+            );
+          }
+        }
+      });
+
       it('refuses a pattern that would overflow the stack', () => {
         for (const [match, unit] of [
           ['? LIKE ?', '%a'],

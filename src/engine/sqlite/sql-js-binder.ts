@@ -21,7 +21,8 @@ interface Functions {
 
 /** SQLite takes its own copy of a value. */
 const COPIED = -1;
-const SCRATCH_BYTES = 64 * 1024;
+/** Has room for long texts too, on which sql.js spends milliseconds. Pages that stay unused cost no memory. */
+const SCRATCH_BYTES = 1024 * 1024;
 
 const ENCODER = new TextEncoder();
 
