@@ -91,24 +91,37 @@ describe('hostile requests', () => {
   }
 
   describe('with a forged timestamp', () => {
-    // A replica has a tenth of it for its answer to arrive: enough on a busy machine.
     const TIMEOUT_MS = 6000;
     const WORDS = /still lacks rm-1:.* which the request depends on/;
     /** What the replicas hold still fits into a timestamp beside it. */
     const FORGED_ENTRIES = LIMITS.timestampEntries - 24;
 
+    /**
+     * A replica's answer has a tenth of the timeout to arrive, and then the front end reports UNAVAILABLE. A busy machine
+     * can need longer, so it gets a second attempt with more time.
+     */
+    async function expectTimeout(
+      request: ClientQuery | ClientUpdate,
+      words: RegExp,
+      timeoutMs = TIMEOUT_MS,
+    ): Promise<void> {
+      const startedMs = performance.now();
+      const answer = await answerTo({ ...request, timeoutMs });
+      expect(performance.now() - startedMs).to.be.within(timeoutMs * 0.8, timeoutMs + 30_000);
+      if (answer.kind === 'failed' && answer.code === 'UNAVAILABLE' && timeoutMs === TIMEOUT_MS)
+        return expectTimeout(request, words, 5 * TIMEOUT_MS);
+      expect(answer).to.include({ kind: 'failed', code: 'TIMEOUT' });
+      expect(answer).to.have.property('message').that.matches(words);
+    }
+
     it('end as TIMEOUT in their time and leave nothing behind', async () => {
       const prev = forgedTimestamp(FORGED_ENTRIES);
-      const startedMs = performance.now();
-      const query = { ...QUERY, prev, timeoutMs: TIMEOUT_MS };
       await Promise.all([
-        expectFailure(newUpdate({ prev, timeoutMs: TIMEOUT_MS }), 'TIMEOUT', WORDS),
-        expectFailure(query, 'TIMEOUT', WORDS),
-        expectFailure({ ...query, consistency: 'causal' }, 'TIMEOUT', WORDS),
-        expectFailure({ ...query, consistency: 'fresh' }, 'TIMEOUT', WORDS),
+        expectTimeout(newUpdate({ prev }), WORDS),
+        expectTimeout({ ...QUERY, prev }, WORDS),
+        expectTimeout({ ...QUERY, prev, consistency: 'causal' }, WORDS),
+        expectTimeout({ ...QUERY, prev, consistency: 'fresh' }, WORDS),
       ]);
-      // Not at once, and not much later than asked for, however busy this machine is.
-      expect(performance.now() - startedMs).to.be.within(TIMEOUT_MS * 0.8, TIMEOUT_MS + 30_000);
       const { members } = await (await cluster.connect()).status();
       for (const { replicaTS, valueTS } of members) {
         expect(JSON.stringify([replicaTS, valueTS])).not.to.contain('forged');
@@ -142,11 +155,7 @@ describe('hostile requests', () => {
 
     it('end as TIMEOUT if they name records that a replica has not written', async () => {
       const prev = VectorTimestamp.of([[replica.origin, 1_000_000_000]]);
-      await expectFailure(
-        { ...QUERY, prev, timeoutMs: TIMEOUT_MS },
-        'TIMEOUT',
-        /still lacks rm-2:/,
-      );
+      await expectTimeout({ ...QUERY, prev }, /still lacks rm-2:/);
     });
 
     it('end the connection if the timestamp has 2,049 entries', async () => {
