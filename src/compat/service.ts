@@ -42,7 +42,7 @@ export function upgradeService(service: ReleasedService): Service {
 
 /** A service that a program has wrapped shares only its declared queries (rule A23). */
 function withSafeSharing(service: Service): Service {
-  const { sharing } = service;
+  const { sharing = ADDED.sharing } = service;
   if (sharing.isOwn(service)) return service;
   return { ...service, sharing: { ...sharing, allowed: sharing.declared } };
 }

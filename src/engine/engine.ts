@@ -3,6 +3,7 @@
  * through this class. It knows nothing of peers, logs or timestamps. See DESIGN.md.
  */
 
+import { assert } from '../base/assert.js';
 import type { UpdateBody } from '../log/record.js';
 import type { ForcedResult } from '../log/results-table.js';
 import type { DatabaseCopy, Growth, StateDatabase } from '../platform/ports/database.js';
@@ -113,6 +114,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
 
   /** Runs `work`, which may read and apply causal updates, and then undoes all writes. Throws what an update throws. */
   rehearse(work: (apply: (update: UnjudgedUpdate) => void) => void): void {
+    assert(this.database.inTrial !== undefined, 'the database cannot undo a trial');
     this.database.inTrial(() =>
       work((update) =>
         this.#writer.applyInTrial(this.supervisor.limit(() => this.judge(update, false))),

@@ -168,6 +168,8 @@ export const taken: number | undefined = outcome?.outcome === 'done' ? outcome.r
 export const isOpening: boolean = useStatus().connection === 'opening';
 export const statusOfVersion020: import('hearsay/offline').StoreStatus =
   { connection: 'offline', offlineReason: null, pending: [], waiting: [], failed: [], error: null };
+export const serviceOfVersion020 = (old: Omit<import('hearsay').Service, 'sharing'>): import('hearsay').Service => old;
+export const databaseOfVersion020 = (old: Omit<import('hearsay').StateDatabase, 'inTrial'>): import('hearsay').StateDatabase => old;
 createElement(StoreProvider, { user: null });
 // @ts-expect-error: the value is a number
 export const text: string | undefined = useQuery('count', { key: 'a' }).value;

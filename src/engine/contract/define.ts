@@ -139,7 +139,8 @@ export interface Service {
   readonly sourceFiles?: () => readonly string[];
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
-  readonly sharing: Sharing;
+  /** Absent in a service of 0.2.0 or earlier, whose users share no run. */
+  readonly sharing?: Sharing;
   /** Absent if the service declares no scope. */
   readonly scopes?: ServiceScopes;
   /** The settings of its lookups, by name. */

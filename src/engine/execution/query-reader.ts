@@ -107,7 +107,7 @@ export class QueryReader {
       this.#rounded.exactAnswerOf(() =>
         this.#service.query(this.#database, operation, args, user, claims, around),
       );
-    if (tracking?.recordsReads !== true || !this.#service.sharing.allowed.includes(operation))
+    if (tracking?.recordsReads !== true || !this.#service.sharing?.allowed.includes(operation))
       return fitting(operation, query());
     return this.shared.answer(call, tracking, query, (value) => fitting(operation, value));
   }

@@ -166,8 +166,8 @@ export interface StateDatabase extends StatementDatabase {
    * the database itself failed meanwhile (memory, storage), even if `work` caught that error.
    */
   atomically<Result>(work: () => Result): Result;
-  /** Runs `work`, and undoes all its writes. Throws what `work` throws. */
-  inTrial<Result>(work: () => Result): Result;
+  /** Runs `work`, and undoes all its writes. Throws what `work` throws. Only a test double may lack it. */
+  inTrial?<Result>(work: () => Result): Result;
   /** Like `inTrial`, and returns what the writes would have added. */
   growthBy(work: () => void): Growth;
   /** The size of tables and indexes, without free pages. */

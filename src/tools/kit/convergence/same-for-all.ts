@@ -25,7 +25,7 @@ export class SameForAll {
 
   constructor(service: Service) {
     this.#service = service;
-    for (const query of service.sharing.declared) this.#arguments.set(query, new Map());
+    for (const query of service.sharing?.declared ?? []) this.#arguments.set(query, new Map());
   }
 
   /** Returns promises that behave like the given ones, and contribute their callers and arguments. */
@@ -70,7 +70,7 @@ export class SameForAll {
 
   /** Throws HearsayError INVALID if a declaration was never put to the test. */
   expectAllCompared(): void {
-    const query = this.#service.sharing.declared.find((name) => !this.#compared.has(name));
+    const query = this.#service.sharing?.declared.find((name) => !this.#compared.has(name));
     if (query === undefined) return;
     const cause = `${query} declares \`sameForAllUsers\`, and never answered two callers`;
     const remedy =
