@@ -23,13 +23,28 @@ export function followTypedLines(
     lines.pause();
     timer = scheduler.after(LOOK_AGAIN_MS, review);
   };
-  // A job moves to the background by Ctrl-Z and `bg`, which sends this signal.
-  process.on('SIGCONT', review);
+  // Node reads its input before it handles SIGCONT. So reading must end at Ctrl-Z, or `bg` could stop the job again.
+  const suspend = (): void => {
+    timer?.cancel();
+    lines.pause();
+    // The pause takes effect after this turn. A SIGCONT that has already arrived cancels the timer.
+    timer = scheduler.after(0, () => {
+      process.off('SIGTSTP', suspend);
+      process.kill(process.pid, 'SIGTSTP');
+      // Without a shell's job control, the system ignores the signal, and no SIGCONT follows.
+      review();
+    });
+  };
+  const proceed = (): void => {
+    process.off('SIGTSTP', suspend).on('SIGTSTP', suspend);
+    review();
+  };
+  process.on('SIGCONT', proceed);
   lines.on('close', () => {
     timer?.cancel();
-    process.off('SIGCONT', review);
+    process.off('SIGCONT', proceed).off('SIGTSTP', suspend);
   });
-  review();
+  proceed();
 }
 
 /** Whether another process group has this process's terminal. False if that is unknown. */

@@ -236,11 +236,15 @@ describe('hearsay up --watch', () => {
     await HearsayProcess.endAll();
     const terminal = new Tmux(folder);
     const type = (line: string): void => terminal.press(line, 'Enter');
-    const expectReload = async (step: number): Promise<void> => {
+    const waitFor = (file: string): string =>
+      `until [ -e '${folder}/${file}' ]; do sleep 0.1; done`;
+    const expectReload = async (step: number, command = 'true'): Promise<void> => {
       // The shell does not read while it waits, so the job finds the second line in the terminal.
-      type(`clear; echo waits; until [ -e '${folder}/${step}' ]; do sleep 0.1; done`);
+      type(`clear; echo waits; ${waitFor(`typed-${step}`)}; ${command}; ${waitFor(`${step}`)}`);
       await terminal.see(/^waits/m);
       type('echo typed');
+      await terminal.see(/^echo typed/m);
+      save(`typed-${step}`, '');
       saveStep(step);
       await terminal.see(/reloaded tally/);
       save(`${step}`, '');
@@ -251,13 +255,17 @@ describe('hearsay up --watch', () => {
       type(`'${[process.execPath, PROGRAM, 'up', '1', '1', '--watch', ...place()].join("' '")}' &`);
       await terminal.see(/ready$/m);
       await expectReload(8);
-      type('fg');
-      type('what');
-      await terminal.see(/type "reset"/);
-      terminal.press('C-z');
-      await terminal.see(/Stopped/);
-      type('bg');
-      await expectReload(9);
+      for (const step of [9, 10]) {
+        type('fg');
+        type('what');
+        await terminal.see(/type "reset"/);
+        terminal.press('C-z');
+        await terminal.see(/Stopped/);
+        await expectReload(step, 'bg');
+      }
+      // The job writes into the folder until it exits.
+      type('kill $!; wait $!; echo "status $?"');
+      await terminal.see(/^status 0/m);
     } finally {
       terminal.close();
     }
