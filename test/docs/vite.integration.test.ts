@@ -8,6 +8,7 @@ import { unverifiedClaims } from '../../src/platform/access/tokens.js';
 import { troubleAt } from '../../src/tools/cli/ports.js';
 import { until } from '../tools/cli/hearsay-process.js';
 import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
+import { sendUpdate } from '../tools/page/sent-update.js';
 import { ExampleProject, portFor } from './example-project.js';
 import { blocks, read, ROOT } from './pages.js';
 
@@ -123,10 +124,9 @@ describe('the application of `hearsay new --app`', () => {
     await start('dev', 5173);
     await visit(5173);
     await logIn('Zoë; 東京');
-    await enter('New task', 'Milk');
-    await page.getByText('Star').click();
+    await sendUpdate(page, () => enter('New task', 'Milk'));
+    await sendUpdate(page, () => page.getByText('Star').click());
     await page.getByText('Starred').waitFor();
-    await allSent();
     await page.getByText('Log out').click();
     await logIn('ann');
     await page.getByText('Star', { exact: true }).waitFor();
@@ -151,9 +151,8 @@ describe('the application of `hearsay new --app`', () => {
     await page.evaluate('navigator.serviceWorker.ready');
     await logIn('ann');
     await page.getByLabel('Milk').waitFor();
-    await enter('New task', 'Bread');
+    await sendUpdate(page, () => enter('New task', 'Bread'));
     await page.getByLabel('Bread').waitFor();
-    await allSent();
     await stop();
     await page.reload();
 

@@ -9,6 +9,7 @@ import { nginxPath } from '../../integration/support/nginx.js';
 import { until } from '../cli/hearsay-process.js';
 import { BoardSite } from './board-site.js';
 import { ARGUMENTS, executablePath } from './browser.js';
+import { sendUpdate } from './sent-update.js';
 
 const TOKEN_SECONDS = 6;
 const board = 'Launch';
@@ -189,8 +190,9 @@ describe('the task board, from the packed package', () => {
   it('opens and takes edits offline, lists refusals, and erases its answers at logout', async () => {
     const url = await site.serve();
     const dan = await register('dan', url);
-    await submit(dan, 'New board', 'Trip');
-    for (const title of ['Book the train', 'Buy a map']) await submit(dan, 'New task', title);
+    await sendUpdate(dan, () => submit(dan, 'New board', 'Trip'));
+    for (const title of ['Book the train', 'Buy a map'])
+      await sendUpdate(dan, () => submit(dan, 'New task', title));
     await untilShown([dan], ['open, Book the train, dan, ♥ 0', 'open, Buy a map, dan, ♥ 0']);
     await dan.evaluate('navigator.serviceWorker.ready');
     await site.stop();

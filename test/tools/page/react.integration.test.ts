@@ -11,6 +11,7 @@ import { until } from '../../../lab/processes/until.js';
 import { createHooks } from '../../../src/react.js';
 import { PROJECT } from '../../tooling/project-copy.js';
 import { executablePath } from './browser.js';
+import { sendUpdate } from './sent-update.js';
 import { appOf, type AppProps, seen, useStatus } from './react-app.js';
 import type * as ReactTab from './react-tab-main.js';
 import { TabRig } from './tab-rig.js';
@@ -116,7 +117,7 @@ describe('the React hooks in Chromium', () => {
   it('opens one store, shows its updates, and closes it at the unmount', async () => {
     await render();
     await untilShown('ann: 0, connected, 0 pending');
-    await page.click('button');
+    await sendUpdate(page, () => page.click('button'));
     await untilShown('ann: 1, connected, 0 pending');
     expect(await page.evaluate(() => tab.seen.renders)).to.include('ann: 1, connected, 1 pending');
     expect(await rig.count(props.counter)).to.equal(1);
@@ -227,7 +228,7 @@ describe('the React hooks in Chromium', () => {
     );
     expect(awaited).to.include('NaN, which is not JSON');
     await page.getByText('NaN, which is not JSON').waitFor();
-    await page.click('button');
+    await sendUpdate(page, () => page.click('button'));
     await untilShown('ann: 1, connected, 0 pending');
   });
 
@@ -275,7 +276,7 @@ describe('the React hooks in Chromium', () => {
     const elsewhere = await rig.access(`other ${props.counter}`);
     await render({ access: elsewhere });
     await untilShown('ann: 0, connected, 0 pending');
-    await page.click('button');
+    await sendUpdate(page, () => page.click('button'));
     await untilShown('ann: 1, connected, 0 pending');
     await render(null);
     await page.evaluate((given) => tab.render(given, tab.Brittle), props);
