@@ -6,6 +6,7 @@ import type { Host } from './host.js';
 
 /** A FatalError passes every handler of service errors, as a real interruption does. */
 const STOPPED = new FatalError('stopped by the watchdog');
+const HEAP_FILLED = new FatalError('stopped by the watchdog at a full heap');
 
 let running: { readonly host: Host; readonly allowance: Allowance } | null = null;
 
@@ -16,6 +17,11 @@ export function spend(msAt: (machine: string) => number): void {
   const ms = msAt(host.name);
   host.block(Math.min(ms, allowance.ms));
   if (ms > allowance.ms) throw STOPPED;
+}
+
+/** Stops the calling service code, unless that code may use the whole heap. */
+export function fillHeap(): void {
+  if (running !== null && !running.allowance.mayFillHeap) throw HEAP_FILLED;
 }
 
 export class SimulatedWatchdog implements Watchdog {
@@ -32,6 +38,7 @@ export class SimulatedWatchdog implements Watchdog {
       return null;
     } catch (error) {
       if (error === STOPPED) return 'time';
+      if (error === HEAP_FILLED) return 'heap';
       throw error;
     }
   }

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { HearsayError } from '../../src/base/errors.js';
 import { z } from 'zod';
-import { spend } from '../../lab/sim/simulated-watchdog.js';
+import { fillHeap, spend } from '../../lab/sim/simulated-watchdog.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { STANDARD_LIMITS } from '../../src/base/service-limits.js';
 import type { BackupClient } from '../../src/client/api.js';
@@ -26,6 +26,11 @@ function work(db: Database, job: string) {
   });
   return null;
 }
+
+const fillsHeapAt = (name: string) => (_: string, replica: string) => {
+  if (replica === name) fillHeap();
+  return 0;
+};
 
 const args = z.object({ job: z.string() });
 const update = <Ordering extends 'causal' | 'forced'>(ordering: Ordering) => ({
@@ -194,6 +199,23 @@ describe('service code that overruns', () => {
           expect(await failed()).to.deep.equal([]);
         });
       }
+
+      it('executes it everywhere if it fills the heap of only one replica', async () => {
+        await start();
+        costOf = fillsHeapAt('rm-1');
+        expect(await send(ordering, 'job')).to.equal('done');
+        await expectEverywhere(['job 1']);
+        expect(world.said.join('\n')).to.contain('filled the memory of Node.js');
+      });
+
+      it('keeps it if only its replay fills the heap', async () => {
+        await start(1);
+        expect(await send(ordering, 'job')).to.equal('done');
+        costOf = fillsHeapAt('rm-1');
+        await restartAll();
+        await expectEverywhere(['job 1']);
+        expect(await ask('later')).to.match(/^TOO_LARGE: ask filled the memory/);
+      });
 
       it('fails it by a majority while a member is down, which agrees on its return', async () => {
         await start();

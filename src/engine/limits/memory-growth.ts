@@ -11,6 +11,8 @@ function residentBytes(): number | null {
   }
 }
 
+export const residentOrPeakBytes = (): number => residentBytes() ?? peakBytes();
+
 export class MemoryGrowth {
   /** A collection of older garbage must not hide the growth, so it counts from the lowest point. */
   #leastBytes = residentBytes() ?? Number.POSITIVE_INFINITY;

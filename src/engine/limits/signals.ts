@@ -9,8 +9,12 @@ export const [STATE, MS, KIBIBYTES, COUNTS_STORAGE, EXCESS, IS_PARKED] = [0, 1, 
 export const IS_INSPECTED = 6;
 /** The latest run that has called `offerStop`. */
 export const OFFERING_RUN = 7;
+/** Set if the run is stopped before it fills the heap. */
+export const GUARDS_HEAP = 8;
+/** The limits of the main thread's heap and of its young generation. */
+export const [HEAP_MEBIBYTES, YOUNG_MEBIBYTES] = [9, 10];
 /** The operation of a run that may be long, one character in each word. */
-export const [NAME_LENGTH, NAME] = [8, 9];
+export const [NAME_LENGTH, NAME] = [11, 12];
 export const NAME_LENGTH_MAX = 32;
 const WORDS = NAME + NAME_LENGTH_MAX;
 
@@ -30,7 +34,7 @@ export const RUN_STEP = 8;
 export const phaseOf = (state: number): number => state & (RUN_STEP - 1);
 export const runOf = (state: number): number => state & -RUN_STEP;
 
-export const [TIME, MEMORY] = [1, 2];
+export const [TIME, MEMORY, HEAP] = [1, 2, 3];
 
 export const signals = new Int32Array(new SharedArrayBuffer(4 * WORDS));
 

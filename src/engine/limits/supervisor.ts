@@ -33,7 +33,13 @@ export class Supervisor {
   readonly #recovery: Recovery | undefined;
   readonly #resetEngine: () => void;
   readonly #init: Supervision;
-  readonly #allowance = { operation: '', ms: 0, bytes: 0, countsStorage: false };
+  readonly #allowance = {
+    operation: '',
+    ms: 0,
+    bytes: 0,
+    countsStorage: false,
+    mayFillHeap: false,
+  };
 
   constructor(
     service: Pick<Service, 'limitsOf'>,
@@ -58,6 +64,11 @@ export class Supervisor {
     this.#allow(operation, ms ?? applyMs, applyBytes, factor, false);
   }
 
+  /** Extends the current allowance for an update that may have succeeded before. A crash loses nothing, but a failure would. */
+  allowWholeHeap(): void {
+    this.#allowance.mayFillHeap = true;
+  }
+
   #allow(
     operation: string,
     ms: number,
@@ -70,6 +81,7 @@ export class Supervisor {
     allowance.ms = ms * factor;
     allowance.bytes = Math.min(bytes, this.#init.watchdog?.spareBytes ?? bytes) * factor;
     allowance.countsStorage = countsStorage;
+    allowance.mayFillHeap = false;
   }
 
   /** Runs service code within the current allowance. Call it inside `run`. */
@@ -123,6 +135,7 @@ export class Supervisor {
     const { ms, bytes } = this.#allowance;
     if (overrun === 'time') return `ran longer than ${ms} ms`;
     if (overrun === 'memory') return `took more than ${describeBytes(bytes)} of memory`;
+    if (overrun === 'heap') return 'filled the memory of Node.js (--max-old-space-size)';
     return `ran out of memory or stack (${thrownText(overrun.cause)})`;
   }
 

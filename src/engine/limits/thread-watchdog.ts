@@ -11,6 +11,7 @@ import { isMainThread } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import type { Allowance, Excess, Watchdog } from '../../platform/ports/watchdog.js';
 import { inAsyncScope } from './async-scope.js';
+import { shareHeapSizes } from './heap-probe.js';
 import { keepThreadRunning } from './keep-thread.js';
 import { NOTICE_AFTER_MS, shareName } from './long-run-notice.js';
 import { ProcessState } from './process-state.js';
@@ -19,6 +20,7 @@ import {
   changePhase,
   COUNTS_STORAGE,
   EXCESS,
+  GUARDS_HEAP,
   IDLE,
   IS_INSPECTED,
   IS_PARKED,
@@ -31,6 +33,7 @@ import {
   signals,
   STATE,
   STOPPING,
+  TIME,
 } from './signals.js';
 
 const INT32_MAX = 2 ** 31 - 1;
@@ -50,6 +53,8 @@ class ThreadWatchdog implements Watchdog {
   /** The inspector would swallow an error. */
   #thrown: { readonly error: unknown } | null = null;
   #isArmed = false;
+  /** Until the first stop, code may use the whole heap, because a program within its limits may need all of it. */
+  #hasStopped = false;
   #run = 0;
 
   constructor() {
@@ -63,6 +68,7 @@ class ThreadWatchdog implements Watchdog {
       this.whyOff = `the inspector of Node.js cannot be used (${thrownText(error)})`;
       return;
     }
+    shareHeapSizes(signals);
     keepThreadRunning((failure) => {
       if (failure === this.whyOff) return;
       this.whyOff = failure;
@@ -108,20 +114,23 @@ class ThreadWatchdog implements Watchdog {
     this.#thrown = null;
     if (thrown !== null) throw thrown.error;
     if (hasEnded) return null;
+    this.#hasStopped = true;
     Atomics.notify(signals, STATE);
     before.restore();
-    if (signals[EXCESS] !== MEMORY) return 'time';
+    if (signals[EXCESS] === TIME) return 'time';
     // The next run would add its garbage to this garbage, and both together could exhaust the heap.
     this.#session.post('HeapProfiler.collectGarbage');
-    return 'memory';
+    return signals[EXCESS] === MEMORY ? 'memory' : 'heap';
   }
 
-  limit<Result>({ operation, ms, bytes, countsStorage }: Allowance, work: () => Result): Result {
+  limit<Result>(allowance: Allowance, work: () => Result): Result {
     if (!this.#isArmed) return work();
+    const { operation, ms, bytes, countsStorage, mayFillHeap } = allowance;
     if (ms > NOTICE_AFTER_MS) shareName(signals, operation);
     signals[MS] = Math.min(ms, INT32_MAX);
     signals[KIBIBYTES] = Math.min(bytes / 1024, INT32_MAX);
     signals[COUNTS_STORAGE] = countsStorage ? 1 : 0;
+    signals[GUARDS_HEAP] = this.#hasStopped && !mayFillHeap ? 1 : 0;
     const run = (this.#run + RUN_STEP) | 0;
     this.#run = run;
     Atomics.store(signals, STATE, run | RUNNING);

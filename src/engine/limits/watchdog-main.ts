@@ -3,6 +3,7 @@
 import { Session } from 'node:inspector';
 import { performance } from 'node:perf_hooks';
 import { parentPort, workerData } from 'node:worker_threads';
+import { HeapProbe } from './heap-probe.js';
 import { NOTICE_AFTER_MS, writeNotice } from './long-run-notice.js';
 import { MemoryGrowth } from './memory-growth.js';
 import { PauseProbe } from './pause-probe.js';
@@ -11,6 +12,8 @@ import {
   COUNTS_STORAGE,
   DUE,
   EXCESS,
+  GUARDS_HEAP,
+  HEAP,
   IDLE,
   IN_STORAGE,
   IS_INSPECTED,
@@ -43,16 +46,19 @@ const sleep = (): void => void Atomics.wait(signals, IS_PARKED, 0, SAMPLE_MS);
 /** Follows one run of limited work to its end. */
 async function follow(run: number): Promise<void> {
   const probe = read(IS_INSPECTED) === 1 ? new PauseProbe() : null;
+  const heap = read(GUARDS_HEAP) === 1 ? new HeapProbe(signals) : null;
   let usedMs = 0;
   let isNoticed = false;
   let growth = new MemoryGrowth();
   for (;;) {
     const beganMs = performance.now();
-    sleep();
+    // Most runs end within the first sample, and need no question about the heap.
+    if (usedMs > 0 && heap?.isNeeded()) await heap.watch(SAMPLE_MS);
+    else sleep();
     const sampleMs = Math.min(performance.now() - beganMs, SAMPLE_MAX_MS);
     const thread = probe === null ? 'running' : await probe.sample();
     const state = read(STATE);
-    if (runOf(state) !== run || phaseOf(state) === IDLE) return probe?.close();
+    if (runOf(state) !== run || phaseOf(state) === IDLE) break;
     if (thread === 'paused') {
       // A debugger uses time and memory of its own, so the allowance begins again after each pause.
       usedMs = 0;
@@ -62,12 +68,15 @@ async function follow(run: number): Promise<void> {
     if (phaseOf(state) !== IN_STORAGE || read(COUNTS_STORAGE) === 1) usedMs += sampleMs;
     if (thread === 'unknown') continue;
     if (growth.sampleBytes() > read(KIBIBYTES) * 1024) stop(run, MEMORY);
+    else if (heap?.isFilled) stop(run, HEAP);
     else if (usedMs >= read(MS)) stop(run, TIME);
     else if (usedMs >= NOTICE_AFTER_MS && !isNoticed) {
       isNoticed = true;
       writeNotice(signals);
     }
   }
+  probe?.close();
+  heap?.close();
 }
 
 function stop(run: number, excess: number): void {

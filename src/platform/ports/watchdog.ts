@@ -9,13 +9,15 @@ export interface Allowance {
   readonly bytes: number;
   /** Whether waiting for pages from the disk or from PostgreSQL counts as time. */
   readonly countsStorage: boolean;
+  /** Whether the work continues when the heap is nearly full, which may end the process. */
+  readonly mayFillHeap?: boolean;
 }
 
 /** The part of an allowance that was exceeded. */
-export type Excess = 'time' | 'memory';
+export type Excess = 'time' | 'memory' | 'heap';
 
 export interface Watchdog {
-  /** The most memory that service code can take without ending the process. */
+  /** The most memory that service code may take: half of the heap. */
   readonly spareBytes: number;
   /** Why code cannot be stopped at present. Null or absent while the limits hold. */
   readonly whyOff?: string | null;

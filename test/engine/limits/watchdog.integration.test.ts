@@ -142,6 +142,59 @@ describe('the watchdog of a process', () => {
     expect(stdout).to.equal('time memory\n');
   });
 
+  describe('with a heap of 500 MiB', () => {
+    const TOOLS = `
+      const take = (mebibytes, length = 512) => {
+        const all = [];
+        while (8 * length * all.length < mebibytes * 2 ** 20) all.push(new Array(length).fill(1));
+        return all;
+      };
+      const guarded = (work, mayFillHeap) => String(threadWatchdog().supervise(() => threadWatchdog().limit(
+        { operation: 'test', ms: 60_000, bytes: 2 ** 40, mayFillHeap }, work)));`;
+    /** Runs `script` after a first stop. */
+    const outputOf = async (script: string, options = '') =>
+      (
+        await start(`${TOOLS} limited(spin); ${script}`, `--max-old-space-size=500 ${options}`)
+          .ended
+      ).stdout;
+
+    for (const [filling, script, options] of [
+      ['garbage', 'guarded(() => take(250))', ''],
+      ['other data', 'globalThis.kept = take(250)', ''],
+      ['a large young generation', '', '--max-semi-space-size=64'],
+    ]) {
+      it(`stops greedy code in a heap with ${filling}`, async () => {
+        const greedy = 'console.log(guarded(() => take(Infinity)));';
+        expect(await outputOf(`${script}; ${greedy}`, options)).to.equal('heap\n');
+      });
+    }
+
+    it('stops greedy code whose objects leave a quarter of each page empty', async () => {
+      expect(await outputOf('console.log(guarded(() => take(Infinity, 8192)));')).to.equal(
+        'heap\n',
+      );
+    });
+
+    it('does not stop code because of garbage', async () => {
+      const script = `
+        globalThis.kept = take(260);
+        console.log(guarded(() => { for (let count = 0; count < 20; count++) take(40); }));`;
+      expect(await outputOf(script, '--max-semi-space-size=1')).to.equal('null\n');
+    });
+
+    it('leaves the whole heap to a program whose code was never stopped', async () => {
+      const script = `${TOOLS} console.log(guarded(() => { globalThis.kept = take(390); spin(300); }));`;
+      expect((await start(script, '--max-old-space-size=500').ended).stdout).to.equal('null\n');
+    });
+
+    it('lets a replay fill the heap, and does not blame later code', async () => {
+      const script = `console.log(
+        guarded(() => { globalThis.kept = take(390); spin(300); }, true),
+        guarded(() => { take(1); spin(300); }));`;
+      expect(await outputOf(script)).to.equal('null null\n');
+    });
+  });
+
   it('reports a thread that cannot start, runs work meanwhile, and starts it later', async () => {
     const { stdout } = await start(`
       console.log('begun');

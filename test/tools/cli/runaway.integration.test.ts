@@ -141,6 +141,7 @@ describe('runaway service code under hearsay serve', () => {
     expect(error).to.match(/^REFUSED: add failed: it exceeded the limit/);
     await expectService();
     await until('equal states with one failed update', async () => {
+      for (const { process } of machines) expect(process.stderr).not.to.contain('FATAL ERROR');
       const { members } = await bob.status({ hash: true });
       const states = new Set(members.map((each) => `${each.failedUpdates} ${each.stateHash}`));
       return (states.size === 1 && /^1 [0-9a-f]+$/.test([...states].join())) || null;

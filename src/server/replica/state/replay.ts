@@ -126,6 +126,7 @@ export class Replay {
     // The update may have run under a higher limit than the service has today.
     const applyMs = Math.max(service.limitsOf(body.operation).applyMs, LIMITS.applyMs);
     supervisor.allowUpdate(body.operation, REPLAY_MARGIN, applyMs);
+    supervisor.allowWholeHeap();
     const objection = this.#engine.bodies.objectionTo(body, isForced ? 'forced' : 'causal', false);
     if (objection !== null) throw unexecutable(body, objection);
     if (isForced) return this.#executeForced(update);

@@ -169,6 +169,7 @@ export class WorkQueue {
     const applyMs = this.#init.peers.applyMsOf(body.operation);
     const allowedMs = this.#isReplaying ? this.#replayMsOf(body.operation, applyMs) : applyMs;
     supervisor.allowUpdate(body.operation, this.#factors.get(work) ?? this.#margin, allowedMs);
+    if (this.#isReplaying || standing === 'ends') supervisor.allowWholeHeap();
     const result = work.kind === 'apply' ? service.apply(body) : service.execute(body);
     const tookMs = scheduler.monotonicMs() - beganMs;
     service.onWritten(tookMs);
