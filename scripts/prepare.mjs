@@ -2,11 +2,12 @@
  * Installs missing packages and rebuilds an outdated build. How much depends on the caller:
  *
  * - launch.mjs needs only the product: its dependencies, the bundler, and the bundles.
- * - npm's `prepare` (pack, link, install from Git or a folder) needs type declarations too, so it builds everything.
+ * - npm's `prepare` (pack, link, install from Git or a folder) adds TypeScript and the type declarations.
  * - npm's `prebuild` adds the development tools that a launch left out.
+ * - Tests and lint need those tools and the whole build.
  *
- * Concurrent runs take turns; .launch-lock holds the process id of the active one. All output goes to stderr and
- * nothing reads stdin, because stdout and stdin belong to the command that follows.
+ * Concurrent runs take turns; .launch-lock holds the process id of the active one. Nothing uses stdout or
+ * stdin, because both belong to the command that follows.
  */
 
 import { spawn, spawnSync } from 'node:child_process';
@@ -14,6 +15,7 @@ import {
   copyFileSync,
   existsSync,
   mkdirSync,
+  openSync,
   readdirSync,
   readFileSync,
   realpathSync,
@@ -23,6 +25,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { WriteStream } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 
 const isWindows = process.platform === 'win32';
@@ -33,11 +36,46 @@ const LOCK_POLL_MS = 200;
 const DOT_MS = 1800;
 /** The development dependencies without which the product cannot be bundled. */
 const BUNDLING_PACKAGES = ['preact', '@sqlite.org/sqlite-wasm'];
+/** The packages that the type declarations need. A project that links to this folder also loads the peers from here. */
+const TYPING_PACKAGES = [
+  'typescript',
+  '@types/node',
+  '@types/react',
+  '@types/sql.js',
+  'kysely',
+  'react',
+];
 const SOURCE_FILE = /\.(tsx?|mjs|css|html)$/;
+/** The parts that build.mjs makes, with the folders that each depends on. */
+const PARTS = {
+  product: { title: 'the product', stamp: 'dist/.built', folders: ['src', 'lab', 'db', 'scripts'] },
+  types: {
+    title: 'the type declarations',
+    stamp: 'dist/.built-types',
+    folders: ['src', 'scripts'],
+  },
+  modules: {
+    title: 'the tests',
+    stamp: 'dist/.built-modules',
+    folders: ['src', 'lab', 'db', 'scripts', 'test', 'bench', 'examples'],
+  },
+};
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const lock = join(root, '.launch-lock');
-const say = (message) => process.stderr.write(`hearsay: ${message}\n`);
+const progress = openProgress();
+const say = (message) => progress.write(`hearsay: ${message}\n`);
+
+/** Returns the stream for progress. `npm link` and `npm install` hide a script's output, so that is the terminal then. */
+function openProgress() {
+  const { npm_lifecycle_event: event, npm_config_loglevel: level } = process.env;
+  if (event !== 'prepare' || level === 'silent' || process.stderr.isTTY) return process.stderr;
+  try {
+    return new WriteStream(openSync(isWindows ? '\\\\.\\CONOUT$' : '/dev/tty', 'r+'));
+  } catch {
+    return process.stderr;
+  }
+}
 
 class PrepareError extends Error {}
 
@@ -51,10 +89,11 @@ function needsInstall() {
   return writtenMs('package-lock.json') > writtenMs('node_modules/.package-lock.json');
 }
 
-const hasTools = () => existsSync(join(root, 'node_modules/typescript'));
+const isInstalled = (name) => existsSync(join(root, 'node_modules', name));
+const hasTools = () => isInstalled('mocha');
 
-/** Whether only the product's packages are installed, as a launch leaves them. */
-const lacksTools = () => existsSync(join(root, 'node_modules/.package-lock.json')) && !hasTools();
+/** Whether an installation left this package out, as a launch does. */
+const isLeftOut = (name) => isInstalled('.package-lock.json') && !isInstalled(name);
 
 /** Whether node_modules is on another file system, such as the volume of a container. */
 function isModulesMounted() {
@@ -62,14 +101,14 @@ function isModulesMounted() {
   return modules !== undefined && modules.dev !== statSync(root).dev;
 }
 
-/** Whether a source is newer than `stamp`, a file that build.mjs writes. */
-function needsBuild(stamp) {
-  const builtMs = writtenMs(stamp);
+/** Whether a source is newer than the last build of this part. */
+function needsBuild(part) {
+  const builtMs = writtenMs(PARTS[part].stamp);
   const isNewer = (path) => writtenMs(path) > builtMs;
   if (writtenMs('dist/src/program/main.js') === 0) return true;
-  if (['package-lock.json', 'tsconfig.json'].some(isNewer)) return true;
+  if (['package-lock.json', 'tsconfig.json', 'tsconfig.types.json'].some(isNewer)) return true;
   // The time of a folder changes when a file in it is removed.
-  return ['src', 'lab', 'db', 'scripts']
+  return PARTS[part].folders
     .filter((folder) => existsSync(join(root, folder)))
     .some(
       (folder) =>
@@ -106,7 +145,7 @@ async function run(program, words, { cwd = root, shell = false, hint = '' } = {}
   let dots = 0;
   const ticking = setInterval(() => {
     dots++;
-    process.stderr.write('.');
+    progress.write('.');
   }, DOT_MS);
   const { error, status, signal } = await new Promise((resolve) => {
     const child = spawn(program, words, {
@@ -120,7 +159,7 @@ async function run(program, words, { cwd = root, shell = false, hint = '' } = {}
     child.once('close', (status, signal) => resolve({ status, signal }));
   });
   clearInterval(ticking);
-  if (dots > 0) process.stderr.write('\n');
+  if (dots > 0) progress.write('\n');
   if (status === 0) return;
   const what = `\`${[program === process.execPath ? 'node' : program, ...words].join(' ')}\``;
   throw new PrepareError(`${what} failed (${error?.message ?? signal ?? status})${hint}`);
@@ -210,36 +249,57 @@ async function npm(command, cwd) {
   });
 }
 
+const remove = (path) => rmSync(path, { recursive: true, force: true });
+
+function installProduct() {
+  return installSome(BUNDLING_PACKAGES, {}, (from, to) => {
+    remove(to);
+    renameSync(from, to);
+  });
+}
+
+const installTyping = () => installSome(TYPING_PACKAGES, { dependencies: {} }, moveMissing);
+
+/** Moves the packages that `to` lacks. The others stay in place, because a running cluster may use them. */
+function moveMissing(from, to) {
+  for (const name of readdirSync(from)) {
+    if (!existsSync(join(to, name))) renameSync(join(from, name), join(to, name));
+    else if (/^(@|\.bin$)/.test(name)) moveMissing(join(from, name), join(to, name));
+  }
+}
+
 /**
- * Installs the product's packages at their locked versions. npm omits either all development dependencies or
- * none, so it runs in a scratch folder with a shorter package.json.
+ * Installs the named development dependencies at their locked versions. npm omits either all of them or none, so it
+ * runs in a scratch folder with a shorter package.json. `move` brings the result into the project.
  */
-async function installProduct() {
+async function installSome(names, manifestChanges, move) {
   const scratch = join(root, '.launch-install');
-  const remove = (path) => rmSync(path, { recursive: true, force: true });
   const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const devDependencies = Object.fromEntries(
-    BUNDLING_PACKAGES.map((name) => [name, manifest.devDependencies[name]]),
+    names.map((name) => [name, manifest.devDependencies[name]]),
   );
   remove(scratch);
   mkdirSync(scratch);
   try {
     // npm would install a locked peer dependency, although it is optional.
-    const shorter = { ...manifest, devDependencies, peerDependencies: {} };
+    const shorter = { ...manifest, devDependencies, peerDependencies: {}, ...manifestChanges };
     writeFileSync(join(scratch, 'package.json'), JSON.stringify(shorter));
     for (const name of ['package-lock.json', '.npmrc']) {
       if (existsSync(join(root, name))) copyFileSync(join(root, name), join(scratch, name));
     }
     await npm('ci', scratch);
-    remove(join(root, 'node_modules'));
-    renameSync(join(scratch, 'node_modules'), join(root, 'node_modules'));
+    move(join(scratch, 'node_modules'), join(root, 'node_modules'));
   } finally {
     remove(scratch);
   }
 }
 
-async function build(...flags) {
-  say('building');
+/** npm clones a Git dependency into its cache, and keeps only the files of the package. */
+const isTemporaryClone = /[\\/]_cacache[\\/]tmp[\\/]/.test(root);
+
+async function build(parts) {
+  say(`building ${parts.map((part) => PARTS[part].title).join(', ')}`);
+  const flags = [...parts, ...(isTemporaryClone ? ['temporary'] : [])].map((name) => `--${name}`);
   await run(process.execPath, ['scripts/build.mjs', ...flags]);
   if (!existsSync(join(root, 'dist/src/program/main.js'))) {
     throw new PrepareError('the build has made no dist/src/program/main.js');
@@ -260,26 +320,29 @@ function isOwnInstall() {
 /** Returns the steps that the caller of this script needs, in order. */
 function stepsForCaller() {
   if (!isCheckout) return [];
-  const installAll = () => npm('ci', root);
-  if (basename(process.argv[1]) === 'launch.mjs') {
-    return [
-      // A contributor keeps the tools that are already installed. A mounted node_modules cannot be replaced.
-      {
-        isNeeded: needsInstall,
-        run: () => (hasTools() || isModulesMounted() ? installAll() : installProduct()),
-      },
-      { isNeeded: () => needsBuild('dist/.built'), run: () => build('--product') },
-    ];
-  }
+  const install = {
+    isNeeded: needsInstall,
+    // A contributor keeps the tools that are already installed. A mounted node_modules cannot be replaced.
+    run: () => (hasTools() || isModulesMounted() ? npm('ci', root) : installProduct()),
+  };
+  const renew = (...parts) => ({
+    isNeeded: () => parts.some(needsBuild),
+    run: () => build(parts.filter(needsBuild)),
+  });
+  if (basename(process.argv[1]) === 'launch.mjs') return [install, renew('product')];
   if (isOwnInstall()) return [];
   // Unlike `npm ci`, `npm install` leaves the packages of a running cluster in place.
-  const addTools = { isNeeded: lacksTools, run: () => npm('install', root) };
-  if (process.env.npm_lifecycle_event === 'prebuild') return [addTools];
-  return [
-    { isNeeded: needsInstall, run: installAll },
-    addTools,
-    { isNeeded: () => needsBuild('dist/.built-all'), run: build },
-  ];
+  const addTools = { isNeeded: () => !hasTools(), run: () => npm('install', root) };
+  switch (process.env.npm_lifecycle_event) {
+    case 'prebuild':
+      return [addTools];
+    case 'prepare': {
+      const addTyping = { isNeeded: () => TYPING_PACKAGES.some(isLeftOut), run: installTyping };
+      return [install, addTyping, renew('product', 'types')];
+    }
+    default:
+      return [addTools, renew('product', 'types', 'modules')];
+  }
 }
 
 if (ignoresHangup) process.on('SIGHUP', () => {});
@@ -293,6 +356,6 @@ try {
   }
 } catch (error) {
   if (!(error instanceof PrepareError)) throw error;
-  say(error.message);
+  console.error(`hearsay: ${error.message}`);
   process.exitCode = 1;
 }

@@ -50,10 +50,10 @@ const KINDS = ['client', 'replica', 'frontend'];
 const compiledOf = (command) => KINDS.map((kind) => `${command}.${kind}.${process.version}`);
 
 /** Bundles the command into `folder`. Gives the names of its files, and of all that went into them. */
-export async function bundleCommand(root, folder) {
+export async function bundleCommand(root, folder, { sourcemap }) {
   const common = {
     ...{ outdir: folder, absWorkingDir: root, bundle: true, platform: 'node', target: 'node20' },
-    ...{ sourcemap: true, logLevel: 'warning', metafile: true },
+    ...{ sourcemap, logLevel: 'warning', metafile: true },
   };
   const bundled = await build({
     ...common,

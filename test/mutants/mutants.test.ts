@@ -17,7 +17,7 @@ const compiled = (file: string): string =>
 
 /** The files that a compiled file imports. */
 const importsOf = (file: string): readonly string[] =>
-  [...read(`dist/${file.replace(/\.ts$/, '.js')}`).matchAll(/ from '(\.[^']+)'/g)].map(
+  [...read(`dist/${file.replace(/\.ts$/, '.js')}`).matchAll(/ from "(\.[^"]+)"/g)].map(
     ([, path = '']) => new URL(path, compiled(file)).href,
   );
 

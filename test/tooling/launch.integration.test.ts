@@ -3,7 +3,15 @@
  * that installs by linking. launch.ps1 runs where PowerShell is installed, and is parsed everywhere.
  */
 
-import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync, utimesSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
@@ -32,7 +40,7 @@ sleep 0.5
 rm -rf node_modules
 mkdir node_modules
 ln -s "$REAL_MODULES"/* node_modules/
-grep -q '"typescript"' package.json || rm node_modules/typescript
+for tool in typescript mocha; do grep -q "\\"$tool\\"" package.json || rm node_modules/$tool; done
 touch node_modules/.package-lock.json
 `;
 
@@ -45,10 +53,11 @@ function freshProject(): ProjectCopy {
       'scripts/launch.mjs',
       'scripts/prepare.mjs',
       'scripts/build.mjs',
+      'scripts/bundles.mjs',
       'scripts/program.mjs',
     ],
     'src/tools/cli/quick-main.ts',
-    ...['tsconfig.json', 'package.json', 'package-lock.json'],
+    ...['tsconfig.json', 'tsconfig.types.json', 'package.json', 'package-lock.json'],
   ]);
   project.write('src/main.ts', STAND_IN);
   project.write('db/data.csv', 'a\n');
@@ -59,6 +68,8 @@ function freshProject(): ProjectCopy {
 
 const environmentOf = (project: ProjectCopy): Record<string, string> => ({
   PATH: `${project.path('fake-bin')}${delimiter}${process.env.PATH ?? ''}`,
+  // Another user may be unable to read the runner's preloaded script.
+  NODE_OPTIONS: '',
   LOGS: project.folder,
   REAL_MODULES: join(PROJECT, 'node_modules'),
 });
@@ -95,7 +106,7 @@ describe('launch.sh', () => {
     expect(second.stderr).to.equal('');
   });
 
-  it('installs and builds only the product, and leaves the rest to the first npm script', async () => {
+  it('installs and builds only the product, adds types for a link, and adds the rest for tests', async () => {
     const toolsOf = (manifest: string): string[] => {
       const text = readFileSync(project.path(manifest), 'utf8');
       return Object.keys((JSON.parse(text) as { devDependencies: object }).devDependencies);
@@ -104,14 +115,20 @@ describe('launch.sh', () => {
       project.run(process.execPath, ['scripts/prepare.mjs'], {
         env: { ...environment(), npm_lifecycle_event: name, npm_command: 'run' },
       });
-    const hasTypes = (): boolean => existsSync(project.path('dist/src/main.d.ts'));
+    const hasTypes = (): boolean => existsSync(project.path('dist/src/typed.d.ts'));
+    const hasModules = (): boolean => existsSync(project.path('dist/src/typed.js'));
+    project.write('src/typed.ts', 'export const answer = 42;');
     await launch([]);
     expect(toolsOf('npm-ci.json')).to.deep.equal(['preact', '@sqlite.org/sqlite-wasm']);
-    await npmScript('prebuild');
-    expect(toolsOf('npm-install.json')).to.include('mocha');
     expect(hasTypes()).to.equal(false);
+    const bundledMs = (): number => statSync(project.path('dist/.built')).mtimeMs;
+    const launchedMs = bundledMs();
     await npmScript('prepare');
-    expect(hasTypes()).to.equal(true);
+    expect(toolsOf('npm-ci.json')).to.include('typescript').and.not.to.include('mocha');
+    expect([hasTypes(), hasModules()]).to.deep.equal([true, false]);
+    await npmScript('test');
+    expect(toolsOf('npm-install.json')).to.include('mocha');
+    expect([hasModules(), bundledMs()]).to.deep.equal([true, launchedMs]);
 
     const ahead = new Date(Date.now() + 1000);
     utimesSync(project.path('package-lock.json'), ahead, ahead);

@@ -185,6 +185,7 @@ export const FAULTS: readonly Fault[] = [
   globalFault('core', 'client/session', 'setTimeout(used, 1)'),
   oxlint("'Date'", 'base/hidden', using('globalThis.Date.now()')),
   oxlint('localeCompare', 'services/locale', using("'a'.localeCompare('b')")),
+  oxlint('TS2322', 'platform/wrong-type', 'export const used: string = 1;\n'),
   oxlint('no-console', 'platform/console', using("console.log('a')")),
   oxlint('no-process-env', 'platform/environment', using('process.env.HOME')),
   oxlint(

@@ -222,7 +222,7 @@ async function listPacked(): Promise<readonly PackedFile[]> {
 }
 
 describe('the files of the package', () => {
-  it('have all that its pages link to, and no test, source or map', async () => {
+  it('have all that its pages link to, and no test, source, map or code cache', async () => {
     const paths = (await packed()).map(({ path }) => path);
     const links = paths
       .filter((path) => path.endsWith('.md'))
@@ -238,7 +238,7 @@ describe('the files of the package', () => {
       paths.some((path) => `${path}/`.startsWith(posix.join(link, '/')));
     expect(links.filter((link) => !isThere(link))).to.deep.equal([]);
     expect(
-      paths.filter((path) => /^(src|test|lab|dist\/(test|lab))\/|\.map$/.test(path)),
+      paths.filter((path) => /^(src|test|lab|dist\/(test|lab))\/|\.map$|\.cjs\./.test(path)),
     ).to.deep.equal([]);
   });
 });
