@@ -44,3 +44,6 @@ const dataHome = mkdtempSync(join(tmpdir(), 'hearsay-home-'));
 process.on('exit', () => rmSync(dataHome, { recursive: true, force: true }));
 process.env[{ darwin: 'HOME', win32: 'LOCALAPPDATA' }[process.platform] ?? 'XDG_DATA_HOME'] =
   dataHome;
+
+/** Lets the test files of a process close what they share, such as a browser. */
+export const mochaGlobalTeardown = () => process.emit('testsEnded');

@@ -1,196 +1,135 @@
-/**
- * Runs the compiled tests in several Mocha processes: `test.mjs [SUITE] [mocha options]`. The last line is
- * `N passed, N failed`. The exit status is 0 only if a test passed and none failed. dist/test-results/SUITE
- * receives that line (summary.txt) and the seconds of each test file (times.txt).
- *
- * TEST_JOBS sets the number of processes. With TEST_SKIPS=fail, a skipped test counts as a failure.
- */
+/** Runs the compiled tests in several processes. The exit status is 0 only if a test passed and none failed. */
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { runJob } from './testing/job.mjs';
+import { LEVELS, listTests } from './testing/levels.mjs';
+import { testsOfSource, testsWithin } from './testing/paths.mjs';
+import { Progress } from './testing/progress.mjs';
+import { digestOfInputs, storedResult, storeResult } from './testing/results.mjs';
+import { jobsOf, recordTimes } from './testing/schedule.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
-const tests = join(root, 'dist/test');
+const HELP = `Usage: npm test -- [PATH…] [OPTIONS]
 
-const QUICK_LIST = 'test/quick-suite.txt';
-const ERROR_LENGTH = 3000;
-/** Only a hanging test may reach this, even on a busy machine. */
-const UNIT_TIMEOUT_MS = 60_000;
-/** Mocha exits by itself after its tests, unless a test has left a timer or a socket open. */
-const LINGER_MS = 10_000;
-/** Most integration tests start several processes of their own. */
-const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
+  PATH            a file or folder of tests, or of the sources that they test
+  --level A,B     any of ${LEVELS.join(', ')} (default: quick; for sources also ci; for a folder of tests also full)
+  --failed        only the files that failed when they last ran
+  --grep PATTERN  only the tests whose title matches
+  --bail          stop at the first failure
+  --resume        skip the files that have passed with the same sources
+  --record        write the files' times to test/times.txt
 
-/** These jobs take longest. They start first, so that no core is idle for long at the end. */
-const LONG_JOBS = [
-  'deploy/',
-  'sim/seeds.',
-  'world/',
-  'chaos/run.',
-  'soak/round.',
-  'compat/',
-  'engine/',
-  'integration/',
-  'tooling/',
-  'tools/page/',
-  'bench/',
-  'docs/',
-  'tools/service-file/',
-  'tools/cli/watch.',
-  'tools/cli/',
-];
+TEST_JOBS sets the number of processes. With TEST_SKIPS=fail, a skipped test counts as a failure.`;
+
 /** These tests skip without the right to create namespaces, which no installed program can give. */
 const NEEDS_PRIVILEGES = /^(integration\/namespaces|platform\/journal\/journal-process)\./;
 
-const nameOf = (path) => relative(tests, path).replaceAll('\\', '/');
-const isIntegration = (file) => file.endsWith('.integration.test.js');
-
-const files = (existsSync(tests) ? readdirSync(tests, { recursive: true }) : [])
-  .filter((file) => file.endsWith('.test.js'))
-  .map((file) => nameOf(join(tests, file)))
-  .toSorted();
-
-const quickRules = readFileSync(join(root, QUICK_LIST), 'utf8')
-  .split('\n')
-  .map((line) => line.trim())
-  .filter((line) => line !== '' && !line.startsWith('#'))
-  .map((line) => ({ isQuick: line.startsWith('+'), prefix: line.replace(/^[+-] /, '') }));
-
-const isQuick = (file) =>
-  quickRules.findLast(({ prefix }) => file.startsWith(prefix))?.isQuick ?? !isIntegration(file);
-
-const SUITES = {
-  all: () => true,
-  quick: isQuick,
-  rest: (file) => !isQuick(file),
-  unit: (file) => !isIntegration(file),
-  integration: isIntegration,
-  properties: (file) =>
-    /^import .*(fast-check|database-contract)/m.test(readFileSync(join(tests, file), 'utf8')),
-};
-
-/**
- * Divides test files into jobs, one for each Mocha process. The quick unit tests of a folder share a job,
- * because loading their modules takes longer than running them.
- */
-function jobsOf(chosen) {
-  const jobs = new Map();
-  for (const file of chosen) {
-    const isUnit = !isIntegration(file);
-    const name = isUnit && isQuick(file) ? `${dirname(file)}/` : file;
-    if (!jobs.has(name)) jobs.set(name, { name, isUnit, files: [] });
-    jobs.get(name).files.push(file);
-  }
-  const rankOf = ({ name }) => [...LONG_JOBS, ''].findIndex((prefix) => name.startsWith(prefix));
-  return [...jobs.values()].toSorted(
-    (a, b) => rankOf(a) - rankOf(b) || b.files.length - a.files.length,
-  );
+function exit(status, message) {
+  (status === 0 ? console.log : console.error)(message);
+  process.exit(status);
 }
 
-/** Runs one job, prints its output in one piece, and returns its report. */
-async function runJob(job, mochaOptions, results) {
-  const reportFile = join(results, `${job.name.replaceAll('/', '-')}.json`);
-  const words = [
-    join(root, 'node_modules/mocha/bin/mocha.js'),
-    // Files come first, because some options take all words that follow.
-    ...job.files.map((file) => join(tests, file)),
-    ...['--reporter', './scripts/mocha-reporter.mjs', '--reporter-option', `report=${reportFile}`],
-    ...(job.isUnit ? ['--timeout', String(UNIT_TIMEOUT_MS)] : []),
-    ...(process.env.CI ? ['--forbid-only'] : []),
-    ...mochaOptions,
-  ];
-  const mocha = spawn(process.execPath, words, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] });
-  const output = [];
-  for (const stream of [mocha.stdout, mocha.stderr])
-    stream.on('data', (bytes) => output.push(bytes));
-  const watch = setInterval(() => {
-    if (!existsSync(reportFile)) return;
-    clearInterval(watch);
-    setTimeout(() => mocha.kill('SIGKILL'), LINGER_MS).unref();
-  }, 1000).unref();
-  const [status, signal] = await once(mocha, 'close');
-  const report = readReport(job, reportFile, signal ?? `status ${status}`);
-  // With --grep, most jobs run no test.
-  const ranTests = report.passed + report.failed.length + report.skipped.length > 0;
-  if (ranTests) process.stdout.write(`=== ${job.name} ===${Buffer.concat(output).toString()}`);
-  return report;
-}
-
-/** Reads the report of a job. A process that crashed or did not exit counts as one failure. */
-function readReport(job, reportFile, end) {
-  const failure = (title) => ({ file: join(tests, job.name), title });
-  if (!existsSync(reportFile)) {
-    return {
-      passed: 0,
-      failed: [failure(`Mocha ended without a report (${end})`)],
-      skipped: [],
-      msByFile: {},
-    };
-  }
-  const report = JSON.parse(readFileSync(reportFile, 'utf8'));
-  if (end === 'status 0' || report.failed.length > 0) return report;
-  const reason =
-    end === 'SIGKILL'
-      ? 'the tests left something that kept their process from ending'
-      : `Mocha ended with ${end}`;
-  return { ...report, failed: [failure(reason)] };
-}
-
-async function runAll(jobs, workers, run) {
-  const queue = [...jobs];
-  const reports = [];
-  const work = async () => {
-    while (queue.length > 0) reports.push(await run(queue.shift()));
+function readArguments() {
+  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
+  const options = {
+    level: text,
+    grep: text,
+    failed: flag,
+    bail: flag,
+    resume: flag,
+    record: flag,
+    help: flag,
   };
-  await Promise.all(Array.from({ length: workers }, work));
-  return reports;
+  try {
+    return parseArgs({ options, allowPositionals: true });
+  } catch (error) {
+    return exit(2, `${error.message}\n\n${HELP}`);
+  }
 }
 
-function timesOf(reports) {
-  return reports
-    .flatMap(({ msByFile }) => Object.entries(msByFile))
-    .toSorted(([, a], [, b]) => b - a)
-    .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(7)}  ${nameOf(file)}\n`)
-    .join('');
+/** Returns the tests of the levels in `--level`, or else of the usual levels. */
+function ofLevels(tests, usual) {
+  const levels = flags.level?.split(',') ?? usual;
+  if (!levels.every((level) => LEVELS.includes(level)))
+    exit(2, `--level takes any of ${LEVELS.join(', ')}, not "${flags.level}"`);
+  return tests.filter(({ level }) => level === null || levels.includes(level));
 }
 
+function testsOfPath(tests, word) {
+  const path = resolve(word);
+  if (!existsSync(path)) exit(2, `${word} does not exist: give a path from the project's folder`);
+  const within = testsWithin(tests, path);
+  const found =
+    within.length > 0
+      ? ofLevels(within, path.endsWith('.test.ts') ? LEVELS : ['quick', 'ci', 'full'])
+      : ofLevels(testsOfSource(tests, path), ['quick', 'ci']);
+  if (found.length === 0)
+    exit(2, `${word} has no tests at this level: add --level full, or name a folder of test/`);
+  return found;
+}
+
+function choose(tests) {
+  const named = new Set(paths.flatMap((word) => testsOfPath(tests, word)));
+  const chosen =
+    paths.length > 0
+      ? tests.filter((test) => named.has(test))
+      : ofLevels(tests, flags.failed ? LEVELS : ['quick']);
+  if (!flags.failed) return chosen;
+  const failed = chosen.filter(({ id }) => storedResult(id)?.failed.length > 0);
+  return failed.length > 0 ? failed : exit(0, 'No test file has failed.');
+}
+
+function withSkipsJudged(result) {
+  if (process.env.TEST_SKIPS !== 'fail' || NEEDS_PRIVILEGES.test(result.id)) return result;
+  const error = 'skipped: install the program that it needs';
+  const skips = result.skipped.map((title) => ({ title, error }));
+  return { ...result, failed: [...result.failed, ...skips], skipped: [] };
+}
+
+const isComplete = ({ failed, skipped }) => failed.length + skipped.length === 0;
+
+function onResult(reported, output) {
+  const result = { ...withSkipsJudged(reported), inputs };
+  results.set(result.id, result);
+  // A part of a file's tests cannot show that the file passes.
+  if (flags.grep === undefined || result.failed.length > 0) storeResult(result);
+  progress.showFailures(result, output);
+  if (flags.bail && result.failed.length > 0) bail.abort();
+}
+
+async function work(jobs) {
+  const options = { grep: flags.grep, bail: flags.bail };
+  while (jobs.length > 0 && !bail.signal.aborted) {
+    const unstarted = await runJob(jobs.shift(), { options, onResult, signal: bail.signal });
+    if (unstarted.length > 0) jobs.unshift(unstarted);
+  }
+}
+
+const { values: flags, positionals: paths } = readArguments();
+if (flags.help) exit(0, HELP);
+if (flags.record && flags.grep !== undefined) exit(2, '--record times whole files: omit --grep');
+// Many tests wait for other processes, so one more job keeps the cores busy.
+const workers = Number(process.env.TEST_JOBS ?? Math.min(availableParallelism() + 1, 6));
+if (!Number.isInteger(workers) || workers < 1) exit(2, 'TEST_JOBS must be a whole number above 0');
 // Tests reach no outside host, and each of their many Node processes would parse these certificates at its start.
 delete process.env.NODE_EXTRA_CA_CERTS;
 
-const mochaOptions = process.argv.slice(2);
-const suite = Object.hasOwn(SUITES, mochaOptions[0]) ? mochaOptions.shift() : 'all';
-const workers = Number(process.env.TEST_JOBS ?? DEFAULT_JOBS);
-if (!Number.isInteger(workers) || workers < 1)
-  throw new Error('TEST_JOBS must be a whole number above 0');
-const results = join(root, 'dist/test-results', suite);
-rmSync(results, { recursive: true, force: true });
-mkdirSync(results, { recursive: true });
-
-const jobs = jobsOf(files.filter(SUITES[suite]));
-const reports = await runAll(jobs, workers, (job) => runJob(job, mochaOptions, results));
-
-// A log may show only its end, so the summary repeats the error of each failure.
-const describe = ({ file, title, error }) =>
-  `${file ? `${nameOf(file)}: ` : ''}${title}${error ? `\n  ${error.slice(0, ERROR_LENGTH)}` : ''}`;
-const passed = reports.reduce((sum, report) => sum + report.passed, 0);
-const failures = reports.flatMap((report) => report.failed).map(describe);
-for (const test of reports.flatMap((report) => report.skipped).map(describe)) {
-  if (process.env.TEST_SKIPS !== 'fail' || NEEDS_PRIVILEGES.test(test))
-    console.log(`skipped ${test}`);
-  else failures.push(`${test} (skipped: install the program that it needs)`);
-}
-for (const { prefix } of quickRules) {
-  if (!files.some((file) => file.startsWith(prefix)))
-    failures.push(`${QUICK_LIST}: no test matches ${prefix}`);
-}
-for (const failure of failures) console.log(`FAILED ${failure}`);
-
-const summary = `${passed} passed, ${failures.length} failed`;
-writeFileSync(join(results, 'times.txt'), timesOf(reports));
-writeFileSync(join(results, 'summary.txt'), `${summary}\n`);
-console.log(summary);
-process.exitCode = failures.length === 0 && passed > 0 ? 0 : 1;
+const { tests, problems } = listTests();
+const chosen = choose(tests);
+const inputs = digestOfInputs();
+const results = new Map(
+  (flags.resume ? chosen : [])
+    .map(({ id }) => [id, storedResult(id)])
+    .filter(([, result]) => result?.inputs === inputs && isComplete(result)),
+);
+const progress = new Progress(chosen, results);
+const bail = new AbortController();
+const jobs = jobsOf(
+  chosen.filter(({ id }) => !results.has(id)),
+  workers,
+);
+await Promise.all(Array.from({ length: workers }, () => work(jobs)));
+if (flags.record) recordTimes(tests, [...results.values()].filter(isComplete));
+process.exitCode = progress.end(problems) ? 0 : 1;

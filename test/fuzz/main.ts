@@ -4,6 +4,8 @@
  */
 
 import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
@@ -14,6 +16,7 @@ import { TARGETS } from './targets.js';
 
 const PROPERTIES = 'properties';
 const NAMES = [...Object.keys(TARGETS), PROPERTIES];
+const TESTS = fileURLToPath(new URL('../../../test', import.meta.url));
 const TEST_RUNNER = fileURLToPath(new URL('../../../scripts/test.mjs', import.meta.url));
 
 const HELP = `Usage: npm run fuzz -- [--seconds N] [--only NAME,…] [--seed N]
@@ -48,11 +51,15 @@ async function fuzzTarget(name: string, seed: number, durationMs: number): Promi
 
 /** Runs every test file that has a property. Returns whether all passed. */
 function runPropertyTests(seed: number): boolean {
-  const { status } = spawnSync(process.execPath, [TEST_RUNNER, PROPERTIES], {
+  const files = readdirSync(TESTS, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.test.ts'))
+    .map((path) => join(TESTS, path))
+    .filter((path) => /^import .*(fast-check|database-contract)/m.test(readFileSync(path, 'utf8')));
+  const { status } = spawnSync(process.execPath, [TEST_RUNNER, ...files], {
     env: { ...process.env, PROPERTY_SEED: String(seed) },
     stdio: 'inherit',
   });
-  if (status !== 0) say(`To replay one file: PROPERTY_SEED=${seed} npx mocha dist/test/FILE`);
+  if (status !== 0) say(`To replay these files: PROPERTY_SEED=${seed} npm test -- --failed`);
   return status === 0;
 }
 

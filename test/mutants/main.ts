@@ -6,17 +6,12 @@
 
 import { parseArgs } from 'node:util';
 import { END_SIGNALS } from '../../src/tools/cli/surroundings.js';
-import { testFails } from './directed.js';
-import { type DirectedTest, type Mutant, namesOf } from './mutant.js';
+import type { Mutant } from './mutant.js';
 import { MUTANTS, mutantOf } from './mutants.js';
-import { type Finding, simulate } from './simulator.js';
+import { type Search, tryMutant } from './try-mutant.js';
 
-interface Options {
+interface Options extends Search {
   readonly mutants: readonly Mutant[];
-  readonly seeds: number;
-  readonly jobs: number;
-  /** Lets the simulator look also for those that a directed test finds. */
-  readonly simulator: boolean;
 }
 
 function readOptions(words: readonly string[]): Options {
@@ -38,57 +33,6 @@ function readCount(text: string): number {
   if (!/^[1-9][0-9]{0,6}$/.test(text)) throw new RangeError(`${text} is not a number from 1 on`);
   return Number(text);
 }
-
-/** What became of a mutant; `by` says which promise was broken, or why it was not found. */
-interface Outcome {
-  readonly isFound: boolean;
-  readonly by: string;
-  readonly seed: number | null;
-}
-
-async function tryMutant(mutant: Mutant, options: Options, signal: AbortSignal): Promise<Outcome> {
-  const { id, test } = mutant;
-  if (test !== undefined && !options.simulator) return tryTest(id, test, signal);
-  const found = await findSeed(mutant, options, signal);
-  if (found === null) return { isFound: false, by: 'NOT FOUND', seed: null };
-  const { seed, problem } = found;
-  // What the product fails as well without the bug is not the mutant's fault.
-  if ((await simulate({ mutant: null, ...only(seed), signal })) !== null) {
-    return { isFound: false, by: FAILS_ANYWAY, seed };
-  }
-  return { isFound: true, by: promiseOf(problem), seed };
-}
-
-const only = (seed: number) => ({ from: seed, seeds: 1, jobs: 1 });
-
-/** Tries the seed that last found the mutant, then all others. */
-async function findSeed(
-  { id: mutant, seed }: Mutant,
-  { seeds, jobs }: Options,
-  signal: AbortSignal,
-): Promise<Finding | null> {
-  const found = seed === undefined ? null : await simulate({ mutant, ...only(seed), signal });
-  return found ?? simulate({ mutant, from: 1, seeds, jobs, signal });
-}
-
-const FAILS_ANYWAY = 'FAILS WITHOUT THE BUG TOO';
-
-async function tryTest(mutant: string, test: DirectedTest, signal: AbortSignal): Promise<Outcome> {
-  if (!(await testFails(test, { mutant, signal }))) {
-    return { isFound: false, by: 'NOT FOUND', seed: null };
-  }
-  if (await testFails(test, { mutant: null, signal })) {
-    return { isFound: false, by: FAILS_ANYWAY, seed: null };
-  }
-  return { isFound: true, by: namesOf(test), seed: null };
-}
-
-/** Problems begin with the promise that was broken; figures in it differ from run to run. */
-const promiseOf = (problem: string): string =>
-  (problem.split(/[:\n]/, 1)[0] ?? problem)
-    .replace(/ after \d+ ms/, '')
-    .replace(/^without rm-\d+$/, 'no rest without one replica')
-    .slice(0, 60);
 
 const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
 

@@ -4,68 +4,121 @@ import { existsSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { type Finished, ProjectCopy } from './project-copy.js';
 
-const TOOL_FILES = [
-  ...['tsconfig.json', 'package.json', '.mocharc.json', 'scripts/property-seed.mjs'],
-  ...['scripts/build.mjs', 'scripts/program.mjs', 'scripts/test.mjs', 'scripts/mocha-reporter.mjs'],
-  'scripts/isolate-tests.mjs',
-  'scripts/other-systems.mjs',
-];
+const TOOL_FILES = ['tsconfig.json', 'package.json', '.mocharc.json', 'scripts'];
 
 const PASSES = "it('passes', () => undefined);\n";
 const FAILS = "it('fails', () => {\n  throw new Error('on purpose');\n});\n";
 
 describe('build and test scripts', () => {
   let project: ProjectCopy;
-  const build = (): Promise<Finished> => project.run(process.execPath, ['scripts/build.mjs']);
-  const test = (...suites: string[]): Promise<Finished> =>
-    project.run(process.execPath, ['scripts/test.mjs', ...suites], {
-      env: { CI: 'true', TEST_SKIPS: 'fail' },
+  const build = (): Promise<Finished> =>
+    project.run(process.execPath, ['scripts/build.mjs', '--modules']);
+  const run = (line = '', env = {}): Promise<Finished> =>
+    project.run(process.execPath, `scripts/test.mjs ${line}`.trim().split(' '), {
+      env: { CI: 'true', TEST_SKIPS: 'fail', TEST_JOBS: '1', ...env },
     });
-  const lastLineOf = ({ stdout }: Finished): string | undefined =>
-    stdout.trimEnd().split('\n').at(-1);
+
+  /** Expects this last line with the matching exit status, and returns the output. */
+  async function expectRun(line: string, passed: number, failed: number): Promise<string> {
+    const { status, stdout, stderr } = await run(line);
+    expect(stdout.trimEnd().split('\n').at(-1), stdout + stderr).to.equal(
+      `${passed} passed, ${failed} failed`,
+    );
+    expect(status).to.equal(passed > 0 && failed === 0 ? 0 : 1);
+    return stdout;
+  }
+
+  /** Writes a test's source and its compiled file. */
+  function add(name: string, text: string): void {
+    project.write(`test/${name}.test.ts`, text);
+    project.write(`dist/test/${name}.test.js`, text);
+  }
 
   beforeEach(() => {
     project = new ProjectCopy(TOOL_FILES);
     project.linkModules();
-    project.write('test/quick-suite.txt', '');
+    project.write('test/levels.txt', 'quick a/');
   });
   afterEach(() => project.remove());
 
-  it('add up both suites, and leave the sum for CI', async () => {
-    project.write('dist/test/one.test.js', PASSES);
-    project.write('dist/test/deep/er/two.integration.test.js', `${PASSES}${PASSES}`);
-    const both = await test();
-    expect(both.status, both.stdout).to.equal(0);
-    expect(lastLineOf(both)).to.equal('3 passed, 0 failed');
-    expect(lastLineOf(await test('unit'))).to.equal('1 passed, 0 failed');
-    expect(lastLineOf(await test('integration'))).to.equal('2 passed, 0 failed');
-    const summary = readFileSync(project.path('dist/test-results/integration/summary.txt'), 'utf8');
-    expect(summary).to.equal('2 passed, 0 failed\n');
+  it('choose tests by level, folder, source file and title', async () => {
+    project.write('test/levels.txt', '# A comment\nfull a/slow\nquick a/\nci b/real.integration');
+    add('a/one', PASSES);
+    add('a/slow', PASSES.repeat(2));
+    add('b/real.integration', PASSES.repeat(4));
+    project.write('test/b/real.integration.test.ts', "import { x } from '../../src/a/x.js';");
+    project.write('src/a/x.ts', '');
+    await expectRun('', 1, 0);
+    await expectRun('--level ci,full', 6, 0);
+    await expectRun('test/a', 3, 0);
+    await expectRun('src/a/x.ts', 5, 0);
+    await expectRun('--grep nothing', 0, 0);
+    for (const wrong of ['src/missing.ts', 'package.json', '--level slow', '--unknown'])
+      expect(await run(wrong), wrong).to.include({ status: 2, stdout: '' });
   });
 
-  it('divide the tests into the quick suite and the rest, and record the time of each file', async () => {
-    for (const name of ['a', 'b', 'c.integration', 'd.integration'])
-      project.write(`dist/test/${name}.test.js`, PASSES);
-    project.write('test/quick-suite.txt', '# A comment\n- b\n+ c\n');
-    const timedFiles = async (suite: string): Promise<string[] | null> => {
-      expect((await test(suite)).status).to.equal(0);
-      const times = readFileSync(project.path(`dist/test-results/${suite}/times.txt`), 'utf8');
-      return times.match(/(?<=\d\.\d {2})\w/g);
-    };
-    expect(await timedFiles('quick')).to.have.members(['a', 'c']);
-    expect(await timedFiles('rest')).to.have.members(['b', 'd']);
-    project.write('test/quick-suite.txt', '+ renamed\n');
-    expect((await test('quick')).stdout).to.include('no test matches renamed\n2 passed, 1 failed');
+  it('fail for a file without a level, and for a row without a file', async () => {
+    project.write('test/levels.txt', 'quick a/\nci renamed\nslow a/one');
+    add('a/one', PASSES);
+    add('a/new.integration', PASSES);
+    expect(await expectRun('', 2, 3))
+      .to.include('a/new.integration belongs to no level')
+      .and.to.include('no test matches renamed');
   });
 
-  it('fail for a skipped suite only if asked to', async () => {
+  it('share a process but not its environment, and run each test of a sliced file once', async () => {
+    project.write('test/levels.txt', 'quick a/\nquick a/3 alone\nquick a/4 slices=2');
+    const check = (condition: string): string =>
+      `it('checks', () => { if (!(${condition})) throw new Error(); });`;
+    add('a/1', `globalThis.mark = process.env.MARK = 'set'; ${PASSES}`);
+    add('a/2', check('globalThis.mark && !process.env.MARK'));
+    add('a/3', check('!globalThis.mark'));
+    add('a/4', `describe('sliced', () => { ${PASSES.repeat(3)} });`);
+    await expectRun('--record', 6, 0);
+    const times = readFileSync(project.path('test/times.txt'), 'utf8');
+    expect(times.match(/(?<=\d\.\d {2})a\S+/g)).to.deep.equal([
+      'a/1',
+      'a/2',
+      'a/3',
+      'a/4#1',
+      'a/4#2',
+    ]);
+  });
+
+  it('repeat only the failures, and stop at the first one if asked to', async () => {
+    add('a/1', `${FAILS}${PASSES}`);
+    add('a/2', PASSES);
+    expect(await expectRun('', 2, 1))
+      .to.include('on purpose')
+      .and.not.to.include('passes');
+    await expectRun('--bail', 0, 1);
+    await expectRun('--grep passes', 2, 0);
+    add('a/1', PASSES);
+    await expectRun('--failed', 1, 0);
+    expect(await run('--failed')).to.include({ status: 0, stdout: 'No test file has failed.\n' });
+  });
+
+  it('resume after an interruption, unless a source has changed', async () => {
+    add(
+      'a/1',
+      `import { appendFileSync } from 'node:fs'; appendFileSync('runs.log', '1'); ${PASSES}`,
+    );
+    add('a/2', `if (process.env.INTERRUPTS) process.kill(process.ppid, 'SIGKILL'); ${PASSES}`);
+    const runs = (): string => readFileSync(project.path('runs.log'), 'utf8');
+    expect((await run('--resume', { INTERRUPTS: 'yes' })).status).not.to.equal(0);
+    await expectRun('--resume', 2, 0);
+    expect(runs()).to.equal('1');
+    project.write('src/new.ts', '');
+    await expectRun('--resume', 2, 0);
+    expect(runs()).to.equal('11');
+  });
+
+  it('fail for a skipped suite only if asked to, also if it was skipped in an earlier run', async () => {
     const skips = `describe('tool', () => { before(function () { this.skip(); }); describe('inner', () => { ${PASSES} }); });`;
-    project.write('dist/test/one.test.js', `${PASSES}${skips}`);
-    expect(lastLineOf(await test())).to.equal('1 passed, 1 failed');
-    const lenient = await project.run(process.execPath, ['scripts/test.mjs'], {
-      env: { TEST_SKIPS: '' },
-    });
-    expect(lenient.stdout).to.include('skipped one.test.js: tool inner passes\n1 passed, 0 failed');
+    add('a/one', `${PASSES}${skips}`);
+    const lenient = await run('', { TEST_SKIPS: '' });
+    expect(lenient.stdout).to.include('skipped 1 in a/one').and.to.include('1 passed, 0 failed');
+    await expectRun('--resume', 1, 1);
   });
 
   it('give properties the same inputs in each run of plain Mocha, unless a seed is given', async () => {
@@ -94,66 +147,36 @@ describe('build and test scripts', () => {
     expect(existsSync(other.XDG_DATA_HOME ?? '.'), 'the folder is left behind').to.equal(false);
   });
 
-  it('run the second suite even if the first fails, and fail', async () => {
-    project.write('dist/test/one.test.js', `${FAILS}${PASSES}`);
-    project.write('dist/test/two.integration.test.js', PASSES);
-    const both = await test();
-    expect(both.status).to.equal(1);
-    expect(lastLineOf(both)).to.equal('2 passed, 1 failed');
-  });
-
-  it('count a suite that does not load, and one that dies, as a failure', async () => {
-    project.write('dist/test/one.test.js', PASSES);
-    project.write('dist/test/two.integration.test.js', "throw new Error('while loading');\n");
-    expect(lastLineOf(await test())).to.equal('1 passed, 1 failed');
-    project.write('dist/test/one.test.js', "it('dies', () => process.exit(0));\n");
-    project.write('dist/test/two.integration.test.js', PASSES);
-    const died = await test();
-    expect(died.status).to.equal(1);
-    expect(lastLineOf(died)).to.equal('1 passed, 1 failed');
+  it('count each kind of broken file as a failure, and run the files after it', async () => {
+    add('a/1', "throw new Error('while loading');");
+    add('a/2', "it('dies', () => process.exit(0));");
+    add('a/3', PASSES.replace('it(', 'it.only('));
+    add('a/4', "it('rejects', (done) => void Promise.reject(new Error('unhandled')));");
+    add('a/5', PASSES);
+    expect(await expectRun('', 1, 4)).to.include('Error: unhandled');
   });
 
   it('end tests that leave something running, and count that as a failure', async () => {
-    project.write('dist/test/one.test.js', `${PASSES}setInterval(() => undefined, 1000);\n`);
-    const finished = await test('unit');
-    expect(finished.status).to.equal(1);
-    expect(finished.stdout).to.include('left something that kept their process from ending');
-    expect(lastLineOf(finished)).to.equal('1 passed, 1 failed');
+    add('a/one', `${PASSES}setInterval(() => undefined, 1000);\n`);
+    expect(await expectRun('', 1, 1)).to.include('kept the process from ending');
   });
 
-  it('fail when there is no test, and for a left-over .only in CI', async () => {
-    expect((await test()).status).to.equal(1);
-    project.write('dist/test/one.test.js', PASSES.replace('it(', 'it.only('));
-    const finished = await test('unit');
-    expect(finished.status).to.equal(1);
-    expect(lastLineOf(finished)).to.equal('0 passed, 1 failed');
-  });
-
-  it('run no test whose source is gone, and know it again when it is back', async () => {
-    const text = `${PASSES}export const kept = 1;\n`;
-    project.write('test/one.test.ts', text);
-    project.write('test/gone.test.ts', text);
-    project.write('src/main.ts', 'export {};\n');
+  it('remove a module whose source is gone', async () => {
+    project.write('src/gone.ts', 'export const kept: number = 1;\n');
+    const built = (): boolean[] =>
+      ['js', 'js.map'].map((ending) => existsSync(project.path(`dist/src/gone.${ending}`)));
     await build();
-    expect(lastLineOf(await test('unit'))).to.equal('2 passed, 0 failed');
-
-    project.delete('test/gone.test.ts');
-    expect((await build()).status).to.equal(0);
-    for (const ending of ['js', 'js.map', 'd.ts']) {
-      expect(existsSync(project.path(`dist/test/gone.test.${ending}`))).to.equal(false);
-    }
-    expect(lastLineOf(await test('unit'))).to.equal('1 passed, 0 failed');
-
-    project.write('test/gone.test.ts', text);
+    expect(built()).to.deep.equal([true, true]);
+    project.delete('src/gone.ts');
     await build();
-    expect(lastLineOf(await test('unit'))).to.equal('2 passed, 0 failed');
+    expect(built()).to.deep.equal([false, false]);
   });
 
   it('fail when the code does not compile', async () => {
-    project.write('test/one.test.ts', 'export const text: string = 1;\n');
+    project.write('test/a/one.test.ts', 'const = 1;\n');
     const finished = await build();
     expect(finished.status).to.be.greaterThan(0);
-    expect(finished.stdout).to.include('test/one.test.ts');
-    expect(existsSync(project.path('dist/.built'))).to.equal(false);
+    expect(finished.stderr).to.include('test/a/one.test.ts');
+    expect(existsSync(project.path('dist/.built-modules'))).to.equal(false);
   });
 });

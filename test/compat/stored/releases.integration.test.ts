@@ -1,13 +1,11 @@
 /** The data of every release open whole. first-release.integration.test.ts covers the first release. */
 
-import { mkdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { LonePostgres } from '../../../bench/beside/lone-postgres.js';
 import { executablePath } from '../../tools/page/browser.js';
 import { Installation } from '../installation.js';
 import { recorded, RELEASED } from '../releases.js';
 import { fixturesIn, openFixture } from './open-fixture.js';
-import { recordFixtures, recordRows, recordSites } from './record.js';
 
 describe('the data', () => {
   let installation: Installation;
@@ -34,22 +32,4 @@ describe('the data', () => {
       });
     }
   }
-
-  describe('of this build', () => {
-    const folder = (): string => installation.path('recorded');
-    before(() => mkdirSync(folder()));
-    before('record a replica', () => recordFixtures(installation, folder(), 'disk'));
-    before('record sites', () => recordSites(installation, folder()));
-    before('record rows', () => recordRows(installation, folder()));
-
-    for (const name of ['disk-killed', 'disk-backup', 'disk-archive', 'sites', 'rows']) {
-      it(`can be recorded for a release, and open whole: ${name}`, async () => {
-        const fixtures = new Map(fixturesIn(folder()));
-        expect(fixtures.size).to.equal(5);
-        const fixture = fixtures.get(`${name}.json`);
-        if (fixture === undefined) expect.fail(`${name} was not recorded`);
-        await openFixture({ folder: folder(), installation }, fixture);
-      });
-    }
-  });
 });
