@@ -26,6 +26,8 @@ const DOOMED_MS = 90_000;
 
 /** Between two looks whether it is ready: each is a request that it has to answer. */
 const READY_LOOK_MS = 50;
+/** Each check reads the whole log. */
+const LOG_LOOK_MS = 50;
 
 /** Somebody who judges whatever a part does. */
 export interface PartWatch {
@@ -240,9 +242,11 @@ export class PartProcess {
   /** Waits until its log says this, which was not in the part before `from`. */
   async says(pattern: RegExp, from = 0): Promise<void> {
     const look = () => pattern.test(this.said.slice(from));
-    await until(`${this.name} to log ${pattern}`, async () => look()).catch((error: Error) => {
-      throw new Error(`${error.message}; it says: ${this.said.slice(from).slice(-2000)}`);
-    });
+    await until(`${this.name} to log ${pattern}`, async () => look(), LOG_LOOK_MS).catch(
+      (error: Error) => {
+        throw new Error(`${error.message}; it says: ${this.said.slice(from).slice(-2000)}`);
+      },
+    );
   }
 
   /** Resolves when it is gone; answers whether it took no violence. */

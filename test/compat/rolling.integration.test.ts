@@ -18,7 +18,7 @@ import { RELEASED } from './releases.js';
 
 const BUILD = process.env['PREVIOUS_RELEASE'];
 const INDEXES = [0, 1, 2];
-const ROUND_PAUSE_MS = 50;
+const ROUND_PAUSE_MS = 400;
 const TENANTS = ['old', 'new', 'stored'] as const;
 
 describe('a rolling upgrade from the build in PREVIOUS_RELEASE', function () {

@@ -6,11 +6,10 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { context } from 'esbuild';
-import { chromium } from 'playwright-core';
 import { reservePort } from '../../lab/processes/ports.js';
 import { ProjectCopy } from '../tooling/project-copy.js';
 import { PROGRAM, until } from '../tools/cli/hearsay-process.js';
-import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
+import { closePages, executablePath, sharedBrowser } from '../tools/page/browser.js';
 import { blocks, read, ROOT } from './pages.js';
 
 const ADDRESS = `127.0.0.1:${process.env.HEARSAY_FIRST_PORT}`;
@@ -79,7 +78,7 @@ describe("the README's service and button", () => {
       ...{ absWorkingDir: project.folder, entryPoints: ['main.tsx'], outdir: '.' },
       ...{ bundle: true, format: 'esm', jsx: 'automatic', write: false },
     });
-    const browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    const browser = await sharedBrowser();
     try {
       const port = await reservePort();
       await Promise.all([startCluster(), site.serve({ host: '127.0.0.1', port, servedir: '.' })]);
@@ -102,7 +101,7 @@ describe("the README's service and button", () => {
         return value === 4 || null;
       });
     } finally {
-      await Promise.all([browser.close(), site.dispose()]);
+      await Promise.all([closePages(), site.dispose()]);
     }
   });
 });

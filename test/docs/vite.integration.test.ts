@@ -3,11 +3,11 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { unverifiedClaims } from '../../src/platform/access/tokens.js';
 import { troubleAt } from '../../src/tools/cli/ports.js';
 import { until } from '../tools/cli/hearsay-process.js';
-import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
+import { closePages, executablePath, sharedBrowser } from '../tools/page/browser.js';
 import { sendUpdate } from '../tools/page/sent-update.js';
 import { ExampleProject, portFor } from './example-project.js';
 import { blocks, read, ROOT } from './pages.js';
@@ -109,11 +109,11 @@ describe('the application of `hearsay new --app`', () => {
     link(manifestIn('node_modules/hearsay').dependencies);
     await project.type('npx hearsay new tasks --app && mv tasks/* .');
     link({ ...manifestIn('.').dependencies, ...manifestIn('.').devDependencies });
-    browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    browser = await sharedBrowser();
   });
 
   after(async () => {
-    await browser?.close();
+    await closePages();
     await project?.stopAll();
     project?.remove();
   });

@@ -12,7 +12,7 @@ import { runChanging } from '../../lab/chaos/changing/run.js';
 import { type Scenario, SCENARIOS } from '../../lab/chaos/changing/scenarios.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
-import { hearsay } from '../tools/cli/hearsay-process.js';
+import { runCommand } from '../tools/cli/run-command.js';
 import { Load } from './support/load.js';
 
 const NAMES = ['rm-1', 'rm-2', 'rm-3'] as const;
@@ -42,7 +42,14 @@ describe('members that change under load', () => {
 
   async function play(scenario: Scenario | undefined) {
     if (scenario === undefined) throw new Error('there is no such scenario');
-    const wanted = { scenario, service: 'kv', isSecure: true, seed: 1, minutes: 1 } as const;
+    const wanted = {
+      scenario,
+      service: 'kv',
+      isSecure: true,
+      seed: 1,
+      minutes: 1,
+      thinkMs: 150,
+    } as const;
     const { problems, putAway, figures } = await runChanging(wanted, folder, () => {});
     expect(problems).to.deep.equal([]);
     expect(figures.updated).to.be.above(100);
@@ -94,7 +101,7 @@ describe('members that come back as others', () => {
     const load = new Load([await patientClient(), client]);
     load.begin();
     await load.answers(100);
-    const retired = await hearsay('retire', 'rm-3', '--frontend', cluster.urls.join(','));
+    const retired = await runCommand('retire', 'rm-3', '--frontend', cluster.urls.join(','));
     expect(retired).to.include({ status: 0 });
     expect(retired.stdout).to.match(/rm-3 is no longer a member/);
     await cluster.agreed('rm-1', 'rm-2');
@@ -140,7 +147,7 @@ describe('members that come back as others', () => {
       (error: unknown) => error instanceof HearsayError && error.code,
     );
     expect(refused).to.equal('UNAVAILABLE');
-    const recovered = await hearsay(
+    const recovered = await runCommand(
       ...['recover', '--force', '--survivors', 'rm-1', '--lost', 'rm-2,rm-3'],
       ...['--frontend', cluster.urls.join(',')],
     );

@@ -8,7 +8,7 @@ import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { makeAuthority, makeCertificate } from '../../lab/processes/certificates.js';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import { WebSocketTransport } from '../../src/platform/transport/ws-transport.js';
-import { hearsay } from '../tools/cli/hearsay-process.js';
+import { runCommand } from '../tools/cli/run-command.js';
 import { type Finished, PROJECT, ProjectCopy } from './project-copy.js';
 
 /** Uses the client, the offline store and the hooks. */
@@ -102,7 +102,7 @@ describe('the library', () => {
   });
 
   describe('logs in and stores an update', () => {
-    before(() => hearsay('key', 'make', project.path('token.key')));
+    before(() => runCommand('key', 'make', project.path('token.key')));
 
     for (const [host, changes] of Object.entries(HOSTS)) {
       it(`under an imitation of ${host}`, async () => {

@@ -30,6 +30,9 @@ type SceneInit = Pick<WorldInit, 'seed' | 'replicas'> &
 /** Returns false to drop a replica's frame. */
 type FrameFilter = (host: string, messages: readonly Message[]) => boolean;
 
+/** Defining the services takes longer than most scenes, so all scenes share them. */
+let components: ReturnType<typeof makeComponents> | undefined;
+
 export class ForcedScene {
   readonly world: World;
   readonly recorder: HistoryRecorder;
@@ -39,7 +42,7 @@ export class ForcedScene {
   /** Starts a cluster and waits for its primary. */
   static async open(init: SceneInit): Promise<ForcedScene> {
     const name = init.service ?? 'kv';
-    const { [name]: simulated } = (await makeComponents()).services;
+    const { [name]: simulated } = (await (components ??= makeComponents())).services;
     const scene = new ForcedScene({ ...init, service: name }, simulated);
     await scene.world.start();
     await scene.waitFor('a first primary', FAILOVER_MS, () => scene.primaries.length === 1);

@@ -17,6 +17,9 @@ export const FORMING = {
   tuning: { formingMs: Number.POSITIVE_INFINITY },
 } as const;
 
+/** A condition may also depend on the time alone. */
+const UNCHECKED_MS = 50;
+
 export class World extends SimulatedWorld {
   /** The violation that the test provokes, which must be a known gap of docs/internals/rules.md. */
   knownGap: RegExp | null = null;
@@ -48,7 +51,17 @@ export class World extends SimulatedWorld {
     const endMs = this.scheduler.monotonicMs() + withinMs;
     while (!isTrue()) {
       if (this.scheduler.monotonicMs() >= endMs) throw new Error(`timed out waiting for ${what}`);
+      await this.#nextChange(stepMs, endMs);
+    }
+  }
+
+  /** Waits in steps until another timer has run. Most steps have no event, and some conditions are expensive. */
+  async #nextChange(stepMs: number, endMs: number): Promise<void> {
+    const latestMs = Math.min(endMs, this.scheduler.monotonicMs() + UNCHECKED_MS);
+    for (;;) {
+      const dueMs = Math.min(latestMs, this.scheduler.nextDueMs() ?? latestMs);
       await this.pause(stepMs);
+      if (this.scheduler.monotonicMs() >= dueMs) return;
     }
   }
 

@@ -39,6 +39,8 @@ export interface ChangingOptions {
   readonly minutes: number;
   /** A consumer follows the change feed. @default false */
   readonly hasConsumer?: boolean;
+  /** The longest pause between two steps of a client. @default THINK_MS */
+  readonly thinkMs?: number;
 }
 
 export interface ChangingResult {
@@ -53,7 +55,15 @@ export interface ChangingResult {
 }
 
 export async function runChanging(
-  { scenario, service, isSecure, seed, minutes, hasConsumer = false }: ChangingOptions,
+  {
+    scenario,
+    service,
+    isSecure,
+    seed,
+    minutes,
+    hasConsumer = false,
+    thinkMs = THINK_MS,
+  }: ChangingOptions,
   folder: string,
   say: (line: string) => void,
 ): Promise<ChangingResult> {
@@ -79,7 +89,7 @@ export async function runChanging(
   const players = Array.from({ length: CLIENTS }, (_, index) => {
     const number = index + 1;
     return new ChaosPlayer({
-      ...{ cluster, recorder, number, timeoutMs: TIMEOUT_MS, thinkMs: THINK_MS },
+      ...{ cluster, recorder, number, timeoutMs: TIMEOUT_MS, thinkMs },
       random: random.child(`player-${number}`),
       steps: plays.flatMap((play) => play.steps),
       isOver: () => isOver,

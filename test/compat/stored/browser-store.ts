@@ -4,9 +4,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { build } from 'esbuild';
-import { chromium } from 'playwright-core';
 import { ROOT } from '../../docs/pages.js';
-import { ARGUMENTS, executablePath } from '../../tools/page/browser.js';
+import { closePages, sharedBrowser } from '../../tools/page/browser.js';
 import type { IndexedDbDump } from './fixture.js';
 import type { Visit } from './visit-store.js';
 
@@ -39,7 +38,7 @@ export async function visitInBrowser(
     bundle: true,
     write: false,
   });
-  const browser = await chromium.launch({ executablePath: executablePath ?? '', args: ARGUMENTS });
+  const browser = await sharedBrowser();
   const site = createServer((_, response) => response.end('<!doctype html>'));
   try {
     await once(site.listen(0, '127.0.0.1'), 'listening');
@@ -48,7 +47,7 @@ export async function visitInBrowser(
     await page.addScriptTag({ content: outputFiles[0]?.text ?? '' });
     return await page.evaluate(`visit(...${JSON.stringify([databases, visit])})`);
   } finally {
-    await browser.close();
+    await closePages();
     site.close();
   }
 }

@@ -8,6 +8,7 @@ import { connect } from '../../../src/index.js';
 import { readIndex } from '../../../src/tools/archive/archive-folder.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
 import { hearsay, HearsayProcess, until } from '../../tools/cli/hearsay-process.js';
+import { runCommand } from '../../tools/cli/run-command.js';
 
 const SERVICE = `import { defineService } from 'hearsay';
   import { z } from 'zod';
@@ -60,7 +61,7 @@ describe('a service with Math.exp on machines that round differently', () => {
     const first = await serve('rm-1', 'here.mjs', '--init');
     const archiver = new HearsayProcess('archive', at('archive'), '--frontend', first.url);
     await archiver.untilSaid(/begins at/);
-    await hearsay('update', 'add', '--frontend', first.url);
+    await runCommand('update', 'add', '--frontend', first.url);
     await until('the archived update', () => readIndex(at('archive')).segments[0] ?? null);
     await HearsayProcess.endAll();
     expect(first.server.stderr).not.to.contain('MATH');

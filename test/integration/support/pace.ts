@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../../lab/processes/until.js';
 
 const FAST_PAUSE_MS = 4;
-const SLOW_PAUSE_MS = 60;
+const SLOW_PAUSE_MS = 250;
 
 export class Pace {
   #waiters = 0;

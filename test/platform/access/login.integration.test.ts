@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { decodeJwt, exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose';
-import { chromium } from 'playwright-core';
 import { IdentityProvider } from '../../../src/platform/access/identity-provider.js';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { TokenGate } from '../../../src/platform/access/token-gate.js';
@@ -27,7 +26,7 @@ import { startInProcess } from '../../../src/tools/cluster/in-process.js';
 import { RealScheduler } from '../../../src/platform/runtime/system.js';
 import { FRONTEND_FLAGS } from '../../../src/server/flags.js';
 import { WebSocketTransport } from '../../../src/platform/transport/ws-transport.js';
-import { ARGUMENTS, executablePath } from '../../tools/page/browser.js';
+import { closePages, executablePath, sharedBrowser } from '../../tools/page/browser.js';
 
 const outcome = (promise: Promise<unknown>): Promise<string> =>
   promise.then(
@@ -203,7 +202,7 @@ describe('login', () => {
       await status('watch/get', await createToken({ keyFile, user: 'eve', role: 'admin' })),
     ).to.equal(403);
     if (executablePath === undefined) return this.skip();
-    const browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    const browser = await sharedBrowser();
     try {
       const page = await browser.newPage();
       await page.goto(`${http}/readyz`);
@@ -213,7 +212,7 @@ describe('login', () => {
       })`);
       expect(first).to.include('"value":null');
     } finally {
-      await browser.close();
+      await closePages();
     }
   });
 

@@ -7,13 +7,13 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { chromium } from 'playwright-core';
 import { drawSecret, keyOf, type SharedKey } from '../../../src/platform/access/shared-keys.js';
 import { makeToken, readTokenKeys } from '../../../src/platform/access/tokens.js';
 import type { Client } from '../../../src/client/api.js';
 import { connect } from '../../../src/client/connect.js';
-import { hearsay, HearsayProcess, until } from '../../tools/cli/hearsay-process.js';
-import { ARGUMENTS, executablePath } from '../../tools/page/browser.js';
+import { HearsayProcess, until } from '../../tools/cli/hearsay-process.js';
+import { runCommand } from '../../tools/cli/run-command.js';
+import { closePages, executablePath, sharedBrowser } from '../../tools/page/browser.js';
 
 describe('a front end that asks for tokens', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-tokens-'));
@@ -76,7 +76,7 @@ describe('a front end that asks for tokens', () => {
     const bob = await open(token, 'ann');
     expect(await codeOf(bob.query('orders'))).to.equal('UNAUTHORIZED');
     expect(await codeOf(bob.update('cancel', { orderId: '1' }))).to.equal('UNAUTHORIZED');
-    const asked = await hearsay(
+    const asked = await runCommand(
       'query',
       'orders',
       '--user',
@@ -137,7 +137,7 @@ describe('a front end that asks for tokens', () => {
 
   it('serves its page to those whom a link gives a token, and asks others for one', async function () {
     if (executablePath === undefined) return this.skip();
-    const browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    const browser = await sharedBrowser();
     try {
       const page = await browser.newPage();
       const isUser = async (user: string) =>
@@ -152,7 +152,7 @@ describe('a front end that asks for tokens', () => {
       await until('bob', () => isUser('bob'));
       expect(page.url()).not.to.include('token');
     } finally {
-      await browser.close();
+      await closePages();
     }
   });
 
@@ -189,7 +189,7 @@ describe('a front end that asks for tokens', () => {
     const ann = await open(token);
     let frontend: string | null = url;
     ann.onFrontend((present) => (frontend = present));
-    await hearsay('token', 'revoke', token, ...key);
+    await runCommand('token', 'revoke', token, ...key);
     await until('the end of the connection', () => (frontend === null ? true : null));
     expect(await codeOf(open(token))).to.equal('UNAUTHORIZED');
     const late: unknown = await ann.query('orders', {}, { timeoutMs: 1500 }).catch(String);

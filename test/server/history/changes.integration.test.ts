@@ -20,7 +20,7 @@ import {
 } from '../../../src/index.js';
 import { shelf } from './service.js';
 
-const MAIN = fileURLToPath(new URL('../../../src/main.js', import.meta.url));
+const MAIN = fileURLToPath(new URL('../../../src/program/main.js', import.meta.url));
 const HOUR_MS = 3_600_000;
 
 async function read(client: Client, options?: ChangesOptions): Promise<Change[]> {

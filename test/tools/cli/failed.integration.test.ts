@@ -7,6 +7,7 @@ import { expect } from 'chai';
 import type { FailedListing } from '../../../src/client/failed-updates.js';
 import { optionsOf, refusalOf } from './command-line.js';
 import { hearsay, HearsayProcess } from './hearsay-process.js';
+import { runCommand } from './run-command.js';
 
 const boardWith = (onConflict: string): string => `
   import { defineService } from '${new URL('../../../src/library/index.js', import.meta.url).href}';
@@ -61,34 +62,34 @@ describe('hearsay failed', () => {
 
   it('lists failed updates, and resolves them in a cluster restored from a backup', async () => {
     const broken = await startBoard('first', '');
-    const vote = () => hearsay('update', 'vote', 'title=tea', '--user', 'ann');
+    const vote = () => runCommand('update', 'vote', 'title=tea', '--user', 'ann');
     expect(await vote()).to.include({ status: 0 });
     for (const { status, stderr } of [await vote(), await vote()]) {
       expect(status).to.equal(1);
       expect(stderr).to.contain('UNIQUE constraint failed: tasks.title');
     }
-    expect((await hearsay('status')).stdout).to.contain('failed updates: 2 at rm-1, 2 at rm-2');
+    expect((await runCommand('status')).stdout).to.contain('failed updates: 2 at rm-1, 2 at rm-2');
     const metrics = await fetch(`${broken.urls('rm')[0]?.replace('ws:', 'http:')}/metrics`);
     expect(await metrics.text()).to.match(/^hearsay_failed_updates\S* 2$/m);
-    const tooEarly = await hearsay('failed', 'retry', '--all');
+    const tooEarly = await runCommand('failed', 'retry', '--all');
     expect(tooEarly.status).to.equal(1);
     expect(tooEarly.stdout)
       .to.contain('vote {"title":"tea"}')
       .and.contain('0 retried, 2 still failed');
-    await hearsay('backup', join(folder, 'backup'));
+    await runCommand('backup', join(folder, 'backup'));
     broken.kill('SIGTERM');
     await broken.ended;
 
     await hearsay('restore', join(folder, 'backup'), '--data', join(folder, 'second'));
     await startBoard('second', 'ON CONFLICT DO UPDATE SET votes = votes + 1');
-    const { updates } = JSON.parse((await hearsay('failed', '--json')).stdout) as FailedListing;
-    const retry = () => hearsay('failed', 'retry', '--', updates[0]?.id ?? '');
+    const { updates } = JSON.parse((await runCommand('failed', '--json')).stdout) as FailedListing;
+    const retry = () => runCommand('failed', 'retry', '--', updates[0]?.id ?? '');
     expect(await retry()).to.include({ status: 0, stdout: '1 retried, 0 still failed\n' });
     expect(await retry()).to.include({ status: 2 });
-    expect((await hearsay('failed', 'discard', '--all')).stdout).to.equal(
+    expect((await runCommand('failed', 'discard', '--all')).stdout).to.equal(
       '1 discarded, 0 still failed\n',
     );
-    expect((await hearsay('failed')).stdout).to.equal('no failed updates\n');
-    expect((await hearsay('query', 'tasks')).stdout).to.equal('[{"title":"tea","votes":2}]\n');
+    expect((await runCommand('failed')).stdout).to.equal('no failed updates\n');
+    expect((await runCommand('query', 'tasks')).stdout).to.equal('[{"title":"tea","votes":2}]\n');
   });
 });

@@ -7,7 +7,8 @@ export const PROGRAM = fileURLToPath(new URL('../../../src/program/main.js', imp
 
 /** Two noisy cores start a cluster in seconds; nothing below ever takes this long unless it hangs. */
 const PATIENCE_MS = 60_000;
-const LOOK_AGAIN_MS = 50;
+/** A check may cost the servers a request, so the pauses grow during a long wait. */
+const PAUSES_MS = { first: 20, step: 10, longest: 250 };
 
 export interface Ended {
   readonly status: number | null;
@@ -151,10 +152,10 @@ export async function until<Found>(
   look: () => Found | null | Promise<Found | null>,
 ): Promise<Found> {
   const deadlineMs = performance.now() + PATIENCE_MS;
-  for (;;) {
+  for (let pauseMs = PAUSES_MS.first; ; pauseMs += PAUSES_MS.step) {
     const found = await look();
     if (found !== null) return found;
     if (performance.now() > deadlineMs) throw new Error(`waited in vain for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
+    await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, PAUSES_MS.longest)));
   }
 }

@@ -8,6 +8,7 @@ import { expect } from 'chai';
 import { type Client, connect } from '../../../src/index.js';
 import { troubleAt } from '../../../src/tools/cli/ports.js';
 import { HearsayProcess, hearsay, until } from './hearsay-process.js';
+import { runCommand } from './run-command.js';
 
 describe('hearsay serve', () => {
   const data = mkdtempSync(join(tmpdir(), 'hearsay-serve-'));
@@ -70,7 +71,7 @@ describe('hearsay serve', () => {
     await Promise.all([...updates, process.ended]);
     machines[0] = await start(...words('a', peers, clients));
     await untilInSync(3);
-    const { stdout } = await hearsay('query', 'count', 'key=n', '--frontend', clients);
+    const { stdout } = await runCommand('query', 'count', 'key=n', '--frontend', clients);
     expect(stdout.trim()).to.equal('22');
   });
 
@@ -90,7 +91,7 @@ describe('hearsay serve', () => {
 
   it('can be retired through its own front end', async () => {
     const { process, clients } = machine(2);
-    const { status, stderr } = await hearsay('retire', 'c', '--frontend', clients);
+    const { status, stderr } = await runCommand('retire', 'c', '--frontend', clients);
     expect(status, stderr).to.equal(0);
     expect((await process.ended).status).to.equal(0);
   });

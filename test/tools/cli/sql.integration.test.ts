@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { chromium } from 'playwright-core';
 import { LonePostgres } from '../../../bench/beside/lone-postgres.js';
 import { createToken } from '../../../src/platform/access/create-token.js';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
@@ -12,8 +11,9 @@ import { LIMITS } from '../../../src/base/limits.js';
 import type { Client } from '../../../src/client/api.js';
 import { connect } from '../../../src/client/connect.js';
 import { runSql } from '../../../src/client/sql.js';
-import { ARGUMENTS, executablePath } from '../page/browser.js';
+import { closePages, executablePath, sharedBrowser } from '../page/browser.js';
 import { hearsay, HearsayProcess } from './hearsay-process.js';
+import { runCommand } from './run-command.js';
 
 const ENDLESS = 'WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n)';
 const LISTED_ORIGIN = 'https://app.example.com';
@@ -79,7 +79,7 @@ describe('hearsay sql', () => {
   it('prints a table, JSON or CSV', async () => {
     const sql = `SELECT count(*) AS "=n", '=1+1' AS a, 9007199254740993 AS a, x'ff' AS b, NULL AS c FROM entries`;
     const printed = async (...flags: string[]): Promise<string> =>
-      (await hearsay('sql', sql, '--frontend', url, ...flags)).stdout;
+      (await runCommand('sql', sql, '--frontend', url, ...flags)).stdout;
     expect((await printed()).split('\n')[2]).to.equal("31  =1+1  9007199254740993  x'ff'  NULL");
     expect(await printed('--csv')).to.equal(
       '"=""=n""",a,a,b,c\r\n31,"=""=1+1""",9007199254740993,ff,\r\n',
@@ -147,7 +147,7 @@ describe('hearsay sql', () => {
 
   it('shows pages of rows as text, also under another name of this machine', async function () {
     if (executablePath === undefined) return this.skip();
-    const browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    const browser = await sharedBrowser();
     try {
       const page = await browser.newPage();
       await page.goto(url);
@@ -182,7 +182,7 @@ describe('hearsay sql', () => {
       await page.click('.tables summary');
       await page.waitForSelector('.tables nav button:text-is("entries")');
     } finally {
-      await browser.close();
+      await closePages();
     }
   });
 

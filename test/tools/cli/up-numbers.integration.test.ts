@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { reservePort } from '../../../lab/processes/ports.js';
-import { HearsayProcess, hearsay, until } from './hearsay-process.js';
+import { HearsayProcess, until } from './hearsay-process.js';
+import { runCommand } from './run-command.js';
 
 describe('hearsay up on data of before', () => {
   let folder: string;
@@ -86,10 +87,10 @@ describe('hearsay up on data of before', () => {
     const running = up(3, '--no-client');
     await running.untilSaid(/^ready$/m);
     const [frontend = ''] = running.urls('fe');
-    const { status, stderr } = await hearsay('retire', 'rm-3', '--frontend', frontend);
+    const { status, stderr } = await runCommand('retire', 'rm-3', '--frontend', frontend);
     expect(status, stderr).to.equal(0);
     await running.untilSaid(/^rm-3 is out of the cluster; it is not started again$/m);
-    const looked = await hearsay('status', '--json', '--frontend', frontend);
+    const looked = await runCommand('status', '--json', '--frontend', frontend);
     const { members } = JSON.parse(looked.stdout) as { members: { name: string }[] };
     expect(members.map(({ name }) => name)).to.have.members(['rm-1', 'rm-2']);
     running.kill('SIGINT');

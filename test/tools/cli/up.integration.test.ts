@@ -10,6 +10,7 @@ import { expect } from 'chai';
 import { PostcodeSite } from '../../integration/support/postcode-site.js';
 import { OXFORD } from '../../services/hungry/small-data.js';
 import { HearsayProcess, hearsay, isAlive, until } from './hearsay-process.js';
+import { runCommand } from './run-command.js';
 
 const SHIPPED = fileURLToPath(new URL('../../../../db/movies/', import.meta.url));
 
@@ -38,10 +39,12 @@ describe('hearsay up', () => {
     const key = join(folder, 'token.key');
     const flags = ['--data', folder, '--token-key', key];
     expect((await hearsay('up', ...flags)).stderr).to.include('hearsay key make');
-    await hearsay('key', 'make', key);
+    await runCommand('key', 'make', key);
     const first = new HearsayProcess('up', '1', '2', '42', ...flags);
     await first.untilSaid(/^ready$/m);
-    expect((await hearsay('query', 'average', 'movieId=1')).stderr).to.include('a token is needed');
+    expect((await runCommand('query', 'average', 'movieId=1')).stderr).to.include(
+      'a token is needed',
+    );
     first.input('rate movieId=1 rating=4.5');
     expect(await first.ended).to.include({ status: 0 });
 
@@ -126,7 +129,7 @@ describe('hearsay up', () => {
     await up.untilSaid(/^ready$/m);
     up.killGroup('SIGHUP');
     const [frontend = ''] = up.urls('fe');
-    const set = await hearsay('update', 'set', 'key=a', 'value=1', '--frontend', frontend);
+    const set = await runCommand('update', 'set', 'key=a', 'value=1', '--frontend', frontend);
     expect(set).to.include({ status: 0 });
     expect([...up.pids().values()].filter(isAlive)).to.have.lengthOf(3);
     up.kill('SIGTERM');
@@ -184,7 +187,7 @@ describe('hearsay up', () => {
     );
     await up.untilSaid(/^ready$/m);
     const [frontend = ''] = up.urls('fe');
-    const update = await hearsay('update', 'set', 'key=a', 'value=1', '--frontend', frontend);
+    const update = await runCommand('update', 'set', 'key=a', 'value=1', '--frontend', frontend);
     expect(update).to.include({ status: 0, stdout: 'null\n' });
     const places = [...up.urls('rm')];
     const pid = up.pids().get('rm-2') ?? 0;
@@ -193,7 +196,7 @@ describe('hearsay up', () => {
     await up.untilSaid(/starting it again[^]*^rm-2 pid \d+ ws:/m);
     expect(up.pids().get('rm-2')).not.to.equal(pid);
     expect([...new Set(up.urls('rm'))]).to.have.members([...new Set(places)]);
-    const query = await hearsay('query', 'get', 'key=a', '--frontend', frontend, '--json');
+    const query = await runCommand('query', 'get', 'key=a', '--frontend', frontend, '--json');
     expect(query.status, query.stderr).to.equal(0);
     expect(JSON.parse(query.stdout)).to.include({ value: 1 });
   });
@@ -205,7 +208,7 @@ describe('hearsay up', () => {
     process.kill(up.pids().get('rm-2') ?? 0, 'SIGKILL');
     await up.untilSaid(/^rm-2, pid \d+, was ended by SIGKILL; it is not started again$/m);
     const [frontend = ''] = up.urls('fe');
-    const update = await hearsay('update', 'add', 'key=a', 'amount=2', '--frontend', frontend);
+    const update = await runCommand('update', 'add', 'key=a', 'amount=2', '--frontend', frontend);
     expect(update.status, update.stderr).to.equal(0);
     up.kill('SIGINT');
     expect((await up.ended).status).to.equal(0);
@@ -234,7 +237,7 @@ describe('hearsay up', () => {
     }
     for (const [index, up] of ups.entries()) {
       const [frontend = ''] = up.urls('fe').slice(-1);
-      const answer = await hearsay('query', 'get', 'key=who', '--frontend', frontend);
+      const answer = await runCommand('query', 'get', 'key=who', '--frontend', frontend);
       expect(answer.stdout).to.equal(`${index}\n`);
     }
   });

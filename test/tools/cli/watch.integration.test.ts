@@ -4,8 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { chromium } from 'playwright-core';
-import { ARGUMENTS, executablePath } from '../page/browser.js';
+import { closePages, executablePath, sharedBrowser } from '../page/browser.js';
 import type { PageClient } from '../../../src/client/api.js';
 import { connect } from '../../../src/client/connect.js';
 import { optionsOf } from './command-line.js';
@@ -173,7 +172,7 @@ describe('hearsay up --watch', () => {
     const failing = `${version}, ${migrations?.replace("' }", "; UPDATE forced SET k = 0' }")}`;
     await edit({ columns, header: failing }, /UNIQUE constraint failed[^]*keeps running/);
     expect(await ask('sums')).to.deep.equal([11, 11]);
-    const browser = executablePath && (await chromium.launch({ executablePath, args: ARGUMENTS }));
+    const browser = executablePath && (await sharedBrowser());
     try {
       const page = browser ? await browser.newPage() : null;
       await page?.goto(up.urls('fe')[0]?.replace('ws:', 'http:') ?? '');
@@ -184,7 +183,7 @@ describe('hearsay up --watch', () => {
       // The open page shows the new column by itself.
       await page?.waitForSelector('.tables th:text-is("m")');
     } finally {
-      if (browser) await browser.close();
+      await closePages();
     }
     expect(await ask('sums')).to.deep.equal([11, 11]);
   });

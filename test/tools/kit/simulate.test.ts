@@ -99,6 +99,10 @@ async function storyOf(service: Board, used: Workload<Board> = workload): Promis
 }
 
 describe('simulate', () => {
+  const wrong = board({ write: writeWith(BY_ARRIVAL) });
+  let searched: Promise<string> | undefined;
+  const divergence = (): Promise<string> => (searched ??= storyOf(wrong));
+
   it('finds nothing in a service that is right, and says what it tried', async () => {
     const tried = await simulate(board(), workload, { seeds: 2 });
     expect(tried.seeds).to.equal(2);
@@ -108,7 +112,7 @@ describe('simulate', () => {
   });
 
   it('tells who wrote what, when replicas heard of it, and where they differ', async () => {
-    const story = await storyOf(board({ write: writeWith(BY_ARRIVAL) }));
+    const story = await divergence();
     const [heading, updates, times, ends] = story.split('\n\n');
     expect(heading).to.match(
       /^board does not converge: (rm-\d) and (?!\1)rm-\d executed the same updates and are in different states\.$/,
@@ -123,8 +127,7 @@ describe('simulate', () => {
   });
 
   it('plays the same again when it is given the seed', async () => {
-    const wrong = board({ write: writeWith(BY_ARRIVAL) });
-    const story = await storyOf(wrong);
+    const story = await divergence();
     const [, seed] = /simulate\(service, workload, \{ seed: (\d+) \}\)$/.exec(story) ?? [];
     const again = await simulate(wrong, workload, { seed: Number(seed) }).catch(String);
     expect(again).to.equal(`SimulationError: ${story}`);

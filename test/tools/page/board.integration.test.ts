@@ -3,12 +3,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 import { connect } from '../../../src/client/connect.js';
 import { nginxPath } from '../../integration/support/nginx.js';
 import { until } from '../cli/hearsay-process.js';
 import { BoardSite } from './board-site.js';
-import { ARGUMENTS, executablePath } from './browser.js';
+import { closePages, executablePath, sharedBrowser } from './browser.js';
 import { sendUpdate } from './sent-update.js';
 
 const TOKEN_SECONDS = 6;
@@ -57,17 +57,16 @@ describe('the task board, from the packed package', () => {
     if (executablePath === undefined || nginxPath === undefined) return this.skip();
     site = new BoardSite();
     await site.install();
-    browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    browser = await sharedBrowser();
   });
 
   afterEach(async () => {
-    for (const context of browser.contexts()) await context.close();
+    await closePages();
     await site.stop();
     expect(exceptions).to.deep.equal([]);
   });
 
   after(async () => {
-    await browser?.close();
     site?.project.remove();
   });
 

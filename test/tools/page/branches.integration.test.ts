@@ -4,15 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { read } from '../../docs/pages.js';
 import { HearsayProcess, until } from '../cli/hearsay-process.js';
-import { ARGUMENTS, executablePath } from './browser.js';
+import { closePages, executablePath, sharedBrowser } from './browser.js';
 
 describe('an office with branches', () => {
   let data: string;
   let cluster: HearsayProcess;
-  let browser: Browser | undefined;
 
   before(async () => {
     data = mkdtempSync(join(tmpdir(), 'hearsay-branches-'));
@@ -22,7 +21,7 @@ describe('an office with branches', () => {
   });
 
   after(async () => {
-    await browser?.close();
+    await closePages();
     await HearsayProcess.endAll();
     rmSync(data, { recursive: true, force: true });
   });
@@ -55,7 +54,7 @@ describe('an office with branches', () => {
 
   it('closes one branch, cuts off another, serves each side, and merges the updates', async function () {
     if (executablePath === undefined) return this.skip();
-    browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    const browser = await sharedBrowser();
     const page = await browser.newPage();
     page.setDefaultTimeout(60_000);
     // The diagram is a canvas, so the test records the texts that it draws.

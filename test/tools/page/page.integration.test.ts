@@ -1,9 +1,10 @@
 /** The page in a real browser, against a cluster that `hearsay up` started. */
 
 import { expect } from 'chai';
-import { type Browser, chromium, type Page } from 'playwright-core';
-import { HearsayProcess, hearsay, until } from '../cli/hearsay-process.js';
-import { ARGUMENTS, executablePath } from './browser.js';
+import type { Browser, Page } from 'playwright-core';
+import { HearsayProcess, until } from '../cli/hearsay-process.js';
+import { runCommand } from '../cli/run-command.js';
+import { closePages, executablePath, sharedBrowser } from './browser.js';
 
 const PATIENCE_MS = 60_000;
 const USER = '42"><b>$&é';
@@ -20,11 +21,11 @@ describe('the page', () => {
     const words = ['--ephemeral', '--no-client', '--service', 'kv'];
     cluster = new HearsayProcess('up', '1', '3', USER, ...words);
     await cluster.untilSaid(/^ready$/m);
-    browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    browser = await sharedBrowser();
   });
 
   after(async () => {
-    await browser?.close();
+    await closePages();
     await HearsayProcess.endAll();
   });
 
@@ -64,7 +65,14 @@ describe('the page', () => {
     expect(await user.inputValue()).to.equal(USER);
     await user.fill('7');
     // The page redraws while the field is being edited.
-    await hearsay('update', 'set', 'key=a', 'value=1', '--frontend', cluster.urls('fe')[0] ?? '');
+    await runCommand(
+      'update',
+      'set',
+      'key=a',
+      'value=1',
+      '--frontend',
+      cluster.urls('fe')[0] ?? '',
+    );
     await page.waitForSelector('[data-replica=rm-1] .timestamp:has-text(":")');
     await user.blur();
     await until('the page to store the user', () =>
@@ -187,7 +195,7 @@ describe('the page', () => {
   it('shows what users wrote as text', async () => {
     const value =
       '<img src=x onerror="document.title=\'broken\'"><script>document.title="broken"</script>';
-    const set = await hearsay(
+    const set = await runCommand(
       'update',
       'set',
       'key=evil',

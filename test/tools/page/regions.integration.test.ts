@@ -1,13 +1,12 @@
 /** The tour's scene with regions: `hearsay up --regions`, and its page in a real browser. */
 
 import { expect } from 'chai';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { HearsayProcess, hearsay, until } from '../cli/hearsay-process.js';
-import { ARGUMENTS, executablePath } from './browser.js';
+import { closePages, executablePath, sharedBrowser } from './browser.js';
 
 describe('a cluster in regions', () => {
   let cluster: HearsayProcess;
-  let browser: Browser;
   let page: Page;
 
   before(async function () {
@@ -15,7 +14,7 @@ describe('a cluster in regions', () => {
     const words = ['--regions', '2', '--round-trip', '200', '--service', 'kv'];
     cluster = new HearsayProcess('up', '--ephemeral', '--no-client', ...words);
     await cluster.untilSaid(/^ready$/m);
-    browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    const browser = await sharedBrowser();
     page = await browser.newPage();
     page.setDefaultTimeout(60_000);
     // The diagram is a canvas, so the test records the texts that it draws.
@@ -30,7 +29,7 @@ describe('a cluster in regions', () => {
   });
 
   after(async () => {
-    await browser?.close();
+    await closePages();
     await HearsayProcess.endAll();
   });
 

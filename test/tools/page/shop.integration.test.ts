@@ -1,9 +1,9 @@
 /** Orders food on the page, in a real browser and against a real cluster. */
 
 import { expect } from 'chai';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { HearsayProcess } from '../cli/hearsay-process.js';
-import { ARGUMENTS, executablePath } from './browser.js';
+import { closePages, executablePath, sharedBrowser } from './browser.js';
 
 const ORDER = '.cart [type=submit]';
 const ONE_MORE = '[aria-label="One Charred Leeks more"]';
@@ -35,11 +35,11 @@ describe('the shop of the page', () => {
     ];
     cluster = new HearsayProcess('up', '1', '1', '--ephemeral', '--no-client', ...service);
     await cluster.untilSaid(/^ready$/m);
-    browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    browser = await sharedBrowser();
   });
 
   after(async () => {
-    await browser?.close();
+    await closePages();
     await HearsayProcess.endAll();
   });
 

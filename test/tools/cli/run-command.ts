@@ -1,0 +1,40 @@
+/** Runs a short command in the test's process, on real sockets and files. If the process is the subject, use `hearsay`. */
+
+import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { connectForCommand } from '../../../src/client/connect.js';
+import { RealScheduler, SystemRandom } from '../../../src/platform/runtime/system.js';
+import { runCommandLine } from '../../../src/tools/cli/command-line.js';
+import { errorText, exitStatusOf } from '../../../src/tools/cli/errors.js';
+import { troubleAt } from '../../../src/tools/cli/ports.js';
+import { runningClusters } from '../../../src/tools/cli/running-clusters.js';
+import { credentialsFrom } from '../../../src/tools/cli/secret-files.js';
+import type { Surroundings } from '../../../src/tools/cli/surroundings.js';
+import { COMMANDS } from '../../../src/tools/commands/index.js';
+import type { Ended } from './hearsay-process.js';
+
+export async function runCommand(...words: readonly string[]): Promise<Ended> {
+  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const printed = { stdout: text(stdout), stderr: text(stderr) };
+  const surroundings: Surroundings = {
+    ...{ stdin: new PassThrough().end(), stdout, stderr, environment: process.env },
+    ...{ scheduler: new RealScheduler(), random: new SystemRandom(), launcher: null },
+    ...{ runningClusters, troubleAt, onEndSignal: () => {}, onOutputClosed: () => {} },
+    openTerminal: async () => null,
+    connect: async (urls, options, credentials = {}) =>
+      connectForCommand(urls, {
+        ...options,
+        ...(await credentialsFrom(credentials, surroundings)),
+      }),
+    die(error) {
+      throw error;
+    },
+  };
+  const status = await runCommandLine(COMMANDS, words, surroundings).catch((error: unknown) => {
+    stderr.write(`${errorText(error)}\n`);
+    return exitStatusOf(error);
+  });
+  stdout.end();
+  stderr.end();
+  return { status, signal: null, stdout: await printed.stdout, stderr: await printed.stderr };
+}
