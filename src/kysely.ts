@@ -5,15 +5,14 @@
  * @module
  */
 
-import type { Compilable, CompiledQuery, QueryCreator, Selectable, Simplify } from 'kysely';
+import type { Compilable, QueryCreator, Selectable, Simplify } from 'kysely';
 import { assert } from './base/assert.js';
 import type { NoTables, Schema } from './engine/contract/contract.js';
 import type { TableDefinitions } from './engine/merged/definition.js';
 import { declaredTables } from './engine/typed/declared-columns.js';
 import { declaredDefaults } from './engine/typed/declared-defaults.js';
-import { newKysely, storedValuesOf } from './engine/typed/dialect.js';
-import { decodeRow } from './engine/typed/encodings.js';
-import { resultColumnsOf } from './engine/typed/result-columns.js';
+import { newKysely } from './engine/typed/dialect.js';
+import { changeRows, readRows } from './engine/typed/run.js';
 import type { KyselyTables } from './engine/typed/table-types.js';
 import type { Database } from './platform/ports/database.js';
 
@@ -53,31 +52,13 @@ export function withKysely<
     tables,
     schema,
     kysely: newKysely(declared, declaredDefaults(schema)),
-    all<Row>(db: Database, statement: Compilable<Row>) {
-      const { sql, parameters, query } = compile(db, statement);
-      const columns = resultColumnsOf(query, declared);
-      const rows = db.all(sql, storedValuesOf(parameters));
-      for (const row of rows) decodeRow(row, columns);
-      return rows as Simplify<Row>[];
-    },
-    get<Row>(db: Database, statement: Compilable<Row>) {
-      const { sql, parameters, query } = compile(db, statement);
-      const columns = resultColumnsOf(query, declared);
-      const row = db.get(sql, storedValuesOf(parameters));
-      if (row !== undefined) decodeRow(row, columns);
-      return row as Simplify<Row> | undefined;
-    },
-    run(db, statement) {
-      const { sql, parameters } = compile(db, statement);
-      return db.run(sql, storedValuesOf(parameters));
-    },
+    all: <Row>(db: Database, statement: Compilable<Row>) =>
+      readRows(db, statement, declared, (sql, values) => db.all(sql, values)) as Simplify<Row>[],
+    get: <Row>(db: Database, statement: Compilable<Row>) =>
+      readRows(db, statement, declared, (sql, values) => {
+        const row = db.get(sql, values);
+        return row === undefined ? [] : [row];
+      })[0] as Simplify<Row> | undefined,
+    run: changeRows,
   };
-}
-
-function compile(db: Database, statement: Compilable): CompiledQuery {
-  assert(
-    typeof db?.all === 'function' && typeof statement?.compile === 'function',
-    'pass the database and a statement of Kysely, as in all(db, kysely.selectFrom(…).select(…))',
-  );
-  return statement.compile();
 }

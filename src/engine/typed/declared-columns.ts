@@ -11,7 +11,9 @@ import {
   BOOLEAN,
   type Columns,
   type Encoding,
-  encodingOfShapes,
+  encodingOfShape,
+  encodingOfType,
+  NUMBER,
   type TableColumns,
 } from './encodings.js';
 
@@ -37,9 +39,9 @@ export function declaredTables(merged: TableDefinitions, schema: Schema): TableC
 const mergedColumnsOf = ({ key, columns, counters = [] }: TableDefinition): Columns => [
   ...Object.entries({ ...key, ...columns }).map(
     ([name, schema]) =>
-      [name, encodingOfShapes([z.toJSONSchema(schema, { unrepresentable: 'any' })])] as const,
+      [name, encodingOfShape(z.toJSONSchema(schema, { unrepresentable: 'any' }))] as const,
   ),
-  ...counters.map((name) => [name, null] as const),
+  ...counters.map((name) => [name, NUMBER] as const),
 ];
 
 const createdColumnsOf = (statement: string): Columns =>
@@ -47,5 +49,5 @@ const createdColumnsOf = (statement: string): Columns =>
     .filter(([first = '']) => !TABLE_CONSTRAINT.test(first.toLowerCase()))
     .map(([name = '', type = '']) => [
       wordsOf(name).join(''),
-      ENCODED_TYPES.get(type.toLowerCase()) ?? null,
+      ENCODED_TYPES.get(type.toLowerCase()) ?? encodingOfType(type),
     ]);

@@ -4,7 +4,10 @@ import {
   type BinaryOperationNode,
   ColumnNode,
   ColumnUpdateNode,
+  type CompiledQuery,
+  DefaultConnectionProvider,
   DefaultInsertValueNode,
+  type Dialect,
   DummyDriver,
   type InsertQueryNode,
   JSONReferenceNode,
@@ -14,8 +17,10 @@ import {
   type OperationNode,
   OperatorNode,
   PrimitiveValueListNode,
+  type QueryId,
   RawNode,
   ReferenceNode,
+  type RootOperationNode,
   SelectQueryNode,
   SqliteAdapter,
   SqliteIntrospector,
@@ -28,19 +33,36 @@ import {
 } from 'kysely';
 import { isPlainObject } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
+import { orElse } from '../../base/or-else.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { Defaults } from './declared-defaults.js';
-import type { TableColumns } from './encodings.js';
+import { type Encoding, type Form, hasKind, type TableColumns } from './encodings.js';
+import { RecordingExecutor } from './plugins.js';
+import { encodingWithin } from './result-columns.js';
 
-export const newKysely = <Tables>(tables: TableColumns, defaults: Defaults): Kysely<Tables> =>
-  new Kysely({
-    dialect: {
-      createAdapter: () => new SqliteAdapter(),
-      createDriver: () => new RejectingDriver(),
-      createIntrospector: (kysely) => new SqliteIntrospector(kysely),
-      createQueryCompiler: () => new Compiler(tables, defaults),
-    },
-  });
+/** A statement of another instance of Kysely lacks the optional members. */
+export interface Compiled extends CompiledQuery {
+  /** The operands that may be text, and that `in` compares with numbers. In `sql`, no text matches a number. */
+  readonly comparedWithNumbers?: Encoding;
+  /** Compiles a statement so that such numbers match as after `=`. That is not for `apply`. */
+  readonly recompile?: (query: RootOperationNode) => Compiled;
+}
+
+export function newKysely<Tables>(tables: TableColumns, defaults: Defaults): Kysely<Tables> {
+  const dialect: Dialect = {
+    createAdapter: () => new SqliteAdapter(),
+    createDriver: () => new RejectingDriver(),
+    createIntrospector: (kysely) => new SqliteIntrospector(kysely),
+    createQueryCompiler: () => new Compiler(tables, defaults),
+  };
+  const driver = dialect.createDriver();
+  const executor = new RecordingExecutor(
+    dialect.createQueryCompiler(),
+    dialect.createAdapter(),
+    new DefaultConnectionProvider(driver),
+  );
+  return new Kysely({ config: { dialect }, dialect, driver, executor });
+}
 
 /** Kysely's own DummyDriver would report that a statement has no rows. */
 class RejectingDriver extends DummyDriver {
@@ -55,11 +77,27 @@ class RejectingDriver extends DummyDriver {
 class Compiler extends SqliteQueryCompiler {
   readonly #tables: TableColumns;
   readonly #defaults: Defaults;
+  #convertsLists = false;
+  #comparedWithNumbers: Form[] = [];
 
   constructor(tables: TableColumns, defaults: Defaults) {
     super();
     this.#tables = tables;
     this.#defaults = defaults;
+  }
+
+  override compileQuery(query: RootOperationNode, id: QueryId): Compiled {
+    return this.#compile(query, id, false);
+  }
+
+  #compile(query: RootOperationNode, id: QueryId, convertsLists: boolean): Compiled {
+    this.#convertsLists = convertsLists;
+    this.#comparedWithNumbers = [];
+    return {
+      ...super.compileQuery(query, id),
+      comparedWithNumbers: this.#comparedWithNumbers,
+      recompile: (other) => this.#compile(other, id, true),
+    };
   }
 
   protected override getLeftIdentifierWrapper(): string {
@@ -82,8 +120,11 @@ class Compiler extends SqliteQueryCompiler {
     const isIn = OperatorNode.is(operator) && ['in', 'not in'].includes(operator.operator);
     if (!isIn || !PrimitiveValueListNode.is(list) || !list.values.every(isExactInJson))
       return super.visitBinaryOperation(node);
+    if (list.values.some(Number.isInteger)) this.#noteComparedWithNumbers(leftOperand);
     this.visitNode(leftOperand);
-    this.append(` ${operator.operator} (select value from json_each(`);
+    // `+value` has no affinity, so it takes that of the left operand (https://sqlite.org/datatype3.html, 4.2).
+    const value = this.#convertsLists ? '+value' : 'value';
+    this.append(` ${operator.operator} (select ${value} from json_each(`);
     this.appendValue(storedValuesOf(list.values));
     this.append('))');
   }
@@ -128,6 +169,11 @@ class Compiler extends SqliteQueryCompiler {
     if (select !== undefined && SelectQueryNode.is(select) && select.limit === undefined)
       this.append('limit -1 ');
     super.visitOffset(node);
+  }
+
+  #noteComparedWithNumbers(node: OperationNode): void {
+    const encoding = orElse(() => encodingWithin(this.nodeStack, node, this.#tables), []);
+    if (!hasKind(encoding, 'number')) this.#comparedWithNumbers.push(...encoding);
   }
 
   get #insertedTable(): TableNode | undefined {

@@ -1,72 +1,118 @@
-/** The ways in which SQLite holds a value that it has no type for, and their decoding. */
+/** The ways in which SQLite holds a value that it has no type for. */
 
 import type { z } from 'zod';
-import { InvariantError } from '../../base/assert.js';
-import { show } from '../../base/phrases.js';
 
-export type JsonShape = z.core.JSONSchema.JSONSchema;
+type JsonShape = z.core.JSONSchema.JSONSchema;
 
-/** Null stands for a value that needs no decoding. */
-export type Encoding =
-  | null
-  | { readonly kind: 'boolean' }
-  /** JSON text. `shapes` are the declared alternatives, as far as they are known. */
-  | { readonly kind: 'json'; readonly shapes: readonly JsonShape[] }
+export type Form =
+  /** `unknown` is a constant or raw SQL, which may be written in the form of another alternative, such as `'[]'`. */
+  | { readonly kind: 'boolean' | 'number' | 'text' | 'unknown' }
+  /** An array or object as JSON text. The references in `shape` point into `root`. */
+  | { readonly kind: 'json'; readonly shape: JsonShape; readonly root: JsonShape }
   /** One row or a list of rows as JSON text, whose columns are encoded in turn. */
-  | { readonly kind: 'rows'; readonly columns: Columns };
+  | { readonly kind: 'rows'; readonly columns: Columns }
+  /** Any value as JSON text, from `->`. `part` is what `->>` would give, and a part of rows is still encoded so. */
+  | { readonly kind: 'extracted'; readonly part: Encoding; readonly isOfRows: boolean };
+
+/** The forms of an expression's alternatives, in their order. NULL has no form. */
+export type Encoding = readonly Form[];
 
 export type Columns = readonly (readonly [name: string, encoding: Encoding])[];
 
 /** The columns of tables, by the table's name in lower case. */
 export type TableColumns = ReadonlyMap<string, Columns>;
 
-export const BOOLEAN: Encoding = { kind: 'boolean' };
-export const ANY_JSON: Encoding = { kind: 'json', shapes: [] };
+export const BOOLEAN: Encoding = [{ kind: 'boolean' }];
+export const NUMBER: Encoding = [{ kind: 'number' }];
+export const TEXT: Encoding = [{ kind: 'text' }];
+export const UNKNOWN: Encoding = [{ kind: 'unknown' }];
+export const ANY_JSON: Encoding = [{ kind: 'json', shape: {}, root: {} }];
 
-/** Returns the encoding of a value that has one of these shapes. */
-export function encodingOfShapes(declared: readonly JsonShape[]): Encoding {
-  const shapes = declared.flatMap(alternativesOf);
-  const types = shapes.flatMap(({ type = 'any' }) => type).filter((type) => type !== 'null');
-  if (types.length === 0) return null;
-  if (types.every((type) => type === 'boolean')) return BOOLEAN;
-  const isJson = types.every((type) => type === 'array' || type === 'object');
-  return isJson ? { kind: 'json', shapes } : null;
+const SCALARS: Readonly<Record<string, Encoding>> = {
+  boolean: BOOLEAN,
+  integer: NUMBER,
+  number: NUMBER,
+  string: TEXT,
+  null: [],
+};
+
+export const hasKind = (encoding: Encoding, kind: Form['kind']): boolean =>
+  encoding.some((form) => form.kind === kind);
+
+export const isJsonText = ({ kind }: Form): boolean =>
+  kind === 'json' || kind === 'rows' || kind === 'extracted';
+
+export const isEncoded = (form: Form): boolean => form.kind === 'boolean' || isJsonText(form);
+
+/** Names two types of an encoding that SQLite stores alike, if there are any. */
+export function mixtureIn(encoding: Encoding): string | undefined {
+  if (hasKind(encoding, 'boolean') && hasKind(encoding, 'number')) return 'booleans and numbers';
+  return hasKind(encoding, 'text') && encoding.some(isJsonText) ? 'JSON and text' : undefined;
 }
 
-const alternativesOf = (shape: JsonShape): JsonShape[] =>
-  (shape.anyOf ?? shape.oneOf)?.flatMap(alternativesOf) ?? [shape];
+/** Follows SQLite's rules of affinity (https://sqlite.org/datatype3.html). */
+export function encodingOfType(type: string): Encoding {
+  if (/int|real|floa|doub|numeric|decimal/i.test(type)) return NUMBER;
+  if (/char|clob|text/i.test(type)) return TEXT;
+  return /blob|bool|json/i.test(type) ? UNKNOWN : [...NUMBER, ...TEXT];
+}
+
+/** Returns the encoding of a value of this JSON Schema. `seen` ends a circle of references. */
+export function encodingOfShape(
+  shape: JsonShape,
+  root = shape,
+  seen = new Set<JsonShape>(),
+): Encoding {
+  if (seen.has(shape)) return [];
+  seen.add(shape);
+  const { $ref, anyOf, oneOf, allOf, type, enum: values } = shape;
+  const others = $ref === undefined ? (anyOf ?? oneOf ?? allOf) : [referredBy($ref, root)];
+  if (others !== undefined && type === undefined)
+    return others.flatMap((other) => encodingOfShape(other, root, seen));
+  const types = type ?? values?.map((value) => (value === null ? 'null' : typeof value));
+  if (types === undefined) return UNKNOWN;
+  return [types]
+    .flat()
+    .flatMap((name): Encoding => SCALARS[name] ?? [{ kind: 'json', shape, root }]);
+}
+
+/** zod refers to a schema that is recursive or has an `id`. */
+function referredBy(reference: string, root: JsonShape): JsonShape {
+  if (reference === '#') return root;
+  const name = reference.slice('#/$defs/'.length);
+  return root.$defs?.[name] ?? root.$defs?.[name.replaceAll('~1', '/').replaceAll('~0', '~')] ?? {};
+}
 
 /** Returns the encoding of what `->>` extracts from JSON by a key or an index. */
-export function encodingOfPart(whole: Encoding, step: string): Encoding {
-  if (whole?.kind !== 'json') return null;
-  const parts = whole.shapes.flatMap(
-    ({ properties, additionalProperties, prefixItems, items }) =>
-      properties?.[step] ?? additionalProperties ?? prefixItems?.[Number(step)] ?? items,
-  );
-  return encodingOfShapes(parts.filter((part): part is JsonShape => typeof part === 'object'));
+export const encodingOfPart = (whole: Encoding, step: string): Encoding =>
+  whole.flatMap((form) => {
+    if (form.kind === 'extracted') return encodingOfPart(form.part, step);
+    if (form.kind === 'rows') return form.columns.find(([name]) => name === step)?.[1] ?? [form];
+    if (form.kind !== 'json') return UNKNOWN;
+    return partsOf(form.shape, step).flatMap((part) => {
+      if (part === false) return [];
+      return typeof part === 'object' ? encodingOfShape(part, form.root) : UNKNOWN;
+    });
+  });
+
+function partsOf(shape: JsonShape, step: string): (JsonShape | boolean | undefined)[] {
+  const { properties = {}, patternProperties = {}, prefixItems = [], items } = shape;
+  if (shape.type === 'array') {
+    // An index such as `#-1` counts from the end.
+    const item = /^\d+$/.test(step) ? (prefixItems[Number(step)] ?? items) : undefined;
+    return (item === undefined ? [...prefixItems, items] : [item]).flat();
+  }
+  if (Object.hasOwn(properties, step)) return [properties[step]];
+  const matched = Object.entries(patternProperties).find(([key]) => new RegExp(key).test(step));
+  return [matched?.[1] ?? shape.additionalProperties];
 }
 
-/** Decodes the values of a row in place. Throws InvariantError if a column lacks the JSON that it declares. */
-export function decodeRow(row: Record<string, unknown>, columns: Columns): void {
-  for (const [name, encoding] of columns) {
-    if (encoding === null) continue;
-    const stored = row[name];
-    if (stored === null || stored === undefined) continue;
-    const value = encoding.kind === 'boolean' ? Boolean(stored) : parsed(name, stored);
-    row[name] = value;
-    if (encoding.kind !== 'rows') continue;
-    for (const inner of [value].flat()) decodeRow(inner as typeof row, encoding.columns);
-  }
-}
-
-/** Inside of other JSON, a value may be parsed already. */
-function parsed(column: string, stored: unknown): unknown {
-  if (typeof stored !== 'string') return stored;
-  try {
-    return JSON.parse(stored);
-  } catch {
-    throw new InvariantError(
-      `the column ${column} is declared as JSON, but holds ${show(stored)}: correct the row in a migration`,
-    );
-  }
+/** Returns the columns of the nested rows of all alternatives. */
+export function nestedColumnsOf(encoding: Encoding): Columns {
+  const lists = encoding.flatMap((form) => (form.kind === 'rows' ? [form.columns] : []));
+  if (lists.length <= 1) return lists[0] ?? [];
+  const merged = new Map<string, Encoding>();
+  for (const [name, forms] of lists.flat())
+    merged.set(name, [...(merged.get(name) ?? []), ...forms]);
+  return [...merged];
 }

@@ -8,7 +8,10 @@ import {
   AliasNode,
   BinaryOperationNode,
   CaseNode,
+  CastNode,
   ColumnNode,
+  type CommonTableExpressionNode,
+  DataTypeNode,
   FunctionNode,
   IdentifierNode,
   type InsertQueryNode,
@@ -17,6 +20,7 @@ import {
   type OperationNode,
   OperatorNode,
   ParensNode,
+  QueryNode,
   RawNode,
   ReferenceNode,
   SelectAllNode,
@@ -34,7 +38,13 @@ import {
   type Columns,
   type Encoding,
   encodingOfPart,
+  encodingOfType,
+  hasKind,
+  isEncoded,
+  NUMBER,
   type TableColumns,
+  TEXT,
+  UNKNOWN,
 } from './encodings.js';
 
 /** The clauses that decide a result, in any kind of statement. */
@@ -49,20 +59,43 @@ interface Source {
   readonly columns: Columns;
 }
 
-interface Scope {
+interface Reading {
   /** The declared tables and the common table expressions. */
   readonly tables: TableColumns;
-  /** The sources of the innermost statement come first. */
-  readonly sources: readonly Source[];
+  /** Finds the encodings that release 0.3.0 found, for `apply`. */
+  readonly asReleased?: boolean;
+  /** Returns a statement or subquery as it was before the plugins. */
+  readonly writtenOf?: (statement: OperationNode) => OperationNode;
 }
 
-/** The functions that return one of their arguments, with the position of the first such argument. */
-const CHOOSING_FUNCTIONS: ReadonlyMap<string, number> = new Map([
-  ...'coalesce ifnull nullif min max lag lead first_value last_value nth_value'
-    .split(' ')
-    .map((name) => [name, 0] as const),
-  ['iif', 1],
-]);
+interface Scope extends Reading {
+  /** The sources of the innermost statement come first. */
+  readonly sources: readonly Source[];
+  /** The expression is an argument of `json_object`, which embeds the result of `->` as a value. */
+  readonly isEmbedded?: boolean;
+}
+
+const byName = <Value>(lists: Readonly<Record<string, Value>>): ReadonlyMap<string, Value> =>
+  new Map(
+    Object.entries(lists).flatMap(([names, value]) =>
+      names.split(' ').map((name) => [name, value] as const),
+    ),
+  );
+
+/** The functions that return one of their arguments, with a test for the positions of those arguments. */
+const CHOOSING_FUNCTIONS = byName<(at: number, count: number) => boolean>({
+  'coalesce ifnull min max': () => true,
+  'nullif first_value last_value nth_value': (at) => at === 0,
+  'lag lead': (at) => at !== 1,
+  iif: (at, count) => at % 2 === 1 || at === count - 1,
+});
+
+/** The results of common functions and operators. */
+const RESULTS = byName({
+  '+ - * / % & | << >> count sum total avg abs round floor ceil length instr row_number rank dense_rank':
+    NUMBER,
+  '|| concat concat_ws group_concat string_agg lower upper trim ltrim rtrim substr substring': TEXT,
+});
 
 const TEST_OPERATOR = /^(?:[<>!=]=?|<>|not|is(?: .*)?|(?:not )?(?:in|like|between|exists))$/;
 
@@ -70,27 +103,51 @@ const TEST_OPERATOR = /^(?:[<>!=]=?|<>|not|is(?: .*)?|(?:not )?(?:in|like|betwee
 const NESTED_ROWS = /^\(select (?:coalesce\(json_group_array\()?json_object\($/;
 
 /** Throws InvariantError if two columns have the same name. */
-export function resultColumnsOf(statement: OperationNode, tables: TableColumns): Columns {
-  return columnsOf(statement, { tables, sources: [] }, true);
+export function resultColumnsOf(statement: OperationNode, reading: Reading): Columns {
+  return columnsOf(statement, { ...reading, sources: [] }, true);
 }
 
-function columnsOf(statement: Clauses, outer: Scope, isReturned = false): Columns {
-  const { from, joins = [], into, table, selections, returning, setOperations = [] } = statement;
-  const around = withCommonTables(statement, outer);
-  const written = into ?? table;
-  const read = written ? [written] : [...(from?.froms ?? []), ...joins.map((join) => join.table)];
-  const own = read.map((node) => sourceOf(node, around));
-  const scope = { tables: around.tables, sources: [...own, ...outer.sources] };
+/** Returns the encoding of an expression anywhere in a statement. `ancestors` begins with that statement. */
+export function encodingWithin(
+  ancestors: readonly OperationNode[],
+  node: OperationNode,
+  tables: TableColumns,
+): Encoding {
+  let scope: Scope = { tables, sources: [] };
+  for (const ancestor of ancestors) {
+    if (!QueryNode.is(ancestor)) continue;
+    const statement = ancestor as Clauses;
+    const around = withCommonTables(statement, scope);
+    scope = { ...around, sources: [...sourcesOf(statement, around), ...scope.sources] };
+  }
+  return encodingOf(node, scope);
+}
+
+function columnsOf(node: OperationNode, outer: Scope, isReturned = false): Columns {
+  const statement: Clauses = outer.writtenOf?.(node) ?? node;
+  const { selections, returning, setOperations = [] } = statement;
+  const around = withCommonTables(statement, { ...outer, isEmbedded: false });
+  const own = sourcesOf(statement, around);
+  const scope = { ...around, sources: [...own, ...outer.sources] };
   let columns = (selections ?? returning?.selections ?? []).flatMap(({ selection }) =>
     selectedBy(selection, own, scope),
   );
-  // The first part of a union may have only NULL in a column.
-  for (const { expression } of setOperations) {
+  for (const { operator, expression } of setOperations) {
+    if (operator !== 'union' && !scope.asReleased) continue;
     const others = columnsOf(expression, around);
-    columns = columns.map(([name, encoding], at) => [name, encoding ?? others[at]?.[1] ?? null]);
+    columns = columns.map(([name, encoding], at) => [
+      name,
+      [...new Set([...encoding, ...(others[at]?.[1] ?? UNKNOWN)])],
+    ]);
   }
   if (isReturned) expectDistinctNames(columns);
   return columns;
+}
+
+function sourcesOf({ from, joins = [], into, table }: Clauses, scope: Scope): Source[] {
+  const written = into ?? table;
+  const read = written ? [written] : [...(from?.froms ?? []), ...joins.map((join) => join.table)];
+  return read.map((node) => sourceOf(node, scope));
 }
 
 function expectDistinctNames(columns: Columns): void {
@@ -104,13 +161,27 @@ function expectDistinctNames(columns: Columns): void {
 
 function withCommonTables(statement: Clauses, outer: Scope): Scope {
   if (statement.with === undefined) return outer;
-  const scope = { tables: new Map(outer.tables), sources: outer.sources };
-  for (const { name, expression } of statement.with.expressions) {
-    const columns = columnsOf(expression, scope);
-    const renamed = name.columns?.map(
-      (node, at) => [nameOf(node), columns[at]?.[1] ?? null] as const,
-    );
-    scope.tables.set(nameOf(name.table).toLowerCase(), renamed ?? columns);
+  const scope = { ...outer, tables: new Map(outer.tables) };
+  /** Adds a common table to the scope, and returns the kinds of its columns. */
+  const define = ({ name }: CommonTableExpressionNode, body: Clauses): string => {
+    const found = columnsOf(body, scope);
+    const columns =
+      name.columns?.map((node, at) => [nameOf(node), found[at]?.[1] ?? UNKNOWN] as const) ?? found;
+    scope.tables.set(nameOf(name.table).toLowerCase(), columns);
+    return columns
+      .map(([, forms]) => [...new Set(forms.map(({ kind }) => kind))].sort().join())
+      .join(';');
+  };
+  for (const common of statement.with.expressions) {
+    const { expression } = common;
+    if (statement.with.recursive !== true || scope.asReleased) {
+      define(common, expression);
+      continue;
+    }
+    // Each round of a recursion may move a value into another column.
+    const seen = new Set<string>();
+    let kinds = define(common, { ...expression, setOperations: [] });
+    for (; !seen.has(kinds); kinds = define(common, expression)) seen.add(kinds);
   }
   return scope;
 }
@@ -135,7 +206,7 @@ const isMeant = (source: Source, table: TableNode | undefined): boolean =>
 const columnsIn = (sources: readonly Source[], table?: TableNode): Columns =>
   sources.flatMap((source) => (isMeant(source, table) ? source.columns : []));
 
-function nameOf(node: OperationNode): string {
+export function nameOf(node: OperationNode): string {
   if (IdentifierNode.is(node)) return node.name;
   if (AliasNode.is(node)) return nameOf(node.alias);
   if (TableNode.is(node)) return node.table.identifier.name;
@@ -146,13 +217,16 @@ function encodingOf(node: OperationNode, scope: Scope): Encoding {
   if (ReferenceNode.is(node)) return encodingOfColumn(nameOf(node), node.table, scope);
   if (ColumnNode.is(node)) return encodingOfColumn(nameOf(node), undefined, scope);
   if (AliasNode.is(node) || ParensNode.is(node)) return encodingOf(node.node, scope);
-  if (SelectQueryNode.is(node)) return columnsOf(node, scope)[0]?.[1] ?? null;
+  if (SelectQueryNode.is(node)) return columnsOf(node, scope)[0]?.[1] ?? UNKNOWN;
   if (JSONReferenceNode.is(node)) return encodingOfPath(node, scope);
   if (RawNode.is(node)) return encodingOfRaw(node, scope);
   if (ValueNode.is(node)) return encodingOfValue(node.value);
   if (isTest(node)) return BOOLEAN;
-  const encodings = choicesOf(node).map((choice) => choice && encodingOf(choice, scope));
-  return encodings.find(Boolean) ?? null;
+  if (CastNode.is(node) && DataTypeNode.is(node.dataType))
+    return encodingOfType(node.dataType.dataType);
+  const choices = choicesOf(node, scope);
+  if (choices.length === 0) return RESULTS.get(operationOf(node)) ?? UNKNOWN;
+  return choices.flatMap((choice) => (choice === undefined ? [] : encodingOf(choice, scope)));
 }
 
 function encodingOfColumn(name: string, table: TableNode | undefined, scope: Scope): Encoding {
@@ -160,12 +234,13 @@ function encodingOfColumn(name: string, table: TableNode | undefined, scope: Sco
     const column = isMeant(source, table) && source.columns.find(([each]) => each === name);
     if (column) return column[1];
   }
-  return null;
+  return UNKNOWN;
 }
 
 function encodingOfValue(value: unknown): Encoding {
+  if (value === null) return [];
   if (typeof value === 'boolean') return BOOLEAN;
-  return Array.isArray(value) || isPlainObject(value) ? ANY_JSON : null;
+  return Array.isArray(value) || isPlainObject(value) ? ANY_JSON : UNKNOWN;
 }
 
 function isTest(node: OperationNode): boolean {
@@ -174,38 +249,53 @@ function isTest(node: OperationNode): boolean {
   return node.kind === 'AndNode' || node.kind === 'OrNode';
 }
 
+/** Returns the name of a function or operator, or the empty string. */
+function operationOf(node: OperationNode): string {
+  if (FunctionNode.is(node) || AggregateFunctionNode.is(node)) return node.func.toLowerCase();
+  if (BinaryOperationNode.is(node) || UnaryOperationNode.is(node))
+    return operationOf(node.operator);
+  return OperatorNode.is(node) ? node.operator : '';
+}
+
 /** Returns the expressions of which `node` yields one. */
-function choicesOf(node: OperationNode): readonly (OperationNode | undefined)[] {
+function choicesOf(node: OperationNode, scope: Scope): readonly (OperationNode | undefined)[] {
   if (CaseNode.is(node)) return [...(node.when ?? []).map(({ result }) => result), node.else];
   if (!FunctionNode.is(node) && !AggregateFunctionNode.is(node)) return [];
   const args = FunctionNode.is(node) ? node.arguments : node.aggregated;
-  return args.slice(CHOOSING_FUNCTIONS.get(node.func.toLowerCase()) ?? args.length);
+  const isChoice = CHOOSING_FUNCTIONS.get(operationOf(node));
+  if (isChoice === undefined) return [];
+  if (scope.asReleased) return args.slice(operationOf(node) === 'iif' ? 1 : 0);
+  return args.filter((_, at) => isChoice(at, args.length));
 }
 
 const yieldsJson = ({ traversal }: JSONReferenceNode): boolean =>
   (JSONPathNode.is(traversal) ? traversal.inOperator : traversal.operator)?.operator === '->';
 
 function encodingOfPath(node: JSONReferenceNode, scope: Scope): Encoding {
-  if (yieldsJson(node)) return ANY_JSON;
+  // `apply` reads no merged table, so its JSON has no declared parts.
+  if (scope.asReleased) return yieldsJson(node) && !scope.isEmbedded ? ANY_JSON : UNKNOWN;
   const { reference, traversal } = node;
   const steps = JSONPathNode.is(traversal) ? traversal.pathLegs : traversal.values;
-  return steps
-    .map(({ value }) => String(value))
-    .reduce(encodingOfPart, encodingOf(reference, scope));
+  const whole = encodingOf(reference, scope);
+  const part = steps.map(({ value }) => String(value)).reduce(encodingOfPart, whole);
+  if (!yieldsJson(node)) return part;
+  const isOfRows = hasKind(whole, 'rows');
+  if (!scope.isEmbedded) return [{ kind: 'extracted', part, isOfRows }];
+  return isOfRows ? part : [...part.filter((form) => !isEncoded(form)), ...UNKNOWN];
 }
 
 /** Recognizes `sql.ref`, `sql.lit` and the helpers for nested rows. Other raw SQL stays as SQLite returns it. */
 function encodingOfRaw({ sqlFragments, parameters }: RawNode, scope: Scope): Encoding {
   const [[start = ''], [first, second]] = [sqlFragments, parameters];
-  if (first === undefined) return null;
+  if (first === undefined) return UNKNOWN;
   if (second !== undefined)
     return NESTED_ROWS.test(start)
-      ? { kind: 'rows', columns: columnsOf(second, scope, true) }
-      : null;
+      ? [{ kind: 'rows', columns: columnsOf(second, scope, true) }]
+      : UNKNOWN;
   const text = sqlFragments.join('');
   if (text === '') return encodingOf(first, scope);
-  if (text !== 'json_object()' || !RawNode.is(first)) return null;
-  return { kind: 'rows', columns: builtColumnsOf(first, scope) };
+  if (text !== 'json_object()' || !RawNode.is(first)) return UNKNOWN;
+  return [{ kind: 'rows', columns: builtColumnsOf(first, scope) }];
 }
 
 /** `jsonBuildObject` lists each key as a literal, then a comma, then the value. */
@@ -214,7 +304,7 @@ function builtColumnsOf({ parameters }: RawNode, scope: Scope): Columns {
     const literal = at % 4 === 0 && RawNode.is(key) ? key.parameters[0] : undefined;
     const value = parameters[at + 2];
     if (literal === undefined || value === undefined || !ValueNode.is(literal)) return [];
-    const isEmbedded = JSONReferenceNode.is(value) && yieldsJson(value);
-    return [[String(literal.value), isEmbedded ? null : encodingOf(value, scope)]];
+    const isEmbedded = !scope.asReleased || JSONReferenceNode.is(value);
+    return [[String(literal.value), encodingOf(value, { ...scope, isEmbedded })]];
   });
 }

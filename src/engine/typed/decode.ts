@@ -1,0 +1,101 @@
+/** Turns the stored values of a row into the values that its type promises. */
+
+import { isPlainObject } from '../../base/any-realm.js';
+import { InvariantError } from '../../base/assert.js';
+import { jsonIn } from '../../base/or-else.js';
+import { show } from '../../base/phrases.js';
+import { isContainer } from '../../base/same-values.js';
+import {
+  type Columns,
+  type Encoding,
+  hasKind,
+  isEncoded,
+  isJsonText,
+  mixtureIn,
+  nestedColumnsOf,
+  UNKNOWN,
+} from './encodings.js';
+
+export type Row = Record<string, unknown>;
+
+export const ONE_TYPE =
+  'give all alternatives one type, select them as separate columns, or read a JSON path with ->';
+
+const mixed = (column: string, encoding: Encoding): string =>
+  `the column ${column} mixes ${mixtureIn(encoding)}, which SQLite stores alike: ${ONE_TYPE}`;
+
+/** Describes the columns in which some values cannot be decoded. */
+export const mixturesIn = (columns: Columns): string[] =>
+  columns.flatMap(([name, encoding]) => {
+    if (mixtureIn(encoding) !== undefined) return mixed(name, encoding);
+    return hasKind(encoding, 'rows') ? mixturesIn(nestedColumnsOf(encoding)) : [];
+  });
+
+/** Decodes a row in place. Throws InvariantError if a value has two meanings, or lacks the type of its column. */
+export function decodeRow(row: Row, columns: Columns): void {
+  for (const [name, encoding] of columns) {
+    if (encoding.some(isEncoded) && row[name] !== undefined)
+      row[name] = decoded(name, row[name], encoding);
+  }
+}
+
+function decoded(column: string, stored: unknown, encoding: Encoding): unknown {
+  if (typeof stored === 'number') return decodedNumber(column, stored, encoding);
+  // Inside of other JSON, a value may be parsed already.
+  const value = typeof stored === 'string' ? decodedText(column, stored, encoding) : stored;
+  for (const form of encoding)
+    if (form.kind === 'extracted' && form.isOfRows)
+      return decoded(column, value, [...form.part, ...UNKNOWN]);
+  if (!hasKind(encoding, 'rows')) return value;
+  const columns = nestedColumnsOf(encoding);
+  for (const inner of [value].flat()) if (isPlainObject(inner)) decodeRow(inner, columns);
+  return value;
+}
+
+const isOnlyBoolean = (encoding: Encoding): boolean =>
+  encoding.every(({ kind }) => kind === 'boolean');
+
+function decodedNumber(column: string, stored: number, encoding: Encoding): number | boolean {
+  if (!hasKind(encoding, 'boolean')) return stored;
+  if (stored !== 0 && stored !== 1) return isOnlyBoolean(encoding) ? true : stored;
+  if (hasKind(encoding, 'number')) throw new InvariantError(mixed(column, encoding));
+  return stored === 1;
+}
+
+function decodedText(column: string, stored: string, encoding: Encoding): unknown {
+  if (isOnlyBoolean(encoding)) {
+    // A column that says DEFAULT 'false' holds that text.
+    if (stored === 'true' || stored === 'false') return stored === 'true';
+    throw notAsDeclared(column, 'BOOLEAN', stored);
+  }
+  if (!encoding.some(isJsonText)) return stored;
+  if (encoding.every(isEncoded)) return parsed(column, stored);
+  const value = jsonIn(stored);
+  const isJson = hasKind(encoding, 'extracted') ? value !== undefined : isContainer(value);
+  if (!hasKind(encoding, 'text')) return isJson || value === null ? value : stored;
+  if (isJson) throw new InvariantError(mixed(column, encoding));
+  return stored;
+}
+
+/** Decodes a row as release 0.3.0 did, by the first encoded alternative of each column. Logged updates replay through this. */
+export function decodeRowAsReleased(row: Row, columns: Columns): void {
+  for (const [name, encoding] of columns) {
+    const [form, stored] = [encoding.find(isEncoded), row[name]];
+    if (form === undefined || stored === null || stored === undefined) continue;
+    if (form.kind === 'boolean') row[name] = Boolean(stored);
+    else if (typeof stored === 'string') row[name] = parsed(name, stored);
+    if (form.kind !== 'rows') continue;
+    for (const inner of [row[name]].flat()) decodeRowAsReleased(inner as Row, form.columns);
+  }
+}
+
+function parsed(column: string, stored: string): unknown {
+  const value = jsonIn(stored);
+  if (value === undefined) throw notAsDeclared(column, 'JSON', stored);
+  return value;
+}
+
+const notAsDeclared = (column: string, type: string, stored: string): InvariantError =>
+  new InvariantError(
+    `the column ${column} is declared as ${type}, but holds ${show(stored)}: correct the row in a migration`,
+  );

@@ -1,0 +1,102 @@
+/** Finds out what Kysely's plugins do to a statement. Their `transformResult` is asynchronous, so a service cannot run it. */
+
+import {
+  type ConnectionProvider,
+  DefaultQueryExecutor,
+  type DialectAdapter,
+  type KyselyPlugin,
+  type OperationNode,
+  type QueryCompiler,
+  type QueryId,
+  type RootOperationNode,
+} from 'kysely';
+import { type Columns, nestedColumnsOf, type TableColumns } from './encodings.js';
+import { resultColumnsOf } from './result-columns.js';
+
+interface Transformation {
+  readonly written: OperationNode;
+  readonly plugins: readonly KyselyPlugin[];
+}
+
+/** By the statement or subquery that the plugins have produced. It exists only once a plugin is in use. */
+let transformations: WeakMap<OperationNode, Transformation> | undefined;
+
+/** A statement keeps its plugins private, so only its executor can record them. */
+export class RecordingExecutor extends DefaultQueryExecutor {
+  readonly #with: (plugins: KyselyPlugin[]) => RecordingExecutor;
+
+  constructor(
+    compiler: QueryCompiler,
+    adapter: DialectAdapter,
+    provider: ConnectionProvider,
+    plugins: KyselyPlugin[] = [],
+  ) {
+    super(compiler, adapter, provider, plugins);
+    this.#with = (others) => new RecordingExecutor(compiler, adapter, provider, others);
+  }
+
+  override transformQuery<Root extends RootOperationNode>(written: Root, id: QueryId): Root {
+    const { plugins } = this;
+    if (plugins.length === 0) return written;
+    // A plugin may return the node itself, which statements without that plugin share.
+    const node = { ...super.transformQuery(written, id) };
+    (transformations ??= new WeakMap()).set(node, { written, plugins });
+    return node;
+  }
+
+  override withPlugin(plugin: KyselyPlugin): RecordingExecutor {
+    return this.#with([...this.plugins, plugin]);
+  }
+
+  override withPlugins(plugins: readonly KyselyPlugin[]): RecordingExecutor {
+    return this.#with([...this.plugins, ...plugins]);
+  }
+
+  override withPluginAtFront(plugin: KyselyPlugin): RecordingExecutor {
+    return this.#with([plugin, ...this.plugins]);
+  }
+
+  override withoutPlugins(): RecordingExecutor {
+    return this.#with([]);
+  }
+}
+
+/** Describes a column that the type of a row has, and that a plugin has renamed. */
+export function renamingIn(
+  statement: OperationNode,
+  columns: Columns,
+  tables: TableColumns,
+): string | undefined {
+  if (transformations === undefined) return undefined;
+  const writtenOf = (node: OperationNode) => transformations?.get(node)?.written ?? node;
+  const [lost] = lostNames(resultColumnsOf(statement, { tables, writtenOf }), columns);
+  return (
+    lost &&
+    `a plugin renames the column ${lost}, and cannot rename it back in a service: remove the plugin, and name columns with "as"`
+  );
+}
+
+const lostNames = (written: Columns, returned: Columns): string[] =>
+  written.flatMap(([name, encoding], at) => {
+    const found = returned.find(([other]) => other === name)?.[1];
+    if (found !== undefined) return lostNames(nestedColumnsOf(encoding), nestedColumnsOf(found));
+    // A plugin may drop a column on purpose.
+    const successor = returned[at]?.[0];
+    return successor === undefined || written.some(([other]) => other === successor) ? [] : name;
+  });
+
+/** The source of a `transformResult` that only returns its result. Calling the function could have effects. */
+const RETURNS_RESULT =
+  /^[^;]*?(?:\)\s*\{\s*return|=>(?:\s*\{\s*return)?)\s*(?:Promise\.resolve\()?(?:\w+\.)?result\)?[;\s}]*$/;
+
+/** Describes the plugins of a statement that may expect to change its rows. */
+export const skippedPluginsOf = (statement: OperationNode): string[] =>
+  (transformations?.get(statement)?.plugins ?? [])
+    .filter(
+      (plugin: { transformResult: unknown }) =>
+        !RETURNS_RESULT.test(String(plugin.transformResult)),
+    )
+    .map(
+      () =>
+        "a plugin's transformResult does not run: remove it, and change the rows in the service",
+    );

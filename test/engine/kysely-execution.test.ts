@@ -1,0 +1,376 @@
+/** Compares typed statements with Kysely's own execution on SQLite, and with the values that were written. */
+
+import { expect } from 'chai';
+import fc from 'fast-check';
+import {
+  CamelCasePlugin,
+  type Compilable,
+  DeduplicateJoinsPlugin,
+  type Expression,
+  expressionBuilder,
+  Kysely,
+  ParseJSONResultsPlugin,
+  type QueryCreator,
+  sql,
+  SqliteDialect,
+} from 'kysely';
+import { jsonArrayFrom, jsonBuildObject, jsonObjectFrom } from 'kysely/helpers/sqlite';
+import { z } from 'zod';
+import { defineService } from '../../src/engine/contract/define.js';
+import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { withKysely } from '../../src/kysely.js';
+import type { Database, SqlValue } from '../../src/platform/ports/database.js';
+
+const tree = z.object({
+  open: z.boolean(),
+  get children() {
+    return z.array(tree);
+  },
+});
+const card = z.object({
+  home: z.object({ city: z.string(), main: z.boolean() }).meta({ id: 'places/Home' }),
+  tree,
+  both: z.object({ a: z.boolean() }).and(z.record(z.string(), z.boolean())),
+  pair: z.tuple([z.string(), z.boolean()]),
+  any: z.json(),
+});
+const typed = withKysely({
+  tables: {
+    people: {
+      key: { id: z.string() },
+      columns: {
+        is_on: z.boolean().nullable(),
+        n: z.int().nullable(),
+        word: z.string().nullable(),
+        tags: z.array(z.string()).nullable(),
+        card,
+      },
+    },
+  },
+  schema: {
+    forced: 'CREATE TABLE seats (id TEXT PRIMARY KEY, is_on BOOLEAN, n INT) WITHOUT ROWID',
+  },
+});
+const { tables, schema, all } = typed;
+
+const cardOf = (
+  city: string,
+  on: boolean,
+  any: z.infer<typeof card>['any'],
+): z.infer<typeof card> => ({
+  ...{ home: { city, main: on }, tree: { open: on, children: [{ open: !on, children: [] }] } },
+  ...{ both: { a: on }, pair: [city, on], any },
+});
+const PEOPLE = [
+  { id: '1', is_on: true, n: 15, word: '7', tags: null, card: cardOf('York', true, 1) },
+  { id: '2', is_on: null, n: 1, word: '[]', tags: ['a'], card: cardOf('7', false, true) },
+  { id: '3', is_on: false, n: null, word: null, tags: [], card: cardOf('{}', true, '[]') },
+  { id: '4', is_on: null, n: 0, word: 'tea', tags: null, card: cardOf('true', false, [0]) },
+];
+type Person = (typeof PEOPLE)[number];
+
+/** Generated statements have no static types. */
+type Untyped = Record<
+  'people' | 'seats' | 'own',
+  Record<'id' | 'is_on' | 'n' | 'word' | 'tags' | 'card' | 'v', unknown>
+>;
+type Builder = QueryCreator<Untyped>;
+const kysely = typed.kysely as unknown as Builder;
+const eb = expressionBuilder<Untyped, 'people'>();
+
+interface Path extends Expression<unknown> {
+  key(name: string): Path;
+  at(index: number | string): Path;
+}
+
+const pathOf = (
+  column: 'card' | 'v',
+  operator: '->' | '->>' | '->>$',
+  steps: readonly (string | number)[],
+): Path =>
+  steps.reduce(
+    (path, step) => (typeof step === 'number' || step === '#-1' ? path.at(step) : path.key(step)),
+    eb.ref(column, operator) as unknown as Path,
+  );
+
+/** An expression, with its value in JavaScript. */
+interface Term {
+  readonly sql: Expression<unknown>;
+  readonly of: (person: Person) => unknown;
+}
+
+const column = (name: keyof Person): Term => ({ sql: eb.ref(name), of: (person) => person[name] });
+const constant = (value: unknown): Term => ({ sql: eb.val(value), of: () => value });
+const paths = (of: (value: Person['card']) => unknown, ...steps: (string | number)[]): Term[] =>
+  (['->', '->>', '->>$'] as const).map((operator) => ({
+    sql: pathOf('card', operator, steps),
+    of: (person) => of(person.card),
+  }));
+
+const LEAVES: readonly Term[] = [
+  ...(['is_on', 'n', 'word', 'tags'] as const).map(column),
+  ...[false, 15, 'none', ['b'], null].map(constant),
+  ...paths(({ home }) => home, 'home'),
+  ...paths(({ home }) => home.city, 'home', 'city'),
+  ...paths(({ home }) => home.main, 'home', 'main'),
+  ...paths((value) => !value.tree.open, 'tree', 'children', 0, 'open'),
+  ...paths(({ both }) => both.a, 'both', 'a'),
+  ...paths(({ any }) => any, 'any'),
+  { sql: pathOf('card', '->>$', ['pair', '#-1']), of: (person) => person.card.pair[1] },
+  { sql: eb.fn('length', ['id']), of: () => 1 },
+  { sql: eb.fn('nullif', ['n', eb.lit(false)]), of: ({ n }) => n || null },
+  { sql: eb('id', 'in', [1, 2]), of: ({ id }) => id <= '2' },
+  { sql: eb(sql<string | number>`id`, 'not in', [1, '2']), of: ({ id }) => id > '2' },
+  { sql: eb('n', 'in', ['15']), of: ({ n }) => (n === null ? null : n === 15) },
+];
+
+const named = (value: Expression<unknown>) => sql`${value}`.as('v');
+const isEarly = eb('id', '<=', '2');
+
+const COMBINATIONS: readonly ((a: Term, b: Term) => Term)[] = [
+  (a) => a,
+  (a, b) => ({ sql: eb.fn('coalesce', [a.sql, b.sql]), of: (row) => a.of(row) ?? b.of(row) }),
+  (a, b) => ({
+    sql: eb.case().when(isEarly).then(a.sql).else(b.sql).end(),
+    of: (row) => (row.id <= '2' ? a : b).of(row),
+  }),
+  (a, b) => ({
+    sql: eb.fn('iif', [eb.lit(false), b.sql, isEarly, a.sql, b.sql]),
+    of: (row) => (row.id <= '2' ? a : b).of(row),
+  }),
+  (a) => ({ sql: kysely.selectNoFrom(named(a.sql)), of: a.of }),
+  (a) => ({ sql: jsonBuildObject({ v: a.sql }), of: (row) => ({ v: a.of(row) }) }),
+  (a) => ({
+    sql: jsonObjectFrom(kysely.selectNoFrom(named(a.sql))),
+    of: (row) => ({ v: a.of(row) }),
+  }),
+  (a) => ({
+    sql: jsonArrayFrom(kysely.selectNoFrom(named(a.sql))),
+    of: (row) => [{ v: a.of(row) }],
+  }),
+];
+
+const terms = (depth: number): fc.Arbitrary<Term> =>
+  depth === 0
+    ? fc.constantFrom(...LEAVES)
+    : fc
+        .tuple(fc.constantFrom(...COMBINATIONS), terms(depth - 1), terms(depth - 1))
+        .map(([combine, a, b]) => combine(a, b));
+
+const select = (builder: Builder, term: Term, id: string) =>
+  builder.selectFrom('people').select(named(term.sql)).where('id', '=', id);
+
+/** Each statement returns the value of `a` for one person. */
+const STATEMENTS: readonly ((builder: Builder, a: Term, id: string, b: Term) => Compilable)[] = [
+  select,
+  (builder, a, id) => builder.selectFrom(select(builder, a, id).as('inner')).selectAll(),
+  (builder, a, id, b) => select(builder, b, 'nobody').unionAll(select(builder, a, id)),
+  (builder, a, id, b) => select(builder, a, id).except(select(builder, b, 'nobody')),
+];
+
+const stored = (value: unknown): SqlValue => {
+  if (typeof value === 'boolean') return Number(value);
+  return Array.isArray(value) ? JSON.stringify(value) : (value as SqlValue);
+};
+
+describe('the rows of typed statements', () => {
+  let db: SqlDatabase;
+  let warnings: string[];
+  let work: (guarded: Database) => void;
+
+  const perform = (guarded: Database): null => {
+    work(guarded);
+    return null;
+  };
+  const operation = { about: 'Runs a statement', args: z.object({}) };
+  const service = defineService({
+    ...{ name: 'typed', version: 1, edition: 2, tables, schema },
+    seed(guarded) {
+      for (const person of PEOPLE) guarded.put('people', person);
+      guarded.run("INSERT INTO seats VALUES ('1', 'false', 15)");
+    },
+    queries: { read: { ...operation, run: perform } },
+    updates: { write: { ...operation, ordering: 'forced', apply: perform } },
+  });
+
+  function rowsOf(statement: Compilable, part: 'query' | 'apply' = 'query'): unknown[] {
+    let rows: unknown[] = [];
+    warnings = [];
+    work = (guarded) => {
+      rows = all(guarded, statement);
+    };
+    if (part === 'query') service.query(db, 'read', {}, 'ann');
+    else service.applyForced(db, 'write', {}, { user: 'ann', id: 's:1', stamp: '000000000001' });
+    return rows;
+  }
+
+  before(async () => {
+    db = Object.assign(await openSqlDatabase({ edition: 2 }), {
+      onMistake: (warning: string) => warnings.push(warning),
+    });
+    service.createTables(db);
+    service.seed(db, { label: 'nothing', rows: () => [] }, () => {});
+  });
+
+  after(() => db.close());
+
+  const original = new Kysely<Untyped>({
+    dialect: new SqliteDialect({
+      database: {
+        close() {},
+        prepare: (text) => ({
+          reader: true,
+          all: (values) => db.all(text, values.map(stored)),
+          run: () => expect.fail('only reads are compared'),
+          iterate: () => expect.fail('nothing is streamed'),
+        }),
+      },
+    }),
+  });
+
+  it("are those of Kysely's own execution, with the written values or an error", async () => {
+    const outcomes = { decoded: 0, rejected: 0 };
+    const property = fc.asyncProperty(
+      fc.constantFrom(...STATEMENTS),
+      terms(2),
+      terms(1),
+      fc.constantFrom(...PEOPLE),
+      async (build, a, b, person) => {
+        const plain = build(original, a, person.id, b).compile();
+        const { rows } = await original.executeQuery(plain);
+        const comparing: Database = Object.assign(Object.create(null) as Database, {
+          all(text: string, values: SqlValue[]) {
+            const undecoded = db.all(text, values);
+            expect(undecoded, text).to.deep.equal(rows);
+            return undecoded;
+          },
+        });
+        try {
+          expect(all(comparing, build(kysely, a, person.id, b)), plain.sql).to.deep.equal([
+            { v: a.of(person) },
+          ]);
+          outcomes.decoded++;
+        } catch (error) {
+          if (!String(error).includes('which SQLite stores alike')) throw error;
+          outcomes.rejected++;
+        }
+      },
+    );
+    await fc.assert(property, { numRuns: 200 });
+    expect(outcomes.rejected).to.be.within(1, outcomes.decoded / 2);
+  });
+
+  const people = kysely.selectFrom('people').orderBy('id');
+  const first = people.limit(1);
+  const seats = kysely.selectFrom('seats');
+  const orFalse = eb.fn.coalesce('n', eb.lit(false)).as('v');
+
+  it('have the value of each selected column and path, without a warning', () => {
+    for (const leaf of LEAVES) {
+      const statement = people.select((leaf.sql as ReturnType<typeof sql>).as('v'));
+      expect(rowsOf(statement), statement.compile().sql).to.deep.equal(
+        PEOPLE.map((person) => ({ v: leaf.of(person) })),
+      );
+      expect(warnings).to.deep.equal([]);
+    }
+  });
+
+  it('keep text that looks like JSON through any two expressions', () => {
+    for (const leaf of paths(({ home }) => home.city, 'home', 'city').slice(0, 2))
+      for (const inner of COMBINATIONS.map((combine) => combine(leaf, leaf)))
+        for (const term of COMBINATIONS.map((combine) => combine(inner, inner))) {
+          const statement = people.select(named(term.sql));
+          expect(all(db, statement), statement.compile().sql).to.deep.equal(
+            PEOPLE.map((person) => ({ v: term.of(person) })),
+          );
+        }
+  });
+
+  it('warn of mixed alternatives at once, and fail only on a value with two meanings', () => {
+    expect(rowsOf(first.select(orFalse))).to.deep.equal([{ v: 15 }]);
+    expect(warnings.join()).to.contain('in typed.read, the column v mixes booleans and numbers');
+    expect(() => rowsOf(people.select(orFalse))).to.throw('give all alternatives one type');
+  });
+
+  it('accept a fallback in its stored form', () => {
+    const fallbacks = [
+      eb.fn.coalesce('is_on', eb.lit(0)).as('a'),
+      eb.fn.coalesce('tags', sql`'[]'`).as('b'),
+    ];
+    expect(rowsOf(people.where('id', '=', '4').select(fallbacks))).to.deep.equal([
+      { a: false, b: [] },
+    ]);
+    expect(warnings).to.deep.equal([]);
+  });
+
+  it('follow a path into nested rows, and a value through a recursion', () => {
+    const nested = kysely.selectNoFrom(jsonArrayFrom(first.select('is_on')).as('v')).as('inner');
+    for (const operator of ['->', '->>'] as const)
+      expect(
+        rowsOf(kysely.selectFrom(nested).select(named(pathOf('v', operator, [0, 'is_on'])))),
+      ).to.deep.equal([{ v: true }]);
+    const start = kysely
+      .selectFrom('people')
+      .select(['is_on', named(eb.lit(null))])
+      .where('id', '=', '1');
+    const step = kysely.selectFrom('own').select(['v as is_on', 'is_on as v']);
+    const recursion = kysely.withRecursive('own', () => start.union(step)).selectFrom('own');
+    expect(rowsOf(recursion.select('v'))).to.deep.equal([{ v: null }, { v: true }]);
+  });
+
+  it('reject a plugin that renames a column, at any depth', () => {
+    const camel = first.withPlugin(new CamelCasePlugin()).select('is_on as isOn');
+    for (const statement of [camel, first.select(jsonArrayFrom(camel).as('v'))])
+      expect(() => rowsOf(statement)).to.throw('a plugin renames the column isOn');
+  });
+
+  it('warn only of a plugin that expects to change them', () => {
+    for (const [plugin, count] of [
+      [new CamelCasePlugin(), 1],
+      [new ParseJSONResultsPlugin(), 1],
+      [new DeduplicateJoinsPlugin(), 0],
+    ] as const) {
+      const statement = kysely
+        .withPlugin(plugin)
+        .withSchema('main')
+        .selectFrom('people')
+        .select('is_on')
+        .limit(1);
+      expect(rowsOf(statement)).to.deep.equal([{ is_on: true }]);
+      expect(warnings).to.have.length(count);
+    }
+  });
+
+  it('stay those of release 0.3.0 in apply, with a warning', () => {
+    const cases: [Compilable, unknown[], string][] = [
+      [seats.select(orFalse), [{ v: true }], 'mixes booleans and numbers'],
+      [
+        seats.select(eb.fn('nullif', ['n', eb.lit(false)]).as('v')),
+        [{ v: true }],
+        'column v wrongly',
+      ],
+      [seats.select('is_on'), [{ is_on: true }], 'column is_on wrongly'],
+      [seats.select('id').where('id', 'in', [1]), [], 'pass them as text'],
+      [
+        seats.withPlugin(new CamelCasePlugin()).select('n as rowSize'),
+        [{ row_size: 15 }],
+        'renames',
+      ],
+    ];
+    for (const [statement, rows, warning] of cases) {
+      expect(rowsOf(statement, 'apply')).to.deep.equal(rows);
+      expect(warnings.join()).to.contain(warning);
+    }
+    expect(rowsOf(seats.select('n').where('n', 'in', [15]), 'apply')).to.deep.equal([{ n: 15 }]);
+    expect(warnings).to.deep.equal([]);
+  });
+
+  it('read the same ranges for numbers after `in` as for their texts', () => {
+    const rangesOf = (ids: readonly unknown[]): Set<string> => {
+      const ranges = new Set<string>();
+      db.tracking.recordReads(ranges, () => rowsOf(people.select('n').where('id', 'in', ids)));
+      return ranges;
+    };
+    expect([...rangesOf([1, 2])]).to.include.members([...rangesOf(['1', '2'])]);
+  });
+});
