@@ -282,9 +282,10 @@ export const REPLICA_FLAGS = {
     'remove the oldest history beyond this size (default: 1GiB)',
     byteSize,
   ),
-  importFrom: flag('--import DIR', 'build the initial state from this folder or zip file').default(
-    null,
-  ),
+  importFrom: flag(
+    '--import DIR',
+    'build the initial state from this folder, zip file or SQLite file',
+  ).default(null),
   gossip: flag(
     '--gossip',
     'send gossip; if off, replicas only fetch updates on demand',

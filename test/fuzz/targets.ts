@@ -146,11 +146,12 @@ async function imported(texts: readonly string[]): Promise<SqlDatabase> {
   const source: Source = {
     label: 'here',
     has: (file) => files.has(file),
-    rows: (file, isHeader) =>
+    rows: (file, isHeader, options) =>
       tableRows(
         [Buffer.from(files.get(file) ?? '')],
         { file, label: 'here', notice: () => {} },
         isHeader,
+        options,
       ),
   };
   const database = await openSqlDatabase();

@@ -31,8 +31,13 @@ function imported(rows: readonly (readonly [string, string])[]): string[][] {
   const source: Source = {
     label: 'here',
     has: () => true,
-    rows: (name, isHeader) =>
-      tableRows([Buffer.from(file)], { file: name, label: 'here', notice: () => {} }, isHeader),
+    rows: (name, isHeader, options) =>
+      tableRows(
+        [Buffer.from(file)],
+        { file: name, label: 'here', notice: () => {} },
+        isHeader,
+        options,
+      ),
   };
   const table = new CsvTable(source, 'table.csv', ['name', 'words']);
   const asItIs = (field: string): string => field;
@@ -42,6 +47,36 @@ function imported(rows: readonly (readonly [string, string])[]): string[][] {
 }
 
 describe('text in a CSV file', () => {
+  const name = { file: 'table.csv', label: 'here' };
+
+  it("reaches a service's own seed unchanged, and differs from NULL", () => {
+    const value = fc.oneof(text, fc.constantFrom(null, '', `-${'"\\🍵'.repeat(200)}`));
+    const tables = fc
+      .integer({ min: 1, max: 3 })
+      .chain((width) =>
+        fc.array(fc.array(value, { minLength: width, maxLength: width }), { minLength: 1 }),
+      );
+    fc.assert(
+      fc.property(tables, fc.boolean(), (rows, forImport) => {
+        const written = [['a', 'b', 'c'].slice(0, rows[0]?.length), ...rows];
+        const file = Buffer.from(written.map((row) => csvLine(row, forImport)).join(''));
+        const read = [...tableRows([file], name, undefined, { nulls: true })];
+        expect(read.map(({ fields }) => fields)).to.deep.equal(
+          written.map((row) => row.map((cell) => cell ?? '')),
+        );
+        expect(read.map(({ values }) => values)).to.deep.equal(written);
+      }),
+    );
+  });
+
+  it('reaches a seed as a formula if no export writes it, or on request', () => {
+    const file = Buffer.from('"=""007""","=""+44"""');
+    const fieldsOf = (keepFormulas: boolean) =>
+      [...tableRows([file], name, undefined, { keepFormulas })][0]?.fields;
+    expect(fieldsOf(false)).to.deep.equal(['="007"', '+44']);
+    expect(fieldsOf(true)).to.deep.equal(['="007"', '="+44"']);
+  });
+
   it('stays text in a spreadsheet', () => {
     const cells = ['=1+1', '+44 20', '-1', '@SUM(A1)', '\t=1', ' =1'];
     expect(csvLine(cells)).to.equal(

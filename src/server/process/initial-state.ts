@@ -8,13 +8,15 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { wholeOf } from '../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
+import { failureText } from '../../base/failure-text.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/contract/define.js';
 import { fillTables } from '../../engine/contract/fill-tables.js';
 import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
 import { filesOfFolder, findImportFiles } from '../storage/import/find.js';
-import { sourceOf } from '../storage/import/source.js';
+import { RowTracer } from '../storage/import/row-tracer.js';
+import { importSourceOf, sourceOf } from '../storage/import/source.js';
 import type { FoundFiles } from '../storage/import/files.js';
 import {
   hasInitialState,
@@ -41,8 +43,8 @@ export interface InitialStateWanted {
   /** The `--data` that stores the state; null to store nothing. */
   readonly data: string | null;
   /**
-   * The source to build it from: a folder, a zip, or the `--data` of an earlier import. Null: the state of
-   * `data`, else the shipped folder.
+   * The source to build it from: a folder, a zip, an SQLite file, or the `--data` of an earlier import. Null: the
+   * state of `data`, else the shipped folder.
    */
   readonly importFrom: string | null;
   /** Reports progress from 0 to 1. Not called if there is nothing to build. */
@@ -170,12 +172,34 @@ async function imported(
   if (kept?.readings !== undefined && files.answersLike(kept.readings)) return kept;
   onProgress(0);
   const notices = new Set<string>();
-  const source = sourceOf(files, (sentence) => notices.add(sentence));
-  const built = await build(service, source, onProgress, source.notice);
+  const source = await importSourceOf(files, service.edition, (sentence) => notices.add(sentence));
+  const built = await build(service, source, onProgress, source.notice).catch(
+    async (error: unknown) => {
+      throw error instanceof FatalError ? await withFailedRow(error, service, source) : error;
+    },
+  );
   onProgress(1);
   for (const sentence of notices) onNotice?.(sentence);
   return { ...built, readings: files.readings() };
 }
+
+/** Runs a failed `seed` again, and adds the row that it was reading to its error. */
+const withFailedRow = (
+  failure: FatalError,
+  service: Service,
+  source: Required<Source>,
+): Promise<FatalError> =>
+  inDatabase(service.edition, async (database) => {
+    const tracer = new RowTracer(source, () =>
+      Number(database.get('SELECT total_changes() AS n')?.['n']),
+    );
+    const again = await fillTables(service, database, tracer.source, () => {}).catch(
+      (thrown: unknown) => thrown,
+    );
+    const { cause } = failure;
+    const isSame = again instanceof FatalError && failureText(again.cause) === failureText(cause);
+    return isSame ? new FatalError(tracer.located(failure.message), { cause }) : failure;
+  });
 
 const build = (
   service: Service,
@@ -201,7 +225,7 @@ async function asksForFiles(service: Service): Promise<boolean> {
     isAsked = true;
     throw new HearsayError('INVALID', 'there are no files yet');
   };
-  const source = { label: 'no files', has: ask, rows: ask };
+  const source = { label: 'no files', has: ask, rows: ask, plainRows: ask, sqliteRows: ask };
   try {
     await inDatabase(service.edition, (database) =>
       fillTables(service, database, source, () => {}),
@@ -249,12 +273,12 @@ function shippedFiles(service: string): FoundFiles | null {
 }
 
 /** A service that begins empty asks for no file. */
-const nothing = (service: string): Source => ({
-  label: SHIPPED_LABEL,
-  rows(file) {
+function nothing(service: string): Source {
+  const reject = (file: string): never => {
     throw new HearsayError(
       'INVALID',
       `service ${service} begins with ${file}, and no data came with it: name their folder with --import`,
     );
-  },
-});
+  };
+  return { label: SHIPPED_LABEL, rows: reject, sqliteRows: reject };
+}

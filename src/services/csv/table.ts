@@ -42,7 +42,8 @@ export class CsvTable {
       missing(required, names).length === 0 &&
       (required.length > 1 || names.filter((name) => !isBlank(name)).length === 1);
     const isLong = source.shareRead !== undefined;
-    const read = (): Iterable<SourceRow> => source.rows(file, isHeader, { skipEmpty: false });
+    const read = (): Iterable<SourceRow> =>
+      source.rows(file, isHeader, { skipEmpty: false, keepFormulas: true });
     const rows = isLong ? read() : [...read()];
     const [header] = rows;
     if (!isHeader(header?.fields ?? [])) throw this.#wrongHeader(header, required);

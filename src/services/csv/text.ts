@@ -30,9 +30,11 @@ function cellOf(value: SqlValue | bigint, forImport: boolean): string {
   if (value instanceof Uint8Array) return Array.from(value, hexOf).join('');
   if (typeof value !== 'string') return String(value);
   if (PLAIN.test(value)) return value;
-  const isSafe = !TAKEN_FOR_FORMULA.test(value) && (!forImport || isReadAsItIs(value));
-  return `"${(isSafe ? value : formulaOf(value)).replaceAll('"', '""')}"`;
+  return `"${(needsFormula(value, forImport) ? formulaOf(value) : value).replaceAll('"', '""')}"`;
 }
+
+const needsFormula = (text: string, forImport: boolean): boolean =>
+  TAKEN_FOR_FORMULA.test(text) || (forImport && !isReadAsItIs(text));
 
 const isReadAsItIs = (text: string): boolean =>
   tidied(withoutMisreading(writtenText(text))) === text;
@@ -51,6 +53,12 @@ export function textOfFormula(cell: string): string | null {
   if (parts === undefined) return null;
   const texts = [...parts.matchAll(new RegExp(PART, 'g'))].map(([part]) => part.slice(1, -1));
   return texts.join('').replaceAll('""', '"');
+}
+
+/** Undoes the formula that an export writes. A cell that no export writes, such as `="007"`, stays as it is. */
+export function exportedText(cell: string): string {
+  const text = textOfFormula(cell);
+  return text !== null && needsFormula(text, true) && formulaOf(text) === cell ? text : cell;
 }
 
 /** Returns the text of a cell that is not a well-formed string formula. */

@@ -54,6 +54,7 @@ export const exportCommand = command({
   about: "writes a service's data as an SQLite file or as CSV files",
   notes: [
     'Files with content are never replaced. "hearsay import" can read the CSV files of movies and hungry.',
+    "Your own service's seed can read both formats.",
   ],
   options: OPTIONS,
 

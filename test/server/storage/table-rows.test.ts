@@ -53,7 +53,12 @@ describe('rows of a table', () => {
         file: 'data.csv',
         notice: (line: string) => notices.push(line),
       };
-      const rows = tableRows([Buffer.from('a,b\n,\n,1\n ,\n')], name, undefined, skipEmpty);
+      const rows = tableRows(
+        [Buffer.from('a,b\n,\n,1\n ,\n')],
+        name,
+        undefined,
+        skipEmpty === undefined ? {} : { skipEmpty },
+      );
       expect(Array.from(rows, ({ line }) => line)).to.deep.equal(lines);
       expect(notices.map((line) => line.includes('empty row at line 2'))).to.deep.equal(reported);
     }

@@ -30,8 +30,13 @@ describe('MovieLens tables as people save them', () => {
     const opened = await openService(movies, {
       label: 'the test',
       notice,
-      rows: (file, isHeader) =>
-        tableRows([Buffer.from(files[file] ?? '')], { label: 'the test', file, notice }, isHeader),
+      rows: (file, isHeader, options) =>
+        tableRows(
+          [Buffer.from(files[file] ?? '')],
+          { label: 'the test', file, notice },
+          isHeader,
+          options,
+        ),
     });
     const hash = opened.hash();
     opened.db.close();

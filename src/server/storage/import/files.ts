@@ -15,6 +15,10 @@ const IMPORT_FILE_BYTES_MAX = 1024 * 1024 * 1024;
 /** Names that a message lists. */
 const NAMES_SHOWN = 8;
 
+export const SQLITE_MAGIC = 'SQLite format 3\0';
+/** The endings of the files in which SQLite keeps a database's unfinished changes. */
+export const SQLITE_JOURNALS = ['-wal', '-journal'];
+
 /** A requested file. Size and digest are null if it was missing. */
 export interface Reading {
   readonly name: string;

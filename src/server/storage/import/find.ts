@@ -1,14 +1,23 @@
 /**
- * Finds an import's tables in a folder, its subfolders or a zip file. If there are several sets, the user must
- * choose.
+ * Finds an import's tables in a folder, its subfolders, a zip file or an SQLite file. If there are several sets, the
+ * user must choose.
  */
 
-import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { closeSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { type Entry, openPromise } from 'yauzl';
 import { isError } from '../../../base/any-realm.js';
 import { HearsayError, thrownText } from '../../../base/errors.js';
-import { FoundFiles, gunzipped, inflated, listed, piecesOf, type StoredFile } from './files.js';
+import {
+  FoundFiles,
+  gunzipped,
+  inflated,
+  listed,
+  piecesOf,
+  SQLITE_JOURNALS,
+  SQLITE_MAGIC,
+  type StoredFile,
+} from './files.js';
 
 /** Search depth. Unpacked archives need one or two levels. */
 const DEPTH_MAX = 3;
@@ -16,19 +25,23 @@ const DEPTH_MAX = 3;
 const NAMES_MAX = 10_000;
 
 const TABLE = /\.(?:csv|dat|data|item)(?:\.gz)?$/i;
+const DATABASE = /\.(?:sqlite|db)3?(?:\.gz)?$/i;
 const GZIP = /\.gz$/i;
 const ZIP = /\.zip$/i;
 const ZIP_MAGIC = 'PK';
 
-/** Throws HearsayError INVALID unless `path` is a folder or zip file with exactly one set of tables. */
+/** Throws HearsayError INVALID unless `path` is an SQLite file, or a folder or zip file with exactly one set of tables. */
 export async function findImportFiles(path: string): Promise<FoundFiles> {
   if (path === '-' || attempt(path, () => statSync(path).isFIFO())) {
     throw invalid(`${path} is a stream, and an import needs a folder or a zip file: save it first`);
   }
-  const place = isFolder(path, path)
-    ? folderAt(path, path, { left: NAMES_MAX })
-    : await zipAt(path);
-  const found = await foldersWithTables(place, DEPTH_MAX);
+  const isFile = !isFolder(path, path);
+  if (isFile && startsWith(path, SQLITE_MAGIC)) return filesOfDatabase(path);
+  const place = isFile ? await zipAt(path) : folderAt(path, path, { left: NAMES_MAX });
+  const folders = await foldersWithTables(place, DEPTH_MAX);
+  // A stray database must not hide text tables, or make them ambiguous.
+  const withText = folders.filter((folder) => hasFile(folder, TABLE));
+  const found = withText.length > 0 ? withText : folders;
   const [only] = found;
   if (only !== undefined && found.length === 1) return new FoundFiles(only.label, only.files);
   if (only !== undefined) {
@@ -49,13 +62,26 @@ export function filesOfFolder(path: string, label: string): FoundFiles {
   return new FoundFiles(label, folderAt(path, label, { left: NAMES_MAX }).files);
 }
 
+/** Returns an SQLite file with its journals, which lie beside the target of a link. */
+function filesOfDatabase(path: string): FoundFiles {
+  const [label, target] = [dirname(path), realpathSync(path)];
+  const files = ['', ...SQLITE_JOURNALS].flatMap((ending) => {
+    const found = statSync(target + ending, { throwIfNoEntry: false });
+    return found ? [fileAt(target + ending, basename(path) + ending, label, found.size)] : [];
+  });
+  return new FoundFiles(label, files);
+}
+
+const hasFile = ({ files }: ImportFolder, pattern: RegExp): boolean =>
+  files.some(({ name }) => pattern.test(name));
+
 async function foldersWithTables(
   place: ImportFolder,
   depth: number,
 ): Promise<readonly ImportFolder[]> {
-  if (place.files.some(({ name }) => TABLE.test(name))) return [place];
-  if (depth === 0) return [];
-  const found: ImportFolder[] = [];
+  if (hasFile(place, TABLE)) return [place];
+  const found = hasFile(place, DATABASE) ? [place] : [];
+  if (depth === 0) return found;
   for (const folder of await place.folders()) {
     found.push(...(await foldersWithTables(folder, depth - 1)));
   }
@@ -116,18 +142,18 @@ function* readable(
 }
 
 async function zipAt(path: string): Promise<ImportFolder> {
-  if (startsLikeZip(path) || ZIP.test(path)) return readZip(path, path);
+  if (startsWith(path, ZIP_MAGIC) || ZIP.test(path)) return readZip(path, path);
   throw invalid(
-    `${path} is neither a folder nor a zip file: name the folder that holds the files, or that it was unpacked into`,
+    `${path} is neither a folder nor a zip file nor an SQLite file: name the folder that holds the files, or that it was unpacked into`,
   );
 }
 
-function startsLikeZip(path: string): boolean {
+function startsWith(path: string, magic: string): boolean {
   const file = openSync(path, 'r');
   try {
-    const start = Buffer.alloc(ZIP_MAGIC.length);
+    const start = Buffer.alloc(magic.length);
     readSync(file, start);
-    return start.toString('latin1') === ZIP_MAGIC;
+    return start.toString('latin1') === magic;
   } finally {
     closeSync(file);
   }

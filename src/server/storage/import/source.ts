@@ -1,9 +1,12 @@
 /** Presents an import's files as a Source of initial data. */
 
 import { isUtf8 } from 'node:buffer';
+import { loadSqlJs } from '../../../engine/sqlite/sql-engine.js';
+import type { Edition } from '../../../platform/ports/database.js';
 import type { Source, SourceRow } from '../../../platform/ports/source.js';
 import type { FoundFiles } from './files.js';
 import { filesOfFolder } from './find.js';
+import { sqliteRows } from './sqlite-rows.js';
 import { tableRows } from './table-rows.js';
 import { type TableName, TablePlace, wholeLines } from './table-text.js';
 
@@ -16,15 +19,31 @@ export function openFolderSource(path: string, label: string = path): Source {
   return sourceOf(filesOfFolder(path, label));
 }
 
+/** Like `sourceOf`, but also reads SQLite files, with the SQLite that a service of `edition` loads anyway. */
+export async function importSourceOf(
+  files: FoundFiles,
+  edition: Edition,
+  notice: (sentence: string) => void,
+): Promise<Required<Source>> {
+  const engine = await loadSqlJs({ edition });
+  return {
+    ...sourceOf(files, notice),
+    notice,
+    sqliteRows: (file, table) => sqliteRows(engine, files, file, table),
+  };
+}
+
+type TextSource = Source & Required<Pick<Source, 'has' | 'plainRows' | 'shareRead'>>;
+
 /** `notice` receives assumptions about the files, possibly more than once. */
-export function sourceOf(files: FoundFiles, notice?: (sentence: string) => void): Source {
+export function sourceOf(files: FoundFiles, notice?: (sentence: string) => void): TextSource {
   const { label } = files;
   return {
     label,
     ...(notice === undefined ? {} : { notice }),
     has: (file) => files.has(file),
     rows: (file, isHeader, options) =>
-      tableRows(files.chunks(file), { label, file, notice }, isHeader, options?.skipEmpty),
+      tableRows(files.chunks(file), { label, file, notice }, isHeader, options ?? {}),
     plainRows: (file, separator) => plainRows(files.chunks(file), { label, file }, separator),
     shareRead: () => files.shareRead,
   };

@@ -4,7 +4,8 @@
  */
 
 import { CsvError, parse } from 'csv-parse/sync';
-import type { IsHeader, SourceRow } from '../../../platform/ports/source.js';
+import type { IsHeader, RowOptions, SourceRow } from '../../../platform/ports/source.js';
+import { exportedText } from '../../../services/csv/text.js';
 import { lineCountOf, splitLines, type TableName, TablePlace, tableText } from './table-text.js';
 
 /** A quote that never closes would take the rest of the file into one value. */
@@ -18,7 +19,7 @@ export function* tableRows(
   chunks: Iterable<Uint8Array>,
   name: TableName,
   isHeader?: IsHeader,
-  skipEmpty?: boolean,
+  { skipEmpty, nulls = false, keepFormulas = false }: RowOptions = {},
 ): Generator<SourceRow, void, undefined> {
   const place = new TablePlace(name);
   let keepsEmpty = skipEmpty === false;
@@ -35,6 +36,9 @@ export function* tableRows(
     const rows = header === undefined ? withColumnOfNames(parsed) : parsed;
     header ??= rows[0];
     if (header === undefined) continue;
+    const hasFormulas = !keepFormulas && text.includes('="');
+    const quotings = nulls ? quotingsIn(text, separator) : undefined;
+    let index = 0;
     for (const fields of rows) {
       const row =
         fields.length === header.length ? fields : fitted(fields, header, separator, place);
@@ -47,7 +51,11 @@ export function* tableRows(
             'call source.rows(file, undefined, { skipEmpty: true })',
         );
       }
-      if (row !== undefined && (keepsEmpty || !isEmpty)) yield { line: place.line, fields: row };
+      if (row !== undefined && (keepsEmpty || !isEmpty)) {
+        const read = { line: place.line, fields: hasFormulas ? row.map(exportedText) : row };
+        yield quotings === undefined ? read : withNulls(read, quotings[index]);
+      }
+      index++;
       place.line += lineCountOf(fields);
     }
   }
@@ -55,6 +63,11 @@ export function* tableRows(
     throw place.wrong('is missing: expected a header with column names');
   }
 }
+
+const withNulls = (row: SourceRow, quoting: readonly unknown[] = []): SourceRow => ({
+  ...row,
+  values: row.fields.map((field, at) => (field === '' && quoting[at] !== true ? null : field)),
+});
 
 /** Text in pieces that end with a row. */
 function* wholeRows(pieces: Iterable<string>, place: TablePlace): Generator<string> {
@@ -205,14 +218,23 @@ function endOfLastRow(text: string): number {
   return 0;
 }
 
+const optionsFor = (separator: string) => ({
+  delimiter: separator,
+  record_delimiter: ['\r\n', '\n', '\r'],
+  relax_column_count: true,
+});
+
+/** Returns for each field of each row whether it has quotes. */
+const quotingsIn = (text: string, separator: string): unknown[][] =>
+  parse(withoutBlanksAroundQuotes(text, separator), {
+    ...optionsFor(separator),
+    cast: (_, { quoting }) => quoting,
+  });
+
 /** Parses rows that begin at `place`. Throws HearsayError INVALID for a misplaced quote. */
 function parseQuoted(text: string, separator: string, place: TablePlace): string[][] {
   const tidy = withoutBlanksAroundQuotes(text, separator);
-  const options = {
-    delimiter: separator,
-    record_delimiter: ['\r\n', '\n', '\r'],
-    relax_column_count: true,
-  };
+  const options = optionsFor(separator);
   try {
     return parse(tidy, options);
   } catch (cause) {

@@ -13,6 +13,7 @@ import {
   readWestern,
   WESTERN,
 } from './code-page.js';
+import { SQLITE_MAGIC } from './files.js';
 
 const BYTE_ORDER_MARK = '\ufeff';
 
@@ -71,6 +72,8 @@ function* decoded(pieces: Pieces, place: TablePlace): Generator<string> {
 }
 
 function refuseOthers(start: Buffer, place: TablePlace): void {
+  if (start.toString('latin1', 0, SQLITE_MAGIC.length) === SQLITE_MAGIC)
+    throw place.wrong('is the beginning of an SQLite file; read it with source.sqliteRows');
   const hex = start.toString('hex', 0, 4);
   const kind = Object.entries(OTHER_KINDS).find(([beginning]) => hex.startsWith(beginning))?.[1];
   if (kind !== undefined) throw place.wrong(`is the beginning of ${kind}; ${REMEDY}`);

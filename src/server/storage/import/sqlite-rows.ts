@@ -1,0 +1,62 @@
+/** Reads a table of an SQLite file, such as an export. */
+
+import { HearsayError } from '../../../base/errors.js';
+import { quoted } from '../../../engine/sql/schema.js';
+import { SqlDatabase } from '../../../engine/sqlite/sql-database.js';
+import { type SqlEngine, sqliteMessage } from '../../../engine/sqlite/sql-engine.js';
+import type { ExactValue, SqlRow, SqlValue } from '../../../platform/ports/database.js';
+import { type FoundFiles, listed, SQLITE_JOURNALS, SQLITE_MAGIC } from './files.js';
+
+/** These bytes of the header are 2 in WAL mode, which a database in memory does not need. */
+const JOURNAL_MODE = [18, 20] as const;
+
+const TABLES = "SELECT name FROM sqlite_schema WHERE type IN ('table', 'view')";
+
+/** Throws HearsayError INVALID if the file is missing, damaged or in use, or lacks the table. */
+export function* sqliteRows(
+  engine: SqlEngine,
+  files: FoundFiles,
+  file: string,
+  table: string,
+): Generator<SqlRow, void, undefined> {
+  const wrong = (what: string) => new HearsayError('INVALID', `${file} in ${files.label} ${what}`);
+  const bytes = Buffer.concat([...files.chunks(file)]);
+  if (bytes.toString('latin1', 0, SQLITE_MAGIC.length) !== SQLITE_MAGIC)
+    throw wrong(
+      'is not an SQLite file: read CSV with source.rows, and convert a backup with "hearsay export --backup"',
+    );
+  const journal = SQLITE_JOURNALS.map((ending) => file + ending).find((name) =>
+    hasChanges(files, name),
+  );
+  if (journal !== undefined)
+    throw wrong(`is incomplete without ${journal}: import a copy from sqlite3's ".backup" command`);
+  let database: SqlDatabase | undefined;
+  try {
+    database = new SqlDatabase(engine, 2, bytes.fill(1, ...JOURNAL_MODE));
+    const tables = database.all<{ name: string }>(TABLES).map(({ name }) => name);
+    if (!tables.some((name) => name.toLowerCase() === table.toLowerCase()))
+      throw wrong(`has no table ${table}; it holds ${listed(tables)}`);
+    const sql = `SELECT * FROM ${quoted(table)}`;
+    // A walk orders its values like the keys of an object, in which a name such as 2024 comes first.
+    const names = Object.keys(Object.fromEntries(database.columnsOf(sql).map((name) => [name, 0])));
+    for (const values of database.walkExactly(sql))
+      yield Object.fromEntries(names.map((name, at) => [name, withAllDigits(values[at] ?? null)]));
+  } catch (cause) {
+    if (cause instanceof HearsayError) throw cause;
+    throw wrong(
+      `cannot be read (${sqliteMessage(cause)}): check it with sqlite3, or export it again`,
+    );
+  } finally {
+    database?.close();
+  }
+}
+
+/** SQLite deletes, empties or zeroes a journal that it has finished. */
+function hasChanges(files: FoundFiles, journal: string): boolean {
+  const [start] = files.has(journal) ? files.chunks(journal) : [];
+  return (start?.[0] ?? 0) !== 0;
+}
+
+/** An INTEGER column turns this text into the same integer. */
+const withAllDigits = (value: ExactValue): SqlValue =>
+  typeof value === 'bigint' ? String(value) : value;
