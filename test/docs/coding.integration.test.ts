@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
@@ -40,10 +40,12 @@ const hasPrograms = ['bash', 'curl', 'jq', 'python3'].every(
 describe('the code blocks of the coding pages', () => {
   let project: ExampleProject | undefined;
   const mails: { key: unknown; mail: unknown }[] = [];
+  /** The provider's next answers. */
+  const statuses: number[] = [];
   const mailProvider = createServer((request, response) => {
     void json(request).then((mail) => {
       mails.push({ key: request.headers['idempotency-key'], mail });
-      response.end();
+      response.writeHead(statuses.shift() ?? 200).end();
     });
   });
 
@@ -82,6 +84,21 @@ describe('the code blocks of the coding pages', () => {
     project?.write('old.jsonl', rows.map((row) => JSON.stringify(row)).join('\n'));
     await project?.type('node import.js acme old.jsonl');
     await project?.type('test "$(hearsay query count tenant=acme --user ann)" = 2003');
+  });
+
+  it('record a rejected mail and continue, but retry after a rate limit', async () => {
+    for (const title of ['Bad', 'Next'])
+      await project?.type(`hearsay update open tenant=acme title=${title} text=x --user ann`);
+    mails.length = 0;
+    statuses.push(422, 429);
+    await project?.type('node mailer.js 2>/dev/null || node mailer.js');
+    expect(mails.map(({ mail }) => mail)).to.deep.equal(
+      ['Bad', 'Next', 'Next'].map((subject) => ({ to: 'desk@example.com', subject })),
+    );
+    const rejected: unknown = JSON.parse(
+      readFileSync(project?.path('rejected.jsonl') ?? '', 'utf8'),
+    );
+    expect(rejected).to.have.nested.property('change.args.title', 'Bad');
   });
 });
 
