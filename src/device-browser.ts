@@ -5,12 +5,12 @@
  */
 
 import { loadBrowserSqlite } from './device/browser-sqlite.js';
-import type { Sqlite } from './device/connection.js';
+import type { SqlJs } from './engine/sqlite/sql-js.js';
 import { deviceOf } from './device/device-rows.js';
 import type { Service } from './engine/contract/define.js';
 import type { OnDevice } from './offline/api.js';
 
-let sqlite: Promise<Sqlite> | undefined;
+let sqlite: Promise<SqlJs> | undefined;
 
 /**
  * Returns the option `device` of `openStore`. The store then answers the queries of the service's scopes itself.
@@ -18,7 +18,7 @@ let sqlite: Promise<Sqlite> | undefined;
  * @throws HearsayError INVALID if the service declares no scope, or a malformed one.
  */
 export function onDevice(service: Service): OnDevice {
-  const load = (): Promise<Sqlite> => (sqlite ??= loadBrowserSqlite());
+  const load = (): Promise<SqlJs> => (sqlite ??= loadBrowserSqlite());
   const device = deviceOf(service, load);
   // SQLite compiles while the store opens. The first scope reports a failure.
   load().catch(() => {});

@@ -4,13 +4,14 @@
  * @module
  */
 
-import type { Sqlite } from './device/connection.js';
 import { deviceOf } from './device/device-rows.js';
 import type { Service } from './engine/contract/define.js';
+import { SCOPE_EDITION } from './engine/merged/scope.js';
+import type { SqlJs } from './engine/sqlite/sql-js.js';
 import { loadSqlJsModule } from './engine/sqlite/sql-js-module.js';
 import type { OnDevice } from './offline/api.js';
 
-let sqlite: Promise<Sqlite> | undefined;
+let sqlite: Promise<SqlJs> | undefined;
 
 /**
  * Returns the option `device` of `openStore`. The store then answers the queries of the service's scopes itself.
@@ -18,4 +19,4 @@ let sqlite: Promise<Sqlite> | undefined;
  * @throws HearsayError INVALID if the service declares no scope.
  */
 export const onDevice = (service: Service): OnDevice =>
-  deviceOf(service, () => (sqlite ??= loadSqlJsModule(false)));
+  deviceOf(service, () => (sqlite ??= loadSqlJsModule(SCOPE_EDITION)));

@@ -19,7 +19,7 @@ export async function makeComponents(): Promise<PlayComponents> {
   return {
     openDatabase: (_machine, _member, edition = 1) => openSqlDatabase({ edition }),
     settled: () => new Promise((resolve) => setImmediate(resolve)),
-    deviceSqlite: await loadSqlJsModule(false),
+    deviceSqlite: await loadSqlJsModule(2),
     services: {
       kv: await simulated(kv, NO_SOURCE),
       movies: await simulated(movies, movieSource),

@@ -32,7 +32,7 @@ import { LAST_STEPS, Watches, watchUser } from './watches.js';
 import { BURSTS } from './workloads/bursts.js';
 import { userOf } from './workloads/movies.js';
 import type { Play, Step } from './workloads/workload.js';
-import type { Sqlite } from '../../src/device/connection.js';
+import type { SqlJs } from '../../src/engine/sqlite/sql-js.js';
 import type { Outside } from '../../src/engine/contract/contract.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { World, type WorldComponents } from './world.js';
@@ -49,7 +49,7 @@ export interface SimulatedService {
 }
 
 export interface PlayComponents extends WorldComponents {
-  readonly deviceSqlite: Sqlite;
+  readonly deviceSqlite: SqlJs;
   readonly services: Readonly<Record<Plan['service'], SimulatedService>>;
   /** The built-in services ship in edition 1, for their released data. */
   readonly variantsOfEdition2: Readonly<Partial<PlayComponents['services']>>;
@@ -102,7 +102,7 @@ class Run {
   readonly #feed: FeedAudit | null;
   readonly #ledger = new Ledger();
   #offline: OfflineClients | null = null;
-  readonly #deviceSqlite: Sqlite;
+  readonly #deviceSqlite: SqlJs;
   #rowHolders: RowHolders | null = null;
   #tenants: Tenants | null = null;
   #rangeWatches: RangeWatches | null = null;

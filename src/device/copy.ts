@@ -5,7 +5,8 @@ import type { RowChanges, ScopePrefix, SentRow } from '../base/rows-query.js';
 import { isSameJson } from '../base/same-values.js';
 import type { Scope, ScopeTable } from '../engine/merged/scope.js';
 import { listOf } from '../engine/merged/table.js';
-import { Connection, type Sqlite } from './connection.js';
+import type { SqlJs } from '../engine/sqlite/sql-js.js';
+import { DeviceDatabase } from './device-database.js';
 import { type Prediction, runWrite } from './prediction.js';
 
 /** Leads from the rows with one digest to the rows with another. */
@@ -28,10 +29,10 @@ export interface Image {
 const REMOVED = '-'.repeat(ID_DIGITS);
 
 export class Copy {
-  readonly db: Connection;
+  readonly db: DeviceDatabase;
   /** Counts the changes. */
   version = 0;
-  readonly #sqlite: Sqlite;
+  readonly #sqlite: SqlJs;
   readonly #scope: Scope;
   readonly #prefix: ScopePrefix;
   readonly #inserts: readonly string[];
@@ -43,7 +44,7 @@ export class Copy {
   readonly #predictedTables = new Set<string>();
   readonly #changedAt = new Map<string, number>();
 
-  constructor(sqlite: Sqlite, scope: Scope, prefix: ScopePrefix, image: Image | null) {
+  constructor(sqlite: SqlJs, scope: Scope, prefix: ScopePrefix, image: Image | null) {
     this.#sqlite = sqlite;
     this.#scope = scope;
     this.#prefix = prefix;
@@ -53,7 +54,7 @@ export class Copy {
       const names = [...scope.by, ...columns];
       return `INSERT OR REPLACE INTO "${table.name}" (${listOf(names)}) VALUES (${names.map(() => '?').join(', ')})`;
     });
-    this.db = new Connection(sqlite, image?.bytes ?? null);
+    this.db = new DeviceDatabase(sqlite, image?.bytes ?? null);
     if (image === null) this.db.exec(schemaOf(scope));
   }
 

@@ -8,7 +8,7 @@ import type { OnDevice } from '../offline/api.js';
 import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Arguments } from '../wire/arguments.js';
-import type { Sqlite } from './connection.js';
+import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import { type Device, HeldScope } from './held-scope.js';
 import { LocalQuery, withoutAnswer } from './local-query.js';
 import { type LocalCall, LocalService } from './local-service.js';
@@ -25,7 +25,7 @@ interface Open {
 }
 
 /** Returns the option `device` of a store. `load` is called once, when the first scope needs SQLite. */
-export function deviceOf(service: Service, load: () => Promise<Sqlite>): OnDevice {
+export function deviceOf(service: Service, load: () => Promise<SqlJs>): OnDevice {
   const local = new LocalService(service);
   return { attach: (host: DeviceHost): DeviceRows => new TabRows(host, local, load) };
 }
@@ -40,7 +40,7 @@ class TabRows implements DeviceRows {
   #isFreed = false;
   #isClosed = false;
 
-  constructor(host: DeviceHost, service: LocalService, sqlite: () => Promise<Sqlite>) {
+  constructor(host: DeviceHost, service: LocalService, sqlite: () => Promise<SqlJs>) {
     this.#device = { ...host, service, sqlite, storage: new RowStorage(host) };
     this.#visits = new Visits(this.#device, (name) => this.#visit(name));
   }

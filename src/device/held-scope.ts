@@ -13,7 +13,7 @@ import type { DeviceHost } from '../offline/stored-rows.js';
 import type { Completion, Watch } from '../offline/watch.js';
 import type { Answered, Failed } from '../wire/messages.js';
 import { Basis, type Predictor, predictorFor } from './basis.js';
-import type { Sqlite } from './connection.js';
+import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import type { Copy } from './copy.js';
 import type { LocalService } from './local-service.js';
 import { RowLog } from './row-log.js';
@@ -29,7 +29,7 @@ const RETRY_MS = 4000;
 export interface Device extends DeviceHost {
   readonly service: LocalService;
   readonly storage: RowStorage;
-  readonly sqlite: () => Promise<Sqlite>;
+  readonly sqlite: () => Promise<SqlJs>;
 }
 
 /** The rows that queries may read now, with the predictions applied. */

@@ -59,11 +59,10 @@ export class LocalQuery {
   }
 
   #run(copy: Copy): Run {
-    const { scope, prefix } = this.#call;
-    const guard = new ScopeGuard(copy.db, scope, prefix);
+    const guard = new ScopeGuard(copy.db, this.#call);
     const run = { copy, version: copy.version, tables: guard.tables };
     try {
-      const value = this.#service.answer(guard, this.#call, this.#user);
+      const value = this.#service.answer(guard, copy.db.rounded, this.#call, this.#user);
       return { ...run, value: frozen(reusing(this.#last?.value, value)), error: null };
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;

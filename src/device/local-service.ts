@@ -1,35 +1,35 @@
 /** Runs a service's own code on a device: local queries, and `apply` for predictions (rule A43). */
 
-import { isPromise } from '../base/any-realm.js';
 import { NO_CLAIMS } from '../base/claims.js';
 import { HearsayError, thrownText } from '../base/errors.js';
-import { isRefusal } from '../base/refusal.js';
-import type { ScopePrefix } from '../base/rows-query.js';
+import { failureText } from '../base/failure-text.js';
 import { applyContextOf } from '../engine/contract/apply-context.js';
 import { ArgumentCheck } from '../engine/contract/argument-check.js';
 import type {
   Arguments,
   CallerContext,
+  Json,
   Query,
   Schemas,
   ServiceInput,
 } from '../engine/contract/contract.js';
 import type { Service } from '../engine/contract/define.js';
+import { checkedAnswer, serviceBug } from '../engine/contract/returned-values.js';
+import type { RoundedIntegers } from '../engine/execution/rounded-integers.js';
 import { atTime } from '../engine/environment/update-time.js';
 import { type Scope, scopesOf } from '../engine/merged/scope.js';
 import { type MergedTables, mergedTablesOf } from '../engine/merged/tables.js';
 import type { QueuedUpdate } from '../offline/api.js';
 import { sessionIn } from '../offline/state.js';
 import { stampText } from '../timestamp/stamp.js';
+import { copyArguments } from '../wire/arguments.js';
 import { type Prediction, recordWrites } from './prediction.js';
-import { type ScopeGuard, storedOf } from './scope-guard.js';
+import { type ScopedQuery, type ScopeGuard, storedOf } from './scope-guard.js';
 
 /** A local query with valid arguments. */
-export interface LocalCall {
-  readonly operation: string;
-  readonly args: Arguments;
-  readonly scope: Scope;
-  readonly prefix: ScopePrefix;
+export interface LocalCall extends ScopedQuery {
+  /** Parses the arguments for one run, which may change them. */
+  readonly parse: () => Arguments;
 }
 
 export class LocalService {
@@ -58,13 +58,24 @@ export class LocalService {
   callOf(operation: string, given: Arguments): LocalCall | null {
     const scope = [...this.scopes.values()].find(({ queries }) => queries.includes(operation));
     if (scope === undefined) return null;
-    const args = this.#parse(operation, this.#queryOf(operation).args, given);
+    const parse = (): Arguments =>
+      this.#parse(operation, this.#queryOf(operation).args, copyArguments(given));
+    const args = parse();
     const prefix = scope.prefixOf(scope.by.map((column) => storedOf(args[column])));
-    return { operation, args, scope, prefix };
+    // A default that follows the clock must not move a later run to another scope.
+    const fixed = Object.fromEntries(scope.by.map((column) => [column, args[column]]));
+    return {
+      service: this.#definition.name,
+      operation,
+      scope,
+      prefix,
+      parse: () => ({ ...parse(), ...fixed }),
+    };
   }
 
-  /** Returns the answer as JSON would carry it. Throws HearsayError REFUSED or INVALID. */
-  answer(db: ScopeGuard, { operation, args }: LocalCall, user: string): unknown {
+  /** Returns the answer as a client would receive it. Throws HearsayError REFUSED or INVALID. */
+  answer(db: ScopeGuard, rounded: RoundedIntegers, call: LocalCall, user: string): unknown {
+    const { service, operation } = call;
     const hasClaims = this.#definition.claims !== undefined;
     const context: CallerContext = {
       user,
@@ -74,19 +85,19 @@ export class LocalService {
         return hasClaims ? db.reject(`reads claims, which a device lacks: ${remedy}`) : NO_CLAIMS;
       },
     };
-    let value: unknown;
     try {
-      value = this.#queryOf(operation).run(db, args, context);
-      if (db.violation !== null) db.reject(db.violation);
-      if (isPromise(value)) throw new Error('it returned a promise');
-      if (!isRefusal(value))
-        return JSON.parse(JSON.stringify(value) ?? db.reject('returns nothing'));
+      const answer = rounded.exactAnswerOf(() =>
+        checkedAnswer(service, operation, this.#queryOf(operation).run(db, call.parse(), context)),
+      );
+      return db.violation === null ? asReceived(answer) : db.reject(db.violation);
     } catch (cause) {
-      if (cause instanceof HearsayError && db.violation === null) throw cause;
-      const what = db.violation ?? `failed: ${thrownText(cause)}; this is a bug in the service`;
-      throw new HearsayError('INVALID', `the local query ${operation} ${what}`, { cause });
+      if (db.violation !== null)
+        throw new HearsayError('INVALID', `the local query ${operation} ${db.violation}`, {
+          cause,
+        });
+      if (!(cause instanceof HearsayError)) throw serviceBug(service, operation, cause);
+      throw cause.code === 'REFUSED' ? new HearsayError('REFUSED', failureText(cause)) : cause;
     }
-    throw new HearsayError('REFUSED', value.refused);
   }
 
   /** `args` include the results of a lookup, once those are known. A forced update has no prediction. */
@@ -122,6 +133,15 @@ export class LocalService {
     return check.parse(given);
   }
 }
+
+/** In JSON text, matches an escaped backslash or half a character. */
+const ESCAPES = /\\(?:\\|ud[89a-f]..)/g;
+
+/** Copies an answer. Like a message, the copy has U+FFFD for half a character, and 0 for -0. */
+const asReceived = (answer: Json): unknown =>
+  JSON.parse(
+    JSON.stringify(answer).replace(ESCAPES, (escape) => (escape === '\\\\' ? escape : '\ufffd')),
+  );
 
 const noScopes = (): HearsayError =>
   new HearsayError(

@@ -7,7 +7,7 @@ import type { Holdings, RowsAnswer, ScopePrefix, ScopeRows } from '../base/rows-
 import type { Scope } from '../engine/merged/scope.js';
 import type { Answered, Failed } from '../wire/messages.js';
 import { CatchUp } from './catch-up.js';
-import type { Sqlite } from './connection.js';
+import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import { Copy, type Step } from './copy.js';
 import { lengthOf, type RowLog } from './row-log.js';
 
@@ -20,7 +20,7 @@ export interface ScopeCopiesInit {
   readonly scope: Scope;
   readonly prefix: ScopePrefix;
   readonly log: RowLog;
-  readonly sqlite: () => Promise<Sqlite>;
+  readonly sqlite: () => Promise<SqlJs>;
   /** Lets the page handle its events. */
   readonly pause: () => Promise<void>;
   readonly onProgress: () => void;

@@ -1,56 +1,72 @@
-/** The `db` of a local query. It rejects each statement that could read a row outside the scope (rule A43). */
+/** The `db` of a local query. Beyond a replica's checks, it rejects each statement that could read a row outside the scope (rule A43). */
 
 import { thrownText } from '../base/errors.js';
 import type { ScopePrefix } from '../base/rows-query.js';
-import type { Scope } from '../engine/merged/scope.js';
+import { type Scope, SCOPE_EDITION } from '../engine/merged/scope.js';
+import { rowsAsArrays } from '../engine/sql/rows-as-arrays.js';
+import { StatementGuard, STATEMENTS_MAX } from '../engine/sql/statement-guard.js';
 import { type Footprint, footprintOf } from '../engine/sqlite/ranges/footprint.js';
 import { Layouts } from '../engine/sqlite/ranges/layouts.js';
 import type { Access, Source } from '../engine/sqlite/ranges/value-flow.js';
 import type { Database, SqlRow, SqlValue } from '../platform/ports/database.js';
-import type { Connection } from './connection.js';
+import type { DeviceDatabase } from './device-database.js';
 
-/** The bound is for SQL text that a query makes at run time. */
-const FOOTPRINTS_MAX = 1000;
+/** A query, and the rows on which it runs. */
+export interface ScopedQuery {
+  readonly service: string;
+  readonly operation: string;
+  readonly scope: Scope;
+  readonly prefix: ScopePrefix;
+}
 
-const READS = /^(?:\s|--.*|\/\*[^]*?\*\/)*(?:SELECT|WITH|VALUES)\b/i;
+interface Analyses {
+  readonly guard: StatementGuard;
+  readonly footprints: Map<string, Footprint>;
+}
 
 /** All copies of a scope have the same tables, and so the same plans. */
-const footprints = new WeakMap<Scope, Map<string, Footprint>>();
+const analyses = new WeakMap<Scope, Analyses>();
+
+/** Starts afresh before the guard's limit, which protects a replica's memory, would fail a query. */
+function analysesOf({ service, scope }: ScopedQuery): Analyses {
+  const known = analyses.get(scope);
+  if (known !== undefined && known.footprints.size < STATEMENTS_MAX) return known;
+  const tables = new Map(scope.tables.map(({ table }) => [table.name, 'causal'] as const));
+  const guard = new StatementGuard(service, tables, new Map(), SCOPE_EDITION);
+  const fresh: Analyses = { guard, footprints: new Map() };
+  analyses.set(scope, fresh);
+  return fresh;
+}
 
 export class ScopeGuard implements Database {
   /** The tables that the statements have read. */
   readonly tables = new Set<string>();
   /** Why a statement was rejected. The query may catch the error, but its answer would then lack rows. */
   violation: string | null = null;
-  readonly #db: Connection;
-  readonly #scope: Scope;
-  readonly #prefix: ScopePrefix;
+  readonly #db: DeviceDatabase;
+  readonly #query: ScopedQuery;
 
-  constructor(db: Connection, scope: Scope, prefix: ScopePrefix) {
+  constructor(db: DeviceDatabase, query: ScopedQuery) {
     this.#db = db;
-    this.#scope = scope;
-    this.#prefix = prefix;
+    this.#query = query;
   }
 
   all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row[] {
-    this.#check(sql, params);
-    return this.#db.all<Row>(sql, params);
+    return this.#admit(sql, params).all<Row>(sql, params);
   }
 
   get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
-    this.#check(sql, params);
-    return this.#db.get<Row>(sql, params);
+    return this.#admit(sql, params).get<Row>(sql, params);
   }
 
   arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
-    this.#check(sql, params);
-    return this.#db.arrays(sql, params);
+    return rowsAsArrays(this.#admit(sql, params), sql, params);
   }
 
-  readonly walk = (sql: string): SqlValue[][] => this.arrays(sql, []);
+  readonly walk = (sql: string): Iterable<readonly SqlValue[]> => this.#admit(sql, []).walk(sql);
 
-  run(sql: string): never {
-    return this.reject(`may only read; in SQL: ${sql}`);
+  run(sql: string, params: readonly SqlValue[] = []): number {
+    return this.#admit(sql, params).run(sql, params);
   }
 
   /** `violation` completes "the local query …". */
@@ -59,10 +75,27 @@ export class ScopeGuard implements Database {
     throw new Error(violation);
   }
 
-  #check(sql: string, params: readonly SqlValue[]): void {
-    const { name, by } = this.#scope;
-    const footprint = READS.test(sql) ? this.#footprintOf(sql) : null;
-    if (footprint?.writes.length !== 0) this.run(sql);
+  /** Checks a statement, and returns the database that runs it. */
+  #admit(sql: string, params: readonly SqlValue[]): Required<Database> {
+    const { operation, scope } = this.#query;
+    const { guard, footprints } = analysesOf(this.#query);
+    try {
+      guard.checkRead(this.#db, operation, sql, params);
+    } catch (error) {
+      const [, table] = /^no such table: (\S+),/.exec(thrownText(error)) ?? [];
+      if (table === undefined) throw error;
+      const remedy = "add the table to the scope, or take the query out of the scope's `queries`";
+      this.reject(`reads ${table}, which the scope ${scope.name} does not list: ${remedy}`);
+    }
+    const { reader } = this.#db;
+    const footprint = footprints.get(sql) ?? footprintOf(reader, new Layouts(reader), sql);
+    footprints.set(sql, footprint);
+    this.#expectInScope(footprint, sql, params);
+    return guard.open(this.#db, 'read', operation);
+  }
+
+  #expectInScope(footprint: Footprint, sql: string, params: readonly SqlValue[]): void {
+    const { name, by } = this.#query.scope;
     for (const access of footprint.reads) {
       const table = access.tree.table.name;
       this.tables.add(table);
@@ -74,36 +107,15 @@ export class ScopeGuard implements Database {
     }
   }
 
-  #footprintOf(sql: string): Footprint {
-    const known = footprints.get(this.#scope) ?? new Map<string, Footprint>();
-    footprints.set(this.#scope, known);
-    let footprint = known.get(sql);
-    if (footprint !== undefined) return footprint;
-    const rowsOf = (text: string, params: readonly SqlValue[] = []): SqlValue[][] =>
-      this.#db.arrays(text, params);
-    const reader = { once: rowsOf, first: (_: number, text: string) => rowsOf(text) };
-    try {
-      footprint = footprintOf(reader, new Layouts(reader), sql);
-    } catch (error) {
-      const [, table] = /no such table: (\S+),/.exec(thrownText(error)) ?? [];
-      if (table === undefined) throw error;
-      const remedy = "add the table to the scope, or take the query out of the scope's `queries`";
-      this.reject(`reads ${table}, which the scope ${this.#scope.name} does not list: ${remedy}`);
-    }
-    if (known.size >= FOOTPRINTS_MAX) known.clear();
-    known.set(sql, footprint);
-    return footprint;
-  }
-
   #isInScope({ tree, key, sameRowsAs }: Access, params: readonly SqlValue[]): boolean {
     if (sameRowsAs !== null) return true;
-    const { by } = this.#scope;
+    const { by } = this.#query.scope;
     const isOwn = ({ origin }: Source, at: number): boolean => {
       // The access that has found the other row is checked too.
       if (origin.kind === 'column') return origin.column === by[at];
       if (origin.kind === 'element') return false;
       const value = origin.kind === 'constant' ? origin.value : params[origin.index];
-      return value === null || storedOf(value) === this.#prefix[at];
+      return value === null || storedOf(value) === this.#query.prefix[at];
     };
     return by.every(
       (column, at) =>

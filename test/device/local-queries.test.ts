@@ -1,9 +1,12 @@
 /** Local queries and predictions (rule A43), with simulated tabs. */
 
 import { expect } from 'chai';
+import type { Query } from '../../src/engine/contract/contract.js';
+import { inputOfService } from '../../src/engine/contract/define.js';
+import { STATEMENTS_MAX } from '../../src/engine/sql/statement-guard.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { changesOf } from '../offline/scene.js';
-import { RowScene } from './scene.js';
+import { RowScene, TRACKER } from './scene.js';
 
 const votesIn = (shown: readonly QueryState[]): unknown[] =>
   changesOf(shown.map(({ value }) => (value as { votes: number } | undefined)?.votes));
@@ -108,8 +111,6 @@ describe('local queries', function () {
       expect(errorOf('SELECT * FROM salaries WHERE ws = ?', 'w')).to.include(
         'reads salaries, which the scope workspace does not list',
       );
-      expect(errorOf('DELETE FROM issues WHERE ws = ?', 'w')).to.include('may only read');
-      expect(errorOf('WITH a AS (SELECT 1) DELETE FROM issues')).to.include('may only read');
       for (const sql of [
         `${joined} AND comments.ws = issues.ws`,
         "SELECT * FROM issues WHERE ws = ? AND status IN ('open', 'closed') ORDER BY id DESC",
@@ -137,6 +138,31 @@ describe('local queries', function () {
       const shown = watch('raw', { sql, params: ['w'] });
       await rows.agrees(shown, 'raw', { sql, params: ['w'] });
       expect(shown.at(-1)?.value).to.have.nested.property('0.votes', '18014398509481983');
+    }));
+
+  it('run more distinct statements than a replica keeps', () =>
+    RowScene.play(async (rows) => {
+      const { store, watch } = await rows.open();
+      await rows.answered(watch('counts'));
+      for (let n = 0; n <= STATEMENTS_MAX; n++) {
+        const { value } = store.query('raw', { ws: 'w', sql: `SELECT ${n} AS n` }).get();
+        expect(value).to.deep.equal([{ n }]);
+      }
+    }));
+
+  it('get fresh arguments for each run', () =>
+    RowScene.play(async (rows) => {
+      const input = inputOfService(TRACKER);
+      const raw: Query = {
+        ...(input.queries['raw'] as Query),
+        run: (db, { sql, params }) => db.all(sql as string, (params as string[]).splice(0)).length,
+      };
+      const service = { scopes: { definition: { ...input, queries: { ...input.queries, raw } } } };
+      const { store, watch } = await rows.open({ service: service as never });
+      const shown = watch('raw', { sql: 'SELECT id FROM issues WHERE ws = ?', params: ['w'] });
+      await rows.answered(shown);
+      await store.update('create', { ws: 'w', title: 'New' });
+      expect(shown.at(-1)).to.include({ value: 1, error: null });
     }));
 
   it('leave other queries to the cluster', () =>

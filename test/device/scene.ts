@@ -19,7 +19,7 @@ import { between, cut, mend } from '../world/crowd.js';
 
 export const TRACKER = trackerOf(defineService);
 
-export const sqlite = await loadSqlJsModule(false);
+export const sqlite = await loadSqlJsModule(2);
 
 interface TabInit {
   readonly logs?: MemoryLogs;

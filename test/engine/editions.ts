@@ -20,6 +20,19 @@ export const openBuild = (build: Build, edition: Edition): Promise<StateDatabase
     ? openSqlDatabase({ edition })
     : openPagedDatabase(new MemoryStore(), undefined, undefined, { edition });
 
+/** Returns a call of each function of the database, for each number of arguments up to 3. */
+export function callsOf(db: StateDatabase): { name: string; count: number; over: string }[] {
+  return db
+    .all<{ name: string; narg: number; type: string }>('SELECT * FROM pragma_function_list')
+    .flatMap(({ name, narg, type }) =>
+      (narg < 0 ? [1, 2, 3] : [narg]).map((count) => ({
+        name,
+        count,
+        over: type === 'w' ? 'OVER ()' : '',
+      })),
+    );
+}
+
 type Use = <Result>(work: (db: Database) => Result) => Result;
 
 export interface Bench {

@@ -16,6 +16,9 @@ describe('an integer beyond 2^53', () => {
     expect(rounded.exactAnswerOf(() => rows().map(({ text }) => text))).to.deep.equal([
       '-1234567890123456789',
     ]);
+    const walked = () => [...db.walk('SELECT 1234567890123456789')] as number[][];
+    expect(() => rounded.exactAnswerOf(walked)).to.throw('CAST');
+    walked();
     expect(warnings).to.have.length(0);
     rows();
     expect(warnings).to.have.length(1);

@@ -7,7 +7,7 @@ import {
   UNPORTABLE_FUNCTIONS,
   UNSETTLED_FUNCTIONS,
 } from '../../src/engine/sql/functions.js';
-import { BUILDS, openBuild } from './editions.js';
+import { BUILDS, callsOf, openBuild } from './editions.js';
 
 const VALUES = [
   ...['NULL', '0', '-1', '12', '0.1', '-2.5', '1e308', '5e-324', '9223372036854775807'],
@@ -24,19 +24,6 @@ function argumentsOf(count: number): string[] {
   if (count === 1) return VALUES;
   const [heads, tails] = count === 2 ? [VALUES, FEW] : [argumentsOf(2).slice(-36), FEW];
   return heads.flatMap((head) => tails.map((tail) => `${head}, ${tail}`));
-}
-
-/** Returns a call of each function of the database, for each number of arguments up to 3. */
-function callsOf(db: StateDatabase): { name: string; count: number; over: string }[] {
-  return db
-    .all<{ name: string; narg: number; type: string }>('SELECT * FROM pragma_function_list')
-    .flatMap(({ name, narg, type }) =>
-      (narg < 0 ? [1, 2, 3] : [narg]).map((count) => ({
-        name,
-        count,
-        over: type === 'w' ? 'OVER ()' : '',
-      })),
-    );
 }
 
 function outcomeOf(db: StateDatabase, sql: string): unknown {

@@ -8,7 +8,7 @@ import type { MemberId } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
 import type { Client } from '../../../src/client/api.js';
 import { deviceOf } from '../../../src/device/device-rows.js';
-import type { Sqlite } from '../../../src/device/connection.js';
+import type { SqlJs } from '../../../src/engine/sqlite/sql-js.js';
 import type { Exemption } from '../../check/exemptions.js';
 import { converge } from '../liveness.js';
 import { lossesById } from '../losses.js';
@@ -38,7 +38,7 @@ export class RowHolders {
   #acts = 0;
   #lives = 0;
 
-  constructor(world: World, sqlite: Sqlite, random: Random) {
+  constructor(world: World, sqlite: SqlJs, random: Random) {
     this.#world = world;
     this.#writer = world.newClient([], { user: 'writer' }).client;
     this.#random = random;

@@ -6,7 +6,6 @@
 import type { z } from 'zod';
 import { assert, InvariantError } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
-import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { ScopePrefix } from '../../base/rows-query.js';
@@ -66,15 +65,15 @@ import { shareableQueries, type Sharing } from './sharing.js';
 import type { JsonOperations, Returned } from './returned-types.js';
 import { noteCallers } from './source-files.js';
 import { isPlain } from './schema-parts.js';
+import { expectFinished } from './promise-state.js';
 import {
-  expectFinished,
+  checkedAnswer,
   expectSynchronous,
   isJson,
   jsonFaultOf,
   ReturnedRefusal,
-  withoutUndefined,
 } from './returned-values.js';
-import { ServiceEdition } from '../sql/edition.js';
+import { expectEdition, ServiceEdition } from '../sql/edition.js';
 import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
 import { ForeignKeys } from '../sql/foreign-keys.js';
 import { Migrations } from '../sql/migrations.js';
@@ -321,7 +320,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
   const users = new UserCheck(definition.user);
   const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
-  const guard = new StatementGuard(name, tables, merged, edition.number);
+  const guard = new StatementGuard(name, tables, merged, edition.number, {
+    onDatabase: (db) => expectEdition(db, name, edition.number),
+  });
 
   /** Finds the requested operation and validates the user. */
   function asked<Definition extends Query | Update>(
@@ -357,16 +358,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     context: CallerContext,
   ): Json {
     const answer = query.run(guard.open(db, 'read', operation), args, context);
-    expectSynchronous(operation, answer);
-    if (isRefusal(answer)) throw new HearsayError('REFUSED', answer.refused);
-    if (isJson(answer)) return answer;
-    const defined = withoutUndefined(answer);
-    if (isJson(defined)) return defined;
-    const fault = failureText(jsonFaultOf(defined, ['value']));
-    throw new HearsayError(
-      'INVALID',
-      `${operation} of ${name} returned a value that is not JSON: ${fault}`,
-    );
+    return checkedAnswer(name, operation, answer);
   }
 
   const scopes: ServiceScopes = {

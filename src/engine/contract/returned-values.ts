@@ -1,11 +1,12 @@
 /** Checks what a service's functions return. Results must be JSON, and a replica cannot wait for a promise. */
 
-import { inspect } from 'node:util';
 import { isPlainObject, isPromise } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
+import { failureText } from '../../base/failure-text.js';
 import { LIMITS } from '../../base/limits.js';
 import { placeOf, shortened } from '../../base/phrases.js';
+import { isRefusal } from '../../base/refusal.js';
 import type { Json } from './contract.js';
 
 /** An `apply` returned `refuse(…)`, as opposed to throwing. */
@@ -36,7 +37,7 @@ function isJsonWithin(value: unknown, levels: number): boolean {
 }
 
 /** Returns a copy without the fields that are undefined, which mean "absent" as in `JSON.stringify`. Other values stay. */
-export function withoutUndefined(value: unknown): unknown {
+function withoutUndefined(value: unknown): unknown {
   // Each object is copied once, so a cycle or a much repeated value costs little.
   const copies = new Map<unknown, unknown>();
   function copyOf(part: unknown, levels: number): unknown {
@@ -82,21 +83,11 @@ const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
 
 function foreignValue(value: unknown): string {
   if (value === undefined || typeof value === 'number') return `${value}; return null instead`;
-  const type = (value as { constructor?: { name: string } }).constructor?.name ?? 'Object';
+  // A page's bundler may have renamed our own class.
+  const type = isRefusal(value)
+    ? 'Refusal'
+    : ((value as { constructor?: { name: string } }).constructor?.name ?? 'Object');
   return `of the class ${type}; return ${REPLACEMENTS.get(type) ?? 'plain data'} instead`;
-}
-
-const UNFULFILLED = /^Promise \{\s+<(?:pending|rejected)>/;
-
-/** `inspect` is the only way to read a promise's state without waiting. */
-export function isUnfulfilled(value: unknown): boolean {
-  if (!(value instanceof Promise)) return false;
-  try {
-    return UNFULFILLED.test(inspect(value, { colors: false, depth: 0 }));
-  } catch {
-    // A getter of the promise's error has thrown.
-    return true;
-  }
 }
 
 /** Throws InvariantError if `returned` is a promise. */
@@ -107,7 +98,22 @@ export function expectSynchronous(operation: string, returned: unknown): void {
   throw new InvariantError(`${operation} returned a promise: remove async and await from it`);
 }
 
-/** For functions without a result: also accepts an `async` function that ran to its end at once. */
-export function expectFinished(operation: string, returned: unknown): void {
-  if (isUnfulfilled(returned)) expectSynchronous(operation, returned);
+/** Returns what a query has returned as its answer. Throws for a refusal, a promise or a value that is not JSON. */
+export function checkedAnswer(service: string, operation: string, answer: unknown): Json {
+  expectSynchronous(operation, answer);
+  if (isRefusal(answer)) throw new HearsayError('REFUSED', answer.refused);
+  if (isJson(answer)) return answer;
+  const defined = withoutUndefined(answer);
+  if (isJson(defined)) return defined;
+  const fault = failureText(jsonFaultOf(defined, ['value']));
+  throw new HearsayError(
+    'INVALID',
+    `${operation} of ${service} returned a value that is not JSON: ${fault}`,
+  );
+}
+
+/** Returns the error that a client gets if a query or check has thrown. */
+export function serviceBug(service: string, operation: string, cause: unknown): HearsayError {
+  const what = `${operation} of the service ${service} failed: ${failureText(cause)}`;
+  return new HearsayError('INVALID', `${what}; this is a bug in the service`, { cause });
 }

@@ -2,7 +2,7 @@
 
 import type { Outside } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
-import { isUnfulfilled } from '../contract/returned-values.js';
+import { isUnfulfilled } from '../contract/promise-state.js';
 import { FINALIZER, listenersOfService, PROCESS_LISTENER } from './process-guard.js';
 import { type Resource, runAs, type ServiceCall } from './service-calls.js';
 

@@ -9,6 +9,7 @@
 
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { offerStop } from '../limits/signals.js';
+import { countStoppedCall } from './stopped-calls.js';
 
 export interface ServiceCall {
   /** The function of the service, such as `apply`. */
@@ -144,15 +145,8 @@ export const callOfUncaught = (origin: unknown): ServiceCall | undefined =>
 export const callOfPromise = (promise: unknown): ServiceCall | undefined =>
   origins.get(promise as object);
 
-/** A service and the process that runs it may use different copies of this package, so the copies share this count. */
-const SHARED = Symbol.for('hearsay.stoppedCalls');
-const stopped = ((globalThis as { [SHARED]?: { count: number } })[SHARED] ??= { count: 0 });
-
 /** Ends the call on the stack. Call it after terminating service code, which skips `finally`. */
 export function abandonCall(): void {
   running = undefined;
-  stopped.count++;
+  countStoppedCall();
 }
-
-/** Grows whenever service code is terminated. What that code had borrowed is void afterwards. */
-export const stoppedCalls = (): number => stopped.count;

@@ -13,6 +13,9 @@ import type { Outcome, QueryCall } from '../../wire/messages.js';
 import type { Json } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
 import { failureText } from '../../base/failure-text.js';
+import { serviceBug } from '../contract/returned-values.js';
+import { runAs } from '../environment/service-calls.js';
+import { shielded } from '../limits/signals.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { ScopeServer } from '../scopes/scope-server.js';
 import { answerSql } from '../sql/read-only-sql.js';
@@ -47,7 +50,8 @@ export class QueryReader {
     this.#bodies = bodies;
     this.#scopes = service.scopes && new ScopeServer(service.scopes, database);
     this.#rounded = new RoundedIntegers(database, (message) =>
-      troubles.tellFault('reading an integer', message),
+      // Service code is on the stack, and the log's timer is not its leftover.
+      runAs(null, () => shielded(() => troubles.tellFault('reading an integer', message))),
     );
   }
 
@@ -71,9 +75,7 @@ export class QueryReader {
         throw error;
       }
       this.#troubles.tellFault(query.operation, error);
-      const what = `${query.operation} of the service ${this.#service.name} failed`;
-      const message = `${what}: ${failureText(error)}; this is a bug in the service`;
-      throw new HearsayError('INVALID', message, { cause: error });
+      throw serviceBug(this.#service.name, query.operation, error);
     }
   }
 

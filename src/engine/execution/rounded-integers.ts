@@ -5,21 +5,19 @@
 
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Json } from '../contract/contract.js';
-import { runAs } from '../environment/service-calls.js';
-import { shielded } from '../limits/signals.js';
 
 export class RoundedIntegers {
   /** The column of each rounded number that the running query has read. */
   readonly #columns = new Map<number, string>();
   #isInQuery = false;
 
-  constructor(database: StateDatabase, warn: (message: string) => void) {
-    database.onRounded = (exact, column) => {
+  constructor(database: Pick<StateDatabase, 'onRounded'>, warn: (message: string) => void) {
+    database.onRounded = (exact, column, isWalked) => {
       // Some integers are inexact as numbers, yet are printed with the right digits.
       if (String(Number(exact)) === String(exact)) return;
       if (this.#isInQuery) this.#columns.set(Math.abs(Number(exact)), column);
-      // Service code is on the stack, and the log's timer is not its leftover.
-      else runAs(null, () => shielded(() => warn(roundedMessage(column))));
+      // Each comparison of states walks all rows, which is no mistake of the service.
+      else if (isWalked !== true) warn(roundedMessage(column));
     };
   }
 

@@ -12,6 +12,9 @@ import type { Column } from './column.js';
 import type { MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 
+/** The edition of every service with scopes, and so of every device. */
+export const SCOPE_EDITION = 2;
+
 const NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
 const FIELDS = ['by', 'tables', 'queries', 'allow'];
 
@@ -86,7 +89,7 @@ export function scopesOf(definition: Definition, merged: MergedTables): Map<stri
   if (!isPlainObject(scopes) || !Object.values(scopes).some(isScope)) return found;
   const local = new Set<string>();
   for (const [name, scope] of Object.entries(scopes as Record<string, ScopeDefinition>)) {
-    assert(edition === 2, `${service} has scopes, so it needs \`edition: 2\``);
+    assert(edition === SCOPE_EDITION, `${service} has scopes, so it needs \`edition: 2\``);
     checkOutline(definition, name, scope);
     checkTables(name, scope, merged);
     for (const query of scope.queries) {

@@ -23,13 +23,12 @@ import type {
   StatementDatabase,
 } from '../../platform/ports/database.js';
 import type { Ordering } from '../contract/contract.js';
-import { stoppedCalls } from '../environment/service-calls.js';
+import { stoppedCalls } from '../environment/stopped-calls.js';
 import { RECENT_WRITES } from '../merged/recent-writes.js';
 import type { Fields } from '../merged/table.js';
 import { type MergedTables, TableWriter } from '../merged/tables.js';
 import type { WriteSchedule } from '../merged/write-schedule.js';
 import { alternatives, show } from '../../base/phrases.js';
-import { expectEdition } from './edition.js';
 import {
   DATE_FUNCTIONS,
   TABLE_FUNCTIONS,
@@ -76,7 +75,7 @@ const WAYS_OUT: Readonly<Record<Ordering, string>> = {
 };
 
 /** An operation with more distinct statements than this must be pasting values into SQL. */
-const STATEMENTS_MAX = 1000;
+export const STATEMENTS_MAX = 1000;
 
 const USED_LATE = 'an update used the database after it had returned';
 
@@ -88,8 +87,15 @@ const FORBIDDEN_VERBS =
     ' ',
   );
 
+/** The further checks of a replica, which a device omits. */
+interface GuardHooks {
+  /** Called before the first use of each database. */
+  readonly onDatabase?: (db: StatementDatabase) => void;
+}
+
 export class StatementGuard {
   readonly service: string;
+  readonly hooks: GuardHooks;
   readonly #edition: Edition;
   readonly #tables: ServiceTables;
   readonly #merged: MergedTables;
@@ -109,7 +115,9 @@ export class StatementGuard {
     tables: ServiceTables,
     merged: MergedTables = new Map(),
     edition: Edition = 1,
+    hooks: GuardHooks = {},
   ) {
+    this.hooks = hooks;
     this.#edition = edition;
     this.#merged = merged;
     this.service = service;
@@ -153,7 +161,7 @@ export class StatementGuard {
   #open(db: Database, access: Access, operation: string): GuardedDatabase {
     let guarded = this.#guarded.get(db);
     if (guarded === undefined) {
-      expectEdition(db, this.service, this.#edition);
+      this.hooks.onDatabase?.(db);
       guarded = {
         read: new GuardedDatabase(this, db, 'read'),
         'apply-causal': new GuardedDatabase(this, db, 'apply-causal'),
@@ -188,6 +196,11 @@ export class StatementGuard {
     this.#added.set(key, added + 1);
     allowed.set(sql, statement);
     return statement;
+  }
+
+  /** Like `check`, for a query whose `db` has further checks to make before a statement runs. */
+  checkRead(db: Database, operation: string, sql: string, params: readonly SqlValue[]): void {
+    this.check(this.#open(db, 'read', operation), sql, params);
   }
 
   /** Names the remedy for parameters that fail anyway. An update must keep its stored error, which `asShown` explains. */

@@ -1,25 +1,18 @@
-/**
- * A service's state in SQLite, by default in memory on sql.js. The log provides durability, so SQLite's own is
- * off. Prepared statements are cached until the tables change. Errors include the SQL text. A second statement or
- * a missing parameter also throws, although sql.js would ignore it.
- */
+/** A service's state in SQLite, by default in memory on sql.js. The log provides durability, so SQLite's own is off. */
 
 import { isBytes } from '../../base/any-realm.js';
 import { assert } from '../../base/assert.js';
 import type { HeldBytes } from '../../base/byte-source.js';
 import { FatalError } from '../../base/errors.js';
 import { freeBytes } from '../../base/free-bytes.js';
-import { isLargeInteger } from '../../base/large-integer.js';
 import type {
   Edition,
   ExactValue,
   Growth,
   Recovery,
-  SqlRow,
   SqlValue,
   StateDatabase,
 } from '../../platform/ports/database.js';
-import { piecesOf } from '../sql/syntax.js';
 import { GrowthMeter } from './growth-meter.js';
 import { SqliteFile } from './space/file-format.js';
 import { sparseShare } from './space/page-merging.js';
@@ -27,63 +20,44 @@ import { FileShrinker } from './space/file-shrinker.js';
 import { liveImage } from './space/live-image.js';
 import { expectClockUnread, resetClockReads } from './sql-clock.js';
 import {
-  expectStackRoom,
-  isEngineFailure,
-  isExhaustion,
   loadSqlJs,
-  missingFunctionError,
   type SqlConnection,
   type SqlEngine,
   type SqlEngineOptions,
-  sqliteMessage,
   type SqlStatement,
 } from './sql-engine.js';
+import {
+  expectStackRoom,
+  isEngineFailure,
+  isExhaustion,
+  missingFunctionError,
+  sqliteMessage,
+} from './sql-failures.js';
+import {
+  exactValuesOf,
+  named,
+  NONE,
+  pragmasWith,
+  prepare,
+  type Prepared,
+  SqlRunner,
+} from './sql-runner.js';
 import { TableTracker } from './table-tracker.js';
-
-/** Statements kept prepared. A service has a few dozen; the bound is for SQL text made at run time. */
-const STATEMENTS_MAX = 256;
 
 /** SQLite's page cache: with 64 MiB, reads of a 30 MB database were 15 % faster than with its own 2. */
 const CACHE_KIBIBYTES = 65_536;
 /** A copy is read once, and WebAssembly never returns memory. */
 const COPY_CACHE_KIBIBYTES = 2048;
 
-/** `run` returns the changed rows, which SQLite counts only for these statements. */
-const CHANGES_ROWS = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/i;
-
-/** INTO stands for INSERT and REPLACE, because `replace` is also a function. */
-const WRITE_KEYWORD = /^(?:INTO|UPDATE|DELETE)$/i;
-
-/** Also true of `INSERT … RETURNING` behind a comment or a `WITH`. A read that matched would end the transaction. */
-const isWrite = (sql: string): boolean =>
-  !/^\s*(?:SELECT|EXPLAIN)\b/i.test(sql) &&
-  piecesOf(sql).some(({ word }) => WRITE_KEYWORD.test(word));
-
 const STATEMENTS_BETWEEN_STACK_CHECKS = 64;
 
-const PRAGMAS = `
-  PRAGMA journal_mode = MEMORY;
-  PRAGMA synchronous = OFF;
-  PRAGMA locking_mode = EXCLUSIVE;
-  PRAGMA temp_store = MEMORY;
-  PRAGMA cache_size = -${CACHE_KIBIBYTES};
-`;
+const PRAGMAS = pragmasWith(CACHE_KIBIBYTES);
 
 /** The pages that one step of shrinking reads or moves: 2 MB. */
 const SHRUNK_PAGES = 512;
 
 /** Makes SQLite take or release its lock. With a new lock it notices that its file was changed. */
 const READ_SCHEMA = 'SELECT count(*) FROM sqlite_schema';
-
-const NONE: readonly number[] = [];
-
-interface Prepared {
-  readonly statement: SqlStatement;
-  readonly columns: readonly string[];
-  readonly parameterCount: number;
-  readonly changesRows: boolean;
-  readonly mayWrite: boolean;
-}
 
 /** Makes an empty database. Loads the WebAssembly module on the first call of the process. */
 export async function openSqlDatabase(options?: SqlEngineOptions): Promise<SqlDatabase> {
@@ -94,13 +68,10 @@ export async function openSqlDatabase(options?: SqlEngineOptions): Promise<SqlDa
 const SETTINGS = `SELECT printf('PRAGMA foreign_keys = %d; PRAGMA cache_size = %d', foreign_keys, cache_size)
   FROM pragma_foreign_keys, pragma_cache_size`;
 
-export class SqlDatabase implements StateDatabase {
-  readonly edition: Edition;
+export class SqlDatabase extends SqlRunner implements StateDatabase {
   readonly recovery?: Recovery;
-  onRounded: (exact: bigint, column: string) => void = () => {};
-  readonly tracking: TableTracker = new TableTracker(() => this.#open());
+  readonly tracking: TableTracker = new TableTracker(() => this.connection());
   readonly #engine: SqlEngine;
-  readonly #prepared = new Map<string, Prepared>();
   #connection: SqlConnection;
   #begin: SqlStatement;
   #commit: SqlStatement;
@@ -133,7 +104,7 @@ export class SqlDatabase implements StateDatabase {
   readonly #walks = new Set<SqlStatement>();
 
   constructor(engine: SqlEngine, edition: Edition = 1, bytes: Uint8Array | null = null) {
-    this.edition = edition;
+    super(edition);
     this.#engine = engine;
     this.#connection = openConnection(engine, bytes);
     this.#begin = this.#connection.prepare('BEGIN');
@@ -149,70 +120,13 @@ export class SqlDatabase implements StateDatabase {
     };
   }
 
-  all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = [], integers = NONE): Row[] {
-    return this.#execute(sql, params, integers, ({ statement, columns }) => {
-      const rows: Row[] = [];
-      while (statement.step()) rows.push(this.#rowOf(statement, columns) as Row);
-      return rows;
-    });
-  }
-
-  get<Row = SqlRow>(
-    sql: string,
-    params: readonly SqlValue[] = [],
-    integers = NONE,
-  ): Row | undefined {
-    return this.#execute(sql, params, integers, ({ statement, columns }) =>
-      statement.step() ? (this.#rowOf(statement, columns) as Row) : undefined,
-    );
-  }
-
-  arrays(sql: string, params: readonly SqlValue[], integers = NONE): SqlValue[][] {
-    return this.#execute(sql, params, integers, ({ statement, columns }) => {
-      const rows: SqlValue[][] = [];
-      while (statement.step()) {
-        const values = statement.get();
-        for (const [index, column] of columns.entries())
-          this.#reportRounded(statement, index, values[index] ?? null, column);
-        rows.push(values);
-      }
-      return rows;
-    });
-  }
-
   columnsOf(sql: string): readonly string[] {
     this.#expectSound();
-    return this.#naming(sql, () => this.#prepared.get(sql) ?? this.#prepare(sql)).columns;
-  }
-
-  run(sql: string, params: readonly SqlValue[] = []): number {
-    const step = ({ statement }: Prepared): number => {
-      statement.step();
-      return this.#connection.getRowsModified();
-    };
-    return this.#execute(sql, params, NONE, step, true);
-  }
-
-  #rowOf(statement: SqlStatement, columns: readonly string[]): SqlRow {
-    const values = statement.get();
-    let row: SqlRow = {};
-    for (const [index, column] of columns.entries()) {
-      const value = values[index] ?? null;
-      this.#reportRounded(statement, index, value, column);
-      // Assignment would drop this one key.
-      if (column === '__proto__') row = { ...row, [column]: value };
-      else row[column] = value;
-    }
-    return row;
-  }
-
-  #reportRounded(statement: SqlStatement, index: number, value: SqlValue, column: string): void {
-    const exact = longIntegerAt(statement, index, value);
-    if (exact !== null && exact !== BigInt(Number(exact))) this.onRounded(exact, column);
+    return this.naming(sql, () => this.prepared(sql)).columns;
   }
 
   walk(sql: string): Generator<readonly SqlValue[]> {
-    return this.#walk(sql, (statement) => statement.get());
+    return this.#walk(sql, (statement, columns) => this.valuesOf(statement, columns, true));
   }
 
   walkExactly(sql: string): Generator<readonly ExactValue[]> {
@@ -221,30 +135,29 @@ export class SqlDatabase implements StateDatabase {
 
   scan(sql: string, onRow: (row: readonly ExactValue[]) => boolean): readonly string[] {
     try {
-      return this.#execute(sql, [], NONE, ({ statement, columns }) => {
+      return this.execute(sql, [], NONE, ({ statement, columns }) => {
         while (statement.step()) if (!onRow(exactValuesOf(statement))) break;
         return columns;
       });
     } finally {
       // After a fault, the module must not be called.
-      if (this.#fault === null) this.#prepared.get(sql)?.statement.free();
-      this.#prepared.delete(sql);
+      if (this.#fault === null) this.freeStatement(sql);
     }
   }
 
   *#walk<Value>(
     sql: string,
-    valuesOf: (statement: SqlStatement) => Value[],
+    valuesOf: (statement: SqlStatement, columns: readonly string[]) => Value[],
   ): Generator<readonly (Value | null)[]> {
-    const { statement, columns } = this.#naming(sql, () => prepare(this.#open(), sql));
+    const { statement, columns } = this.naming(sql, () => prepare(this.connection(), sql));
     // Match the rows of `all`: of two columns with the same name, the last wins.
     const places = Object.values(Object.fromEntries(columns.map((name, place) => [name, place])));
     const isPlain = places.length === columns.length && places.every((at, place) => at === place);
     this.#walks.add(statement);
     try {
       this.tracking.onRead(statement, NONE);
-      while (this.#naming(sql, () => statement.step())) {
-        const values = valuesOf(statement);
+      while (this.naming(sql, () => statement.step())) {
+        const values = valuesOf(statement, columns);
         yield isPlain ? values : places.map((place) => values[place] ?? null);
       }
     } finally {
@@ -256,9 +169,9 @@ export class SqlDatabase implements StateDatabase {
   exec(sql: string): void {
     this.#removeMeter();
     // Tables may change: kept statements would go on with the columns they were prepared with.
-    this.#forgetStatements();
+    this.freeStatements();
     this.#redo = null;
-    this.#naming(sql, () => this.#open().exec(sql));
+    this.naming(sql, () => this.connection().exec(sql));
     this.tracking.onUnknownWrites();
     // The redo list cannot repeat a script.
     if (this.#settings !== null) this.#readyForInterruption();
@@ -301,7 +214,7 @@ export class SqlDatabase implements StateDatabase {
   /** From here on the file holds only committed transactions, and the redo list holds the open one. */
   #readyForInterruption(): void {
     this.commit();
-    const statement = this.#open().prepare(SETTINGS);
+    const statement = this.connection().prepare(SETTINGS);
     statement.step();
     this.#settings = `${String(statement.get()[0])}; PRAGMA cache_spill = OFF`;
     statement.free();
@@ -331,7 +244,7 @@ export class SqlDatabase implements StateDatabase {
 
   growthBy(work: () => void): Growth {
     this.commit();
-    const meter = this.#meter ?? new GrowthMeter(this.#open(), this);
+    const meter = this.#meter ?? new GrowthMeter(this.connection(), this);
     // Hidden from `begin`, which would remove it.
     this.#meter = null;
     try {
@@ -371,12 +284,12 @@ export class SqlDatabase implements StateDatabase {
   }
 
   fileBytes(): number {
-    return this.#open().file.length;
+    return this.connection().file.length;
   }
 
   sparseShare(): number {
     this.commit();
-    const { file } = this.#open();
+    const { file } = this.connection();
     return file.length === 0 ? 0 : sparseShare(new SqliteFile(file));
   }
 
@@ -384,7 +297,7 @@ export class SqlDatabase implements StateDatabase {
     assert(this.#walks.size === 0, 'no statement reads pages while they move');
     this.commit();
     this.#removeMeter();
-    const connection = this.#open();
+    const connection = this.connection();
     try {
       connection.exec(`PRAGMA locking_mode = NORMAL; ${READ_SCHEMA}`);
       const isUnfinished = this.#shrinker.step(connection.file);
@@ -475,15 +388,15 @@ export class SqlDatabase implements StateDatabase {
     this.#inTransaction = false;
     this.#redo = null;
     this.#walks.clear();
-    this.#prepared.clear();
+    this.forgetStatements();
   }
 
-  #open(): SqlConnection {
+  protected connection(): SqlConnection {
     if (this.#closed) throw new Error('the database is closed');
     return this.#connection;
   }
 
-  #execute<Result>(
+  protected override execute<Result>(
     sql: string,
     params: readonly SqlValue[],
     integers: readonly number[],
@@ -494,15 +407,10 @@ export class SqlDatabase implements StateDatabase {
     if (++this.#statementsRun % STATEMENTS_BETWEEN_STACK_CHECKS === 0) expectStackRoom();
     let write: Write | undefined;
     try {
-      const prepared = this.#prepared.get(sql) ?? this.#prepare(sql);
-      const { statement, parameterCount, mayWrite } = prepared;
-      if (params.length !== parameterCount) {
-        throw new Error(`expected ${parameterCount} parameters, got ${params.length}`);
-      }
-      if (needsChanges && !prepared.changesRows)
-        throw new Error('run takes INSERT, UPDATE or DELETE');
+      const prepared = this.preparedFor(sql, params, needsChanges);
+      const { statement, mayWrite } = prepared;
       try {
-        this.#bind(statement, params, integers);
+        this.bind(statement, params, integers);
         if (mayWrite && this.#isAtomic) write = this.#redo?.add(sql, params);
         // The redo list does not cover this write, so it must not share the updates' transaction.
         else if (mayWrite && this.#redo !== null) this.commit();
@@ -520,36 +428,14 @@ export class SqlDatabase implements StateDatabase {
         statement.reset();
       }
     } catch (cause) {
-      this.#stopIfLocal(cause);
+      this.onFailure(cause);
       this.#saveTransaction(write);
       throw named(sql, cause);
     }
   }
 
-  #bind(statement: SqlStatement, params: readonly SqlValue[], integers: readonly number[]): void {
-    statement.bind(params);
-    if (this.edition === 1 && integers.length === 0) return;
-    for (let index = 0; index < params.length; index++) {
-      const value = params[index];
-      if (isLargeInteger(value) && (this.edition === 2 || integers.includes(index)))
-        statement.bindInteger(index + 1, value);
-    }
-  }
-
-  #naming<Result>(sql: string, use: () => Result): Result {
-    try {
-      resetClockReads();
-      const result = use();
-      expectClockUnread();
-      return result;
-    } catch (cause) {
-      this.#stopIfLocal(cause);
-      throw named(sql, cause);
-    }
-  }
-
   /** Throws FatalError if an update failed for a reason that peers may not share. Skipping it would diverge. */
-  #stopIfLocal(cause: unknown): void {
+  protected onFailure(cause: unknown): void {
     // A trap damages the module, so even a query must lead to a recovery.
     if (this.#settings !== null && isExhaustion(cause)) throw this.#fail(cause);
     if (!this.#isAtomic) return;
@@ -583,9 +469,9 @@ export class SqlDatabase implements StateDatabase {
   }
 
   #repeat({ sql, params, hasFailed }: Write): void {
-    const { statement } = this.#prepared.get(sql) ?? this.#prepare(sql);
+    const { statement } = this.prepared(sql);
     try {
-      this.#bind(statement, params, NONE);
+      this.bind(statement, params, NONE);
       statement.step();
     } catch (cause) {
       if (!hasFailed || isEngineFailure(cause)) throw cause;
@@ -609,22 +495,6 @@ export class SqlDatabase implements StateDatabase {
   #expectSound(): void {
     if (this.#fault !== null) throw this.#fault;
   }
-
-  #prepare(sql: string): Prepared {
-    const prepared = prepare(this.#open(), sql);
-    const oldest = this.#prepared.size < STATEMENTS_MAX ? undefined : firstEntry(this.#prepared);
-    if (oldest !== undefined) {
-      oldest[1].statement.free();
-      this.#prepared.delete(oldest[0]);
-    }
-    this.#prepared.set(sql, prepared);
-    return prepared;
-  }
-
-  #forgetStatements(): void {
-    for (const { statement } of this.#prepared.values()) statement.free();
-    this.#prepared.clear();
-  }
 }
 
 function openConnection(engine: SqlEngine, bytes: Uint8Array | null): SqlConnection {
@@ -639,61 +509,12 @@ function openConnection(engine: SqlEngine, bytes: Uint8Array | null): SqlConnect
   }
 }
 
-function prepare(connection: SqlConnection, sql: string): Prepared {
-  const statement = connection.prepare(sql);
-  if (sql.slice(statement.getSQL().length).trim() !== '') {
-    statement.free();
-    throw new Error('more than one statement');
-  }
-  return {
-    statement,
-    columns: statement.getColumnNames(),
-    parameterCount: countParameters(statement),
-    changesRows: CHANGES_ROWS.test(sql),
-    mayWrite: isWrite(sql),
-  };
-}
-
-/** sql.js does not tell how many parameters a statement has: bind one more until it complains. */
-function countParameters(statement: SqlStatement): number {
-  for (let count = 1; ; count++) {
-    try {
-      statement.bind(new Array<number>(count).fill(0));
-    } catch {
-      return count - 1;
-    } finally {
-      statement.reset();
-    }
-  }
-}
-
-/** The INTEGER in a column if it is beyond the safe range of numbers; `value` is the column as a number. */
-const longIntegerAt = (statement: SqlStatement, column: number, value: SqlValue): bigint | null =>
-  typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
-    ? statement.integerAt(column)
-    : null;
-
-const exactValuesOf = (statement: SqlStatement): ExactValue[] =>
-  statement.get().map((value, column) => longIntegerAt(statement, column, value) ?? value);
-
 function stepOnce(statement: SqlStatement): void {
   try {
     statement.step();
   } finally {
     statement.reset();
   }
-}
-
-function firstEntry<Key, Value>(map: ReadonlyMap<Key, Value>): [Key, Value] | undefined {
-  for (const entry of map) return entry;
-  return undefined;
-}
-
-/** Makes an Error that names the SQL text. sql.js throws strings, too. */
-function named(sql: string, cause: unknown): Error {
-  // This concerns an unreachable database, not the statement.
-  if (cause instanceof FatalError) return cause;
-  return new Error(`${sqliteMessage(cause)}, in SQL: ${sql}`, { cause });
 }
 
 // The redo list holds the writes of the open transaction, which many updates share. Undoing one update rolls back

@@ -11,6 +11,8 @@ import { type Memory, type Table, wasm } from './webassembly.js';
 const CONTEXT_FUNCTION = 4;
 const [FUNCTION_DATA, FUNCTION_CODE, FUNCTION_NAME] = [8, 16, 32];
 
+const ENCODER = new TextEncoder();
+
 /** What `boundPatterns` needs of a module. Pointers are numbers. */
 export interface PatternModule {
   readonly memory: Memory;
@@ -31,13 +33,13 @@ type SqlFunction = (context: number, count: number, values: number) => void;
  */
 export function boundPatterns(module: PatternModule): void {
   const { memory, table, valueBytes, valueText } = module;
-  let heap = Buffer.from(memory.buffer);
+  let heap = new Uint8Array(memory.buffer);
   const index = matcherIndexIn(heap);
   const match = table.get(index) as SqlFunction;
   const pointerAt = (at: number): number => {
     // Growth of the memory empties the old buffer.
-    if (heap.length === 0) heap = Buffer.from(memory.buffer);
-    return heap.readUInt32LE(at);
+    if (heap.length === 0) heap = new Uint8Array(memory.buffer);
+    return wordAt(heap, at);
   };
   const isTooDeep = (context: number, values: number): boolean => {
     const pattern = pointerAt(values);
@@ -46,7 +48,7 @@ export function boundPatterns(module: PatternModule): void {
     if (valueBytes(pointerAt(values + 4)) <= LIMITS.patternWildcards) return false;
     const start = valueText(pattern);
     const signs = pointerAt(pointerAt(context + CONTEXT_FUNCTION) + FUNCTION_DATA);
-    const runs = runsOf(heap.readUInt8(signs), heap.subarray(start, start + length));
+    const runs = runsOf(heap[signs] as number, heap.subarray(start, start + length));
     return runs > LIMITS.patternWildcards;
   };
   const bounded: SqlFunction = (context, count, values) =>
@@ -58,7 +60,7 @@ const runsOf = (wildcard: number, pattern: Uint8Array): number =>
   pattern.filter((byte, at) => byte === wildcard && pattern[at - 1] !== wildcard).length;
 
 function refuse({ memory, allocate, resultError, free }: PatternModule, context: number): void {
-  const message = Buffer.from(
+  const message = ENCODER.encode(
     `a LIKE or GLOB pattern has more than ${LIMITS.patternWildcards} wildcards: limit the length of the argument`,
   );
   const at = allocate(message.length);
@@ -69,15 +71,31 @@ function refuse({ memory, allocate, resultError, free }: PatternModule, context:
 }
 
 /** Finds the code of LIKE and GLOB in the function table, from the definition that has the name `glob`. */
-function matcherIndexIn(heap: Buffer): number {
-  const name = Buffer.alloc(4);
-  name.writeUInt32LE(heap.indexOf('glob\0'));
-  for (let at = heap.indexOf(name); ; at = heap.indexOf(name, at + 1)) {
-    assert(at >= 0, 'this build of SQLite has another layout: install the pinned dependencies');
+function matcherIndexIn(heap: Uint8Array): number {
+  const name = positionOf(ENCODER.encode('glob\0'), heap, 0);
+  const pointer = Uint8Array.of(name, name >> 8, name >> 16, name >> 24);
+  for (let at = positionOf(pointer, heap, 0); ; at = positionOf(pointer, heap, at + 1)) {
     const definition = at - FUNCTION_NAME;
-    const argumentCount = heap.readInt16LE(definition);
-    if (argumentCount === 2) return heap.readUInt32LE(definition + FUNCTION_CODE);
+    const argumentCount = wordAt(heap, definition) & 0xffff;
+    if (argumentCount === 2) return wordAt(heap, definition + FUNCTION_CODE);
   }
+}
+
+function positionOf(sought: Uint8Array, heap: Uint8Array, from: number): number {
+  // Much of the memory is zero, so the search looks for the greatest byte.
+  const greatest = Math.max(...sought);
+  const offset = sought.indexOf(greatest);
+  for (let at = from; ; at++) {
+    at = heap.indexOf(greatest, at + offset) - offset;
+    assert(at >= 0, 'this build of SQLite has another layout: install the pinned dependencies');
+    if (sought.every((byte, index) => heap[at + index] === byte)) return at;
+  }
+}
+
+function wordAt(heap: Uint8Array, at: number): number {
+  let word = 0;
+  for (let index = 3; index >= 0; index--) word = word * 256 + (heap[at + index] as number);
+  return word;
 }
 
 /** A table takes only WebAssembly functions. This module imports `e.f(i32, i32, i32)`, and exports it as `f`. */

@@ -51,6 +51,12 @@ export class SqlJsBinder {
       throw new Error(`cannot bind parameter ${place}`);
   }
 
+  /** Returns the length of a text in UTF-8, or null if the text is very long. A browser lacks `Buffer.byteLength`. */
+  byteLengthOf(text: string): number | null {
+    const { read, written } = this.#encode(text);
+    return read === text.length ? written : null;
+  }
+
   #bindOne(statement: number, place: number, value: unknown): boolean {
     const functions = this.#functions;
     if (value === null) return functions._sqlite3_bind_blob(statement, place, 0, 0, 0) === 0;
@@ -60,12 +66,16 @@ export class SqlJsBinder {
         : functions._sqlite3_bind_double(statement, place, value) === 0;
     }
     if (typeof value !== 'string' || value.length * UTF8_BYTES_MAX > SCRATCH_BYTES) return false;
-    // Growth of the memory empties the old buffer.
-    if (this.#scratch.length === 0)
-      this.#scratch = new Uint8Array(this.#memory.buffer, this.#at, SCRATCH_BYTES);
-    const { written } = ENCODER.encodeInto(value, this.#scratch);
+    const { written } = this.#encode(value);
     // sql.js stores half a surrogate pair as if it were a character.
     if (written !== value.length && !value.isWellFormed()) return false;
     return functions._sqlite3_bind_text(statement, place, this.#at, written, COPIED) === 0;
+  }
+
+  #encode(text: string): { readonly read: number; readonly written: number } {
+    // Growth of the memory empties the old buffer.
+    if (this.#scratch.length === 0)
+      this.#scratch = new Uint8Array(this.#memory.buffer, this.#at, SCRATCH_BYTES);
+    return ENCODER.encodeInto(text, this.#scratch);
   }
 }

@@ -1,16 +1,15 @@
-/** Loads instances of sql.js, each with a WebAssembly memory of its own. */
+/** Loads instances of sql.js in Node, each with a WebAssembly memory of its own. */
 
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { compileFunction } from 'node:vm';
-import type { Database, SqlJsStatic } from 'sql.js';
+import type { Database } from 'sql.js';
 import { assert } from '../../base/assert.js';
+import type { Edition } from '../../platform/ports/database.js';
 import type { EditableFile } from './space/file-shrinker.js';
-import { withoutClock } from './sql-clock.js';
-import { boundPatterns, type PatternModule } from './sql-internals.js';
-import { SqlJsBinder } from './sql-js-binder.js';
-import { type Imports, type Instance, type Memory, wasm } from './webassembly.js';
+import { type SqlJs, type SqlJsInit, startSqlJs } from './sql-js.js';
+import { wasm } from './webassembly.js';
 
 /** A file of Emscripten's memory file system, under its minified names. The version of sql.js is pinned. */
 interface MemoryFile {
@@ -20,13 +19,10 @@ interface MemoryFile {
   Za: number;
 }
 
-export type SqlJsModule = SqlJsStatic & {
-  readonly binder: SqlJsBinder;
+export type SqlJsModule = SqlJs & {
   /** Called when the module creates a file. */
   onFile?: ((file: MemoryFile) => void) | undefined;
 };
-
-type Init = (config: object) => Promise<SqlJsStatic>;
 
 /** A statement in the constructor of files, in which `k` is the module. */
 const FILE_CREATED = 'this.rdev=c;';
@@ -34,7 +30,7 @@ const FILE_CREATED = 'this.rdev=c;';
 const FILE_NUMBER = '4294967295*Math.random()';
 const OTHER_VERSION = 'sql.js is not the version that hearsay pins: run npm install';
 
-let compiled: { readonly newInit: () => Init; readonly module: object } | null = null;
+let compiled: { readonly newInit: () => SqlJsInit; readonly module: object } | null = null;
 
 /** The script of sql.js creates only one instance, so it runs again for each. It does not export its files. */
 function compile(): NonNullable<typeof compiled> {
@@ -49,49 +45,16 @@ function compile(): NonNullable<typeof compiled> {
     `let fileCount = 0; ${adapted}\nreturn initSqlJs;`,
     ['require', '__filename', '__dirname', 'module', 'exports'],
     { filename },
-  ) as (...given: unknown[]) => Init;
+  ) as (...given: unknown[]) => SqlJsInit;
   return {
     newInit: () => script(require, filename, dirname(filename)),
     module: new wasm.Module(readFileSync(filename.replace(/\.js$/, '.wasm'))),
   };
 }
 
-/** With `hasOldFunctions`, the extension functions of sql.js replace some of SQLite's own. */
-export async function loadSqlJsModule(hasOldFunctions: boolean): Promise<SqlJsModule> {
+export async function loadSqlJsModule(edition: Edition): Promise<SqlJsModule> {
   compiled ??= compile();
-  const { newInit, module } = compiled;
-  let exports: Instance['exports'] = {};
-  const sqlJs = await newInit()({
-    useOldExtensionFunctions: hasOldFunctions,
-    instantiateWasm(imports: Imports, receive: (instance: Instance) => void) {
-      const instance = new wasm.Instance(module, withoutClock(withoutWarning(imports)));
-      exports = instance.exports;
-      receive(instance);
-    },
-  });
-  const exported = (name: string): unknown => Reflect.get(sqlJs, `_${name}`);
-  // These two have minified names.
-  const [memory, table] = [exports['O'] as Memory, exports['Q']];
-  boundPatterns({
-    memory,
-    table,
-    valueText: exported('sqlite3_value_text'),
-    valueBytes: exported('sqlite3_value_bytes'),
-    resultError: exported('sqlite3_result_error'),
-    allocate: exported('malloc'),
-    free: exported('free'),
-  } as PatternModule);
-  return Object.assign(sqlJs, { binder: new SqlJsBinder(sqlJs, memory) });
-}
-
-/** sql.js prints a warning at each call of an old function, with advice that an operator cannot follow. */
-function withoutWarning(imports: Imports): Imports {
-  for (const functions of Object.values(imports)) {
-    for (const [name, imported] of Object.entries(functions)) {
-      if (String(imported).includes('legacy function')) functions[name] = () => {};
-    }
-  }
-  return imports;
+  return startSqlJs(compiled.newInit(), compiled.module, edition);
 }
 
 /** Opens a database, and returns its file, which does not call the WebAssembly module. */

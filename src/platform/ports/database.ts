@@ -146,8 +146,8 @@ export interface StateDatabase extends StatementDatabase {
   readonly tracking?: TableTracking;
   /** @default the database must not be interrupted */
   readonly recovery?: Recovery;
-  /** Called for each INTEGER that `all` or `get` returns rounded, because no JavaScript number equals it. */
-  onRounded?: (exact: bigint, column: string) => void;
+  /** Called for each INTEGER that `all`, `get` or `walk` returns rounded, because no JavaScript number equals it. */
+  onRounded?: (exact: bigint, column: string, isWalked?: boolean) => void;
   /** @default the state is in memory, and is lost with the process */
   readonly kept?: KeptState;
   /** Like `walk`, but returns integers beyond 2^53 as bigint. */

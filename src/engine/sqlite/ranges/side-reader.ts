@@ -1,7 +1,8 @@
 /** Runs the tracker's own SELECTs beside a service's statement. They change nothing that the statement can see. */
 
 import type { SqlValue } from '../../../platform/ports/database.js';
-import { isEngineFailure, type SqlConnection, type SqlStatement } from '../sql-engine.js';
+import type { BareConnection, SqlStatement } from '../sql-engine.js';
+import { isEngineFailure } from '../sql-failures.js';
 
 /** The texts follow from the schema and the followed groupings, so there are seldom more. */
 const STATEMENTS_MAX = 256;
@@ -10,10 +11,10 @@ const STATEMENTS_MAX = 256;
 export type RowsReader = Pick<SideReader, 'once' | 'first'>;
 
 export class SideReader {
-  readonly #connection: SqlConnection;
+  readonly #connection: BareConnection;
   readonly #statements = new Map<string, SqlStatement>();
 
-  constructor(connection: SqlConnection) {
+  constructor(connection: BareConnection) {
     this.#connection = connection;
   }
 

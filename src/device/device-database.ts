@@ -1,0 +1,70 @@
+/** A device's SQLite database in memory. Statements run through the same code as at a replica. */
+
+import { thrownText } from '../base/errors.js';
+import { RoundedIntegers } from '../engine/execution/rounded-integers.js';
+import { SCOPE_EDITION } from '../engine/merged/scope.js';
+import { SideReader } from '../engine/sqlite/ranges/side-reader.js';
+import type { BareConnection } from '../engine/sqlite/sql-engine.js';
+import { connectionTo, type SqlJs } from '../engine/sqlite/sql-js.js';
+import { pragmasWith, SqlRunner } from '../engine/sqlite/sql-runner.js';
+
+const CACHE_KIBIBYTES = 32_768;
+
+/** An automatic index would scan a whole table, and a stored image must not keep deleted values. */
+const PRAGMAS = `${pragmasWith(CACHE_KIBIBYTES)}
+  PRAGMA automatic_index = OFF;
+  PRAGMA secure_delete = ON`;
+
+const DAMAGE =
+  /^(?:database disk image is malformed|malformed database schema|file is not a database)/;
+
+export class DeviceDatabase extends SqlRunner {
+  /** Only queries can read such an integer, because a prediction reads counters as text. */
+  readonly rounded = new RoundedIntegers(this, () => {});
+  readonly #connection: BareConnection;
+  #reader: SideReader | null = null;
+  #damage: string | null = null;
+
+  constructor(sqlite: SqlJs, image: Uint8Array | null) {
+    super(SCOPE_EDITION);
+    this.#connection = connectionTo(sqlite, new sqlite.Database(image));
+    this.exec(PRAGMAS);
+  }
+
+  /** Runs the statements that analyse a query's statement. */
+  get reader(): SideReader {
+    return (this.#reader ??= new SideReader(this.#connection));
+  }
+
+  /** Throws if a statement has met damage, even if a query has caught that error. */
+  expectSound(): void {
+    if (this.#damage !== null) throw new Error(this.#damage);
+  }
+
+  exec(sql: string): void {
+    this.#connection.exec(sql);
+  }
+
+  /** No transaction may be open. */
+  export(): Uint8Array {
+    // sql.js frees all statements and opens the file again.
+    const image = this.#connection.export();
+    this.forgetStatements();
+    this.#reader = null;
+    this.exec(PRAGMAS);
+    return image;
+  }
+
+  close(): void {
+    this.forgetStatements();
+    this.#connection.close();
+  }
+
+  protected connection(): BareConnection {
+    return this.#connection;
+  }
+
+  protected onFailure(cause: unknown): void {
+    if (DAMAGE.test(thrownText(cause))) this.#damage = thrownText(cause);
+  }
+}

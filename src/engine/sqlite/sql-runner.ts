@@ -1,0 +1,253 @@
+/**
+ * Prepares statements, binds parameters and reads rows, for replicas and devices. Errors include the SQL text. A second
+ * statement or a missing parameter also throws, although sql.js would ignore it.
+ */
+
+import { FatalError } from '../../base/errors.js';
+import { isLargeInteger } from '../../base/large-integer.js';
+import type {
+  Edition,
+  ExactValue,
+  SqlRow,
+  SqlValue,
+  StatementDatabase,
+} from '../../platform/ports/database.js';
+import { piecesOf } from '../sql/syntax.js';
+import { expectClockUnread, resetClockReads } from './sql-clock.js';
+import type { BareConnection, SqlStatement } from './sql-engine.js';
+import { sqliteMessage } from './sql-failures.js';
+
+/** Statements kept prepared. A service has a few dozen; the bound is for SQL text made at run time. */
+const STATEMENTS_MAX = 256;
+
+/** `run` returns the changed rows, which SQLite counts only for these statements. */
+const CHANGES_ROWS = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/i;
+
+/** INTO stands for INSERT and REPLACE, because `replace` is also a function. */
+const WRITE_KEYWORD = /^(?:INTO|UPDATE|DELETE)$/i;
+
+/** Also true of `INSERT … RETURNING` behind a comment or a `WITH`. A read that matched would end the transaction. */
+const isWrite = (sql: string): boolean =>
+  !/^\s*(?:SELECT|EXPLAIN)\b/i.test(sql) &&
+  piecesOf(sql).some(({ word }) => WRITE_KEYWORD.test(word));
+
+/** Returns the settings of every connection. */
+export const pragmasWith = (cacheKibibytes: number): string => `
+  PRAGMA journal_mode = MEMORY;
+  PRAGMA synchronous = OFF;
+  PRAGMA locking_mode = EXCLUSIVE;
+  PRAGMA temp_store = MEMORY;
+  PRAGMA cache_size = -${cacheKibibytes};
+`;
+
+export const NONE: readonly number[] = [];
+
+export interface Prepared {
+  readonly statement: SqlStatement;
+  readonly columns: readonly string[];
+  readonly parameterCount: number;
+  readonly changesRows: boolean;
+  readonly mayWrite: boolean;
+}
+
+export abstract class SqlRunner implements StatementDatabase {
+  readonly edition: Edition;
+  onRounded: (exact: bigint, column: string, isWalked?: boolean) => void = () => {};
+  readonly #prepared = new Map<string, Prepared>();
+
+  constructor(edition: Edition) {
+    this.edition = edition;
+  }
+
+  all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = [], integers = NONE): Row[] {
+    return this.execute(sql, params, integers, ({ statement, columns }) => {
+      const rows: Row[] = [];
+      while (statement.step()) rows.push(this.#rowOf(statement, columns) as Row);
+      return rows;
+    });
+  }
+
+  get<Row = SqlRow>(
+    sql: string,
+    params: readonly SqlValue[] = [],
+    integers = NONE,
+  ): Row | undefined {
+    return this.execute(sql, params, integers, ({ statement, columns }) =>
+      statement.step() ? (this.#rowOf(statement, columns) as Row) : undefined,
+    );
+  }
+
+  arrays(sql: string, params: readonly SqlValue[], integers = NONE): SqlValue[][] {
+    return this.execute(sql, params, integers, ({ statement, columns }) => {
+      const rows: SqlValue[][] = [];
+      while (statement.step()) rows.push(this.valuesOf(statement, columns));
+      return rows;
+    });
+  }
+
+  run(sql: string, params: readonly SqlValue[] = []): number {
+    const step = ({ statement }: Prepared): number => {
+      statement.step();
+      return this.connection().getRowsModified();
+    };
+    return this.execute(sql, params, NONE, step, true);
+  }
+
+  protected abstract connection(): BareConnection;
+
+  /** Gets what a statement has thrown, and may throw another error instead. */
+  protected abstract onFailure(cause: unknown): void;
+
+  protected execute<Result>(
+    sql: string,
+    params: readonly SqlValue[],
+    integers: readonly number[],
+    use: (prepared: Prepared) => Result,
+    needsChanges = false,
+  ): Result {
+    return this.naming(sql, () => {
+      const prepared = this.preparedFor(sql, params, needsChanges);
+      try {
+        this.bind(prepared.statement, params, integers);
+        return use(prepared);
+      } finally {
+        prepared.statement.reset();
+      }
+    });
+  }
+
+  protected prepared(sql: string): Prepared {
+    return this.#prepared.get(sql) ?? this.#prepare(sql);
+  }
+
+  /** Like `prepared`, but throws unless the statement suits the call. */
+  protected preparedFor(sql: string, params: readonly SqlValue[], needsChanges: boolean): Prepared {
+    const prepared = this.prepared(sql);
+    const { parameterCount } = prepared;
+    if (params.length !== parameterCount) {
+      throw new Error(`expected ${parameterCount} parameters, got ${params.length}`);
+    }
+    if (needsChanges && !prepared.changesRows)
+      throw new Error('run takes INSERT, UPDATE or DELETE');
+    return prepared;
+  }
+
+  protected bind(
+    statement: SqlStatement,
+    params: readonly SqlValue[],
+    integers: readonly number[],
+  ): void {
+    statement.bind(params);
+    if (this.edition === 1 && integers.length === 0) return;
+    for (let index = 0; index < params.length; index++) {
+      const value = params[index];
+      if (isLargeInteger(value) && (this.edition === 2 || integers.includes(index)))
+        statement.bindInteger(index + 1, value);
+    }
+  }
+
+  protected naming<Result>(sql: string, use: () => Result): Result {
+    try {
+      resetClockReads();
+      const result = use();
+      expectClockUnread();
+      return result;
+    } catch (cause) {
+      this.onFailure(cause);
+      throw named(sql, cause);
+    }
+  }
+
+  /** Returns the current row, and reports each integer that has lost digits. */
+  protected valuesOf(
+    statement: SqlStatement,
+    columns: readonly string[],
+    isWalked = false,
+  ): SqlValue[] {
+    const values = statement.get();
+    for (let index = 0; index < columns.length; index++) {
+      const exact = longIntegerAt(statement, index, values[index] ?? null);
+      if (exact !== null && exact !== BigInt(Number(exact)))
+        this.onRounded(exact, columns[index] as string, isWalked);
+    }
+    return values;
+  }
+
+  protected freeStatement(sql: string): void {
+    this.#prepared.get(sql)?.statement.free();
+    this.#prepared.delete(sql);
+  }
+
+  protected freeStatements(): void {
+    for (const sql of this.#prepared.keys()) this.freeStatement(sql);
+  }
+
+  /** Drops the prepared statements without calling SQLite. */
+  protected forgetStatements(): void {
+    this.#prepared.clear();
+  }
+
+  #prepare(sql: string): Prepared {
+    const prepared = prepare(this.connection(), sql);
+    const [oldest] = this.#prepared.size < STATEMENTS_MAX ? [] : this.#prepared.keys();
+    if (oldest !== undefined) this.freeStatement(oldest);
+    this.#prepared.set(sql, prepared);
+    return prepared;
+  }
+
+  #rowOf(statement: SqlStatement, columns: readonly string[]): SqlRow {
+    const values = this.valuesOf(statement, columns);
+    let row: SqlRow = {};
+    for (const [index, column] of columns.entries()) {
+      const value = values[index] ?? null;
+      // Assignment would drop this one key.
+      if (column === '__proto__') row = { ...row, [column]: value };
+      else row[column] = value;
+    }
+    return row;
+  }
+}
+
+export function prepare(connection: BareConnection, sql: string): Prepared {
+  const statement = connection.prepare(sql);
+  if (sql.slice(statement.getSQL().length).trim() !== '') {
+    statement.free();
+    throw new Error('more than one statement');
+  }
+  return {
+    statement,
+    columns: statement.getColumnNames(),
+    parameterCount: countParameters(statement),
+    changesRows: CHANGES_ROWS.test(sql),
+    mayWrite: isWrite(sql),
+  };
+}
+
+/** sql.js does not tell how many parameters a statement has: bind one more until it complains. */
+function countParameters(statement: SqlStatement): number {
+  for (let count = 1; ; count++) {
+    try {
+      statement.bind(new Array<number>(count).fill(0));
+    } catch {
+      return count - 1;
+    } finally {
+      statement.reset();
+    }
+  }
+}
+
+/** The INTEGER in a column if it is beyond the safe range of numbers; `value` is the column as a number. */
+const longIntegerAt = (statement: SqlStatement, column: number, value: SqlValue): bigint | null =>
+  typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
+    ? statement.integerAt(column)
+    : null;
+
+export const exactValuesOf = (statement: SqlStatement): ExactValue[] =>
+  statement.get().map((value, column) => longIntegerAt(statement, column, value) ?? value);
+
+/** Makes an Error that names the SQL text. sql.js throws strings, too. */
+export function named(sql: string, cause: unknown): Error {
+  // This concerns an unreachable database, not the statement.
+  if (cause instanceof FatalError) return cause;
+  return new Error(`${sqliteMessage(cause)}, in SQL: ${sql}`, { cause });
+}
