@@ -81,7 +81,7 @@ export const trackerOf = (define: typeof defineService, hasLabel = false) =>
         run: (db, { ws, status, assignee }) =>
           db.all<{ id: string; title: string; votes: number }>(
             `SELECT id, title, votes FROM issues WHERE ws = ? AND status = ?
-             ${assignee === undefined ? '' : 'AND assignee = ?'} ORDER BY title LIMIT 50`,
+             ${assignee === undefined ? '' : 'AND assignee = ?'} ORDER BY title, id LIMIT 50`,
             [ws, status, ...(assignee === undefined ? [] : [assignee])],
           ),
       },

@@ -81,6 +81,7 @@ import { quotedTextInSchema } from '../sql/mistakes.js';
 import { schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { StatementGuard } from '../sql/statement-guard.js';
+import { tieWarner } from '../sql/tied-rows.js';
 import { applyContextOf } from './apply-context.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
 
@@ -320,8 +321,10 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
   const users = new UserCheck(definition.user);
   const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
+  const scopesByName = scopesOf(definition, merged);
   const guard = new StatementGuard(name, tables, merged, edition.number, {
     onDatabase: (db) => expectEdition(db, name, edition.number),
+    ...(scopesByName.size > 0 && { onRows: tieWarner(scopesByName.values(), merged) }),
   });
 
   /** Finds the requested operation and validates the user. */
@@ -363,7 +366,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
 
   const scopes: ServiceScopes = {
     definition,
-    byName: scopesOf(definition, merged),
+    byName: scopesByName,
     admit(db, scope, prefix, user, claims) {
       const isAnonymous = (query: string): boolean => known(queries, query).description.anonymous;
       if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))

@@ -11,7 +11,7 @@ import { explain, type Instruction, storedCursorsOf } from './program.js';
 import { callsIn, commonTableAt, hasWord, nameOf, type Piece } from './syntax.js';
 
 /** After these words a subquery is a set of rows. Elsewhere it stands for its first row. */
-const BEFORE_SET: readonly string[] = ['in', 'from', 'join', 'as', 'materialized'];
+export const BEFORE_SET: readonly string[] = ['in', 'from', 'join', 'as', 'materialized'];
 const BEFORE_SOURCE: readonly string[] = ['from', 'join', ',', '.'];
 
 /** No build of SQLite allows this many columns. */
@@ -142,7 +142,7 @@ const withKeys = (sql: string, { at, hasOrderBy }: Select, keys: string): string
   `${sql.slice(0, at)}${hasOrderBy ? ',' : ' ORDER BY'} ${keys} ${sql.slice(at)}`.trimEnd();
 
 /** Returns the SELECT among `pieces`, without the clauses of an INSERT around it. */
-function selectIn(pieces: readonly Piece[]): readonly Piece[] {
+export function selectIn(pieces: readonly Piece[]): readonly Piece[] {
   const start = pieces.findIndex(({ word }) => word === 'select');
   if (start < 0) return [];
   const end = pieces.findIndex(

@@ -91,6 +91,8 @@ const FORBIDDEN_VERBS =
 interface GuardHooks {
   /** Called before the first use of each database. */
   readonly onDatabase?: (db: StatementDatabase) => void;
+  /** Called for each allowed statement whose rows an operation reads. `isFirstOnly` is true for `get`. */
+  readonly onRows?: (caller: Caller, operation: string, sql: string, isFirstOnly: boolean) => void;
 }
 
 export class StatementGuard {
@@ -330,15 +332,15 @@ class GuardedDatabase implements Database, Caller {
   }
 
   all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row[] {
-    return this.#guard.check(this, sql, params).all<Row>(this, params);
+    return this.#reading(sql, params, false).all<Row>(this, params);
   }
 
   get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
-    return this.#guard.check(this, sql, params).get<Row>(this, params);
+    return this.#reading(sql, params, true).get<Row>(this, params);
   }
 
   arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
-    return this.#guard.check(this, sql, params).arrays(this, params);
+    return this.#reading(sql, params, false).arrays(this, params);
   }
 
   run(sql: string, params: readonly SqlValue[] = []): number {
@@ -346,7 +348,7 @@ class GuardedDatabase implements Database, Caller {
   }
 
   walk(sql: string): Iterable<readonly SqlValue[]> {
-    return this.#guard.check(this, sql, []).walk(this);
+    return this.#reading(sql, [], false).walk(this);
   }
 
   put(table: string, row: Fields): void {
@@ -371,6 +373,12 @@ class GuardedDatabase implements Database, Caller {
 
   removeAll(table: string, prefix: Fields): void {
     this.#expectWriter().removeAll(table, prefix);
+  }
+
+  #reading(sql: string, params: readonly SqlValue[], isFirstOnly: boolean): Statement {
+    const statement = this.#guard.check(this, sql, params);
+    this.#guard.hooks.onRows?.(this, this.operation, sql, isFirstOnly);
+    return statement;
   }
 
   #expectWriter(): TableWriter {

@@ -1,0 +1,90 @@
+import { expect } from 'chai';
+import { z } from 'zod';
+import { defineService } from '../../src/engine/contract/define.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { checkConvergence } from '../../src/tools/kit/check-convergence.js';
+
+const OWN = "FROM issues WHERE ws = 'w'";
+const JOINED =
+  "FROM issues i LEFT JOIN notes AS n ON n.ws = i.ws AND n.issue = i.id WHERE i.ws = 'w'";
+
+const TIED = [
+  `SELECT id ${OWN} ORDER BY title LIMIT 5`,
+  `SELECT * ${OWN} LIMIT 5`,
+  `SELECT id ${OWN} AND id >= 'a' ORDER BY length(id) LIMIT 5`,
+  `SELECT id ${OWN} ORDER BY id COLLATE NOCASE LIMIT 5`,
+  `SELECT id ${OWN} AND (id = 'a' OR title = 'b') ORDER BY title LIMIT 5`,
+  `SELECT title, count(*) AS n ${OWN} GROUP BY title ORDER BY n LIMIT 5`,
+  `SELECT n.id ${JOINED} ORDER BY i.id LIMIT 5`,
+  `SELECT (SELECT id ${OWN} ORDER BY title)`,
+  `WITH own AS (SELECT * ${OWN}) SELECT id FROM own ORDER BY title LIMIT 5`,
+];
+
+const UNTIED = [
+  `SELECT id ${OWN} ORDER BY title`,
+  `SELECT * ${OWN} ORDER BY title, id DESC LIMIT 5`,
+  `select * from "issues" where ("issues"."ws" = 'w' and "id" = 'a') limit 1`,
+  `SELECT DISTINCT title ${OWN} ORDER BY 1 LIMIT 5`,
+  `SELECT 1 ${OWN} LIMIT 1`,
+  `SELECT lower(title) AS t, count(*) AS n ${OWN} GROUP BY lower(title) ORDER BY n, t LIMIT 5`,
+  `SELECT n.*, title ${JOINED} ORDER BY n.issue, n.id LIMIT 5`,
+  `SELECT EXISTS (SELECT id ${OWN} LIMIT 1)`,
+  `WITH own AS (SELECT * ${OWN}) SELECT * FROM own ORDER BY id LIMIT 5`,
+];
+
+const [about, text] = ['A test', z.string()];
+const args = z.object({ ws: text, sql: text.default(TIED[0] as string) });
+
+const service = defineService({
+  name: 'ties',
+  version: 1,
+  edition: 2,
+  tables: {
+    issues: { key: { ws: text, id: text }, columns: { title: text } },
+    notes: { key: { ws: text, issue: text, id: text } },
+  },
+  scopes: {
+    workspace: {
+      by: ['ws'],
+      tables: ['issues', 'notes'],
+      queries: ['all', 'first'],
+      allow: () => true,
+    },
+  },
+  queries: {
+    all: { about, args, run: (db, { sql }) => db.all(sql).length },
+    first: { about, args, run: (db, { sql }) => db.get(sql) !== undefined },
+    remote: { about, args, run: (db, { sql }) => db.all(sql).length },
+  },
+  updates: {
+    add: {
+      about,
+      ordering: 'causal',
+      args: z.object({}),
+      apply: (db, _args, { id }) => db.put('issues', { ws: 'w', id, title: '' }),
+    },
+  },
+});
+
+describe('a local query that selects among tied rows', () => {
+  it('gets a warning, unless the tied rows are alike', async () => {
+    const db = await openSqlDatabase({ edition: 2 });
+    service.createTables(db);
+    const warns = (operation: string, sql: string): boolean => {
+      const warnings: string[] = [];
+      Object.assign(db, { onMistake: (warning: string) => warnings.push(warning) });
+      service.query(db, operation, { sql }, 'ann');
+      return warnings.some((warning) => warning.includes('rows may tie'));
+    };
+    expect([...TIED, ...UNTIED].filter((sql) => warns('all', sql))).to.deep.equal(TIED);
+    expect(UNTIED.filter((sql) => warns('first', sql))).to.deep.equal(UNTIED.slice(0, 1));
+    expect(TIED.filter((sql) => warns('remote', sql))).to.deep.equal([]);
+    db.close();
+  });
+
+  it('is named by the kit', async () => {
+    const makeUpdate = () => ({ user: 'ann', operation: 'add', args: {} });
+    const { warnings } = await checkConvergence(service, { makeUpdate, histories: 1 });
+    expect(warnings?.[0]).to.match(/^in ties.all, rows may tie.* end ORDER BY with the key/);
+  });
+});
