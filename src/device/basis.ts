@@ -21,7 +21,7 @@ export function predictorFor(
 ): Predictor {
   const inScope = new WeakMap<Prediction, Prediction>();
   return (update, completed) => {
-    const all = service.predict(update, completed ?? update.args, user);
+    const all = service.predict(update, completed, user);
     const own = inScope.get(all) ?? writesIn(all, scope, prefix);
     inScope.set(all, own);
     return own;

@@ -3,7 +3,6 @@
 import { NO_CLAIMS } from '../base/claims.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { failureText } from '../base/failure-text.js';
-import { applyContextOf } from '../engine/contract/apply-context.js';
 import { ArgumentCheck } from '../engine/contract/argument-check.js';
 import type {
   Arguments,
@@ -16,15 +15,13 @@ import type {
 import type { Service } from '../engine/contract/define.js';
 import { checkedAnswer, serviceBug } from '../engine/contract/returned-values.js';
 import type { RoundedIntegers } from '../engine/execution/rounded-integers.js';
-import { atTime } from '../engine/environment/update-time.js';
 import { type Scope, scopesOf } from '../engine/merged/scope.js';
 import { type MergedTables, mergedTablesOf } from '../engine/merged/tables.js';
 import type { QueuedUpdate } from '../offline/api.js';
-import { sessionIn } from '../offline/state.js';
-import { stampText } from '../timestamp/stamp.js';
 import { copyArguments } from '../wire/arguments.js';
-import { type Prediction, recordWrites } from './prediction.js';
+import type { Prediction } from './prediction.js';
 import { type ScopedQuery, type ScopeGuard, storedOf } from './scope-guard.js';
+import { UpdateTrials } from './update-trials.js';
 
 /** A local query with valid arguments. */
 export interface LocalCall extends ScopedQuery {
@@ -37,6 +34,7 @@ export class LocalService {
   readonly #definition: ServiceInput<Schemas, Schemas>;
   readonly #tables: MergedTables;
   readonly #checks = new Map<string, ArgumentCheck>();
+  readonly #trials = new Map<string, UpdateTrials>();
   /** By the arguments of each update. The id of a draft can still change. */
   readonly #predictions = new WeakMap<Arguments, readonly [id: string, Prediction]>();
 
@@ -58,8 +56,7 @@ export class LocalService {
   callOf(operation: string, given: Arguments): LocalCall | null {
     const scope = [...this.scopes.values()].find(({ queries }) => queries.includes(operation));
     if (scope === undefined) return null;
-    const parse = (): Arguments =>
-      this.#parse(operation, this.#queryOf(operation).args, copyArguments(given));
+    const parse = (): Arguments => this.#parse(operation, copyArguments(given));
     const args = parse();
     const prefix = scope.prefixOf(scope.by.map((column) => storedOf(args[column])));
     // A default that follows the clock must not move a later run to another scope.
@@ -100,25 +97,20 @@ export class LocalService {
     }
   }
 
-  /** `args` include the results of a lookup, once those are known. A forced update has no prediction. */
-  predict(update: QueuedUpdate, args: Arguments, user: string): Prediction {
-    const { operation, id, timeMs } = update;
+  /** `completed` has the arguments after a lookup, once that has run. A forced update has no prediction. */
+  predict(update: QueuedUpdate, completed: Arguments | undefined, user: string): Prediction {
+    const { operation, id } = update;
+    const args = completed ?? update.args;
     const [knownId, known = []] = this.#predictions.get(args) ?? [];
     if (knownId === id) return known;
     const { updates } = this.#definition;
     const definition = Object.hasOwn(updates, operation) ? updates[operation] : undefined;
     if (definition?.ordering !== 'causal') return [];
-    const found = definition.lookup?.found.shape;
-    const schema = found === undefined ? definition.args : definition.args.safeExtend(found);
-    // The real stamp is not known until the update is sent.
-    const stamp = stampText({ physicalMs: timeMs, logical: 0 }, sessionIn(id), '');
-    const prediction = recordWrites(this.#tables, (db) =>
-      atTime(timeMs, `${id} ${stamp}`, () => {
-        // `apply` may change its arguments, and the store's are frozen.
-        const parsed = this.#parse(operation, schema, structuredClone(args));
-        return definition.apply(db, parsed, applyContextOf({ user, stamp, id }));
-      }),
-    );
+    if (definition.lookup !== undefined && completed === undefined) return [];
+    const trials =
+      this.#trials.get(operation) ?? new UpdateTrials(operation, definition, this.#tables);
+    this.#trials.set(operation, trials);
+    const prediction = trials.predict({ ...update, args }, user);
     this.#predictions.set(args, [id, prediction]);
     return prediction;
   }
@@ -127,8 +119,9 @@ export class LocalService {
     return this.#definition.queries[operation] as Query;
   }
 
-  #parse(operation: string, schema: Schemas[string], given: Arguments): Arguments {
-    const check = this.#checks.get(operation) ?? new ArgumentCheck(operation, schema);
+  #parse(operation: string, given: Arguments): Arguments {
+    const check =
+      this.#checks.get(operation) ?? new ArgumentCheck(operation, this.#queryOf(operation).args);
     this.#checks.set(operation, check);
     return check.parse(given);
   }

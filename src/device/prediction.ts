@@ -11,12 +11,14 @@ import type { Fields, MergedTable, RowKey } from '../engine/merged/table.js';
 import type { MergedTables } from '../engine/merged/tables.js';
 import type { Database, SqlValue } from '../platform/ports/database.js';
 
-interface Write {
+export interface Write {
   readonly method: 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'removeAll';
   readonly table: string;
   /** For `removeAll`, only the leading values. */
   readonly key: RowKey;
   readonly values: Readonly<Record<string, SqlValue>>;
+  /** The cluster may write another id or code. */
+  readonly isUncertain?: true;
 }
 
 /** The writes of one update, in their order. */
@@ -34,12 +36,15 @@ export function recordWrites(tables: MergedTables, apply: (db: Database) => unkn
   }
 }
 
-export const writesIn = (prediction: Prediction, scope: Scope, prefix: ScopePrefix): Prediction =>
-  prediction.filter(
+/** Returns the writes to one scope. They show together, so one uncertain write leaves none. */
+export function writesIn(prediction: Prediction, scope: Scope, prefix: ScopePrefix): Prediction {
+  const writes = prediction.filter(
     ({ table, key }) =>
       scope.tables.some((each) => each.table.name === table) &&
       prefix.every((value, at) => at >= key.length || key[at] === value),
   );
+  return writes.some(({ isUncertain }) => isUncertain) ? [] : writes;
+}
 
 /** A pending update is later than all writes that the device has seen, so plain writes give the merged result. */
 export function runWrite(db: Database, { tables }: Scope, write: Write): void {

@@ -30,6 +30,8 @@ export class Column {
   readonly hasComputedDefault: boolean;
   /** The value of an omitted column. Undefined if the column is required or its default is computed. */
   readonly constantDefault: SqlValue | undefined;
+  /** Whether the schema lists all its values, as a boolean or an enum does. */
+  readonly isChoice: boolean;
   readonly #title: string;
   readonly #schema: z.ZodType;
   readonly #type: string;
@@ -40,7 +42,9 @@ export class Column {
     this.#title = `${table}.${name}`;
     this.#schema = schema;
     assert(schema instanceof z.ZodType, `${this.#title} must be a zod schema, such as z.string()`);
-    const kinds = kindsOf(z.toJSONSchema(schema, { unrepresentable: 'any' }));
+    const shape = z.toJSONSchema(schema, { unrepresentable: 'any' });
+    const kinds = kindsOf(shape);
+    this.isChoice = isChoice(shape);
     const [type, ...others] = new Set(
       kinds.filter((kind) => kind !== 'null').map((kind) => SQL_TYPES[kind]),
     );
@@ -94,6 +98,12 @@ export class Column {
 function kindsOf({ type, anyOf, oneOf }: Shape): string[] {
   return (anyOf ?? oneOf)?.flatMap(kindsOf) ?? [type ?? 'any'].flat();
 }
+
+const isChoice = (shape: Shape): boolean =>
+  (shape.anyOf ?? shape.oneOf)?.every(isChoice) ??
+  ('enum' in shape ||
+    'const' in shape ||
+    kindsOf(shape).every((kind) => kind === 'boolean' || kind === 'null'));
 
 function defaultClause(value: SqlValue | undefined): string {
   if (typeof value === 'number') return ` DEFAULT ${value}`;

@@ -1,0 +1,103 @@
+/**
+ * Runs a pending update with several stamps and generated values, to find the writes that depend on them (rule A43). The
+ * real ones are unknown until the update is sent, and an edit of a row with a guessed key would be lost.
+ */
+
+import { digestOf } from '../base/digest.js';
+import { isContainer } from '../base/same-values.js';
+import { applyContextOf } from '../engine/contract/apply-context.js';
+import { ArgumentCheck } from '../engine/contract/argument-check.js';
+import type { Arguments, Update } from '../engine/contract/contract.js';
+import { GeneratedValues } from '../engine/contract/generated-values.js';
+import { atTime, hasDrawn, isRealReading } from '../engine/environment/update-time.js';
+import type { MergedTables } from '../engine/merged/tables.js';
+import type { QueuedUpdate } from '../offline/api.js';
+import { sessionIn } from '../offline/state.js';
+import { stampText } from '../timestamp/stamp.js';
+import { copyArguments } from '../wire/arguments.js';
+import { type Prediction, recordWrites, type Write } from './prediction.js';
+import { type Trial, uncertainWrites } from './uncertain-writes.js';
+
+/** 500 days, an hour, a minute, a second and a millisecond: this changes every field of a date. */
+const FAR_MS = 500 * 86_400_000 + 3_661_001;
+
+/** An update with a deadline may write nothing at a far time, so the trials go both ways, and one stays near. */
+const SHIFTS_MS = [1001, FAR_MS, -FAR_MS];
+
+/** A draw from few values may repeat itself a few times. */
+const REDRAWS: readonly number[] = Array.from({ length: 32 }, () => 0);
+
+export class UpdateTrials {
+  readonly #definition: Update;
+  readonly #tables: MergedTables;
+  readonly #check: ArgumentCheck;
+  readonly #generated: GeneratedValues;
+
+  constructor(operation: string, definition: Update, tables: MergedTables) {
+    const found = definition.lookup?.found.shape;
+    const schema = found === undefined ? definition.args : definition.args.safeExtend(found);
+    this.#definition = definition;
+    this.#tables = tables;
+    this.#check = new ArgumentCheck(operation, schema);
+    this.#generated = new GeneratedValues(schema, (raw) => this.#check.parse(raw));
+  }
+
+  /** Returns the writes at the time of the call, and marks the uncertain ones. */
+  predict(update: QueuedUpdate, user: string): Prediction {
+    const first = this.#run(update, user, 0, 0);
+    const uncertain = new Set<Write>();
+    for (const [at, shiftMs] of [...SHIFTS_MS, ...(first.usesChance ? REDRAWS : [])].entries()) {
+      if (uncertain.size === first.writes.length) break;
+      const other = this.#run(update, user, shiftMs, at + 1);
+      for (const write of uncertainWrites(this.#tables, first, other)) uncertain.add(write);
+    }
+    return first.writes.map((write) =>
+      uncertain.has(write) ? { ...write, isUncertain: true } : write,
+    );
+  }
+
+  #run(
+    update: QueuedUpdate,
+    user: string,
+    shiftMs: number,
+    logical: number,
+  ): Trial & { readonly usesChance: boolean } {
+    const { id } = update;
+    const timeMs = Math.max(0, update.timeMs + shiftMs);
+    const digest = logical === 0 ? '' : digestOf(String(logical));
+    const stamp = stampText({ physicalMs: timeMs, logical }, sessionIn(id), digest);
+    const context = applyContextOf({ user, stamp, id });
+    let usesChance = false;
+    const random = (): number => {
+      usesChance = true;
+      return context.random();
+    };
+    const writes = recordWrites(this.#tables, (db) => {
+      // A schema or `apply` may change its arguments, and the store's are frozen.
+      const given = (): Arguments => copyArguments(update.args);
+      usesChance = this.#generated.missingIn(given()) !== undefined;
+      const raw = usesChance
+        ? withClockAt(timeMs, this.#generated.complete(given()), update.args)
+        : given();
+      // A replica seeds the schema with the id alone, so those random numbers are final.
+      const args = atTime(timeMs, id, () => this.#check.parse(raw));
+      return atTime(timeMs, `${id} ${stamp}`, () => {
+        const returned = this.#definition.apply(db, args, { ...context, random });
+        usesChance ||= hasDrawn();
+        return returned;
+      });
+    });
+    return { timeMs, stamp, writes, usesChance };
+  }
+}
+
+/** Replaces each generated reading of the clock. `.default(Date.now)` keeps the real clock, which no trial can move. */
+function withClockAt(timeMs: number, completed: unknown, given: unknown): unknown {
+  if (!isContainer(completed))
+    return completed !== given && isRealReading(completed) ? timeMs : completed;
+  const entries = Object.entries(completed).map(
+    ([key, value]) =>
+      [key, withClockAt(timeMs, value, isContainer(given) ? given[key] : undefined)] as const,
+  );
+  return Array.isArray(completed) ? entries.map(([, value]) => value) : Object.fromEntries(entries);
+}

@@ -1,0 +1,147 @@
+/** A prediction shows no id or code that the cluster will replace (rule A43). */
+
+import { randomUUID } from 'node:crypto';
+import { expect } from 'chai';
+import { z } from 'zod';
+import type { ApplyContext } from '../../src/engine/contract/contract.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
+import { RowScene } from './scene.js';
+
+/** One way to generate a value. */
+interface Way {
+  /** The schema of the argument `value`, and what the caller gives. */
+  readonly schema?: z.ZodType;
+  readonly given?: unknown;
+  readonly lookup?: object;
+  /** Returns fields of a new note. @default the argument is its id */
+  readonly row?: (context: ApplyContext, value: unknown) => object | null;
+}
+
+const text = z.string();
+const secret = text.default(() => randomUUID());
+const keptRandom = Math.random;
+const isoOf = (ms: number): string => new Date(ms).toISOString();
+/** Set to the day after the simulated present. */
+let deadlineMs = 0;
+
+const HIDDEN: Record<string, Way> = {
+  byDefault: { schema: secret },
+  deepDefault: { schema: z.array(z.object({ id: secret })), given: [{}] },
+  prefault: { schema: z.object({ id: secret }).prefault({}) },
+  transform: { schema: text.transform((id) => id || randomUUID()), given: '' },
+  fallback: { schema: z.uuid().catch(() => randomUUID()), given: 'wrong' },
+  keptRandomDefault: { schema: z.number().default(keptRandom) },
+  keptClockDefault: { schema: z.number().default(Date.now) },
+  clockDefault: { schema: z.number().default(() => Date.now()) },
+  secretCode: { schema: secret, row: (_, code) => ({ code }) },
+  lookedUp: {
+    lookup: {
+      found: z.object({ value: text.default('') }),
+      look: async () => ({ value: 'found' }),
+    },
+  },
+  randomKey: { row: ({ random }) => ({ id: `${random()}` }) },
+  timeKey: { row: ({ timeMs }) => ({ id: `${timeMs}` }) },
+  yearKey: { row: () => ({ id: `${new Date().getUTCFullYear()}` }) },
+  stampKey: { row: ({ stamp }) => ({ id: stamp }) },
+  dayKeyBeforeDeadline: {
+    row: ({ timeMs }) => (timeMs > deadlineMs ? null : { id: isoOf(timeMs).slice(0, 10) }),
+  },
+  randomCode: { row: () => ({ code: `${Math.random()}` }) },
+  keptRandomCode: { row: () => ({ code: `${keptRandom()}` }) },
+  timeCode: { row: ({ timeMs }) => ({ code: timeMs.toString(36) }) },
+  timeNumber: { row: ({ timeMs }) => ({ number: timeMs % 10_000 }) },
+  stampCode: { row: ({ stamp }) => ({ code: stamp.slice(-6) }) },
+  nestedCode: { row: ({ random }) => ({ json: [{ code: random() }] }) },
+  columnDefault: { row: () => ({ code: undefined }) },
+  coin: { row: ({ random }) => ({ flag: random() < 0.5 }) },
+  mathCoin: { row: () => ({ flag: Math.random() < 0.5 }) },
+};
+
+const SHOWN: Record<string, Way> = {
+  contextId: { row: ({ id }) => ({ id }) },
+  givenId: { schema: secret, given: 'mine' },
+  seededDefault: { schema: z.number().default(() => Math.random()) },
+  unusedSecret: { schema: secret, row: () => ({}) },
+  times: { row: ({ timeMs, stamp }) => ({ number: timeMs, time: stamp }) },
+  otherUnits: {
+    row: ({ timeMs }) => ({ number: Math.floor(timeMs / 1000) + 60, time: isoOf(timeMs) }),
+  },
+  nestedTime: { row: ({ timeMs }) => ({ json: [{ timeMs }] }) },
+  keptClockColumn: { schema: z.number().default(Date.now), row: (_, number) => ({ number }) },
+  beforeDeadline: { row: ({ timeMs }) => (timeMs > deadlineMs ? null : {}) },
+  lateFlag: { row: ({ timeMs }) => ({ flag: timeMs > deadlineMs }) },
+};
+
+const WAYS = Object.entries({ ...HIDDEN, ...SHOWN });
+
+const updateOf = (way: string, { schema, lookup, row }: Way) => ({
+  about: 'Adds a note',
+  ordering: 'causal',
+  args: z.object(schema ? { value: schema } : {}),
+  ...(lookup && { lookup }),
+  apply(
+    db: MergedDatabase<TableDefinitions>,
+    { value }: { value: unknown },
+    context: ApplyContext,
+  ) {
+    const fields = row ? row(context, value) : { id: JSON.stringify(value) };
+    db.put('audit', { stamp: context.stamp });
+    db.put('marks', { ws: 'w', way });
+    if (fields !== null) db.put('notes', { ws: 'w', way, id: '', code: '', ...fields });
+  },
+});
+
+const service: Service = defineService({
+  name: 'notes',
+  version: 1,
+  edition: 2,
+  tables: {
+    notes: {
+      key: { ws: text, way: text, id: text },
+      columns: {
+        code: text.default(() => `${Math.random()}`),
+        time: text.default(''),
+        number: z.number().default(0),
+        flag: z.boolean().default(false),
+        json: z.array(z.unknown()).default([]),
+      },
+    },
+    marks: { key: { ws: text, way: text } },
+    audit: { key: { stamp: text } },
+  },
+  scopes: {
+    workspace: { by: ['ws'], tables: ['notes', 'marks'], queries: ['list'], allow: () => true },
+  },
+  queries: {
+    list: {
+      about: 'The notes',
+      args: z.object({ ws: text }),
+      run: (db, { ws }) =>
+        db.all<{ way: string }>(
+          'SELECT way, id, code, flag FROM marks LEFT JOIN notes USING (ws, way) WHERE ws = ? ORDER BY way',
+          [ws],
+        ),
+    },
+  },
+  updates: Object.fromEntries(WAYS.map(([name, way]) => [name, updateOf(name, way)])) as {},
+});
+
+describe('an update that generates values', () => {
+  it('shows at once only if the cluster will keep its ids and codes', () =>
+    RowScene.playIn({ service }, async (rows) => {
+      const { tab, store, watch } = await rows.open({ service });
+      const shown = watch('list');
+      deadlineMs = Number((await rows.answered(shown)).answeredAtMs) + 86_400_000;
+      tab.goOffline();
+      for (const [name, { given }] of WAYS) await store.update(name, { value: given });
+      const notesAt = (at: number) => (shown.at(at)?.value ?? []) as { way: string }[];
+      expect(notesAt(-1).map(({ way }) => way)).to.deep.equal(Object.keys(SHOWN).sort());
+      tab.goOnline();
+      await rows.drained(store);
+      await rows.agrees(shown, 'list');
+      expect(notesAt(-1)).to.have.length(WAYS.length);
+      for (const at of shown.keys()) expect(notesAt(-1)).to.include.deep.members(notesAt(at));
+    }));
+});
