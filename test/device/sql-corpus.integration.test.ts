@@ -55,6 +55,7 @@ async function launch(program: string, profile: string): Promise<Pick<Browser, '
 }
 
 describe('the SQL corpus', () => {
+  const write = process.stderr.write.bind(process.stderr);
   let root: string;
   let cluster: Cluster;
   let calls: Call[];
@@ -80,6 +81,8 @@ describe('the SQL corpus', () => {
   }
 
   before(async () => {
+    // The replicas log each of the corpus's mistakes.
+    process.stderr.write = () => true;
     root = mkdtempSync(join(tmpdir(), 'hearsay-corpus-'));
     calls = [...CASE_CALLS, ...(await functionCalls())];
     cluster = await startCluster({ service: newService(), replicas: 1, frontends: 1 });
@@ -88,6 +91,7 @@ describe('the SQL corpus', () => {
 
   after(async () => {
     await cluster?.close();
+    process.stderr.write = write;
     rmSync(root, { recursive: true, force: true });
   });
 
