@@ -4,7 +4,7 @@ import { thrownText } from '../base/errors.js';
 import { RoundedIntegers } from '../engine/execution/rounded-integers.js';
 import { SCOPE_EDITION } from '../engine/merged/scope.js';
 import { SideReader } from '../engine/sqlite/ranges/side-reader.js';
-import type { BareConnection } from '../engine/sqlite/sql-engine.js';
+import type { BareConnection } from '../engine/sqlite/sql-connection.js';
 import { connectionTo, type SqlJs } from '../engine/sqlite/sql-js.js';
 import { pragmasWith, SqlRunner } from '../engine/sqlite/sql-runner.js';
 

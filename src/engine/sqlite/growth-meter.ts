@@ -5,7 +5,7 @@
 
 import type { Database, Growth } from '../../platform/ports/database.js';
 import { PREFIX_TOMBSTONE, RECENT_WRITES } from '../merged/recent-writes.js';
-import type { SqlConnection } from './sql-engine.js';
+import type { SqlConnection } from './sql-connection.js';
 
 const COUNT = 'hearsay_count_growth';
 const COUNT_PREFIX = 'hearsay_count_prefix';

@@ -19,13 +19,8 @@ import { sparseShare } from './space/page-merging.js';
 import { FileShrinker } from './space/file-shrinker.js';
 import { liveImage } from './space/live-image.js';
 import { expectClockUnread, resetClockReads } from './sql-clock.js';
-import {
-  loadSqlJs,
-  type SqlConnection,
-  type SqlEngine,
-  type SqlEngineOptions,
-  type SqlStatement,
-} from './sql-engine.js';
+import type { SqlConnection, SqlStatement } from './sql-connection.js';
+import { loadSqlJs, type SqlEngine, type SqlEngineOptions } from './sql-engine.js';
 import {
   expectStackRoom,
   isEngineFailure,

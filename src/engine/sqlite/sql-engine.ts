@@ -1,43 +1,11 @@
 /** The interface between `SqlDatabase` and a build of SQLite, and its implementation on sql.js. */
 
 import { wholeOf } from '../../base/byte-source.js';
-import type { Edition, SqlValue } from '../../platform/ports/database.js';
+import type { Edition } from '../../platform/ports/database.js';
 import { ReplaceableModule } from './replaceable-module.js';
-import type { EditableFile } from './space/file-shrinker.js';
+import type { SqlConnection } from './sql-connection.js';
 import { connectionTo } from './sql-js.js';
 import { loadSqlJsModule, openWithFile, type SqlJsModule } from './sql-js-module.js';
-
-export interface SqlStatement {
-  /** The statement must be new or reset. */
-  bind(values: readonly SqlValue[]): unknown;
-  /** After `bind`, makes a parameter a 64-bit INTEGER. `place` counts from 1. */
-  bindInteger(place: number, value: number): void;
-  /** True: there is a row. */
-  step(): boolean;
-  /** The values of the row. */
-  get(): SqlValue[];
-  /** All 64 bits of a column of the row; null if its value is not an INTEGER. */
-  integerAt(column: number): bigint | null;
-  reset(): void;
-  free(): unknown;
-  getColumnNames(): string[];
-  /** The text up to the end of the first statement in it. */
-  getSQL(): string;
-}
-
-export interface BareConnection {
-  prepare(sql: string): SqlStatement;
-  exec(sql: string): unknown;
-  create_function(name: string, call: (first: number, second: number) => void): unknown;
-  getRowsModified(): number;
-  /** The database as the bytes of an SQLite file. */
-  export(): Uint8Array;
-  close(): void;
-}
-
-export interface SqlConnection extends BareConnection {
-  readonly file: EditableFile;
-}
 
 export interface SqlEngine {
   /** Opens the database in `bytes`, or an empty one. Throws if the bytes are not a database. */

@@ -3,7 +3,7 @@
 import type { Database, SqlJsStatic, Statement } from 'sql.js';
 import type { Edition, SqlValue } from '../../platform/ports/database.js';
 import { withoutClock } from './sql-clock.js';
-import type { BareConnection, SqlStatement } from './sql-engine.js';
+import type { BareConnection, SqlStatement } from './sql-connection.js';
 import { boundPatterns, type PatternModule } from './sql-internals.js';
 import { SqlJsBinder } from './sql-js-binder.js';
 import { type Imports, type Instance, type Memory, wasm } from './webassembly.js';

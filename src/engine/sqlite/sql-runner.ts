@@ -14,7 +14,7 @@ import type {
 } from '../../platform/ports/database.js';
 import { piecesOf } from '../sql/syntax.js';
 import { expectClockUnread, resetClockReads } from './sql-clock.js';
-import type { BareConnection, SqlStatement } from './sql-engine.js';
+import type { BareConnection, SqlStatement } from './sql-connection.js';
 import { sqliteMessage } from './sql-failures.js';
 
 /** Statements kept prepared. A service has a few dozen; the bound is for SQL text made at run time. */

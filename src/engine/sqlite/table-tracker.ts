@@ -7,7 +7,7 @@ import { Layouts } from './ranges/layouts.js';
 import type { Returned } from './ranges/range-finder.js';
 import { ReadRanges } from './ranges/read-ranges.js';
 import { SideReader } from './ranges/side-reader.js';
-import type { SqlConnection, SqlStatement } from './sql-engine.js';
+import type { SqlConnection, SqlStatement } from './sql-connection.js';
 import { isEngineFailure } from './sql-failures.js';
 
 interface Recording {

@@ -10,7 +10,7 @@ import { wholeOf } from '../../../base/byte-source.js';
 import { UTF8_BYTES_MAX } from '../../../base/bytes.js';
 import type { SqlValue } from '../../../platform/ports/database.js';
 import type { EditableFile } from '../space/file-shrinker.js';
-import type { SqlConnection, SqlStatement } from '../sql-engine.js';
+import type { SqlConnection, SqlStatement } from '../sql-connection.js';
 import type { PageFile } from './page-file.js';
 import { type SqliteFiles, VFS_NAME } from './sqlite-files.js';
 

@@ -1,7 +1,7 @@
 /** Runs the tracker's own SELECTs beside a service's statement. They change nothing that the statement can see. */
 
 import type { SqlValue } from '../../../platform/ports/database.js';
-import type { BareConnection, SqlStatement } from '../sql-engine.js';
+import type { BareConnection, SqlStatement } from '../sql-connection.js';
 import { isEngineFailure } from '../sql-failures.js';
 
 /** The texts follow from the schema and the followed groupings, so there are seldom more. */
