@@ -383,11 +383,18 @@ export const settingFlag = (setting: string): `--${string}` =>
 export function settingFlagsOf(
   ...all: readonly Service[]
 ): Record<string, Option<string | undefined>> {
+  // `postcodesIo` and `postcodes-io` have one flag, which the last service gets.
+  const ownerOf = (setting: string): Service | undefined =>
+    all.findLast(({ settings }) =>
+      Object.keys(settings).map(settingFlag).includes(settingFlag(setting)),
+    );
   const flags = all.flatMap(({ name, settings }) =>
-    Object.entries(settings).map(([setting, { default: usual, about }]) => {
-      const usage = `${settingFlag(setting)} ${isWebAddress(usual) ? 'URL' : 'TEXT'}` as const;
-      return [setting, flag(usage, `${name}: ${about} (default ${usual})`)] as const;
-    }),
+    Object.entries(settings)
+      .filter(([setting]) => ownerOf(setting)?.settings === settings)
+      .map(([setting, { default: usual, about }]) => {
+        const usage = `${settingFlag(setting)} ${isWebAddress(usual) ? 'URL' : 'TEXT'}` as const;
+        return [setting, flag(usage, `${name}: ${about} (default ${usual})`)] as const;
+      }),
   );
   return Object.fromEntries(flags);
 }

@@ -195,28 +195,6 @@ export function group<T extends Table, Value extends Partial<Values<T>> | null>(
   };
 }
 
-/** Gives the flags of an option other names on the command line. */
-export function renamed<Value>(
-  option: Option<Value>,
-  rename: (name: string) => string,
-): Option<Value> {
-  const changed = option.syntax.map(({ name }) => name).filter((name) => rename(name) !== name);
-  if (changed.length === 0) return option;
-  return {
-    syntax: option.syntax.map((syntax) => ({ ...syntax, name: rename(syntax.name) })),
-    read(given, environment) {
-      const asDeclared = new Map(given);
-      for (const name of changed) {
-        const typed = given.get(rename(name));
-        if (typed === undefined) asDeclared.delete(name);
-        else asDeclared.set(name, typed);
-      }
-      return option.read(asDeclared, environment);
-    },
-    write: (value) => option.write(value).map((word) => word.replace(/^--[^=]+/, rename)),
-  };
-}
-
 export const syntaxOf = (table: Table): Syntax[] =>
   Object.values(table).flatMap(({ syntax }) => syntax);
 

@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import { HearsayError } from '../../base/errors.js';
 import {
   type Environment,
+  type Given,
   readValues,
   rest,
   syntaxOf,
@@ -20,6 +21,7 @@ import { type Command, type Commands, tableOf } from './command.js';
 import { commandHelp, overview, serviceHelp } from './help.js';
 import { loadService } from '../service-file/own-service.js';
 import { manifest } from './package.js';
+import { withoutSettings } from './setting-conflicts.js';
 import type { Surroundings } from './surroundings.js';
 
 /** A text to print, or a command to run. */
@@ -58,12 +60,21 @@ export async function readCommandLine(
       rejectShadowedSetting(service, serviceWordIn(words), tableOf(each, service));
     }
   }
-  const table = tableOf(command, service);
-  const given = splitWords(name, table, words);
+  const given = splitWords(name, tableOf(command, service), words);
   if (given.has('--help')) return commandHelp(name, command, await serviceIn(words));
-  const options = readValues(table, given, environment);
-  command.check?.(options, given);
-  return { command, options };
+  return { command, options: readOptions(command, service, given, environment) };
+}
+
+/** Parses and checks a command's options. The check never mistakes a setting for hearsay's flag of the same name. */
+export function readOptions(
+  command: Command,
+  service: Service | undefined,
+  given: Given,
+  environment: Environment,
+): Values<Table> {
+  const options = readValues(tableOf(command, service), given, environment);
+  command.check?.(options, withoutSettings(service?.settings ?? {}, given));
+  return options;
 }
 
 const HELP_OPTIONS = { names: rest('COMMAND', 'the command to describe'), service: SERVICE };
