@@ -209,8 +209,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly floorAheadMs?: number;
   /** How far the latest write time in its data is ahead of the clocks, ms; 0 up to a minute. */
   readonly stampsAheadMs?: number;
-  /** The primary orders forced updates. Only `ClusterStatus.branch` has the role `branch`. */
-  readonly role: 'primary' | 'backup' | 'branch' | null;
+  /** The primary orders forced updates. */
+  readonly role: 'primary' | 'backup' | null;
   /** The latest view that the member knows, or null. */
   readonly view: { readonly n: number; readonly owner: string } | null;
   /** False while the member may have forgotten an earlier vote. */
@@ -264,7 +264,8 @@ export interface ClusterStatus {
   readonly branches?: readonly BranchStatus[];
   /** Present if the front end of a branch answered: the report of that branch, or null if it sent none. */
   readonly branch?:
-    | (MemberStatus & {
+    | (Omit<MemberStatus, 'role'> & {
+        readonly role: MemberStatus['role'] | 'branch';
         /** Why the branch receives no updates until it is upgraded, or null. */
         readonly outdated?: string | null;
       })
