@@ -5,7 +5,8 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { realProcess } from '../environment/real-process.js';
-import { intercepted, type Method, replaceMember } from '../environment/replace-global.js';
+import { intercepted, type Method, replaceMember, undoAll } from '../environment/replace-global.js';
+import { replaceCaptureCallback } from './capture-callback.js';
 
 /** Runs `work`, which returns false if code inside it was stopped. No value of an `AsyncLocalStorage` outlives it. */
 export const inAsyncScope = (work: () => boolean): boolean =>
@@ -16,16 +17,20 @@ export const inAsyncScope = (work: () => boolean): boolean =>
     return hasEnded;
   });
 
-/** Node.js empties the stack only after a handled uncaught error, so this reports one that no listener sees. */
+/** Node.js empties the stack only after a handled uncaught error, so this reports one that no handler of the program sees. */
 function emptyStack(): void {
   const stop = new Error('hearsay has stopped service code that exceeded its limit');
-  const undo = replaceMember(realProcess, 'emit', (real: Method) =>
-    intercepted(real, (proceed, [event, error]) => {
-      // Async hooks run next, and may wrap the `emit` that they find.
-      if (event === 'uncaughtException') undo();
-      return error === stop || proceed();
-    }),
-  );
+  // Async hooks run after the handler. They may wrap the `emit` that they find, or set a capture callback.
+  const onHandled = (): void => undo();
+  const undo = undoAll([
+    replaceCaptureCallback(onHandled),
+    replaceMember(realProcess, 'emit', (real: Method) =>
+      intercepted(real, (proceed, [event, error]) => {
+        if (event === 'uncaughtException') onHandled();
+        return error === stop || proceed();
+      }),
+    ),
+  ]);
   try {
     const onUncaught = Reflect.get(realProcess, '_fatalException') as Method;
     onUncaught(stop, false);

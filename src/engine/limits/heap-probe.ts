@@ -1,6 +1,9 @@
 /**
- * Asks from another thread whether a run is about to exhaust the main thread's heap, which would end the process.
+ * Asks from another thread whether a run has exhausted the main thread's heap, which would end the process.
  * The growth of the process cannot show that: a run reuses the memory of garbage, and other data may fill the heap.
+ *
+ * If a debugger is attached, V8 raises the heap's limit and pauses instead of ending the process. A debugger slows
+ * SQLite down, so the probe attaches only to a run that has nearly filled the heap.
  */
 
 import { Session } from 'node:inspector';
@@ -10,8 +13,8 @@ import { residentOrPeakBytes } from './memory-growth.js';
 import { HEAP_MEBIBYTES, YOUNG_MEBIBYTES } from './signals.js';
 
 const MEBIBYTE = 2 ** 20;
-/** Covers what greedy code allocates between a sample and its stop. A small heap spares only a quarter. */
-const RESERVE_BYTES = 128 * MEBIBYTE;
+/** Covers what greedy code allocates between a sample and the debugger's start. In a small heap it is a quarter. */
+const MARGIN_BYTES = 128 * MEBIBYTE;
 
 /** Stores the main thread's heap sizes in `words`. The young generation's size is 0 if it is the default. */
 export function shareHeapSizes(words: Int32Array): void {
@@ -28,14 +31,17 @@ interface HeapUsage {
 }
 
 export class HeapProbe {
-  /** The run has grown the heap, and a garbage collection has left the heap nearly full. */
+  /** V8 has run out of heap during the run. */
   isFilled = false;
+  /** The probe is a debugger, so the main thread may pause until `resume`. */
+  isAttached = false;
+  readonly #limitBytes: number;
   readonly #semiSpaceBytes: number;
   readonly #fullBytes: number;
   /** The least growth that is blamed on a run, and the least room that a collection must make. */
   readonly #stepBytes: number;
   #leastBytes = Number.POSITIVE_INFINITY;
-  /** The session of the open question. A session that stayed open would delay the exit of the process. */
+  /** The session of the open question or the debugger. A session that stayed open would delay the exit of the process. */
   #session: Session | null = null;
   #endWatch = (): void => {};
 
@@ -44,9 +50,10 @@ export class HeapProbe {
     this.#semiSpaceBytes = (young * MEBIBYTE) / 3;
     // V8's limit includes the young generation, which cannot keep data.
     const limitBytes = (Atomics.load(words, HEAP_MEBIBYTES) - young) * MEBIBYTE;
-    const reserveBytes = Math.max(limitBytes / 8, Math.min(limitBytes / 4, RESERVE_BYTES));
-    this.#fullBytes = limitBytes - reserveBytes;
-    this.#stepBytes = reserveBytes / 4;
+    const marginBytes = Math.max(limitBytes / 8, Math.min(limitBytes / 4, MARGIN_BYTES));
+    this.#limitBytes = limitBytes;
+    this.#fullBytes = limitBytes - marginBytes;
+    this.#stepBytes = marginBytes / 4;
   }
 
   /** A question interrupts the main thread, so a process that is too small for a full heap is not asked. */
@@ -63,7 +70,14 @@ export class HeapProbe {
     });
   }
 
+  /** Ends a pause of the main thread, if there is one. */
+  resume(): void {
+    if (this.isAttached) this.#session?.post('Debugger.resume');
+  }
+
   close(): void {
+    // When the debugger leaves, V8 lowers a raised limit, but only to a quarter above the heap's contents.
+    if (this.isAttached) this.#collectGarbage();
     this.#session?.disconnect();
     this.#session = null;
   }
@@ -72,13 +86,31 @@ export class HeapProbe {
     this.#session = new Session();
     this.#session.connectToMainThread();
     if (await this.#hasGrownBeyond(this.#fullBytes)) {
-      // The end of a profile collects garbage at once. `HeapProfiler.collectGarbage` would wait for the event loop.
-      this.#session?.post('HeapProfiler.startSampling');
-      this.#session?.post('HeapProfiler.stopSampling');
-      this.isFilled = await this.#hasGrownBeyond(this.#fullBytes - this.#stepBytes);
+      this.#collectGarbage();
+      const isNearlyFull = await this.#hasGrownBeyond(this.#fullBytes - this.#stepBytes);
+      // Data that stopped runs leave behind must not raise the limit again and again.
+      if (isNearlyFull && this.#leastBytes < this.#limitBytes) return this.#attach();
     }
     this.close();
-    if (this.isFilled) this.#endWatch();
+  }
+
+  #attach(): void {
+    this.isAttached = true;
+    this.#session?.on('Debugger.paused', ({ params }) => {
+      if (params.reason !== 'OOM') return;
+      this.isFilled = true;
+      // Node.js is still delivering this event through the session.
+      setImmediate(() => this.#endWatch());
+    });
+    // This skips `debugger` statements, but not the pause at a full heap.
+    this.#session?.post('Debugger.setSkipAllPauses', { skip: true });
+    this.#session?.post('Debugger.enable');
+  }
+
+  /** The end of a profile collects garbage at once. `HeapProfiler.collectGarbage` would wait for the event loop. */
+  #collectGarbage(): void {
+    this.#session?.post('HeapProfiler.startSampling');
+    this.#session?.post('HeapProfiler.stopSampling');
   }
 
   async #hasGrownBeyond(bytes: number): Promise<boolean> {

@@ -9,7 +9,7 @@ export const [STATE, MS, KIBIBYTES, COUNTS_STORAGE, EXCESS, IS_PARKED] = [0, 1, 
 export const IS_INSPECTED = 6;
 /** The latest run that has called `offerStop`. */
 export const OFFERING_RUN = 7;
-/** Set if the run is stopped before it fills the heap. */
+/** Set if the run is stopped when it fills the heap. */
 export const GUARDS_HEAP = 8;
 /** The limits of the main thread's heap and of its young generation. */
 export const [HEAP_MEBIBYTES, YOUNG_MEBIBYTES] = [9, 10];

@@ -53,7 +53,7 @@ class ThreadWatchdog implements Watchdog {
   /** The inspector would swallow an error. */
   #thrown: { readonly error: unknown } | null = null;
   #isArmed = false;
-  /** Until the first stop, code may use the whole heap, because a program within its limits may need all of it. */
+  /** The heap is guarded only after the first stop, because the guard slows code down in a nearly full heap. */
   #hasStopped = false;
   #run = 0;
 

@@ -59,6 +59,10 @@ async function follow(run: number): Promise<void> {
     const thread = probe === null ? 'running' : await probe.sample();
     const state = read(STATE);
     if (runOf(state) !== run || phaseOf(state) === IDLE) break;
+    if (heap?.isFilled) {
+      stop(run, HEAP, heap);
+      continue;
+    }
     if (thread === 'paused') {
       // A debugger uses time and memory of its own, so the allowance begins again after each pause.
       usedMs = 0;
@@ -67,9 +71,8 @@ async function follow(run: number): Promise<void> {
     }
     if (phaseOf(state) !== IN_STORAGE || read(COUNTS_STORAGE) === 1) usedMs += sampleMs;
     if (thread === 'unknown') continue;
-    if (growth.sampleBytes() > read(KIBIBYTES) * 1024) stop(run, MEMORY);
-    else if (heap?.isFilled) stop(run, HEAP);
-    else if (usedMs >= read(MS)) stop(run, TIME);
+    if (growth.sampleBytes() > read(KIBIBYTES) * 1024) stop(run, MEMORY, heap);
+    else if (usedMs >= read(MS)) stop(run, TIME, heap);
     else if (usedMs >= NOTICE_AFTER_MS && !isNoticed) {
       isNoticed = true;
       writeNotice(signals);
@@ -79,19 +82,30 @@ async function follow(run: number): Promise<void> {
   heap?.close();
 }
 
-function stop(run: number, excess: number): void {
+function stop(run: number, excess: number, heap: HeapProbe | null): void {
   // Connect first: once the phase has changed, the main thread may wait for the order, so nothing may fail.
   const session = new Session();
   session.connectToMainThread();
   Atomics.store(signals, EXCESS, excess);
   if ([SHIELDED, IN_STORAGE].some((phase) => changePhase(signals, run, phase, DUE)))
-    while (read(STATE) === (run | DUE)) Atomics.wait(signals, STATE, run | DUE);
+    waitWhile(run | DUE, heap);
   else changePhase(signals, run, RUNNING, STOPPING);
-  if (read(OFFERING_RUN) === run) Atomics.wait(signals, STATE, run | STOPPING, OFFER_MS);
+  if (read(OFFERING_RUN) === run) {
+    heap?.resume();
+    Atomics.wait(signals, STATE, run | STOPPING, OFFER_MS);
+  }
   if (read(STATE) === (run | STOPPING)) session.post('Runtime.terminateExecution');
-  while (read(STATE) === (run | STOPPING)) Atomics.wait(signals, STATE, run | STOPPING);
+  waitWhile(run | STOPPING, heap);
   // A session that stayed open would delay the exit of the process.
   session.disconnect();
+}
+
+/** The main thread may pause at a full heap at any moment, and this thread receives no event while it waits. */
+function waitWhile(state: number, heap: HeapProbe | null): void {
+  while (read(STATE) === state) {
+    heap?.resume();
+    Atomics.wait(signals, STATE, state, heap?.isAttached ? SAMPLE_MS : undefined);
+  }
 }
 
 function park(state: number): void {

@@ -9,7 +9,7 @@ export interface Allowance {
   readonly bytes: number;
   /** Whether waiting for pages from the disk or from PostgreSQL counts as time. */
   readonly countsStorage: boolean;
-  /** Whether the work continues when the heap is nearly full, which may end the process. */
+  /** Whether a full heap ends the process instead of the work. */
   readonly mayFillHeap?: boolean;
 }
 

@@ -93,6 +93,23 @@ describe('the watchdog of a process', () => {
     expect(stdout).to.equal(`${'time undefined\n'.repeat(9)}bob\n`);
   });
 
+  for (const [handler, script] of [
+    ['capture callback', 'process.setUncaughtExceptionCaptureCallback(onError); run();'],
+    ['domain', `(await import('node:domain')).create().on('error', onError).run(run);`],
+  ]) {
+    it(`hides a stop from a ${handler}, which still gets the program's errors`, async () => {
+      const { stdout } = await start(`
+        const { AsyncResource } = await import('node:async_hooks');
+        const onError = (error) => console.log(error.message);
+        function run() {
+          for (const work of [spin, AsyncResource.bind(spin)]) setImmediate(() => console.log(limited(work, 20)));
+          setImmediate(() => { throw new Error('own'); });
+        }
+        ${script}`).ended;
+      expect(stdout).to.equal('time\ntime\nown\n');
+    });
+  }
+
   it('stops service code that rejects promises or enters a context all the time', async () => {
     const { stdout } = await start(`
       const { AsyncResource } = await import('node:async_hooks');
@@ -182,9 +199,9 @@ describe('the watchdog of a process', () => {
       expect(await outputOf(script, '--max-semi-space-size=1')).to.equal('null\n');
     });
 
-    it('leaves the whole heap to a program whose code was never stopped', async () => {
-      const script = `${TOOLS} console.log(guarded(() => { globalThis.kept = take(390); spin(300); }));`;
-      expect((await start(script, '--max-old-space-size=500').ended).stdout).to.equal('null\n');
+    it('leaves the whole heap to code within its limits', async () => {
+      const script = `console.log(guarded(() => { globalThis.kept = take(420); debugger; spin(1000); }));`;
+      expect(await outputOf(script)).to.equal('null\n');
     });
 
     it('lets a replay fill the heap, and does not blame later code', async () => {
