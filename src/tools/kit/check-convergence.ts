@@ -60,7 +60,7 @@ async function check<Known extends Service>(
       environment,
       random,
     });
-    mistakes.tryQueries(unwatched, environment);
+    await mistakes.tryQueries(unwatched, environment);
     const warnings = [...service.warnings, ...mistakes.warnings];
     for (const warning of warnings) process.emitWarning(warning, 'HearsayWarning');
     return warnings.length === 0 ? summary : { ...summary, warnings };

@@ -72,6 +72,11 @@ export class ProcessEnvironment implements Environment {
     return false;
   }
 
+  /** Reports that code was stopped outside `finishes`. */
+  onInterrupted(): void {
+    this.#isInterrupted = true;
+  }
+
   /** Leaves damaged modules to the garbage collector. */
   close(): void {
     if (!this.#isInterrupted)

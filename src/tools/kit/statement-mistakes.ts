@@ -1,26 +1,42 @@
 /** Collects the warnings about a service's SQL during a test. A workload has only updates, so this also tries each query. */
 
+import { getHeapStatistics } from 'node:v8';
 import { NO_CLAIMS } from '../../base/claims.js';
 import type { Shape } from '../../engine/contract/argument-check.js';
 import type { Service } from '../../engine/contract/define.js';
 import { containLeftovers } from '../../engine/environment/leftovers.js';
+import { restoreRealTime } from '../../engine/environment/timed-service.js';
+import { atTime } from '../../engine/environment/update-time.js';
 import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
+import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { RandomUpdate } from './convergence/kit.js';
-import type { Environment } from './convergence/variation.js';
+import type { ProcessEnvironment } from './environment.js';
 import { clearTimers } from './leftover-trap.js';
+import { endsWithin } from './time-limit.js';
 
 /** The latest updates lend their callers and arguments to the queries. */
 const LENDERS = 24;
 
+const GUESSED_NUMBER = 1;
+
+/** A guess can make a correct query allocate without end. Only a time limit can stop that in every thread. */
+const QUERY_MAX_MS = 500;
+/** More than code can add to the heap. */
+const BYTES_A_MS = 4 * 2 ** 20;
+
+const queryLimitMs = (): number =>
+  Math.min(QUERY_MAX_MS, 1 + Math.floor(getHeapStatistics().total_available_size / BYTES_A_MS));
+
 export class StatementMistakes {
   readonly warnings: string[] = [];
+  readonly #observer = new StatementWarnings((warning) => this.warnings.push(warning));
   readonly #updates: RandomUpdate[] = [];
   readonly #database: StateDatabase;
 
   constructor(database: StateDatabase) {
     this.#database = database;
-    new StatementWarnings((warning) => this.warnings.push(warning)).observeMistakes(database);
+    this.#observer.observeMistakes(database);
   }
 
   note(update: RandomUpdate): RandomUpdate {
@@ -29,16 +45,20 @@ export class StatementMistakes {
   }
 
   /** Runs each query until it answers once. No failure of such a run fails the test. */
-  tryQueries(given: Service, environment: Environment): void {
+  async tryQueries(given: Service, environment: ProcessEnvironment): Promise<void> {
     const service = containLeftovers(given, { onLeft: clearTimers, onUncaught() {} });
-    const left = service.operations.filter(({ kind }) => kind === 'query');
-    environment.finishes(() => {
-      const query = left.shift();
-      if (query === undefined) return false;
-      for (const update of this.#updates)
-        if (answers(service, this.#database, query.name, update)) break;
-      return true;
-    });
+    let database = this.#database;
+    const state = database.export();
+    for (const { name } of service.operations.filter(({ kind }) => kind === 'query')) {
+      const ask = () => this.#updates.some((update) => answers(service, database, name, update));
+      if (endsWithin(queryLimitMs(), ask, true)) continue;
+      restoreRealTime();
+      environment.onInterrupted();
+      // The garbage collector frees this database with its module.
+      database = await openSqlDatabase({ edition: service.edition, isInterruptible: true });
+      database.load(state);
+      this.#observer.observeMistakes(database);
+    }
   }
 }
 
@@ -51,13 +71,22 @@ function answers(
   const { user = 'ann', claims = NO_CLAIMS, args } = lender;
   try {
     const sample = sampleOf(service.schemaOf(query) ?? {}, args);
-    service.query(database, query, service.parse('query', query, sample, user), user, claims);
+    const ask = () =>
+      service.query(database, query, service.parse('query', query, sample, user), user, claims);
+    // The number may be a time. An array with an element for each second since then would be one step that nothing stops.
+    if (hasGuessedNumber(sample)) atTime(GUESSED_NUMBER, query, ask);
+    else ask();
     return true;
   } catch {
     // The arguments are guesses, so an error proves nothing.
     return false;
   }
 }
+
+const hasGuessedNumber = (value: unknown): boolean =>
+  typeof value === 'object'
+    ? Object.values(value ?? {}).some(hasGuessedNumber)
+    : value === GUESSED_NUMBER;
 
 /** Returns a simple value of this shape. An object takes the `known` fields of the same names. */
 function sampleOf(shape: Shape, known: RandomUpdate['args'] = {}): unknown {
@@ -74,7 +103,7 @@ function sampleOf(shape: Shape, known: RandomUpdate['args'] = {}): unknown {
       return [sampleOf(shape.items ?? {})];
     case 'integer':
     case 'number':
-      return Math.max(1, shape.minimum ?? 1);
+      return Math.max(GUESSED_NUMBER, shape.minimum ?? GUESSED_NUMBER);
     case 'boolean':
       return true;
     default:

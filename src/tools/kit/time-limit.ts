@@ -21,10 +21,16 @@ export function stepLimitMsOf(service: Service): number {
   );
 }
 
-/** Returns false if `work` was stopped, which may have damaged its database's module. Each call starts a thread. */
-export function endsWithin(limitMs: number, work: () => void): boolean {
-  // A developer may pause service code at a breakpoint.
-  const options = debuggerUrl() === undefined ? { timeout: limitMs } : {};
+/**
+ * Returns false if `work` was stopped, which may have damaged its database's module. Each call starts a thread.
+ * By default the limit is off under a debugger, because a developer may pause service code at a breakpoint.
+ */
+export function endsWithin(
+  limitMs: number,
+  work: () => void,
+  isLimited = debuggerUrl() === undefined,
+): boolean {
+  const options = isLimited ? { timeout: limitMs } : {};
   context['work'] = work;
   return inAsyncScope(() => {
     try {
