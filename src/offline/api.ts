@@ -65,7 +65,7 @@ export interface StoreOptions<Known extends Operations = AnyOperations>
   readonly optimistic?: Optimistic<Known>;
   /**
    * What an update that must wait holds back: all later updates of the queue, or only those that name it in `dependsOn`.
-   * @default 'queue'
+   * @default like 'queue', but an update that a full cluster accepts, such as a removal, may go first
    */
   readonly order?: 'queue' | 'dependencies';
   /** Change it when the shape of an answer changes. The store shows no answer that was cached with another value. */
@@ -227,7 +227,8 @@ export interface Store<Known extends Operations = AnyOperations> {
 
   /**
    * Moves an update from the list `failed` back to the queue, once however many tabs call this. Resolves with the
-   * update's id, which may be new. Resolves with null if the update is not listed, or depends on a failed update.
+   * update's id, which may be new. The dependant of a listed update stays listed, so retry that update first.
+   * Resolves with null if the update is not listed, or depends on a dismissed or withdrawn update.
    */
   retry<Result>(id: UpdateId<Result>): Promise<UpdateId<Result> | null>;
 

@@ -36,12 +36,13 @@ export function hasLostItsBasis(state: StoreState, id: string): boolean {
   );
 }
 
-/** Returns the update's id in the queue, or false if nothing was queued. */
+/** Returns the update's id, or false if no retry can queue the update. The dependant of a listed update stays listed. */
 export function retry(state: StoreState, { id, mayOvertake }: EntryOf<'retry'>): string | false {
   const failed = state.failed.find((update) => update.id === id);
   if (failed === undefined) return false;
   const { dependsOn, completed, edits, rank, keepsId } = state.repeats.get(id) ?? UNRECORDED;
-  if (describeIfFailed(state, dependsOn) !== null) return false;
+  if (describeIfFailed(state, dependsOn) !== null)
+    return state.failed.some((update) => update.id === dependsOn) && id;
   const { operation, args, timeMs } = failed;
   const n = numberIn(id);
   dismiss(state, id);

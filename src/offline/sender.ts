@@ -11,6 +11,7 @@ import { mayFollowAt } from '../compat/older-peers.js';
 import { isLackOfRoom } from '../compat/wording.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { Backoff } from '../platform/runtime/retry.js';
+import type { StoreOptions } from './api.js';
 import { nextBatch } from './batches.js';
 import { BEHIND_RIVAL } from './call-order.js';
 import { asksOutside, isConnected, operationOf, type TabContext } from './context.js';
@@ -29,6 +30,7 @@ const MOVE_PAUSE_MS = { queue: 5000, waiting: 30_000 };
 export class Sender {
   readonly #context: TabContext;
   readonly #role: 'queue' | 'waiting';
+  readonly #order: StoreOptions['order'];
   readonly #pauses = new Backoff(RETRY_FIRST_MS, RETRY_LONGEST_MS);
   /** The kinds of waiting updates that have had their attempt in this round. */
   readonly #tried = new Set<string>();
@@ -43,9 +45,10 @@ export class Sender {
   #noticed = { claim: 0, atMs: 0 };
   #error: HearsayError | null = null;
 
-  constructor(context: TabContext, role: 'queue' | 'waiting') {
+  constructor(context: TabContext, role: 'queue' | 'waiting', order: StoreOptions['order']) {
     this.#context = context;
     this.#role = role;
+    this.#order = order;
   }
 
   /** Why the sender pauses although the tab is connected. */
@@ -123,10 +126,10 @@ export class Sender {
       : isSetAside && error.code !== 'OVERLOADED' && error.code !== 'TIMEOUT';
     if (!isStalled || this.#context.journal.state.isRestored) return false;
     const probed = this.#probed;
-    const needsOutcome = error.message === BEHIND_RIVAL.message;
+    const mayProbe = this.#candidatesAfter(error);
     const after = (number: number, size: number): Pending[] =>
       this.#batchOf(
-        ({ n, doubts }) => n > Math.max(number, triedUpTo) && (doubts > 0 || !needsOutcome),
+        (pending) => pending.n > Math.max(number, triedUpTo) && mayProbe(pending),
         size,
         passes,
       );
@@ -141,6 +144,20 @@ export class Sender {
     if (setback.triedUpTo === 0 || setback.error.code === 'OVERLOADED') return false;
     probed[untried.length > 0 ? 'ever' : 'last'] = setback.triedUpTo;
     return passes && untried.length > 0;
+  }
+
+  /** Returns the test of which updates a probe may send after this obstacle. */
+  #candidatesAfter(obstacle: HearsayError): (pending: Pending) => boolean {
+    if (obstacle.message === BEHIND_RIVAL.message) return ({ doubts }) => doubts > 0;
+    if (this.#role === 'waiting') return () => true;
+    if (this.#order === 'queue') return () => false;
+    if (!isLackOfRoom(obstacle)) return () => true;
+    // A passed forced update would expire, unless `edits` shows that the two updates are unrelated.
+    const forced = this.#context.journal.state.pending.filter(
+      (each) => operationOf(this.#context, each)?.ordering === 'forced',
+    );
+    const unnamed = forced.find(({ edits }) => edits === undefined);
+    return ({ n, edits }) => n <= ((edits === undefined ? forced[0] : unnamed)?.n ?? n);
   }
 
   async #send(batch: readonly Pending[]): Promise<void> {

@@ -153,8 +153,8 @@ export class OfflineStore implements Store {
     this.#rows = rows;
     journal.makeRoom = rows && (() => rows.makeRoom());
     this.#clearRows = () => clearRows(openLog, hasLog, options.storage, this.user);
-    this.#sender = new Sender(this.#context, 'queue');
-    this.#waitingSender = new Sender(this.#context, 'waiting');
+    this.#sender = new Sender(this.#context, 'queue', options.order);
+    this.#waitingSender = new Sender(this.#context, 'waiting', options.order);
     this.#restoreCheck = new RestoreCheck(this.#context);
     this.status = this.#readables.of(() => this.#readStatus());
     log.onAppend = () => {

@@ -10,12 +10,12 @@ describe("a user's last call", function () {
   this.timeout(60_000);
 
   for (const [order, options, waitMs, failed] of [
-    ['queue', {}, 0, []],
+    [undefined, {}, 0, []],
     ['dependencies', {}, DAY_MS / 2, []],
-    ['queue', { edits: 'offer' }, 21 * DAY_MS, ['set refused EXPIRED']],
+    [undefined, { edits: 'offer' }, 21 * DAY_MS, ['set refused EXPIRED']],
     ['dependencies', { edits: 'offer' }, 21 * DAY_MS, ['set refused EXPIRED']],
   ] as const) {
-    it(`passes a full quota, and wins ${waitMs / DAY_MS} days later (${order})`, () => {
+    it(`passes a full quota, and wins ${waitMs / DAY_MS} days later (${order ?? 'default'})`, () => {
       const tuning = { quotaBytes: 2 ** 30 };
       let tab: Tab;
       async function restart({ world }: Scene, quotaBytes: number): Promise<void> {
@@ -24,7 +24,7 @@ describe("a user's last call", function () {
         await world.startReplica('rm-1');
       }
       async function open(scene: Scene): Promise<Store> {
-        tab = await scene.open({ options: { order, optimistic: {} } });
+        tab = await scene.open({ options: { ...(order && { order }), optimistic: {} } });
         return tab.store as unknown as Store;
       }
       async function writeAndDelete(scene: Scene): Promise<void> {
@@ -63,11 +63,38 @@ describe("a user's last call", function () {
     });
   }
 
-  for (const order of ['queue', 'dependencies'] as const) {
-    it(`stays behind a forced edit that lacks room and is in doubt (${order})`, () => {
+  for (const [title, options, first, edits, passes] of [
+    ["stays behind every update with order 'queue'", { order: 'queue' }, 'sell', ['a', 'b'], false],
+    ['stays behind a forced update that it would expire', {}, 'ticket', [], false],
+    ['stays behind a forced update that alone names its edits', {}, 'ticket', ['a'], false],
+    ['passes a forced update with other edits', {}, 'ticket', ['a', 'b'], true],
+  ] as const) {
+    it(`at a full quota, ${title}`, () => {
+      const tuning = { quotaBytes: 1 };
+      async function queueTwo(scene: Scene): Promise<void> {
+        const tab = await scene.open({ options });
+        const store = tab.store as unknown as Store;
+        const [earlier, later] = edits.map((name) => ({ edits: name }));
+        await store.update(first, first === 'sell' ? { item: 'tea' } : {}, earlier);
+        await scene.becomes('a stall', () => store.status.get().error !== null);
+        await store.update('sell', { item: 'milk' }, later);
+        await scene.becomes('retries', () => tab.sentUpdates.length > 5);
+        expect(tab.sentUpdates.some(({ n }) => n === 2)).to.equal(passes);
+        tuning.quotaBytes = 2 ** 30;
+        await scene.world.crash('rm-1');
+        await scene.world.startReplica('rm-1');
+        await scene.drained(tab);
+        expect(tab.failed).to.deep.equal([]);
+      }
+      return Scene.play(queueTwo, { replicas: 1, frontends: 1, tuning });
+    });
+  }
+
+  for (const order of [undefined, 'dependencies'] as const) {
+    it(`stays behind a forced edit that lacks room and is in doubt (${order ?? 'default'})`, () => {
       const tuning = { quotaBytes: 1 };
       async function editTwice(scene: Scene): Promise<void> {
-        const tab = await scene.open({ options: { order } });
+        const tab = await scene.open({ options: { ...(order && { order }) } });
         const { store } = tab;
         tab.change = (message) =>
           message.kind === 'failed' ? { ...message, definite: false } : message;

@@ -49,7 +49,7 @@ describe('a retry of a failed update', function () {
       const sale = await store.update('sell', { ...TEA, count: 200 });
       const label = await store.update('label', { ...TEA, label: 'sold' }, { dependsOn: sale });
       await store.outcome(await store.update('sell', TEA));
-      expect(await store.retry(label)).to.equal(null);
+      expect(await store.retry(label)).to.equal(label);
       expect(tabs[0].failed).to.deep.equal(['sell refused INVALID', 'label refused REFUSED']);
       for (const host of [...world.replicas, ...world.frontends]) {
         await host.crash();
@@ -71,6 +71,17 @@ describe('a retry of a failed update', function () {
         null,
       ]);
     }));
+
+  it('resolves with null once the failed update that it depends on is dismissed', () =>
+    Scene.play(async (scene) => {
+      const { store } = await scene.open();
+      const sale = await store.update('sell', { ...TEA, count: 200 });
+      const label = await store.update('label', { ...TEA, label: 'sold' }, { dependsOn: sale });
+      const refusal = await store.outcome(label);
+      expect(await store.outcome((await store.retry(label)) as string)).to.deep.equal(refusal);
+      await store.dismiss(sale);
+      expect(await store.retry(label)).to.equal(null);
+    }, SMALL));
 
   it('gives a new id to a forced update that was refused in the order, and its dependants follow', () =>
     Scene.play(async (scene) => {

@@ -142,20 +142,20 @@ describe('an update that must wait', function () {
   });
 
   for (const [order, title] of [
-    ['queue', 'in the order of the queue'],
+    [undefined, 'in the order of the queue'],
     ['dependencies', 'in the order of the dependencies'],
   ] as const) {
     it(`waits days for room at the quota, ${title}`, () => {
       const tuning = { quotaBytes: 1 };
       async function meetQuota(scene: Scene): Promise<void> {
-        const tab = await scene.open({ isOffline: true, options: { order } });
+        const tab = await scene.open({ isOffline: true, options: { ...(order && { order }) } });
         const labels = Array.from({ length: 300 }, (_, index) => String(index));
         await Promise.all(labels.map((label) => tab.store.update('label', { ...TEA, label })));
         const last = await tab.store.update('ticket');
         tab.goOnline();
         await scene.world.pause(10_000);
         const { waiting, error } = tab.store.status.get();
-        expect(waiting).to.have.length(order === 'queue' ? 0 : 301);
+        expect(waiting).to.have.length(order === undefined ? 0 : 301);
         expect([(error ?? waiting[0])?.code, tab.failed]).to.deep.equal(['TOO_LARGE', []]);
         const isPausing = () => scene.device.entries.at(-1)?.text.includes('"report"') === true;
         await scene.becomes('a pause', isPausing);
@@ -166,7 +166,7 @@ describe('an update that must wait', function () {
         tuning.quotaBytes = 2 ** 30;
         await scene.world.crash('rm-1');
         await scene.world.startReplica('rm-1');
-        const tab = await scene.open({ options: { order } });
+        const tab = await scene.open({ options: { ...(order && { order }) } });
         await scene.drained(tab);
         expect(tab.failed).to.deep.equal([]);
         expect(await scene.item()).to.include({ label: '299', tickets: 0 });

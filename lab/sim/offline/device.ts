@@ -27,7 +27,7 @@ export class Device implements TabDevice {
   readonly ledger: Ledger;
   readonly storage = new MemoryDevice();
   readonly padding: number;
-  readonly order: 'queue' | 'dependencies';
+  readonly order: 'queue' | 'dependencies' | undefined;
   confirmed: Set<MarkUpdate> | null = null;
   readonly #log: LogReader;
   #lostClusterId: string | null = null;
@@ -55,9 +55,10 @@ export class Device implements TabDevice {
     this.#tabs = Array.from({ length: 1 + random.below(3) }, () => null);
     this.#faultOneIn = random.pick([6, 15, 40]);
     this.padding = random.pick([0, 0, 30_000]);
-    this.order = random.pick(['queue', 'dependencies', 'dependencies']);
+    const inTurn = random.child('order').chance(1, 3) ? 'queue' : undefined;
+    this.order = random.pick([inTurn, 'dependencies', 'dependencies']);
     this.#logsOut = random.chance(1, 2);
-    this.#log = new LogReader(ledger);
+    this.#log = new LogReader(ledger, this.order === 'queue');
   }
 
   get queue(): readonly MarkUpdate[] {

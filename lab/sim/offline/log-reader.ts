@@ -21,11 +21,13 @@ export class LogReader {
   readonly queue: MarkUpdate[] = [];
   readonly state = emptyStore();
   readonly #ledger: Ledger;
+  readonly #keepsOrder: boolean;
   readonly #erased = new Map<string, MarkUpdate>();
   readonly #noted = new WeakSet<FailedUpdate>();
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: Ledger, keepsOrder: boolean) {
     this.#ledger = ledger;
+    this.#keepsOrder = keepsOrder;
   }
 
   read(entry: StoredEntry, nowMs: number): void {
@@ -90,6 +92,8 @@ export class LogReader {
     this.#ledger.count('passed a stalled queue');
     if (!this.queue.some(({ metStall }) => metStall))
       this.#ledger.suspect('an update has passed a queue that never stalled');
+    if (this.#keepsOrder && updates.some(({ body }) => body !== null))
+      this.#ledger.suspect("an unsent update has passed the queue despite order: 'queue'");
     for (const { n, update } of this.state.pending)
       if (n < (updates.at(-1)?.n ?? 0) && !updates.some((each) => each.n === n))
         (this.#ledger.find(update.args) as MarkUpdate).wasPassed = true;

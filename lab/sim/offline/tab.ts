@@ -25,7 +25,7 @@ export interface TabDevice extends DeviceRecord {
   readonly storage: MemoryDevice;
   /** The length of the text that makes answers large, so that the log needs summaries. */
   readonly padding: number;
-  readonly order: 'queue' | 'dependencies';
+  readonly order: 'queue' | 'dependencies' | undefined;
   /** Draws whether a fault strikes at this moment of a storage step. */
   drawFault(isRare: boolean): 'crash' | 'freeze' | 'failure' | null;
   readonly losesNotice: () => boolean;
@@ -185,7 +185,7 @@ export class Tab {
         storage: this.#device.name,
         user: '1',
         optimistic: OPTIMISTIC,
-        order: this.#device.order,
+        ...(this.#device.order && { order: this.#device.order }),
       },
       consistency: random.pick(['auto', 'auto', 'causal'] as const),
       timeoutMs: random.pick([1500, 3000]),
