@@ -3,7 +3,8 @@
 import { HearsayError } from '../../../base/errors.js';
 import { quoted } from '../../../engine/sql/schema.js';
 import { SqlDatabase } from '../../../engine/sqlite/sql-database.js';
-import { type SqlEngine, sqliteMessage } from '../../../engine/sqlite/sql-engine.js';
+import type { SqlEngine } from '../../../engine/sqlite/sql-engine.js';
+import { sqliteMessage } from '../../../engine/sqlite/sql-failures.js';
 import type { ExactValue, SqlRow, SqlValue } from '../../../platform/ports/database.js';
 import { type FoundFiles, listed, SQLITE_JOURNALS, SQLITE_MAGIC } from './files.js';
 
