@@ -77,6 +77,15 @@ describe('the two builds of SQLite', () => {
           expect(valueOf('quote(?)', value as never)).to.equal(`'${value}'`);
       });
 
+      it('counts parameters of any form and number', () => {
+        for (const mark of ['?', ':a', '@a', '$a', '#a']) expect(valueOf(mark, 7)).to.equal(7);
+        for (const count of [1, 15, 16, 17, 18, 19, 21, 22, 23, 100, 32_766]) {
+          const params = Array.from({ length: count }, (_, at) => at + 1);
+          expect(db.get(`SELECT ?${count} AS n`, params)).to.deep.equal({ n: count });
+          expect(() => db.get(`SELECT ?${count} AS n`, params.slice(1))).to.throw(/parameter/);
+        }
+      });
+
       it('binds every byte of long texts, also of two in one statement', () => {
         for (const unit of ['a', '\0', 'é', '東', '😀']) {
           // A MiB holds 349,525 characters of three bytes.

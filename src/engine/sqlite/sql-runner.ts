@@ -217,22 +217,35 @@ export function prepare(connection: BareConnection, sql: string): Prepared {
   return {
     statement,
     columns: statement.getColumnNames(),
-    parameterCount: countParameters(statement),
+    parameterCount: PARAMETER_MARK.test(sql) ? countParameters(statement) : 0,
     changesRows: CHANGES_ROWS.test(sql),
     mayWrite: isWrite(sql),
   };
 }
 
-/** sql.js does not tell how many parameters a statement has: bind one more until it complains. */
+/** Every form of parameter begins with one of these characters. */
+const PARAMETER_MARK = /[?:@$#]/;
+
+/** sql.js does not report the number of parameters, so this searches for the longest list that it binds. */
 function countParameters(statement: SqlStatement): number {
-  for (let count = 1; ; count++) {
-    try {
-      statement.bind(new Array<number>(count).fill(0));
-    } catch {
-      return count - 1;
-    } finally {
-      statement.reset();
-    }
+  let [count, step] = [0, 1];
+  // A rejected list costs an exception, so the steps grow only beyond the usual counts.
+  while (bindsList(statement, count + step)) {
+    count += step;
+    if (count >= 16) step *= 2;
+  }
+  for (step >>= 1; step > 0; step >>= 1) if (bindsList(statement, count + step)) count += step;
+  return count;
+}
+
+function bindsList(statement: SqlStatement, length: number): boolean {
+  try {
+    statement.bind(new Array<number>(length).fill(0));
+    return true;
+  } catch {
+    return false;
+  } finally {
+    statement.reset();
   }
 }
 
