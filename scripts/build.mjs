@@ -82,13 +82,17 @@ const PARTS = {
   },
 };
 
-// esbuild and TypeScript are Go programs, which by default spend a third of their time on collecting garbage.
+// esbuild and TypeScript are Go programs, and live too briefly to need frequent garbage collections.
 process.env.GOGC ??= '400';
 
 const began = new Date();
 const named = Object.keys(PARTS).filter((part) => process.argv.includes(`--${part}`));
 const chosen = named.length > 0 ? named : Object.keys(PARTS);
-await Promise.all(chosen.map((part) => PARTS[part]()));
+await Promise.all(chosen.map((part) => PARTS[part]())).catch((error) => {
+  // esbuild has already printed its errors.
+  if (error.errors === undefined) console.error(error);
+  process.exit(1);
+});
 for (const part of chosen) {
   const stamp = join(root, part === 'product' ? 'dist/.built' : `dist/.built-${part}`);
   writeFileSync(stamp, '');
