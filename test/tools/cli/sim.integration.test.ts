@@ -4,10 +4,21 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { drawPlan } from '../../../lab/sim/plan.js';
 import { HearsayProcess } from './hearsay-process.js';
 
-/** Seeds of small kv clusters. test/sim/seeds.test.ts plays large ones. */
-const [SEED, NEXT_SEED] = ['1101', '1102'];
+/** The seed of a small kv cluster. test/sim/seeds.test.ts plays large ones. */
+const SEED = '1101';
+
+/** Returns the first of the two consecutive seeds with the least work. A fixed pair would grow with the simulator. */
+function cheapestPair(): number {
+  const costOf = (seed: number): number => {
+    const { replicas, branches, clients, loadMs, awayDays } = drawPlan(seed);
+    return (replicas + branches) ** 2 * (clients + 3) * loadMs * (1 + awayDays);
+  };
+  const costs = Array.from({ length: 300 }, (_, at) => costOf(at + 1) + costOf(at + 2));
+  return 1 + costs.indexOf(Math.min(...costs));
+}
 
 const run = (...words: string[]) => new HearsayProcess(...words).ended;
 
@@ -29,16 +40,18 @@ describe('hearsay sim', () => {
   });
 
   it('plays many seeds in threads, and each as alone', async () => {
-    const { status, stdout } = await run('sim', '--seed', SEED, '--seeds', '2', '--jobs', '2');
+    const seed = cheapestPair();
+    const both = ['--seed', `${seed}`, '--seeds', '2', '--jobs', '2'];
+    const { status, stdout } = await run('sim', ...both);
     expect(status).to.equal(0);
-    expect(stdout).to.match(/^2 seeds from 1101 in [\d.]+ s, 2 at a time\n/);
+    expect(stdout).to.match(RegExp(`^2 seeds from ${seed} in [\\d.]+ s, 2 at a time\n`));
     expect(stdout).to.match(/\n0 failed\n$/);
     const sums = async (...words: string[]) => {
       const { stdout: json } = await run('sim', ...words, '--json');
       return (JSON.parse(json) as { figures: { virtualMs: number } }).figures.virtualMs;
     };
-    const [first, second] = [await sums('--seed', SEED), await sums('--seed', NEXT_SEED)];
-    expect(await sums('--seed', SEED, '--seeds', '2', '--jobs', '2')).to.equal(first + second);
+    const [first, second] = [await sums('--seed', `${seed}`), await sums('--seed', `${seed + 1}`)];
+    expect(await sums(...both)).to.equal(first + second);
   });
 
   it('tells the same story in another process, for people and for ShiViz', async () => {

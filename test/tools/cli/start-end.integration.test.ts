@@ -81,11 +81,11 @@ class Load {
 describe('parts that end under load', () => {
   let cluster: ProcessCluster;
 
-  beforeEach(async () => {
+  before(async () => {
     cluster = await ProcessCluster.start({ replicas: 3, frontends: 1 });
   });
 
-  afterEach(() => cluster.close());
+  after(() => cluster?.close());
 
   async function startLoad(valueBytes?: number): Promise<Load> {
     const clients = await Promise.all(Array.from({ length: 8 }, () => cluster.client()));
