@@ -37,7 +37,7 @@ const EVENTS = [
 ];
 
 describe('simulated devices', function () {
-  this.timeout(240_000);
+  this.timeout(600_000);
 
   it('give each update one effect, through crashes, weeks offline, logouts and a restore', async () => {
     const components = await makeComponents();

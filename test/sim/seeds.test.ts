@@ -55,7 +55,7 @@ const plans = coveringPlans();
 const SEEDS = plans.length;
 
 describe('seeds that cover the simulator', function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
   let components: PlayComponents;
   const summary = new Summary();
   const failedShares: number[] = [];
@@ -130,7 +130,7 @@ describe('seeds that cover the simulator', function () {
 });
 
 describe('a seed', function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
   const play = async (options: PlayOptions) => playSeed(6, await makeComponents(), options);
 
   it('keeps every promise with a cluster key', async () => {

@@ -10,7 +10,7 @@ import { loadService } from '../service-file/own-service.js';
 export const importCommand = command({
   about: 'checks initial data and builds the initial state, without starting a cluster',
   options: {
-    folder: argument('DIR|FILE', 'the folder, zip file or SQLite file to import').required(),
+    folder: argument('DIR|FILE', 'the folder or the zip or SQLite file to import').required(),
     service: SERVICE.default(DEFAULT_SERVICE),
     data: flag('--data DIR', 'data folder of the future cluster').required(),
   },
