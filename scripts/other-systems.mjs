@@ -63,6 +63,7 @@ export const NEEDS = [
     missingOn: ['win32'],
     tests: [
       'docs/readme.integration.',
+      'offline/folder.integration.: to other accounts',
       'tooling/package.',
       'tooling/runtimes.',
       "tools/cli/default-data.: data in a package's folder",

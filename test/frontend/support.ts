@@ -189,7 +189,7 @@ export class TestFrontend {
   }
 
   /** A connection to a replica; each one has a link of its own. */
-  up(number: number, disk = 'd1'): FrontendEffect[] {
+  up(number: number, disk = 'd1', zone: string | null = null): FrontendEffect[] {
     const link = (this.#links.get(number) ?? number) + 10;
     this.#links.set(number, link);
     this.hushed.delete(number);
@@ -198,6 +198,7 @@ export class TestFrontend {
       link,
       name: nameOf(number),
       memberId: memberOf(number, disk),
+      zone,
     });
   }
 

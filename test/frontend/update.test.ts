@@ -399,3 +399,27 @@ describe('a client that goes away', () => {
     expect(reply(frontend.acknowledges(second), 'updated').copies).to.equal(2);
   });
 });
+
+describe('an update that demands two zones', () => {
+  /** All replicas are slow, so the front end asks all three. Then only those in the west acknowledge. */
+  function heldInWest(holders: readonly number[]): TestFrontend {
+    const frontend = new TestFrontend({ up: [] });
+    for (const number of [1, 2, 3]) frontend.up(number, 'd1', number < 3 ? 'west' : 'east');
+    const sent = frontend.update({ durability: 'two-zones', timeoutMs: 3000 });
+    expect(asked([...sent, ...frontend.wait(2000)], 'update')).to.have.members([1, 2, 3]);
+    for (const number of holders) expect(replies(frontend.acknowledges(number))).to.deep.equal([]);
+    return frontend;
+  }
+
+  it('fails at the deadline, however many copies one zone has', () => {
+    for (const holders of [[1], [1, 2]]) {
+      const failed = reply(heldInWest(holders).wait(1100), 'failed');
+      expect(failed).to.include({ code: 'UNAVAILABLE', definite: false });
+      expect(failed.message).to.contain('durable in 1 zone, 2 were asked for');
+    }
+  });
+
+  it('succeeds with the first copy in a second zone', () => {
+    expect(reply(heldInWest([1]).acknowledges(3), 'updated').copies).to.equal(2);
+  });
+});

@@ -7,6 +7,7 @@ import fs, {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -182,6 +183,21 @@ describe('a store in a folder', () => {
     expect(await errorOf(open({ storage: keyFile }))).to.match(
       /^UNAVAILABLE: the offline storage cannot be opened/,
     );
+  });
+
+  it('closes its folders to other accounts, whatever the umask', async () => {
+    const umask = process.umask(0);
+    try {
+      await open({}, NOWHERE);
+      await open({ storage: join(storage, 'new') }, NOWHERE);
+    } finally {
+      process.umask(umask);
+    }
+    const modes = readdirSync(storage, { recursive: true, encoding: 'utf8' })
+      .map((name) => statSync(join(storage, name)))
+      .filter((entry) => entry.isDirectory())
+      .map(({ mode }) => (mode & 0o777).toString(8));
+    expect([...new Set(modes)]).to.deep.equal(['700']);
   });
 
   it('opens a folder once by whatever path, and still keeps other processes out', async () => {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { FormedCluster } from '../../lab/cores/formed-cluster.js';
-import { pairsOf } from './cluster-support.js';
+import { WALL_MS } from '../../lab/cores/requests.js';
+import { allExecuted, othersThan, pairsOf } from './cluster-support.js';
 import { ts } from './support.js';
 
 describe('an entry that one view ordered and a later view committed', () => {
@@ -44,5 +45,29 @@ describe('an entry that one view ordered and a later view committed', () => {
     cluster.until('all logs are equal', () =>
       cluster.nodes.every(({ state }) => state?.forced.executed === cluster.audit.committed),
     );
+  });
+});
+
+describe('the updates that a view change has discarded', () => {
+  it('are ordered at a retry, if their replica is the primary again', () => {
+    const cluster = new FormedCluster();
+    const first = cluster.elect();
+    const others = othersThan(cluster, first);
+    cluster.links.only(pairsOf(others));
+    const numbers = [1, 2, 3];
+    const { log } = cluster.core(first).forced;
+    for (const n of numbers) cluster.ask(first, { n, stampMs: WALL_MS, timeoutMs: 200 });
+    cluster.until('uncommitted entries', () => log.op === log.commit + numbers.length);
+    cluster.until('another primary', () => others.some((name) => name === cluster.primary));
+    cluster.elect();
+    cluster.links.heal();
+    cluster.until('all logs are equal', () => allExecuted(cluster));
+    expect(cluster.audit.order.join()).not.to.contain('session-1:');
+    for (const name of others) cluster.setStatus(name, 'OFFLINE');
+    cluster.until('a handover', () => cluster.primary === first);
+    for (const n of numbers) {
+      const retry = cluster.ask(first, { n, stampMs: WALL_MS });
+      expect(cluster.answer(retry, 'forced-answered').outcome.kind).to.equal('value');
+    }
   });
 });

@@ -48,6 +48,11 @@ const notes = defineService({
       ...DECLARED,
       run: (db, _, context) => textsOf(db, structuredClone(context).claims.team),
     },
+    byTeam: {
+      about: 'Reads the claims, but not the user',
+      ...DECLARED,
+      run: (db, _, { claims }) => textsOf(db, claims.team),
+    },
     narrowed: {
       about: 'Reads what the rule has added to the arguments',
       ...DECLARED,
@@ -160,6 +165,7 @@ describe('the watches of different users', function () {
   for (const [query, ownerOf] of [
     ['byUser', (user: string) => user],
     ['byClaims', (user: string) => `team of ${user}`],
+    ['byTeam', (user: string) => `team of ${user}`],
     ['narrowed', (user: string) => `team of ${user}`],
   ] as const) {
     it(`never get each other's rows or differences from ${query}`, async () => {

@@ -64,6 +64,17 @@ describe('the change feed of a simulated cluster', function () {
       expect(keysOf(await read(world, client, `\ufeff${first?.cursor}\r\n`))).to.deep.equal(['b']);
     }));
 
+  it('fails if its client is closed before the last change, unless it follows', () =>
+    inWorlds([1], { keepHistoryMs: HOUR_MS, replicas: 1 }, async (world) => {
+      const client = await world.client();
+      await write(world, client, ['a']);
+      const ends = [false, true].map((follow) => client.changes({ follow }).next().catch(String));
+      await world.until(client.close());
+      const [finite, following] = await world.until(Promise.all(ends));
+      expect(finite).to.match(/the client was closed before the last change/);
+      expect(following).to.include({ done: true });
+    }));
+
   it('keeps a cursor valid while all replicas are rebuilt, and stays short through restarts', () =>
     inWorlds([1], { keepHistoryMs: HOUR_MS, snapshotEvery: 2 }, async (world) => {
       const client = await world.client();

@@ -96,6 +96,25 @@ describe('the storages of an offline store', () => {
     await agree(FULL_STORE);
   });
 
+  it('report an update as saved exactly if an aborted commit has stored it', async () => {
+    const page = await rig.newTab();
+    const access = await rig.access('aborted');
+    const [aborted, stored] = await page.evaluate(async (given) => {
+      const store = await tab.open(given);
+      await tab.drained(store);
+      tab.probe.abortsWrites = true;
+      const first = await tab.tryAdd(store, 'aborted');
+      tab.probe.abortsWrites = false;
+      tab.probe.losesCommit = true;
+      const second = await tab.tryAdd(store, 'aborted');
+      await tab.drained(store);
+      return [first, second];
+    }, access);
+    expect(aborted).to.include('nothing was stored');
+    expect(stored).to.equal('saved');
+    expect(await rig.count('aborted')).to.equal(1);
+  });
+
   it('keeps 2,000 updates of three tabs beside large values, through reloads', async () => {
     const access = await rig.access('day');
     const pages = [await rig.newTab(), await rig.newTab(), await rig.newTab()];
