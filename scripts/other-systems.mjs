@@ -64,6 +64,7 @@ export const NEEDS = [
     tests: [
       'docs/readme.integration.',
       'offline/folder.integration.: to other accounts',
+      'server/storage/backup-file.: keeps the mode',
       'tooling/package.',
       'tooling/runtimes.',
       "tools/cli/default-data.: data in a package's folder",

@@ -244,6 +244,21 @@ describe('a site that is cut off', function () {
       expect((await world.until(remote.status())).members[0]?.awaited).to.deep.equal([name]);
     });
 
+    it('keeps the unsettled updates of two absences, also through a restart', async () => {
+      for (const amount of [1, 10]) {
+        if (amount > 1) await cutLink(['rm-1']);
+        await world.until(local.update('add', { key: 'late', amount }));
+        world.acceptLoss([world.replica('rm-1')]);
+        await world.until(remote.retire('rm-1', { force: true }));
+        await pass(2 * DAY_MS);
+        world.network.mendAll();
+        await world.run(10_000);
+      }
+      await restart('rm-1');
+      const { updates } = await world.until(listUnsettled(remote as BackupClient));
+      expect(updates.map(({ args }) => args['amount'])).to.deep.equal([1, 10]);
+    });
+
     it('keeps its old updates for an operator who has given them up, and resubmits them once', async () => {
       const operator = remote as BackupClient;
       const notes = async (): Promise<string> =>

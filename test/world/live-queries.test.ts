@@ -48,6 +48,11 @@ const service = defineService({
       args: z.object({}),
       run: (db) => (count(db, 'a') === 0 ? 0 : count(db, 'b')),
     },
+    size: {
+      about: 'takes long arguments',
+      args: z.object({ texts: z.array(z.string()) }),
+      run: (_, { texts }) => texts.length,
+    },
     guarded: {
       about: 'needs one row in a',
       args: z.object({}),
@@ -306,6 +311,29 @@ describe('live queries', function () {
     await all[0]?.return?.();
     expect((await world.until(open().next())).value).to.include({ value: 0 });
   });
+
+  for (const limit of ['connectionWatches', 'frontendWatches'] as const) {
+    it(`count long arguments towards ${limit}, and free as much when they end`, async () => {
+      const usual = LIMITS[limit];
+      Object.assign(LIMITS, { [limit]: 4 });
+      try {
+        await start({ replicas: 1, frontends: 1 });
+        watch(reader, 'count', A);
+        // 5 KB count as three watches.
+        const texts = Array<string>(50).fill('x'.repeat(100));
+        for (let round = 0; round < 2; round++) {
+          const long = reader.watchQuery('size', { texts });
+          expect((await world.until(long.next())).value).to.include({ value: 50 });
+          const excess = reader.watchQuery('count', B, { timeoutMs: 500 });
+          expect(await world.until(excess.next().catch(String))).to.include('4 watches');
+          await long.return?.();
+          await world.run(300);
+        }
+      } finally {
+        Object.assign(LIMITS, { [limit]: usual });
+      }
+    });
+  }
 
   for (const older of ['rm-1', 'rm', 'client']) {
     it(`work with protocol 3 at ${older}`, async () => {

@@ -15,6 +15,7 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { expect } from 'chai';
+import { ClassicLevel } from 'classic-level';
 import {
   type LevelJournal,
   openLevelJournal,
@@ -22,6 +23,37 @@ import {
 import { bytesOf, fatalMessage, groupsOf, snapshotsOf } from '../contract/journal-contract.js';
 
 const WRITTEN = Array.from({ length: 12 }, (_, index) => `group ${index + 1}`);
+
+type Method = (this: object, ...given: unknown[]) => object;
+
+/** Returns the option `sync` of each write that LevelDB gets during an action. */
+async function syncsDuring(action: () => Promise<unknown>): Promise<boolean[]> {
+  const syncs: boolean[] = [];
+  const undos: (() => unknown)[] = [];
+  function spy(
+    target: object,
+    name: string,
+    onCall: (given: unknown[], result: object) => void,
+  ): void {
+    const original = Reflect.get(target, name) as Method;
+    undos.push(() => Reflect.set(target, name, original));
+    Reflect.set(target, name, function (this: object, ...given: unknown[]) {
+      const result = original.apply(this, given);
+      onCall(given, result);
+      return result;
+    });
+  }
+  const onWrite = (given: unknown[]): void =>
+    void syncs.push((given.at(-1) as { sync?: boolean }).sync === true);
+  for (const name of ['_put', '_batch']) spy(ClassicLevel.prototype, name, onWrite);
+  spy(ClassicLevel.prototype, '_chainedBatch', (_, batch) => spy(batch, '_write', onWrite));
+  try {
+    await action();
+    return syncs;
+  } finally {
+    for (const undo of undos) undo();
+  }
+}
 
 describe('a journal whose files were damaged', () => {
   let parent: string;
@@ -148,6 +180,14 @@ describe('a journal whose files were damaged', () => {
       await restore();
     }
     expect(lastRecord).to.be.greaterThan(30);
+  });
+
+  it('syncs the first group after a repair, like every later group', async () => {
+    truncateSync(logFile(), readFileSync(logFile()).length - 1);
+    const journal = await open();
+    expect(journal.damage).to.not.equal(null);
+    for (const text of ['first', 'later'])
+      expect(await syncsDuring(() => journal.append(bytesOf(text))), text).to.deep.equal([true]);
   });
 
   it('drops a torn record that was never acknowledged without a word', async () => {

@@ -3,9 +3,15 @@ import { expect } from 'chai';
 import { foreignPage, WebAccess } from '../../../src/platform/transport/web-access.js';
 
 /** Whether a page of `origin` may connect where the browser was told `host`. */
-const mayConnect = (origin: string | undefined, host: string, localAddress = '127.0.0.1') => {
+const mayConnect = (
+  origin: string | undefined,
+  host: string,
+  localAddress = '127.0.0.1',
+  listed: readonly string[] = [],
+) => {
   const headers = origin === undefined ? { host } : { host, origin };
-  return foreignPage({ headers, socket: { localAddress } } as unknown as IncomingMessage) === null;
+  const request = { headers, socket: { localAddress } } as unknown as IncomingMessage;
+  return foreignPage(request, listed) === null;
 };
 
 describe('X-Forwarded-For', () => {
@@ -47,5 +53,23 @@ describe('pages in a browser', () => {
     expect(mayConnect('https://evil.example', 'shop.example:7100', '10.0.0.1')).to.equal(false);
     expect(mayConnect('http://evil.example:7100', 'evil.example:7100')).to.equal(false);
     expect(mayConnect('null', '127.0.0.1:7100')).to.equal(false);
+  });
+
+  it('may connect from a listed origin only with the same scheme, host and port', () => {
+    const listed = ['https://app.example', 'http://dev.example:300'];
+    const similar = [
+      'https://app.example.test',
+      'https://app.example:8443',
+      'https://app.exam',
+      'https://sub.app.example',
+      'https://myapp.example',
+      'http://app.example',
+      'http://dev.example',
+      'http://dev.example:3000',
+    ];
+    const admitted = [...listed, ...similar].filter((origin) =>
+      mayConnect(origin, 'shop.example:7100', '10.0.0.1', listed),
+    );
+    expect(admitted).to.deep.equal(listed);
   });
 });

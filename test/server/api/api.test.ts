@@ -11,6 +11,8 @@ import type { HttpAnswer } from '../../../src/platform/ports/transport.js';
 import { serviceByName } from '../../../src/services/registry.js';
 import { ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
+import { encodeBatch } from '../../../src/wire/history/batch.js';
+import { cursorText } from '../../../src/wire/history/cursor.js';
 import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
 import { passing } from '../../sim/passing.js';
 import { after, ask, type Asked } from './support.js';
@@ -24,7 +26,8 @@ const updated: ClientAnswer = {
 
 /** A front end that keeps what it is asked, and says what a test wants. */
 class FakeFrontend {
-  readonly batchFor = () => Promise.reject(new Error('no changes were expected'));
+  batchFor: ApiInit['frontend']['batchFor'] = () =>
+    Promise.reject(new Error('no changes were expected'));
   clusterId = 'cluster-1';
   readonly stamps = { latest: ZERO_STAMP, clockMs: STAMP.physicalMs };
   readonly asked: ClientRequest[] = [];
@@ -301,5 +304,40 @@ describe('the HTTP service of a front end', () => {
       expect(errorOf(answer), address).to.match(said);
     }
     expect(frontend.asked).to.deep.equal([]);
+  });
+
+  it('retries a change feed only after its first batch, even an empty batch, until an error is final', async () => {
+    const cursor = cursorText({
+      clusterId: 'cluster-1',
+      dropped: 0,
+      lastDropped: '',
+      counts: DONE,
+    });
+    const bytes = encodeBatch({
+      after: cursor,
+      start: cursor,
+      cursor,
+      isCaughtUp: true,
+      isEnd: false,
+      entries: [],
+    });
+    const outcomes = ['UNAVAILABLE', 'batch', 'UNAVAILABLE', 'TIMEOUT', 'batch'] as const;
+    let calls = 0;
+    frontend.batchFor = () => {
+      const outcome = outcomes[calls++] ?? 'EXPIRED';
+      return outcome === 'batch'
+        ? Promise.resolve({ bytes, isIdle: true })
+        : Promise.reject(new HearsayError(outcome, 'no batch'));
+    };
+    const follow = () =>
+      passing(scheduler, ask(apiOf('kv'), `/v1/changes?after=${cursor}&follow=true`));
+    expect(errorOf(await follow())).to.equal('503 UNAVAILABLE: no batch');
+    const answer = await follow();
+    const readToEnd = async (): Promise<HttpAnswer> => {
+      let { body } = answer;
+      for await (const line of answer.more ?? expect.fail('no stream')) body += line;
+      return { ...answer, body };
+    };
+    expect(errorOf(await passing(scheduler, readToEnd()))).to.equal('200 EXPIRED: no batch');
   });
 });

@@ -1,4 +1,13 @@
-import { readFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  readFileSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -75,5 +84,29 @@ describe('a backup file', () => {
     expect(await refusal(writeBackup(file, HEADER, SNAPSHOT))).to.contain('was not overwritten');
     expect(await refusal(writeBackup(folder, HEADER, SNAPSHOT))).to.contain('was not overwritten');
     expect(readFileSync(file, 'utf8')).to.equal('notes of mine');
+  });
+
+  it('keeps the mode of an earlier backup, but gives another group no permissions', async () => {
+    const handle = await open(file, 'w');
+    await handle.close();
+    const handles = Object.getPrototypeOf(handle) as { chown: (uid: number) => Promise<void> };
+    const { chown } = handles;
+    try {
+      for (const [mayKeepGroup, earlier, expected] of [
+        [true, '640', '640'],
+        [true, '664', '664'],
+        [false, '640', '600'],
+        [false, '664', '604'],
+      ] as const) {
+        // Imitates a writer that does not own the file, because the system refuses nothing to root.
+        handles.chown = (uid) =>
+          uid === -1 && mayKeepGroup ? Promise.resolve() : Promise.reject(new Error('EPERM'));
+        chmodSync(file, earlier);
+        await writeBackup(file, HEADER, SNAPSHOT);
+        expect((statSync(file).mode & 0o777).toString(8)).to.equal(expected);
+      }
+    } finally {
+      handles.chown = chown;
+    }
   });
 });

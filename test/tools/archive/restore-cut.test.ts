@@ -18,6 +18,19 @@ describe('the cut at time 100', () => {
     );
   });
 
+  it('leaves out what depends on any of several left-out records of an origin', () => {
+    expect(
+      choices(
+        recordOf('a:1', [90]),
+        recordOf('a:2', [101]),
+        recordOf('a:3', [102]),
+        recordOf('b:1', [91], { a: 1 }),
+        recordOf('c:1', [92], { a: 2 }),
+        recordOf('d:1', [93], { a: 3 }),
+      ),
+    ).to.equal('90 kept, 101 later, 102 later, 91 kept, 92 dependent, 93 dependent');
+  });
+
   it('keeps a prefix of the forced order, also across a recovery', () => {
     expect(
       choices(
