@@ -86,8 +86,6 @@ config.useProxy = false;
 const plugins = {};
 for (const path of settings.require)
   Object.assign(plugins, await import(pathToFileURL(join(ROOT, path))));
-const preload = JSON.stringify(join(ROOT, 'scripts/testing/late-optimizer.cjs'));
-process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --require ${preload}`;
 const environment = { ...process.env };
 
 for await (const [{ test, options }] of requests) {

@@ -68,8 +68,6 @@ function freshProject(): ProjectCopy {
 
 const environmentOf = (project: ProjectCopy): Record<string, string> => ({
   PATH: `${project.path('fake-bin')}${delimiter}${process.env.PATH ?? ''}`,
-  // Another user may be unable to read the runner's preloaded script.
-  NODE_OPTIONS: '',
   LOGS: project.folder,
   REAL_MODULES: join(PROJECT, 'node_modules'),
 });
