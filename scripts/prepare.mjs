@@ -90,7 +90,6 @@ function needsInstall() {
 }
 
 const isInstalled = (name) => existsSync(join(root, 'node_modules', name));
-const hasTools = () => isInstalled('mocha');
 
 /** Whether an installation left this package out, as a launch does. */
 const isLeftOut = (name) => isInstalled('.package-lock.json') && !isInstalled(name);
@@ -322,8 +321,9 @@ function stepsForCaller() {
   if (!isCheckout) return [];
   const install = {
     isNeeded: needsInstall,
-    // A contributor keeps the tools that are already installed. A mounted node_modules cannot be replaced.
-    run: () => (hasTools() || isModulesMounted() ? npm('ci', root) : installProduct()),
+    // A contributor or a linked project keeps its packages. A mounted node_modules cannot be replaced.
+    run: () =>
+      isInstalled('typescript') || isModulesMounted() ? npm('ci', root) : installProduct(),
   };
   const renew = (...parts) => ({
     isNeeded: () => parts.some(needsBuild),
@@ -332,13 +332,15 @@ function stepsForCaller() {
   if (basename(process.argv[1]) === 'launch.mjs') return [install, renew('product')];
   if (isOwnInstall()) return [];
   // Unlike `npm ci`, `npm install` leaves the packages of a running cluster in place.
-  const addTools = { isNeeded: () => !hasTools(), run: () => npm('install', root) };
+  const addTools = { isNeeded: () => !isInstalled('mocha'), run: () => npm('install', root) };
   switch (process.env.npm_lifecycle_event) {
     case 'prebuild':
       return [addTools];
     case 'prepare': {
       const addTyping = { isNeeded: () => TYPING_PACKAGES.some(isLeftOut), run: installTyping };
-      return [install, addTyping, renew('product', 'types')];
+      // `npm ci --omit=dev` leaves out even the packages that a launch installs.
+      const addBundling = { ...addTools, isNeeded: () => BUNDLING_PACKAGES.some(isLeftOut) };
+      return [install, addBundling, addTyping, renew('product', 'types')];
     }
     default:
       return [addTools, renew('product', 'types', 'modules')];
