@@ -13,22 +13,21 @@ import type { Surroundings } from '../../../src/tools/cli/surroundings.js';
 import { COMMANDS } from '../../../src/tools/commands/index.js';
 import type { Ended } from './hearsay-process.js';
 
-const pipe = () => Object.assign(new PassThrough(), { isTTY: false });
-
 export async function runCommand(...words: readonly string[]): Promise<Ended> {
-  const [stdout, stderr] = [pipe(), pipe()];
+  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const printed = { stdout: text(stdout), stderr: text(stderr) };
   const surroundings: Surroundings = {
-    ...{ stdin: pipe().end(), stdout, stderr, environment: process.env },
+    ...{ stdin: new PassThrough().end(), stdout, stderr, environment: process.env },
     ...{ scheduler: new RealScheduler(), random: new SystemRandom(), launcher: null },
-    ...{ runningClusters, troubleAt, onEndSignal: () => {}, onOutputClosed: () => {} },
+    ...{ troubleAt, onEndSignal: () => {}, onOutputClosed: () => {} },
+    runningClusters: async () => runningClusters(),
     openTerminal: async () => null,
     connect: async (urls, options, credentials = {}) =>
       connectForCommand(urls, {
         ...options,
         ...(await credentialsFrom(credentials, surroundings)),
       }),
-    die(error) {
+    die(error): never {
       throw error;
     },
   };
