@@ -150,6 +150,7 @@ describe('Lanes', () => {
     late.send(bytes('hello'));
     await eventually(() => words.length > 0, 'the fifth one is refused');
     expect(words[0]).to.contain('no room for another connection');
+    await eventually(() => ends.length > 0, "the listener receives the client's goodbye");
     expect(ends).to.have.length(1);
   });
 
