@@ -101,8 +101,9 @@ async function bundlePage() {
   const page = join(root, 'src/tools/page/view');
   const pageFiles = join(dist, PAGE);
   await build({
-    entryPoints: [join(page, 'main.tsx')],
-    outfile: join(pageFiles, 'page.js'),
+    entryPoints: [join(page, 'main.tsx'), join(page, 'page.css')],
+    entryNames: 'page',
+    outdir: pageFiles,
     tsconfig: join(page, 'tsconfig.json'),
     bundle: true,
     minify: true,
@@ -110,9 +111,7 @@ async function bundlePage() {
     target: 'es2023',
     logLevel: 'warning',
   });
-  for (const name of ['index.html', 'page.css']) {
-    copyFileSync(join(page, name), join(pageFiles, name));
-  }
+  copyFileSync(join(page, 'index.html'), join(pageFiles, 'index.html'));
 }
 
 /** What is started beside the command, as modules that share what they have in common. */

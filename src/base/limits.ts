@@ -50,6 +50,13 @@ export const LIMITS = {
    * fails.
    */
   patternWildcards: 1000,
+  /**
+   * A look inside a replica: the rows of each list, the origins, and the characters of a call. Beyond: counted or
+   * cut.
+   */
+  inspectedRows: 20,
+  inspectedOrigins: 64,
+  inspectedLength: 120,
 
   // Operations
 

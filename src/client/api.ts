@@ -2,6 +2,7 @@
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
+import type { Inspection } from '../base/inspection.js';
 import type { BranchStatus, PeerLag } from '../base/peer-lag.js';
 import type { Change, ChangesOptions } from '../wire/history/change.js';
 import type { ChangeBatch } from '../wire/history/batch.js';
@@ -409,8 +410,14 @@ export interface Client {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** A client with the extra method that the page uses. */
-export interface PageClient extends Client {
+/** A client with the extra method that the page and the terminal client share. */
+export interface InspectingClient extends Client {
+  /** Returns the timestamps, waiting requests and newest records of the replica `name`. Needs the role `admin`. */
+  inspect(name: string): Promise<Inspection>;
+}
+
+/** A client with the extra methods that the page uses. */
+export interface PageClient extends InspectingClient {
   /**
    * Injects or undoes a fault; `look` changes nothing. Returns the faults in effect. Throws HearsayError INVALID
    * unless `hearsay up` started the cluster.
@@ -419,7 +426,7 @@ export interface PageClient extends Client {
 }
 
 /** A client with the extra methods that the commands use. */
-export interface BackupClient extends Client {
+export interface BackupClient extends InspectingClient {
   /** Which cluster and service it is connected to; null while there is no connection. */
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
   /** Whether its front end belongs to a branch. */

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { Origin, SessionId } from '../base/ids.js';
+import type { Inspection } from '../base/inspection.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import { newSessionId } from '../base/session-owner.js';
@@ -281,6 +282,11 @@ export class SessionClient implements PageClient, BackupClient {
   async failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage> {
     const page = { kind: 'get-failed-updates', name: nameOf(name), after } as const;
     return this.#ask((requestId) => ({ ...page, requestId }));
+  }
+
+  async inspect(name: string): Promise<Inspection> {
+    const known = { kind: 'inspect', name: nameOf(name) } as const;
+    return this.#ask((requestId) => ({ ...known, requestId }));
   }
 
   async unsettledAt(

@@ -17,6 +17,7 @@ export const RELEASES = {
   '3ff2e899': { protocol: 5, cluster: 4 },
   '0.2.0': { protocol: 6, cluster: 4 },
   '0.3.0': { protocol: 7, cluster: 5 },
+  next: { protocol: 8, cluster: 5 },
 } as const;
 
 const CAPABILITIES = {
@@ -41,6 +42,7 @@ const CAPABILITIES = {
     hearsayVersion: '0.2.0',
     pacing: '0.3.0', // A36
     unsettledUpdates: '0.3.0', // D13
+    inspection: 'next',
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

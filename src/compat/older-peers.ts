@@ -57,6 +57,7 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
   if (kind === 'get-changes' && lacks('history')) return refuse('read changes');
   if (kind === 'get-failed-updates' && lacks('failedUpdates')) return refuse('list failed updates');
   if (kind === 'unsettled' && lacks('unsettledUpdates')) return refuse('list unsettled updates');
+  if (kind === 'inspect' && lacks('inspection')) return refuse('look inside a replica');
   if (kind !== 'rebuild' || !lacks('rebuild')) return null;
   return { ...refuse('rebuild a replica'), code: 'REFUSED' };
 }
@@ -71,6 +72,10 @@ function replicaReply(request: Message, name: Name, lacks: Lacks): Message | nul
   if (kind === 'get-changes' && lacks('history')) {
     const message = 'a replica runs a release without history';
     return { kind: 'declined', requestId: request.requestId, code: 'REFUSED', message };
+  }
+  if (kind === 'inspect' && lacks('inspection')) {
+    const message = `upgrade the replica ${name} to look inside it`;
+    return { kind: 'declined', requestId: request.requestId, code: 'VERSION', message };
   }
   const asksForLock = kind === 'snapshot-turn' && request.step === 'ask';
   return asksForLock && lacks('snapshotLock') ? { ...request, step: 'grant', name } : null;

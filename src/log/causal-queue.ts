@@ -6,7 +6,11 @@
  */
 
 import type { Origin } from '../base/ids.js';
-import type { TimestampBuilder, VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import type {
+  MissingRange,
+  TimestampBuilder,
+  VectorTimestamp,
+} from '../timestamp/vector-timestamp.js';
 import { WaitIndex } from './wait-index.js';
 
 interface Sequenced {
@@ -91,6 +95,16 @@ export class CausalQueue<Item extends Sequenced> {
       }
       if (least !== undefined) yield least;
     }
+  }
+
+  /** Yields the waiting records, one origin after the other. */
+  *[Symbol.iterator](): IterableIterator<Item> {
+    for (const items of this.#waiting.values()) yield* items.values();
+  }
+
+  /** Returns what a record waits for: its origin's earlier records, and all that its `prev` names. */
+  missingBefore({ origin, seq, prev }: Item): MissingRange[] {
+    return (seq > 1 ? prev.with(origin, seq - 1) : prev).missingFrom(this.#done);
   }
 
   /** Returns the origins that have a waiting record. */

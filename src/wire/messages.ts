@@ -633,6 +633,9 @@ export const MESSAGES = {
     { since: 4 },
   ),
 
+  /** Asks a replica for a `status-report` with its `Inspection`. */
+  inspect: message(171, RELAYED_REQUEST, { requestId, name }, { since: 8 }),
+
   /** Asks a local cluster's launcher to disturb a process. The reply reports all disturbances. */
   control: message(28, 'client > frontend', {
     requestId,

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import type { Name, SessionId } from '../../src/base/ids.js';
+import type { InspectingClient } from '../../src/client/api.js';
 import { RELEASES } from '../../src/compat/capabilities.js';
 import { mayFollowAt, translateFor } from '../../src/compat/older-peers.js';
 import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
@@ -38,6 +39,7 @@ describe('a request that an older front end would ignore', () => {
       '4342f3c',
       '14286d9',
     ],
+    ['look inside a replica', { kind: 'inspect', requestId, name }, '0.3.0', 'next'],
     ['rebuild a replica', { kind: 'rebuild', requestId, name, from: name }, '4342f3c', '14286d9'],
   ];
   for (const [purpose, request, lacking, having] of cases) {
@@ -133,6 +135,21 @@ describe('a front end with an older replica', () => {
       (replicas[index]?.received ?? []).filter((message) => message.kind === 'update');
     return { updatesAt };
   }
+
+  it('names the replica that is too old to look inside, and keeps its connection', async () => {
+    const [replica] = await world.members('rm-1');
+    if (replica !== undefined) replica.protocol = [3, RELEASES['0.3.0'].protocol];
+    await world.frontend(['rm-1:7200']);
+    await world.wait(1000);
+    const client = (await world.client()) as InspectingClient;
+    expect(await world.passing(client.inspect('rm-1').catch((error: unknown) => error))).to.include(
+      {
+        code: 'VERSION',
+        message: 'upgrade the replica rm-1 to look inside it',
+      },
+    );
+    expect(replica?.received.map(({ kind }) => kind)).not.to.include('inspect');
+  });
 
   it('forwards a burst one update at a time', async () => {
     const { updatesAt } = await mixedCluster(RELEASES['14286d9'].cluster);

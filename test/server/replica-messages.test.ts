@@ -19,6 +19,7 @@ const FROM_FRONTENDS: readonly MessageKind[] = [
     'follow-table',
     'get-backup',
     'get-failed-updates',
+    'inspect',
     'unsettled',
     'get-changes',
     'rebuild',

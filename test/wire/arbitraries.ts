@@ -571,6 +571,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   }),
   rebuild: of('rebuild', { requestId, name, from: name }),
   leave: of('leave', { donor: memberId }),
+  inspect: of('inspect', { requestId, name }),
   'get-failed-updates': of('get-failed-updates', { requestId, name, after: fc.string() }),
   'get-backup': of('get-backup', {
     requestId,

@@ -28,6 +28,8 @@ export interface RawFrontendInit {
   readonly service: Service;
   /** The stamp of its updates, which real replicas need to be recent. @default the start of virtual time */
   readonly wallMs?: number;
+  /** Its hello claims that it belongs to a branch. @default false */
+  readonly isAtBranch?: boolean;
 }
 
 /** A replica's last message for a request. */
@@ -62,6 +64,7 @@ export class RawFrontend {
         address: '',
         cluster: foundedCluster(service, UNKNOWN_CLUSTER, 0),
         operations: [],
+        ...(init.isAtBranch === true && { isAtBranch: true }),
       },
     ]);
     if (frame !== undefined) connection.send(frame);
@@ -116,7 +119,7 @@ export class RawFrontend {
 
   /** Subscribes to the replica's event log. */
   subscribeToEvents(): void {
-    this.#send({ kind: 'watch', on: true });
+    this.send({ kind: 'watch', on: true });
   }
 
   get events(): TraceEvent[] {
@@ -132,11 +135,11 @@ export class RawFrontend {
     const requestId = this.#nextRequestId++;
     return new Promise((resolve) => {
       this.#asked.set(requestId, resolve);
-      this.#send(make(requestId));
+      this.send(make(requestId));
     });
   }
 
-  #send(message: Message): void {
+  send(message: Message): void {
     for (const frame of encodeFrames([message])) this.#connection.send(frame);
   }
 

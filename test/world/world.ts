@@ -85,12 +85,13 @@ export class World extends SimulatedWorld {
   }
 
   /** Connects a scripted front end to one replica. */
-  rawFrontend(replica: string): Promise<RawFrontend> {
+  rawFrontend(replica: string, hello: { isAtBranch?: boolean } = {}): Promise<RawFrontend> {
     return this.until(
       RawFrontend.connect({
         transport: this.network.transport('fe-raw'),
         address: this.replica(replica).address,
         service: this.init.service,
+        ...hello,
       }),
     );
   }

@@ -58,11 +58,14 @@ export function compactableUpdates(state: GossipState): number {
   if (keepsAll(state)) return state.log.base;
   const { log, value, compaction } = state;
   let upTo = log.length;
-  for (const { covered } of holdersOf(state))
-    upTo = Math.min(upTo, log.firstUncovered(holdingOf(state, covered)));
-  upTo = Math.max(upTo, log.firstUncovered(holdingOf(state, compaction.heldByMembers)));
+  for (const { covered } of holdersOf(state)) upTo = Math.min(upTo, heldUpTo(state, covered));
+  upTo = Math.max(upTo, heldUpTo(state, compaction.heldByMembers));
   return Math.max(Math.min(upTo, log.firstUncovered(value)), log.base);
 }
+
+/** Returns the position below which a report includes every record. */
+export const heldUpTo = (state: GossipState, report: VectorTimestamp): number =>
+  state.log.firstUncovered(holdingOf(state, report));
 
 /** Like `compactableUpdates`, but a record also counts if the backlog has it. */
 export function releasedUpdates(state: GossipState): number {
@@ -104,7 +107,7 @@ function updateLaggards({ state, nowMs }: Turn): void {
 function lacksTooMuch(state: GossipState, peer: Peer): boolean {
   const { log, forced, tuning, backlog } = state;
   if (keepsBacklog(state) && !backlog.isDiskFull) return false;
-  const position = log.firstUncovered(holdingOf(state, peer.covered.merge(backlog.upTo)));
+  const position = heldUpTo(state, peer.covered.merge(backlog.upTo));
   const seq = Math.max(orderedIn(peer.timestamp), backlog.upTo.get(FORCED_ORIGIN), forced.log.base);
   return (
     Math.max(log.sizeFrom(position), forced.log.lastUpdate - seq) > tuning.logLimit ||
@@ -194,12 +197,9 @@ function whyPeerIsFull(state: GossipState): string | null {
 export const keepsAll = ({ membership }: GossipState): boolean =>
   membership.isForming && membership.configuration.members.length > 1;
 
-interface Holder {
-  readonly covered: VectorTimestamp;
-  readonly timestamp: VectorTimestamp;
-}
+type Holder = Pick<Peer, 'name' | 'covered' | 'timestamp'>;
 
-const UNHEARD: Holder = { covered: VectorTimestamp.zero, timestamp: VectorTimestamp.zero };
+const UNHEARD = { covered: VectorTimestamp.zero, timestamp: VectorTimestamp.zero };
 
 /** Whether a peer lacks records or entries that are compacted here. */
 export const isBehindLog = ({ log, forced }: GossipState, { timestamp }: Peer): boolean =>
@@ -209,8 +209,8 @@ export const isBehindLog = ({ log, forced }: GossipState, { timestamp }: Peer): 
 /** Returns what each other member or branch holds, and each connected learner that the logs or the backlog may serve. */
 export function holdersOf(state: GossipState): Holder[] {
   const members = membersOf(state);
-  const rows: Holder[] = members.map(({ id, peer }) =>
-    peer === undefined || (id !== null && peer.memberId !== id) ? UNHEARD : peer,
+  const rows: Holder[] = members.map(({ name, id, peer }) =>
+    peer === undefined || (id !== null && peer.memberId !== id) ? { name, ...UNHEARD } : peer,
   );
   const known = new Set(members.map(({ peer }) => peer));
   for (const peer of state.peers.values()) {
@@ -222,12 +222,12 @@ export function holdersOf(state: GossipState): Holder[] {
 
 function membersOf(
   state: GossipState,
-): { readonly id: MemberId | null; readonly peer: Peer | undefined }[] {
+): { readonly name: Name; readonly id: MemberId | null; readonly peer: Peer | undefined }[] {
   const { self, peers } = state;
   // Include a proposed configuration, which may be committed already. Its new member relies on all records from
   // here on.
   return state.membership.electorates
     .flatMap((each) => (self.branch === undefined ? replicasIn(each) : each.members))
     .filter(({ name, id }) => (id === null ? name !== self.name : id !== self.memberId))
-    .map(({ name, id }) => ({ id, peer: peers.get(name) }));
+    .map(({ name, id }) => ({ name, id, peer: peers.get(name) }));
 }

@@ -45,7 +45,7 @@ interface Past {
 
 /** Returns the forms of a request's dependencies, with closed origins capped at their final counts. */
 export function formsOf(
-  { state }: Turn,
+  { state }: Pick<Turn, 'state'>,
   { prev, alternative }: Past,
 ): readonly [VectorTimestamp, ...VectorTimestamp[]] {
   const first = required(state, prev);

@@ -30,6 +30,7 @@ export const DRIVER_KINDS = [
   'follow-table',
   'get-backup',
   'get-failed-updates',
+  'inspect',
   'overrun',
   'rebuild',
   'unsettled',

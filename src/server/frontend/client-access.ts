@@ -27,6 +27,7 @@ const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>
   'get-backup': 'a backup',
   unsettled: 'handling unsettled updates',
   'get-failed-updates': 'listing failed updates',
+  inspect: 'looking inside a replica',
   'get-changes': 'the change feed',
   control: 'stopping and starting processes',
   watch: 'the event log',

@@ -36,6 +36,7 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'recover':
     case 'get-backup':
     case 'get-failed-updates':
+    case 'inspect':
     case 'unsettled':
     case 'rebuild':
     case 'control':

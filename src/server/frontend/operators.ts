@@ -22,10 +22,12 @@ import type {
   GetBackup,
   MemberAddress,
   MembersChanged,
+  MessageOf,
   Recover,
   SetStatus,
   StatusReport,
 } from '../../wire/messages.js';
+import { otherSiteRefusal } from '../shared/operator-guard.js';
 import type { ProcessVersions } from '../shared/signatures/signature.js';
 import { refusalOf } from './admission.js';
 import { type BranchReporter, mergeBranches } from './branch-status.js';
@@ -46,6 +48,7 @@ type RelayedRequest =
   | Rebuild
   | GetBackup
   | GetFailedUpdates
+  | MessageOf<'inspect'>
   | UnsettledRequest;
 type ReplicaAnswer = StatusReport | MembersChanged | BackupPart | Declined;
 
@@ -79,6 +82,9 @@ export class OperatorRequests {
         request.kind !== 'change-members' &&
         isOwnBranch(this.#init.state, request));
     if (isLocal) this.#route(link, request);
+    // The member would refuse, so the branch does not dial it.
+    else if (request.kind === 'inspect' && isAtBranch(this.#init.state))
+      this.#init.links.send(link, refusalOf(request.requestId, otherSiteRefusal(request.name)));
     else this.#withMembers(() => this.#route(link, request));
   }
 
@@ -105,6 +111,7 @@ export class OperatorRequests {
       case 'set-status':
       case 'get-backup':
       case 'get-failed-updates':
+      case 'inspect':
       case 'unsettled':
       case 'rebuild':
         return this.#toReplica(link, request);

@@ -30,3 +30,10 @@ export function expectOperator(requester: Requester, action: string): void {
   const objection = objectionToOperator(requester, action);
   if (objection !== null) throw objection;
 }
+
+/** A branch holds all updates, but no queries of other sites. An inspection would show those that wait (rule A34). */
+export const otherSiteRefusal = (replica: string): HearsayError =>
+  new HearsayError(
+    'REFUSED',
+    `the front end of a branch can look only inside that branch; for ${replica}, connect to a front end at its site`,
+  );

@@ -1,5 +1,6 @@
 /** Declares the actions that change the state: key presses, and events from the terminal and the cluster. */
 
+import type { Inspection } from '../../base/inspection.js';
 import type { ClusterStatus, PlainTimestamp } from '../../client/api.js';
 import type { Page } from './shop/shop.js';
 import type { LogLine, Outcome, Panel, SettableStatus, Size } from './state.js';
@@ -37,6 +38,8 @@ export type KeyAction =
   /** Selects the status that `set-status` sends. */
   | { readonly kind: 'choose-status'; readonly by: 1 | -1 }
   | { readonly kind: 'set-status' }
+  /** Looks inside the chosen replica, or inside the next or previous replica. */
+  | { readonly kind: 'open-inside'; readonly by: 1 | -1 | 0 }
   /** Repairs the screen after another program wrote on it. */
   | { readonly kind: 'redraw' }
   | { readonly kind: 'quit' };
@@ -66,6 +69,8 @@ export type Action =
       readonly id: number;
       readonly answer: ClusterStatus | Error;
     }
+  /** A replica's inspection has arrived, or its request failed. */
+  | { readonly kind: 'inspected'; readonly id: number; readonly answer: Inspection | Error }
   /** A request to set a replica's status has finished. */
   | {
       readonly kind: 'status-set';

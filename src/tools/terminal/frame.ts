@@ -6,6 +6,7 @@
 import type { OperationDescription } from '../../wire/messages.js';
 import { formLines, inputSpans } from './form-pane.js';
 import { helpLines } from './help-pane.js';
+import { insideLines } from './inside.js';
 import { bindingsIn } from './keymap.js';
 import { beside, box, insideOf, isTooSmall, layoutOf, positionNote, SMALLEST } from './layout.js';
 import { clip, fit, type Line, pad, span, type Span, wrap } from './line.js';
@@ -23,6 +24,7 @@ import { around, clamp } from './scroll.js';
 import { shopBody } from './shop/frame.js';
 import {
   draftOf,
+  type Inside,
   type Panel,
   PANELS,
   type Replicas,
@@ -99,6 +101,7 @@ export function frameOf(state: State): Line[] {
 
 function bodyOf(state: State): Line[] {
   if (state.help !== null) return helpPanel(state, state.help);
+  if (state.inside !== null) return insidePanel(state, state.inside);
   if (state.replicas !== null) return replicasPanel(state, state.replicas);
   if (state.screen === 'shop' && state.shop !== null) return shopBody(state, state.shop);
   const details = detailsPanel(state);
@@ -152,6 +155,15 @@ function replicasPanel({ size }: State, replicas: Replicas): Line[] {
     focused: true,
     lines: replicasLines(replicas, { columns: columns - 2, rows: rows - 2 }),
   });
+}
+
+function insidePanel({ size }: State, inside: Inside): Line[] {
+  const { columns } = size;
+  const rows = size.rows - 2;
+  const { head, body } = insideLines(inside, columns - 2);
+  const { note, lines } = viewOf(body, inside.scroll, rows - 3);
+  const title = [span(` inside ${inside.name} `, 'strong')];
+  return box({ columns, rows, title, note, focused: true, lines: [head, ...lines] });
 }
 
 /** Returns the visible lines and their position. */

@@ -39,6 +39,10 @@ function legend(width: number): Line[] {
     ],
     [span('REFUSED', 'bad'), 'errors; "outcome unknown": the update may have taken effect'],
     [span('at rm-1:12'), 'a timestamp: includes the first 12 updates that rm-1 accepted'],
+    [
+      span('*3', 'warning'),
+      'inside a replica: a dependency that the value timestamp does not cover',
+    ],
   ];
   return entries.flatMap(([word, meaning]) =>
     wrap(meaning, width - KEY_WIDTH - 2, 'faint').map((line, index): Line => {

@@ -18,6 +18,7 @@ export type Context =
   | 'details'
   | 'prompt'
   | 'replicas'
+  | 'inside'
   | 'help';
 
 export interface Binding {
@@ -64,7 +65,7 @@ export interface Key {
 }
 
 const LEVEL = 'query consistency level: auto, fresh, causal';
-const REPLICAS = 'list the replicas and set their status';
+const REPLICAS = 'list the replicas, to look inside or set a status';
 const RAW = 'switch between JSON and tables';
 
 /** The keys for every service. */
@@ -92,7 +93,20 @@ export const KEYMAP: readonly Section[] = [
       bind('left h', 'Left, h', 'previous status', { kind: 'choose-status', by: -1 }),
       bind('right l tab', 'Right, l', 'next status', { kind: 'choose-status', by: 1 }, 'status'),
       bind('enter', 'Enter', 'set the selected status', { kind: 'set-status' }, 'set'),
+      bind('i', 'i', 'look inside the selected replica', { kind: 'open-inside', by: 0 }, 'inside'),
       bind('escape s f5 q', 'Esc, s, F5, q', 'close', { kind: 'back' }, 'close'),
+      bind('? f1', '?, F1', 'this help', { kind: 'toggle-help' }, 'help'),
+    ],
+  },
+  {
+    title: 'Inside a replica',
+    contexts: ['inside'],
+    bindings: [
+      bind('tab', 'Tab', 'next replica', { kind: 'open-inside', by: 1 }, 'next replica'),
+      bind('S-tab', 'Shift-Tab', 'previous replica', { kind: 'open-inside', by: -1 }),
+      bind('left h', 'Left, h', 'scroll the origins left', { kind: 'shift', by: -1 }),
+      bind('right l', 'Right, l', 'scroll the origins right', { kind: 'shift', by: 1 }),
+      bind('escape i q', 'Esc, i, q', 'back to the list', { kind: 'back' }, 'back'),
       bind('? f1', '?, F1', 'this help', { kind: 'toggle-help' }, 'help'),
     ],
   },
@@ -109,7 +123,10 @@ export const KEYMAP: readonly Section[] = [
   },
   {
     title: 'In lists and panes',
-    contexts: ['operations', 'results', 'log', 'replicas', 'help', 'menu', 'checkout', 'orders'],
+    contexts: [
+      ...(['operations', 'results', 'log', 'replicas', 'inside', 'help'] as const),
+      ...(['menu', 'checkout', 'orders'] as const),
+    ],
     bindings: [
       bind('up k', 'Up, k', 'up', move(-1, 'line')),
       bind('down j', 'Down, j', 'down', move(1, 'line')),
@@ -181,7 +198,16 @@ export const KEYMAP: readonly Section[] = [
   {
     title: 'Everywhere',
     contexts: [
-      ...(['operations', 'form', 'results', 'log', 'prompt', 'replicas', 'help'] as const),
+      ...([
+        'operations',
+        'form',
+        'results',
+        'log',
+        'prompt',
+        'replicas',
+        'inside',
+        'help',
+      ] as const),
       ...(['menu', 'checkout', 'tip', 'orders', 'details'] as const),
     ],
     bindings: [
@@ -195,8 +221,9 @@ export const KEYMAP: readonly Section[] = [
 export const keymapOf = ({ shop }: State): readonly Section[] =>
   shop === null ? KEYMAP : [...SHOP_KEYMAP, ...KEYMAP];
 
-export function contextOf({ help, replicas, prompt, focus, screen, shop }: State): Context {
+export function contextOf({ help, inside, replicas, prompt, focus, screen, shop }: State): Context {
   if (help !== null) return 'help';
+  if (inside !== null) return 'inside';
   if (replicas !== null) return 'replicas';
   if (prompt !== null) return 'prompt';
   if (screen === 'shop' && shop !== null) {

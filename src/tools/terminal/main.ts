@@ -7,7 +7,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { Unrepeated } from '../../platform/observe/event-filter.js';
 import type { Consistency, TraceEvent } from '../../wire/messages.js';
-import type { Client } from '../../client/api.js';
+import type { Client, InspectingClient } from '../../client/api.js';
 import type { Action } from './actions.js';
 import { frameOf } from './frame.js';
 import { actionOf, takesText } from './keymap.js';
@@ -44,7 +44,7 @@ export function hasTerminal(): boolean {
 }
 
 /** Takes over the terminal. Throws HearsayError INVALID if there is none. */
-export function runTerminal(client: Client, { onQuit }: TerminalInit): Terminal {
+export function runTerminal(client: InspectingClient, { onQuit }: TerminalInit): Terminal {
   if (!hasTerminal()) {
     throw new HearsayError('INVALID', 'there is no terminal to draw on; pipe lines in instead');
   }
@@ -52,7 +52,7 @@ export function runTerminal(client: Client, { onQuit }: TerminalInit): Terminal 
 }
 
 class TerminalClient implements Terminal {
-  readonly #client: Client;
+  readonly #client: InspectingClient;
   readonly #onQuit: () => void;
   readonly #tty: Tty;
   readonly #hasColours = wantsColours(process.env);
@@ -65,9 +65,11 @@ class TerminalClient implements Terminal {
   #frameTimer: NodeJS.Timeout | null = null;
   /** Schedules the next status request while the list of replicas is open. */
   #statusTimer: NodeJS.Timeout | null = null;
+  /** Likewise while the inside of a replica is open. */
+  #inspectionTimer: NodeJS.Timeout | undefined;
   #isOpen = true;
 
-  constructor(client: Client, onQuit: () => void) {
+  constructor(client: InspectingClient, onQuit: () => void) {
     this.#client = client;
     this.#onQuit = onQuit;
     const { user, service, operations, frontend, timestamp } = client;
@@ -102,6 +104,7 @@ class TerminalClient implements Terminal {
     this.#isOpen = false;
     if (this.#frameTimer !== null) clearTimeout(this.#frameTimer);
     if (this.#statusTimer !== null) clearTimeout(this.#statusTimer);
+    clearTimeout(this.#inspectionTimer);
     for (const stop of this.#stopListening) stop();
     this.#tty.close();
   }
@@ -180,6 +183,10 @@ class TerminalClient implements Terminal {
       case 'get-status':
         this.#statusTimer = setTimeout(() => void this.#getStatus(request.id), request.afterMs);
         return;
+      case 'inspect':
+        clearTimeout(this.#inspectionTimer);
+        this.#inspectionTimer = setTimeout(() => void this.#inspect(request), request.afterMs);
+        return;
       case 'set-status':
         return void this.#setStatus(request);
     }
@@ -188,6 +195,12 @@ class TerminalClient implements Terminal {
   async #getStatus(id: number): Promise<void> {
     const answer = await this.#client.status().catch(asHearsayError);
     this.#dispatch({ kind: 'status-received', id, answer });
+  }
+
+  async #inspect({ id, name }: Extract<Request, { kind: 'inspect' }>): Promise<void> {
+    if (this.#state.inside?.id !== id) return;
+    const answer = await this.#client.inspect(name).catch(asHearsayError);
+    this.#dispatch({ kind: 'inspected', id, answer });
   }
 
   async #setStatus({ id, name, value }: Extract<Request, { kind: 'set-status' }>): Promise<void> {

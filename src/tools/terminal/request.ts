@@ -15,6 +15,12 @@ export type Request =
   /** Requests the status of all processes. */
   | { readonly kind: 'get-status'; readonly id: number; readonly afterMs: number }
   | {
+      readonly kind: 'inspect';
+      readonly id: number;
+      readonly name: string;
+      readonly afterMs: number;
+    }
+  | {
       readonly kind: 'set-status';
       readonly id: number;
       readonly name: string;

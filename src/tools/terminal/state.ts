@@ -4,6 +4,7 @@
  */
 
 import type { ErrorCode } from '../../base/errors.js';
+import type { Inspection } from '../../base/inspection.js';
 import type { Consistency, OperationDescription, TraceEvent } from '../../wire/messages.js';
 import type { ClusterStatus, PlainTimestamp } from '../../client/api.js';
 import type { Role } from './line.js';
@@ -133,6 +134,8 @@ export interface State {
   readonly help: number | null;
   /** The list of replicas; null while it is closed. */
   readonly replicas: Replicas | null;
+  /** The inside of one replica, which covers that list; null while it is closed. */
+  readonly inside: Inside | null;
   readonly filters: Readonly<Record<FilterPanel, string>>;
   /** The filter being typed, which already applies. */
   readonly prompt: { readonly panel: FilterPanel; readonly field: TextField } | null;
@@ -173,6 +176,7 @@ export function initialState(init: StateInit): State {
     hint: null,
     help: null,
     replicas: null,
+    inside: null,
     filters: { operations: '', results: '', log: '', menu: '' },
     prompt: null,
     selected: null,
@@ -237,4 +241,14 @@ export interface Replicas {
   readonly failure: string | null;
   /** The result of the latest attempt to set a status. */
   readonly note: { readonly text: string; readonly role: 'good' | 'bad' | 'faint' } | null;
+}
+
+export interface Inside {
+  readonly id: number;
+  readonly name: string;
+  /** Null until the first answer. */
+  readonly answer: Inspection | Error | null;
+  /** The lines above the view, and the origins left of it. */
+  readonly scroll: number;
+  readonly shift: number;
 }

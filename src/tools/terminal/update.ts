@@ -8,6 +8,7 @@ import type { Consistency, OperationDescription } from '../../wire/messages.js';
 import type { Action } from './actions.js';
 import { editForm, goToField, submit } from './form.js';
 import { helpLines } from './help-pane.js';
+import { inspected, openInside, scrollInside, shiftInside } from './inside.js';
 import { insideOf, neighbour } from './layout.js';
 import { noticeLine } from './log/log-pane.js';
 import { appendToLog, moveInLog, shiftLog, toggleFold, togglePause } from './log/view.js';
@@ -43,7 +44,7 @@ const NEXT_LEVEL: Readonly<Record<Consistency, Consistency>> = {
 /** Actions that the user did not cause. They leave the hint in place. */
 const BACKGROUND_ACTIONS: readonly Action['kind'][] = [
   ...(['started', 'resized', 'frontend-changed', 'waited', 'answered', 'status-received'] as const),
-  ...(['status-set', 'logged'] as const),
+  ...(['status-set', 'inspected', 'logged'] as const),
 ];
 
 export function update(before: State, action: Action): Step {
@@ -77,6 +78,10 @@ export function update(before: State, action: Action): Step {
       return replicas === null ? only(state) : setStatus(state, replicas);
     case 'status-received':
       return statusReceived(state, action.id, action.answer);
+    case 'open-inside':
+      return openInside(state, action.by);
+    case 'inspected':
+      return inspected(state, action.id, action.answer);
     case 'answered': {
       const known = answered(state, action);
       return shop === null ? only(known) : shopAnswered(known, shop, action.id, action.outcome);
@@ -109,7 +114,9 @@ type RequestingKind =
   | 'answered'
   | 'open-replicas'
   | 'set-status'
-  | 'status-received';
+  | 'status-received'
+  | 'open-inside'
+  | 'inspected';
 
 function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): State {
   switch (action.kind) {
@@ -132,6 +139,7 @@ function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): 
     case 'move':
       return move(state, action);
     case 'shift':
+      if (state.inside !== null) return shiftInside(state, state.inside, action.by);
       return shiftLog(state, action.by);
     case 'edit':
       if (state.prompt !== null) {
@@ -201,6 +209,7 @@ function stepFocus(state: State, by: 1 | -1): State {
 
 function back(state: State): State {
   if (state.help !== null) return { ...state, help: null };
+  if (state.inside !== null) return { ...state, inside: null };
   if (state.replicas !== null) return { ...state, replicas: null };
   if (state.prompt !== null) return withFilter({ ...state, prompt: null }, state.prompt.panel, '');
   if (state.focus !== 'form' && state.filters[state.focus] !== '') {
@@ -236,6 +245,7 @@ function move(state: State, action: Move): State {
     const length = helpLines(state, state.size.columns - 2).length;
     return { ...state, help: scrolled(state.help, action, rows, length - rows) };
   }
+  if (state.inside !== null) return scrollInside(state, state.inside, action);
   if (state.replicas !== null) return moveChosen(state, state.replicas, action);
   switch (state.focus) {
     case 'operations': {

@@ -106,6 +106,7 @@ const MESSAGE_ROWS: Record<string, readonly [Rank, Message?]> = {
   rebuild: ['operator', { kind: 'rebuild', requestId: 1, name, from: name }],
   'get-backup': ['operator'],
   'get-failed-updates': ['operator'],
+  inspect: ['operator'],
   unsettled: ['operator'],
   'get-changes': ['operator'],
   control: ['operator', { kind: 'control', requestId: 1, name, action: 'look' }],

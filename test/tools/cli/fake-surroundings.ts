@@ -116,6 +116,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     cluster: { clusterId: 'c', service: 'fake', schemaHash: '' },
     unsettledAt: () => Promise.reject(new Error('no unsettled updates were expected')),
     failedUpdatesAt: () => Promise.reject(new Error('no failed updates were expected')),
+    inspect: () => Promise.reject(new Error('no inspection was expected')),
     changes: () => {
       throw new Error('no changes were expected');
     },

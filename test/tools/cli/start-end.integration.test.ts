@@ -170,7 +170,7 @@ describe('a peer of another version', () => {
     const client = await cluster.client();
     await client.update('set', { key: 'k', value: 1 });
     const words =
-      /VERSION: the peer supports protocol 98 to 99, this process 3 to 7; upgrade the older side/;
+      /VERSION: the peer supports protocol 98 to 99, this process 3 to 8; upgrade the older side/;
     await until('several tries', async () => said.length >= 4);
     for (const [index, name] of ['rm-1', 'fe-1'].entries()) {
       await cluster.part(name).says(words, froms[index]);
@@ -210,7 +210,7 @@ describe('a peer of another version', () => {
     );
     expect(refused).to.include({ code: 'VERSION' });
     await listener.close();
-    expect(CLIENT_HELLO.protocol).to.deep.equal([3, 7]);
+    expect(CLIENT_HELLO.protocol).to.deep.equal([3, 8]);
   });
 });
 

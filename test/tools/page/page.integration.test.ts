@@ -211,6 +211,34 @@ describe('the page', () => {
     expect(await page.title()).to.equal('hearsay');
   });
 
+  it('looks inside the replicas only while the card is open, and shows arguments as text', async () => {
+    // Counts the answers, which alone have this key.
+    let inspections = 0;
+    let statuses = 0;
+    page.on('websocket', (socket) =>
+      socket.on('framereceived', ({ payload }) => {
+        if (payload.includes('omittedOrigins')) inspections++;
+        if (payload.includes('lagRecords')) statuses++;
+      }),
+    );
+    const inspectionsAfterTwoStatuses = async (): Promise<number> => {
+      const awaited = statuses + 2;
+      await until('two statuses', () => statuses >= awaited || null);
+      return inspections;
+    };
+    await page.reload();
+    await ask('set', { key: 'inside', value: '<img src=x>' });
+    expect(await inspectionsAfterTwoStatuses()).to.equal(0);
+    await page.click('.inside summary');
+    const newest = page.locator('[aria-label="Inside rm-3"] [data-status=discardable]').first();
+    await newest.filter({ hasText: 'set key="inside" value="<img src=x>"' }).waitFor();
+    expect(await page.locator('.inside img').count()).to.equal(0);
+    await page.click('.inside summary');
+    const atClosing = await inspectionsAfterTwoStatuses();
+    expect(atClosing).to.be.above(0);
+    expect(await inspectionsAfterTwoStatuses()).to.equal(atClosing);
+  });
+
   it('is left out with --no-page', async () => {
     const place = ['--name', 'fe-9', '--listen', '127.0.0.1:0', '--service', 'kv'];
     const join = ['--join', (cluster.urls('rm')[0] ?? '').replace('ws://', '')];

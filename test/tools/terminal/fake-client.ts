@@ -4,12 +4,14 @@
  */
 
 import { HearsayError } from '../../../src/base/errors.js';
+import type { Inspection } from '../../../src/base/inspection.js';
 import { ConnectionEvents } from '../../../src/client/events.js';
 import { ChangingAnswers } from '../../../src/platform/runtime/changing-answers.js';
 import { RealScheduler } from '../../../src/platform/runtime/system.js';
 import type {
   Client,
   ClusterStatus,
+  InspectingClient,
   MemberStatus,
   PlainTimestamp,
 } from '../../../src/client/api.js';
@@ -106,7 +108,34 @@ const MEMBERS: readonly MemberStatus[] = [
   },
 ];
 
-export class FakeClient implements Client {
+export const INSPECTION: Inspection = {
+  ...{ name: 'rm-1', origins: ORIGINS.slice(0, 2), omittedOrigins: 0 },
+  ...{ replicaTimestamp: [12, 0], valueTimestamp: [12, 0] },
+  table: [{ name: 'rm-2', timestamp: [11, 3] }],
+  requests: {
+    total: 1,
+    items: [
+      {
+        ...{ kind: 'query', prev: [12, 3] },
+        call: { text: 'search title="{bold}"', user: '42', more: 0 },
+        obstacle: { kind: 'dependencies', forms: [[{ origin: ORIGINS[1], from: 1, to: 3 }]] },
+      },
+    ],
+  },
+  early: { total: 0, items: [] },
+  log: {
+    total: 1_000_000,
+    items: [
+      {
+        ...{ origin: ORIGINS[0], seq: 12, prev: [11, 0], isSecond: false, status: 'executed' },
+        call: { text: 'rate movieId=1', user: '42', more: 2 },
+        obstacle: { kind: 'peers', names: ['rm-2'] },
+      },
+    ],
+  },
+};
+
+export class FakeClient implements InspectingClient {
   readonly user = '42';
   readonly service = 'movies';
   readonly operations = OPERATIONS;
@@ -185,6 +214,8 @@ export class FakeClient implements Client {
         each === member ? { ...each, status: { value: shown, source } } : each,
       );
     });
+
+  inspect: InspectingClient['inspect'] = (name) => Promise.resolve({ ...INSPECTION, name });
 
   retire: Client['retire'] = () => Promise.resolve({ epoch: 2, message: 'it is retired' });
 

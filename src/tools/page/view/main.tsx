@@ -6,6 +6,7 @@ import { shopOperations } from '../../shop/model.js';
 import { Cluster, hostsOf } from './cluster.js';
 import { DiagramView } from './diagram-view.js';
 import type { Swimlanes } from './drawing.js';
+import { InsideView } from './inside-view.js';
 import { OperationsView } from './operations-view.js';
 import { ReplicasView } from './replicas-view.js';
 import { ShopView } from './shop-view.js';
@@ -118,6 +119,7 @@ function Page() {
           <DiagramView cluster={cluster} lanes={lanesOf(cluster)} />
           <ReplicasView cluster={cluster} />
           <OperationsView cluster={cluster} />
+          <InsideView cluster={cluster} />
           <TablesView cluster={cluster} />
         </main>
       )}

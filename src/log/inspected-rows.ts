@@ -1,0 +1,86 @@
+/** Turns records and timestamps into the rows of an `Inspection`, which all have the same columns. */
+
+import { compareNames, type Origin } from '../base/ids.js';
+import {
+  type Counts,
+  type Excerpt,
+  type Findings,
+  type InspectedRecord,
+  type InspectedRequest,
+  type Inspection,
+  type Obstacle,
+  summarise,
+} from '../base/inspection.js';
+import { LIMITS } from '../base/limits.js';
+import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { isAlias, type TravellingRecord, updatesIn } from './record.js';
+
+export type RecordRow = InspectedRecord<VectorTimestamp>;
+export type RequestRow = InspectedRequest<VectorTimestamp>;
+
+export function rowOf(
+  record: TravellingRecord,
+  status: RecordRow['status'],
+  obstacle: Obstacle | null,
+  isSecond = isAlias(record),
+): RecordRow {
+  const { origin, seq, prev } = record;
+  const call = isAlias(record) ? null : summarise(updatesIn(record.body));
+  return { origin, seq, call, isSecond, prev, status, obstacle: obstacle && distinct(obstacle) };
+}
+
+/** While the members change, a peer counts once for each configuration. */
+const distinct = (obstacle: Obstacle): Obstacle =>
+  'names' in obstacle
+    ? { kind: obstacle.kind, names: [...new Set(obstacle.names)].sort(compareNames) }
+    : obstacle;
+
+/** `running` are the origins of the current starts. They get a column before their first record. */
+export function aligned(
+  running: readonly Origin[],
+  findings: Findings<VectorTimestamp>,
+): Inspection {
+  const all = [...originsByInterest(running, findings)];
+  const origins = all.slice(0, LIMITS.inspectedOrigins).sort(compareNames);
+  const countsOf = (timestamp: VectorTimestamp): Counts =>
+    origins.map((origin) => timestamp.get(origin as Origin));
+  const withCounts = <Row extends RecordRow | RequestRow>({ total, items }: Excerpt<Row>) => ({
+    total,
+    items: items.map((row) => ({ ...row, prev: countsOf(row.prev) })),
+  });
+  const table = new Map(findings.table.map(({ name, timestamp }) => [name, timestamp]));
+  return {
+    name: findings.name,
+    origins,
+    omittedOrigins: all.length - origins.length,
+    replicaTimestamp: countsOf(findings.replicaTimestamp),
+    valueTimestamp: countsOf(findings.valueTimestamp),
+    table: [...table]
+      .sort(([one], [other]) => compareNames(one, other))
+      .map(([name, timestamp]) => ({ name, timestamp: countsOf(timestamp) })),
+    requests: withCounts(findings.requests),
+    early: withCounts(findings.early),
+    log: withCounts(findings.log),
+  };
+}
+
+/** Lists the origins that explain the rows first, because the last origins may be omitted. */
+function originsByInterest(
+  running: readonly Origin[],
+  { requests, early, log, table, replicaTimestamp, valueTimestamp }: Findings<VectorTimestamp>,
+): Set<string> {
+  const records = [...early.items, ...log.items];
+  const rows = [...requests.items, ...records];
+  const missing = rows.flatMap(({ obstacle }) =>
+    obstacle?.kind === 'dependencies' ? obstacle.forms.flat() : [],
+  );
+  const origins = new Set([...[...missing, ...records].map(({ origin }) => origin), ...running]);
+  const timestamps = [
+    ...rows.map(({ prev }) => prev),
+    ...[valueTimestamp, replicaTimestamp],
+    ...table.map(({ timestamp }) => timestamp),
+  ];
+  for (const timestamp of timestamps)
+    for (let index = 0; index < timestamp.size; index++) origins.add(timestamp.originAt(index));
+  return origins;
+}

@@ -1,0 +1,94 @@
+/** Shows the inside of the chosen replicas. It asks only while it is open, and the front end answers only administrators. */
+
+import { useEffect, useState } from 'preact/hooks';
+import { thrownText } from '../../../base/errors.js';
+import type { Inspection } from '../../../base/inspection.js';
+import type { PageClient } from '../../../browser.js';
+import { inspectableIn } from '../../../client/inspection-notes.js';
+import type { Cluster } from './cluster.js';
+import { InspectionView } from './inspection-view.js';
+
+/** The pause between an answer and the next request, so that requests never pile up. */
+const REFRESH_MS = 500;
+
+const REPLICAS_AT_FIRST = 4;
+
+export function InsideView({ cluster: { client, status } }: { cluster: Cluster }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details class="card inside" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        <h2>Inside the replicas</h2>
+      </summary>
+      {isOpen && client !== null && status !== null ? (
+        <Chooser client={client} names={inspectableIn(status)} />
+      ) : null}
+    </details>
+  );
+}
+
+function Chooser({ client, names }: { client: PageClient; names: readonly string[] }) {
+  const [choice, setChoice] = useState<readonly string[] | null>(null);
+  const chosen = choice ?? names.slice(0, REPLICAS_AT_FIRST);
+  const toggle = (name: string): void =>
+    setChoice(chosen.includes(name) ? chosen.filter((each) => each !== name) : [...chosen, name]);
+  return (
+    <>
+      <nav aria-label="replicas to look inside">
+        {names.map((name) => (
+          <button
+            key={name}
+            type="button"
+            class={chosen.includes(name) ? 'on' : ''}
+            aria-pressed={chosen.includes(name)}
+            onClick={() => toggle(name)}
+          >
+            {name}
+          </button>
+        ))}
+      </nav>
+      <p class="hint">
+        Each column counts the records that one replica has created. The replica timestamp names the
+        records on disk, the value timestamp the executed records, and the table what each peer has
+        reported.
+      </p>
+      <div class="inspections">
+        {names
+          .filter((name) => chosen.includes(name))
+          .map((name) => (
+            <Inspector key={name} client={client} name={name} />
+          ))}
+      </div>
+    </>
+  );
+}
+
+function Inspector({ client, name }: { client: PageClient; name: string }) {
+  const [shown, setShown] = useState<Inspection | string | null>(null);
+
+  useEffect(() => {
+    let isCurrent = true;
+    let timer = 0;
+    const refresh = async (): Promise<void> => {
+      if (!document.hidden) {
+        const answer = await client.inspect(name).catch(thrownText);
+        if (!isCurrent) return;
+        setShown(answer);
+      }
+      timer = window.setTimeout(() => void refresh(), REFRESH_MS);
+    };
+    void refresh();
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [client, name]);
+
+  if (shown === null) return <p class="hint">Asking {name} …</p>;
+  if (typeof shown !== 'string') return <InspectionView inspection={shown} />;
+  return (
+    <p class="trouble" role="alert">
+      {shown}
+    </p>
+  );
+}
