@@ -11,7 +11,7 @@ import type { Updated } from '../wire/messages.js';
 import { returnFollower } from './bursts.js';
 import { startForced } from './on-forced.js';
 import { startCheck } from './on-query.js';
-import { startUpdate } from './on-update.js';
+import { startUpdate } from './start-update.js';
 import { followersToRehearse, NO_FOLLOWERS } from './rehearsed-followers.js';
 import { hasCandidate, UNTRIED } from './routing.js';
 import { isStampRefused } from './stamps.js';

@@ -1,19 +1,29 @@
-/** Counts the durable copies of a causal update from its acknowledgements (rules A7, C3, K4). */
+/**
+ * Counts the durable copies of a causal update (rules A7, C3, K4). A copy is an acknowledgement from a distinct member,
+ * labelled with the current epoch. A member that acknowledged in another epoch still holds the update, so the front end
+ * asks it again. Meanwhile the update's outcome is unknown.
+ */
 
 import type { Name } from '../base/ids.js';
 import { insertSorted } from '../base/insert-sorted.js';
 import type { Acknowledged } from '../wire/messages.js';
 import { isAtBranch, isOwnBranch } from './branch.js';
+import { isSilent } from './routing.js';
 import type { Copy } from './sharing.js';
 import {
   type CausalCall,
   type CheckedUpdate,
   copiesWanted,
+  isMember,
   isOfEpoch,
   type PendingUpdate,
+  type Replica,
 } from './state.js';
 import type { Turn } from './turn.js';
 import { zonesOf } from './zones.js';
+
+/** How long to wait for a member of another epoch. Adopting a configuration takes one or two disk writes. */
+export const RECOUNT_PATIENCE_MS = 2000;
 
 /** All updates of a group want the same copies, so the first speaks for them. */
 export const leadOf = ({ calls }: PendingUpdate): CheckedUpdate => (calls[0] as CausalCall).request;
@@ -59,3 +69,38 @@ export function holders(turn: Turn, pending: PendingUpdate): Copy[] {
 
 export const ownCopyOf = ({ state }: Turn, { acknowledged }: PendingUpdate): Copy | undefined =>
   [...acknowledged].find(([name]) => isOwnBranch(state, { name }));
+
+/** Members that acknowledged under another label and can be asked again now. */
+export function uncounted(
+  { state, nowMs }: Turn,
+  { acknowledged, outstanding }: PendingUpdate,
+): Replica[] {
+  const found: Replica[] = [];
+  for (const [name, message] of acknowledged) {
+    const replica = state.replicas.get(name);
+    if (replica === undefined || replica.link === null || outstanding.has(name)) continue;
+    if (!isMember(state, replica) || isOfEpoch(state, replica, message)) continue;
+    if (replica.status.value !== 'OFFLINE' && !isSilent(replica, nowMs)) found.push(replica);
+  }
+  return found;
+}
+
+/**
+ * Counts the uncounted members that are worth waiting for. A replica that restarted at a cut-off site has label 0
+ * until a majority grants its start (rules E), and must not delay every update meanwhile.
+ */
+export function soonCounted(turn: Turn, pending: PendingUpdate): number {
+  if (turn.nowMs >= pending.recountUntilMs) return 0;
+  const waiting = uncounted(turn, pending);
+  if (waiting.length === 0 || reachesMajority(turn)) return waiting.length;
+  return waiting.filter(({ name }) => pending.acknowledged.get(name)?.epoch !== 0).length;
+}
+
+function reachesMajority({ state, nowMs }: Turn): boolean {
+  const members = state.known?.configuration.members ?? [];
+  const reached = members.filter(({ name }) => {
+    const replica = state.replicas.get(name);
+    return replica !== undefined && replica.link !== null && !isSilent(replica, nowMs);
+  });
+  return 2 * reached.length > members.length;
+}

@@ -10,7 +10,7 @@ import { isOwnBranch } from './branch.js';
 import type { FrontendEvent } from './events.js';
 import { advanceForced } from './on-forced.js';
 import { advanceQuery, restartQuorumRead } from './on-query.js';
-import { recount } from './on-update.js';
+import { recount } from './update-timers.js';
 import { setTarget } from './quorum-read.js';
 import { type FrontendState, isListed, isMember, type Pending, unknownReplica } from './state.js';
 import { distinctPending, type Turn } from './turn.js';

@@ -6,7 +6,7 @@ import { traceRequest } from '../base/followed-requests.js';
 import type { Outcome, RunDetails } from '../wire/messages.js';
 import type { TrackedFailure } from './events.js';
 import { startForced } from './on-forced.js';
-import { startUpdate } from './on-update.js';
+import { startUpdate } from './start-update.js';
 import { clearFollowers } from './rehearsed-followers.js';
 import { nameOfRead } from './send-query.js';
 import type { Given } from './sharing.js';

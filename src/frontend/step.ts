@@ -34,13 +34,9 @@ import {
   tickQuery,
   advanceQuery,
 } from './on-query.js';
-import {
-  advanceUpdate,
-  onAcknowledged,
-  onUpdateDeclined,
-  sendGathered,
-  tickUpdate,
-} from './on-update.js';
+import { advanceUpdate, onAcknowledged, onUpdateDeclined } from './on-update.js';
+import { sendGathered } from './start-update.js';
+import { tickUpdate } from './update-timers.js';
 import { wouldBeLate } from './pace.js';
 import { forgive, isSilent } from './routing.js';
 import { forgetHeld, noteHeld } from './sharing.js';
