@@ -5,9 +5,11 @@
 
 import { compareNames } from '../base/ids.js';
 import type { Heartbeat } from '../wire/messages.js';
-import { covers, isBranch, isBranchLink } from './gossip/branches.js';
-import { gossipToAll } from './gossip/gossip.js';
-import { repairFrom, setRelay } from './gossip/relay.js';
+import { covers } from './gossip/branches.js';
+import { gossipToAll } from './gossip/flow.js';
+import { offerAll } from './gossip/offers.js';
+import { repairAfterHeartbeat } from './gossip/repair.js';
+import { isBranch, isBranchLink, switchStream } from './gossip/roles.js';
 import { noteCovered } from './gossip/timestamp-table.js';
 import type { MemberPeer } from './members/state.js';
 import { readyAll } from './order/pending.js';
@@ -22,7 +24,7 @@ export function branchFieldsFor(
   state: ReplicaState,
   peer: MemberPeer | undefined,
 ): Pick<Heartbeat, 'branch' | 'branches'> | null {
-  if (peer === undefined || !isBranchLink(state, peer)) return null;
+  if (peer === undefined || !isBranchLink(peer)) return null;
   if (!isBranch(state)) return { branches: state.branches.summary };
   const { isRelay } = peer.branchLink;
   const isOutdated = state.branches.outdated !== null;
@@ -58,8 +60,14 @@ export function onBranchHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: 
     branchLink.isOutdated = isOutdated;
     setRelay(turn, peer, isRelay);
   }
-  repairFrom(turn, peer, message);
+  repairAfterHeartbeat(turn, peer, message);
   gossipToAll(turn);
+}
+
+/** Starts or stops the gossip on a link. A new relay begins with an offer. */
+function setRelay(turn: ReplicaTurn, peer: MemberPeer, isRelay: boolean): void {
+  peer.branchLink.isRelay = isRelay;
+  if (switchStream(turn.state, peer)) offerAll(turn, peer);
 }
 
 /** Lower is better. A member that hears no primary may be cut off from the other members. */

@@ -12,12 +12,12 @@ import {
   onBranchHeartbeat,
   takeOwedReports,
 } from './branch-links.js';
-import { isBranch, isBranchLink, isBranchPeer, linksAmongMembers } from './gossip/branches.js';
 import type { LinkId } from './interface/events.js';
 import { trustedTime, wallAt } from './gossip/clocks.js';
 import { absentLaggard, isLogOverflowing } from './gossip/compaction.js';
 import { promisedFloor, stampToExceed } from './gossip/horizon.js';
 import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
+import { isBranch, isBranchLink, linksAmongMembers } from './gossip/roles.js';
 import { hear } from './gossip/timestamp-table.js';
 import { send, wakeBy } from './gossip/turn.js';
 import { confirmedSeq, hearConfirmation } from './members/seal.js';
@@ -89,7 +89,7 @@ function hasNewsFor(turn: ReplicaTurn, link: LinkId): boolean {
   if (last.replicaTimestamp.equals(replicaTimestamp)) return false;
   // A busy primary may pause, and its backups do not count gossip as a sign of life (rule B7).
   if (peer === undefined || role === 'primary') return true;
-  return newsOf(state) === state.toldNews || nowMs - peer.gossipAtMs > RECENT_GOSSIP_MS;
+  return newsOf(state) === state.toldNews || nowMs - peer.stream.dueAtMs > RECENT_GOSSIP_MS;
 }
 
 /** Sends the heartbeats that are due. Returns whether it was time to look. */
@@ -105,7 +105,7 @@ export function heartbeatWhenDue(turn: ReplicaTurn): boolean {
     const receivers = isForAll ? links : links.filter((link) => hasNewsFor(turn, link));
     for (const link of receivers) sendHeartbeat(turn, link);
     for (const [link, peer] of state.peerByLink)
-      if (isBranchLink(state, peer) && isHeartbeatDue(turn, peer)) sendHeartbeat(turn, link);
+      if (isBranchLink(peer) && isHeartbeatDue(turn, peer)) sendHeartbeat(turn, link);
     if (receivers.length === links.length)
       state.heartbeatAllAtMs = isQuiet ? quietUntil(turn) : nowMs + QUIET_HEARTBEAT_MS;
     state.toldNews = news;
@@ -135,15 +135,13 @@ const newsOf = ({ durableLength, forced }: ReplicaState): number =>
 /** Whether a member is missing, or an operation waits for all members' heartbeats or for a timer. */
 function isAwaited(turn: ReplicaTurn): boolean {
   const { state, nowMs } = turn;
-  const { membership, label, peers, status } = state;
+  const { membership, label, membersAndLearners, status } = state;
   if (status.value !== 'ACTIVE') return true;
   if (isBranch(state)) return false;
   if (!isMember(state) || !label.isStartGranted || !membership.isActivated) return true;
   const primary = primaryHeard(turn);
   if (primary === null) return true;
-  return [...peers.values()].some((peer) => {
-    const { name, link, heardAtMs, joins } = peer;
-    if (isBranchPeer(state, peer)) return false;
+  return [...membersAndLearners.values()].some(({ name, link, heardAtMs, joins }) => {
     if (link === null) return name === primary;
     if (nowMs - heardAtMs > LATE_MS) return true;
     return joins !== null && !isMemberIn(state, membership.configuration, name);
@@ -181,6 +179,10 @@ export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartb
   hear(turn, peer, message.replicaTimestamp);
   hearConfirmation(turn, peer, message.confirmedSeq ?? 0);
   if (peer.joins !== null) turn.state.proposals.isDue = true;
-  onStanding(turn, peer, message);
-  if (isBranchLink(turn.state, peer)) onBranchHeartbeat(turn, peer, message);
+  peer.standing = message.standing;
+  peer.firstStanding ??= message.standing;
+  peer.status = message.status.value;
+  peer.heardAtMs = turn.nowMs;
+  if (isBranchLink(peer)) onBranchHeartbeat(turn, peer, message);
+  else onStanding(turn, peer, message.standing);
 }

@@ -9,7 +9,6 @@ import { NOW } from '../base/operation-description.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
 import type { Fetched } from '../wire/messages.js';
 import { summariseBranches } from './gossip/branch-summary.js';
-import { isBranch } from './gossip/branches.js';
 import type { ReplicaEvent } from './interface/events.js';
 import { acknowledgeFrom } from './gossip/acknowledge.js';
 import { compactRecords } from './gossip/compaction.js';
@@ -17,18 +16,20 @@ import { updateCounted } from './gossip/counted.js';
 import { fetchMissing, retryFetches } from './gossip/fetch.js';
 import {
   acknowledgeGossip,
-  antiEntropy,
   gossipToAll,
-  onGossip,
   onGossipAcknowledged,
+  oweAcknowledgement,
   switchGossip,
-} from './gossip/gossip.js';
+} from './gossip/flow.js';
+import { onGossip } from './gossip/gossip.js';
 import { afterFetched, onFetch, onFetched } from './gossip/on-fetch.js';
 import { onOffer, onPulling, tendPulls } from './gossip/pull.js';
 import { onQueryArrival } from './gossip/queries.js';
+import { antiEntropy } from './gossip/repair.js';
 import { refuseFalseRepeat } from './gossip/repeats.js';
 import { resubmit } from './gossip/resubmit.js';
 import { resumeRequest } from './gossip/resume.js';
+import { isBranch } from './gossip/roles.js';
 import { onSearched } from './gossip/spilled-updates.js';
 import { executeStable, recordsDurable } from './gossip/stability.js';
 import type { Label, Ticket } from './gossip/state.js';
@@ -321,6 +322,7 @@ function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage
   switch (message.kind) {
     case 'gossip':
       onGossip(turn, peer, message);
+      oweAcknowledgement(peer, message);
       if (message.entries !== undefined) storeRelayedEntries(turn, message.entries);
       return;
     case 'gossip-acknowledged':

@@ -2,16 +2,15 @@
 
 import { trace } from '../base/followed-requests.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import { newBranchLink } from './gossip/branch-state.js';
-import { isBranch, isBranchLink } from './gossip/branches.js';
 import type { Counterpart, LinkId } from './interface/events.js';
 import { updateCounted } from './gossip/counted.js';
 import { refetchFrom, retryFetches } from './gossip/fetch.js';
-import { gossipToAll, startOver } from './gossip/gossip.js';
+import { gossipToAll } from './gossip/flow.js';
 import { tendPulls } from './gossip/pull.js';
+import { repairAfterHello } from './gossip/repair.js';
+import { assignRoles, isBranch } from './gossip/roles.js';
 import { isDistant } from './gossip/state.js';
 import { noteTold } from './gossip/timestamp-table.js';
-import { noTransfers } from './gossip/transfer-state.js';
 import { dropWaitingOf } from './gossip/waiting.js';
 import { endQuiet, sendHeartbeat } from './heartbeat.js';
 import { areBothForming, noteStart, objectionTo, refuseStart } from './members/fence.js';
@@ -62,8 +61,7 @@ export function onLinkUp(
     return;
   }
   if (peer.link !== null) state.peerByLink.delete(peer.link);
-  peer.link = link;
-  peer.toldFloorMs = null;
+  peer.setLink(link, batchBytes);
   onPeerStart(turn, peer, counterpart);
   // A new member id means a new disk, so the reports of the lost disk are void.
   if (peer.memberId !== counterpart.memberId) {
@@ -83,17 +81,12 @@ export function onLinkUp(
   peer.confirmedSeq = 0;
   peer.joins = counterpart.joins;
   peer.branch = counterpart.branch;
-  peer.branchLink = newBranchLink();
+  assignRoles(state);
   // This may lower the timestamp, because the peer may have lost its disk (rule A11).
   peer.timestamp = counterpart.replicaTimestamp;
   peer.covered = VectorTimestamp.zero;
   peer.uncovered = null;
   noteTold(turn, peer);
-  peer.gossipAtMs = 0;
-  peer.transfers = noTransfers(batchBytes);
-  peer.inFlight = [];
-  peer.owedSerial = null;
-  peer.sentUpTo = state.durableLength;
   state.peerByLink.set(link, peer);
   trace(turn, () => ({
     event: 'connected',
@@ -106,7 +99,7 @@ export function onLinkUp(
   endQuiet(turn);
   tellGivenUp(turn, link);
   askPeer(turn, peer);
-  if (!isBranchLink(state, peer)) startOver(turn, peer, state.durableLength);
+  repairAfterHello(turn, peer);
   updateCounted(turn);
   gossipToAll(turn);
   retryFetches(turn);
@@ -127,14 +120,9 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
   const peer = state.peerByLink.get(link);
   if (peer === undefined) return;
   state.peerByLink.delete(link);
-  peer.link = null;
+  peer.setLink(null);
   peer.wallOffsetMs = null;
-  peer.toldFloorMs = null;
-  peer.inFlight = [];
-  peer.owedSerial = null;
   trace(turn, () => ({ event: 'disconnected', to: peer.name }));
-  peer.transfers = noTransfers();
-  peer.branchLink = newBranchLink();
   if (isBranch(state)) {
     peer.standing = null;
     readyAll(turn);

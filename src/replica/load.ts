@@ -2,7 +2,6 @@
 
 import type { ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import { isBranchPeer } from './gossip/branches.js';
 import type { LinkId } from './interface/events.js';
 import { isListed } from './gossip/label.js';
 import { send } from './gossip/turn.js';
@@ -21,11 +20,9 @@ export const isBusy = (state: ReplicaState): boolean =>
 
 /** Whether no other reachable member holds all that this replica accepted. */
 function isOnlyHolder(state: ReplicaState): boolean {
-  const { self, gossip, durable, peers } = state;
+  const { self, gossip, durable, membersAndLearners } = state;
   if (gossip === 'off') return false;
-  const reached = [...peers.values()].filter(
-    (peer) => peer.link !== null && !isBranchPeer(state, peer),
-  );
+  const reached = [...membersAndLearners.values()].filter(({ link }) => link !== null);
   const own = durable.get(self.origin);
   return reached.length > 0 && !reached.some(({ timestamp }) => timestamp.get(self.origin) >= own);
 }

@@ -14,12 +14,13 @@ import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Heartbeat } from '../wire/messages.js';
 import { toldEpoch } from './gossip/label.js';
+import { assignRoles } from './gossip/roles.js';
 import { emptyGossipState, type GossipSnapshot } from './gossip/state.js';
 import type { Turn } from './gossip/turn.js';
 import type { LinkId } from './interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from './interface/identity.js';
-import { emptyMembersState, type MembersState, unknownMember } from './members/state.js';
-import { emptyForcedState } from './order/state.js';
+import { emptyMembersState, MemberPeer, type MembersState } from './members/state.js';
+import { ForcedState } from './order/state.js';
 import { RESULT_TTL_MS } from './order/timing.js';
 
 export type { ReplicaIdentity, ReplicaTuning } from './interface/identity.js';
@@ -88,10 +89,11 @@ export function emptyState(
     gossip: tuning.gossip,
     random,
     ...emptyGossipState(membership, snapshot),
-    forced: emptyForcedState(tuning.resultTtlMs, snapshot.results, snapshot.forced ?? NO_FORCED),
+    forced: new ForcedState(tuning.resultTtlMs, snapshot.results, snapshot.forced ?? NO_FORCED),
     ...emptyMembersState(),
-    peers: new Map(others.map(({ name, address }) => [name, unknownMember(name, address)])),
+    peers: new Map(others.map(({ name, address }) => [name, new MemberPeer(name, address)])),
     peerByLink: new Map(),
+    membersAndLearners: new Map(),
     status: { value: 'ACTIVE', source: 'auto' },
     statusSinceMs: Number.NEGATIVE_INFINITY,
     nextHeartbeatMs: 0,
@@ -102,6 +104,7 @@ export function emptyState(
     toldEpoch: 0,
   };
   state.toldEpoch = toldEpoch(state);
+  assignRoles(state);
   return state;
 }
 

@@ -5,7 +5,7 @@ import type * as membership from '../../src/log/membership.js';
 import type * as links from '../../src/replica/branch-links.js';
 import type * as summary from '../../src/replica/gossip/branch-summary.js';
 import type * as branches from '../../src/replica/gossip/branches.js';
-import type * as relay from '../../src/replica/gossip/relay.js';
+import type * as repair from '../../src/replica/gossip/repair.js';
 import type * as absence from '../../src/replica/members/absence.js';
 import type * as order from '../../src/replica/order/order.js';
 import type { Mutant } from './mutant.js';
@@ -58,7 +58,9 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     id: 'branch-repairs-nothing',
     rule: 'K3',
     about: 'a branch does not pull what a heartbeat has named',
-    wrappers: [wrap<typeof relay>('src/replica/gossip/relay.ts', { repairFrom: () => () => {} })],
+    wrappers: [
+      wrap<typeof repair>('src/replica/gossip/repair.ts', { repairAfterHeartbeat: () => () => {} }),
+    ],
     test: { file: SERVING, title: 'gets lost gossip' },
   },
   {

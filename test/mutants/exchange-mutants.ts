@@ -8,7 +8,7 @@ import type * as turns from '../../src/server/replica/disk/snapshot-lock.js';
 import type * as saver from '../../src/server/replica/disk/snapshot-saver.js';
 import type * as counted from '../../src/replica/gossip/counted.js';
 import type * as fetch from '../../src/replica/gossip/fetch.js';
-import type * as gossip from '../../src/replica/gossip/gossip.js';
+import type * as repair from '../../src/replica/gossip/repair.js';
 import type * as snapshots from '../../src/replica/snapshots.js';
 import type * as replica from '../../src/replica/step.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -77,8 +77,8 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     rule: 'A11',
     about: 'gossip that was lost is not sent again, neither after a hello nor by anti-entropy',
     wrappers: [
-      wrap<typeof gossip>('src/replica/gossip/gossip.ts', {
-        startOver: () => () => {},
+      wrap<typeof repair>('src/replica/gossip/repair.ts', {
+        repairAfterHello: () => () => {},
         antiEntropy: (antiEntropy) => (turn) => {
           turn.state.antiEntropyLength = 0;
           antiEntropy(turn);

@@ -114,10 +114,9 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         },
       }),
       wrap<typeof watch>('src/replica/order/failure-detector.ts', {
-        onStanding: (onStanding) => (turn, peer, heartbeat) => {
-          onStanding(turn, peer, heartbeat);
-          const { lnv, commit } = heartbeat.standing;
-          believe(turn, peer, lnv, commit);
+        onStanding: (onStanding) => (turn, peer, standing) => {
+          onStanding(turn, peer, standing);
+          believe(turn, peer, standing.lnv, standing.commit);
         },
       }),
     ],
@@ -315,7 +314,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof watch>('src/replica/order/failure-detector.ts', {
         checkPrimaryOnTick: (checkPrimaryOnTick) => (turn) => {
-          for (const peer of turn.state.peers.values()) peer.answeredAtMs = turn.nowMs;
+          for (const peer of turn.state.membersAndLearners.values()) peer.answeredAtMs = turn.nowMs;
           checkPrimaryOnTick(turn);
         },
       }),

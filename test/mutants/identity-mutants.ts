@@ -173,8 +173,9 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     wrappers: [
       donating((donation, state, snapshotForJoiner) => {
         const executed = state.forced.log.commit;
-        const forced = { ...state.forced, executed };
-        const ahead = snapshotForJoiner({ ...state, value: state.received, forced });
+        const ahead = pretending(state.forced, { executed }, () =>
+          snapshotForJoiner({ ...state, value: state.received }),
+        );
         const order = donation.forced && ahead.forced;
         return {
           ...donation,

@@ -303,7 +303,9 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof closedOrigins>('src/replica/gossip/closed-origins.ts', {
         mayStore: (mayStore) => (state, from, origin, seq) =>
-          mayStore(state, { ...from, epoch: Number.POSITIVE_INFINITY }, origin, seq),
+          pretending(from, { epoch: Number.POSITIVE_INFINITY }, () =>
+            mayStore(state, from, origin, seq),
+          ),
       }),
     ],
     test: {
@@ -319,7 +321,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof closedOrigins>('src/replica/gossip/closed-origins.ts', {
         mayStore: (mayStore) => (state, from, origin, seq) =>
-          mayStore(state, { ...from, epoch: 0 }, origin, seq),
+          pretending(from, { epoch: 0 }, () => mayStore(state, from, origin, seq)),
       }),
     ],
     test: {

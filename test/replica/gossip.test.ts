@@ -178,7 +178,7 @@ describe('the pause after gossip (A11)', () => {
       replica.wait(10);
       expect(gossip(write(n))).to.include(`13: rm-1:${n}`);
     }
-    expect(replica.state.peerByLink.get(13)?.inFlight).to.deep.equal([]);
+    expect(replica.state.peerByLink.get(13)?.stream.inFlight).to.deep.equal([]);
   });
 
   it('also ends the delay of writes only if the peer fetches records of another origin', () => {

@@ -1,26 +1,11 @@
-/** Tells branches from members, and derives what a branch lacks of the dropped origins (rules K). */
+/** Derives what a branch lacks of the dropped origins (rule K6). */
 
 import { orderedIn } from '../../log/forced-log.js';
 import type { Holding } from '../../log/update-log.js';
 import { isReservedOrigin } from '../../base/ids.js';
 import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetch } from '../../wire/messages.js';
-import type { GossipState, Peer } from './state.js';
-
-/** Whether the configuration lists this replica as a branch. Before that, a branch is an ordinary learner. */
-export const isBranch = ({ membership, self }: GossipState): boolean =>
-  membership.isBranch(self.memberId);
-
-export const isBranchPeer = ({ membership }: GossipState, { memberId }: Peer): boolean =>
-  membership.isBranch(memberId);
-
-/** Whether either end of the connection to this peer is a branch. */
-export const isBranchLink = (state: GossipState, peer: Peer): boolean =>
-  isBranch(state) || isBranchPeer(state, peer);
-
-/** Returns the connections on which neither end is a branch. */
-export const linksAmongMembers = (state: GossipState): number[] =>
-  [...state.peerByLink].flatMap(([link, peer]) => (isBranchLink(state, peer) ? [] : [link]));
+import type { GossipState } from './state.js';
 
 /** Interprets a report. It omits a dropped origin either because the peer holds all its records, or none (rule K6). */
 export function holdingOf({ membership }: GossipState, report: VectorTimestamp): Holding {

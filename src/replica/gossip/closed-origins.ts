@@ -9,14 +9,15 @@ import { LIMITS } from '../../base/limits.js';
 import { orderedIn } from '../../log/forced-log.js';
 import type { Membership } from '../../log/membership.js';
 import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { isBranchPeer } from './branches.js';
 import { isMemberIn } from './label.js';
+import { assignRoles } from './roles.js';
 import type { GossipState, Peer } from './state.js';
 
 /** Adopts a new membership. Stops accepting, awaiting and naming the records that it closes. */
 export function followMembership(state: GossipState, next: Membership): void {
   const before = state.membership;
   state.membership = next;
+  assignRoles(state);
   if (next.configuration !== before.configuration) dropFrozen(state);
   dropVoid(state);
   for (const [origin, final] of next.dropped) {
@@ -82,10 +83,10 @@ function dropVoid({ membership, early, missingBodies, fetches }: GossipState): v
 
 /** Explains why this start must not add its origin to the timestamps, or returns null (rule D11). */
 export function whyOriginsAreFull(state: GossipState): string | null {
-  const { received, self, peers } = state;
+  const { received, self, membersAndLearners } = state;
   if (received.get(self.origin) > 0 || received.value().size < LIMITS.openOrigins) return null;
-  const away = [...peers.values()]
-    .filter((peer) => peer.link === null && !isBranchPeer(state, peer))
+  const away = [...membersAndLearners.values()]
+    .filter(({ link }) => link === null)
     .map(({ name }) => name);
   const remedy = away.length === 0 ? 'try again in 10 s' : `reconnect or retire ${away.join(', ')}`;
   return `${self.name} accepts no updates until all members have confirmed ${received.value().size} earlier starts; ${remedy}`;

@@ -16,7 +16,7 @@ import { FORCED_ORIGIN, orderedIn } from '../../log/forced-log.js';
 import { replicasIn } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetched } from '../../wire/messages.js';
-import { holdingOf, isBranchPeer } from './branches.js';
+import { holdingOf } from './branches.js';
 import { isListed } from './label.js';
 import type { GossipState, Peer } from './state.js';
 import { noteCovered } from './timestamp-table.js';
@@ -37,10 +37,7 @@ export function compactRecords(turn: Turn): void {
   updateLaggards(turn);
   for (const { covered } of holdersOf(state)) log.heldByAll(covered);
   log.compact(Math.min(releasedUpdates(state), compaction.savedLength, durableLength));
-  for (const peer of peers.values()) {
-    peer.sentUpTo = Math.max(peer.sentUpTo, log.base);
-    peer.completeUpTo = Math.max(peer.completeUpTo, log.base);
-  }
+  for (const { stream } of peers.values()) stream.sentUpTo = Math.max(stream.sentUpTo, log.base);
 }
 
 /**
@@ -186,8 +183,8 @@ export function fullness(state: GossipState): number {
 }
 
 function whyPeerIsFull(state: GossipState): string | null {
-  for (const peer of state.peerByLink.values()) {
-    if (!peer.isLogOverflowing || isBranchPeer(state, peer)) continue;
+  for (const peer of state.membersAndLearners.values()) {
+    if (peer.link === null || !peer.isLogOverflowing) continue;
     return `the log of ${peer.name} is full; check its disk and its connections to all members`;
   }
   return null;

@@ -8,9 +8,9 @@ import { trace } from '../../base/followed-requests.js';
 import { memberOf, type Name, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { isBranch, isBranchPeer } from './branches.js';
 import { withoutVoid } from './closed-origins.js';
 import { awaitsRoom } from './compaction.js';
+import { isBranch, isBranchPeer } from './roles.js';
 import { isDistant, type OutstandingFetch, type Peer } from './state.js';
 import { heldOf, isReceiving, isUnderWay } from './transfers.js';
 import { describeRanges, messageId, send, type Turn, wakeBy } from './turn.js';
@@ -104,8 +104,8 @@ function ask(turn: Turn, fetches: readonly OutstandingFetch[]): void {
  */
 function askNearPeers(turn: Turn, fetches: readonly OutstandingFetch[]): void {
   if (fetches.length === 0) return;
-  const near = [...turn.state.peers.values()].filter(
-    (peer) => peer.link !== null && !isDistant(peer) && !isBranchPeer(turn.state, peer),
+  const near = [...turn.state.membersAndLearners.values()].filter(
+    (peer) => peer.link !== null && !isDistant(peer),
   );
   const againAtMs = near.length === 0 ? Number.POSITIVE_INFINITY : turn.nowMs + ASK_NEAR_MS;
   for (const fetch of fetches) fetch.askNearAtMs = againAtMs;
@@ -155,7 +155,7 @@ function choosePeer(turn: Turn, fetch: OutstandingFetch): Peer | null {
   const isCreator = (peer: Peer): boolean => peer.memberId === memberOf(origin);
   // A branch has few records that its relay lacks.
   const mayHelp = (peer: Peer): boolean =>
-    !isBranchPeer(turn.state, peer) || isCreator(peer) || isAhead(turn, peer, fetch);
+    !isBranchPeer(peer) || isCreator(peer) || isAhead(turn, peer, fetch);
   const reachable = [...turn.state.peers.values()].filter(
     (peer) => peer.link !== null && mayHelp(peer),
   );

@@ -5,7 +5,7 @@
 
 import type { MemberId, Name } from '../../base/ids.js';
 import type { Configuration, Member } from '../../log/membership.js';
-import { isBranch } from './branches.js';
+import { isBranch } from './roles.js';
 import type { GossipState } from './state.js';
 
 /** Returns the epoch to report, or 0 if this replica must not be counted (rules C3, E). */

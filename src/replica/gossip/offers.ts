@@ -5,11 +5,13 @@
 
 import { STALLED_MS } from '../../base/distance.js';
 import { trace } from '../../base/followed-requests.js';
-import type { Name } from '../../base/ids.js';
+import { orderedIn } from '../../log/forced-log.js';
 import type { TravellingRecord } from '../../log/record.js';
-import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { covers } from './branches.js';
 import { isBehindLog } from './compaction.js';
-import { isDistant, type Peer } from './state.js';
+import { unsentEntries } from './gossip.js';
+import { type GossipState, isDistant, type Peer } from './state.js';
 import { describeRanges, send, type Turn } from './turn.js';
 
 /** Whether a peer gets offers in place of anti-entropy and of long answers. */
@@ -19,10 +21,6 @@ export const prefersOffers = ({ state }: Turn, peer: Peer): boolean =>
 /** Whether a peer lacks compacted records, which only a fetch can bring (rule A13). */
 export const mustPull = ({ state }: Turn, peer: Peer): boolean =>
   peer.transfers.takesOffers && state.gossip === 'on' && isBehindLog(state, peer);
-
-/** Whether eager gossip waits until the peer has pulled earlier records of this start. */
-export const isPulling = ({ state }: Turn, { transfers, timestamp }: Peer): boolean =>
-  transfers.offeredSeq > 0 && timestamp.get(state.self.origin) < transfers.offeredSeq;
 
 /** Offers a prefix of the durable logs. */
 export function offer(turn: Turn, peer: Peer, upTo: VectorTimestamp): void {
@@ -44,28 +42,47 @@ export function offerAgain(turn: Turn, peer: Peer, upTo: VectorTimestamp): void 
 }
 
 /**
- * Offers all durable records, and pauses eager gossip. The peer could not store later records yet. If a front end is
- * sending the next body to distant `holders`, anti-entropy makes the offer, after those holders have announced that body.
+ * Offers all that is durable, and pauses the stream until the peer has pulled what this link would have sent.
+ * `largeAt` is the position of a record that alone exceeds a batch.
  */
-export function offerAll(turn: Turn, peer: Peer, holders: readonly Name[] = []): void {
-  const { durable, durableLength, self, peers } = turn.state;
-  peer.sentUpTo = durableLength;
-  peer.transfers.offeredSeq = durable.get(self.origin);
-  const isCrossing = [...peers.values()].some(
-    (other) => other !== peer && holders.includes(other.name) && isDistant(other),
-  );
-  if (!isCrossing || !isDistant(peer)) offer(turn, peer, durable.value());
+export function offerAll(turn: Turn, peer: Peer, largeAt: number | null = null): void {
+  const { state } = turn;
+  const { policy, stream } = peer;
+  const durable = state.durable.value();
+  const isUpToDate =
+    covers(state, peer.timestamp, durable) && unsentEntries(state, peer).length === 0;
+  stream.sentUpTo = state.durableLength;
+  // Timestamps omit the entries after the last update, so those follow as gossip.
+  stream.sentEntries = orderedIn(durable);
+  if (isUpToDate && policy.sends === 'all') return;
+  const own = VectorTimestamp.of([[state.self.origin, durable.get(state.self.origin)]]);
+  stream.flow = { state: 'offered', until: policy.sends === 'all' ? durable : own };
+  if (largeAt === null || !isCrossing(state, peer, largeAt)) offer(turn, peer, durable);
 }
 
-/** Resumes eager gossip behind the last batch of a pull. Under load, the peer's report would always come too late. */
+/** Whether a front end is sending a body to a distant holder. Anti-entropy offers it once that holder has announced it. */
+function isCrossing({ holders, peers }: GossipState, peer: Peer, position: number): boolean {
+  if (peer.policy.repair !== 'anti-entropy' || !isDistant(peer)) return false;
+  const others = (holders.get(position) ?? []).map((name) => peers.get(name));
+  return others.some((other) => other !== undefined && other !== peer && isDistant(other));
+}
+
+/** Resumes a paused stream once the peer has reported the offered records. */
+export function resumeIfPulled(state: GossipState, { stream, timestamp }: Peer): void {
+  if (stream.flow.state === 'offered' && covers(state, timestamp, stream.flow.until))
+    stream.flow = { state: 'streaming' };
+}
+
+/** Resumes a stream of own records behind the last batch of a pull. Under load, the peer's report would come too late. */
 export function resumeAfter(
   { state }: Turn,
-  peer: Peer,
+  { policy, stream }: Peer,
   records: readonly TravellingRecord[],
 ): void {
   const own = records.findLast(({ origin }) => origin === state.self.origin);
-  if (own === undefined || own.seq < peer.transfers.offeredSeq) return;
-  peer.transfers.offeredSeq = 0;
+  if (own === undefined || policy.sends === 'all' || stream.flow.state === 'idle') return;
+  if (stream.flow.state === 'offered' && own.seq < stream.flow.until.get(own.origin)) return;
+  stream.flow = { state: 'streaming' };
   const next = state.log.firstUncovered(state.durable.value().with(own.origin, own.seq));
-  peer.sentUpTo = Math.max(peer.sentUpTo, Math.min(next, state.durableLength));
+  stream.sentUpTo = Math.max(stream.sentUpTo, Math.min(next, state.durableLength));
 }

@@ -41,9 +41,9 @@ export function onFetch(
   if (isPull) peer.transfers.served = ranges;
   // A peer also fetches an alias whose body is late. Earlier aliases would only make it wait and fetch more often.
   if (!isPull && !ranges.every((range) => wasGossiped(turn, peer, range)))
-    peer.hurriesUntilMs = turn.nowMs + HURRY_MS;
+    peer.stream.hurriesUntilMs = turn.nowMs + HURRY_MS;
   if (!isPull && ranges.some(({ origin }) => origin !== state.self.origin))
-    peer.needsRelayUntilMs = turn.nowMs + HURRY_MS;
+    peer.stream.needsRelayUntilMs = turn.nowMs + HURRY_MS;
   const mostWeight = batchWeightFor(peer);
   const source = segment?.length ? fromSegment(state, ranges, segment) : fromLog(state, ranges);
   const { records, entries, weight } = isPull
@@ -85,7 +85,7 @@ function isBetterPulled(peer: Peer, ranges: readonly MissingRange[]): boolean {
 function wasGossiped({ state }: Turn, peer: Peer, { origin, to }: MissingRange): boolean {
   if (origin !== state.self.origin || !state.log.contains(origin, to)) return false;
   const [position] = state.log.heldBy(origin, to).positions;
-  return position !== undefined && position < peer.sentUpTo;
+  return position !== undefined && position < peer.stream.sentUpTo;
 }
 
 /** What was here before a peer's answer came. */

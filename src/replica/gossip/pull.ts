@@ -3,9 +3,9 @@
 import { NEAR_MS, STALLED_MS } from '../../base/distance.js';
 import { isReservedOrigin } from '../../base/ids.js';
 import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { isBranchLink } from './branches.js';
 import { withoutVoid } from './closed-origins.js';
 import { sendFetch } from './fetch.js';
+import { isBranchLink } from './roles.js';
 import { isDistant, type Peer } from './state.js';
 import { awaitsUpdate, heldOf, isReceiving, maySupply } from './transfers.js';
 import { send, type Turn, wakeBy } from './turn.js';
@@ -127,7 +127,7 @@ function announcePulls(turn: Turn, peers: readonly Peer[]): void {
   for (const peer of peers) {
     const { link, timestamp, transfers } = peer;
     if (link === null || !transfers.takesOffers || transfers.pull !== null) continue;
-    if (isBranchLink(turn.state, peer)) continue;
+    if (isBranchLink(peer)) continue;
     const { announcedAtMs } = transfers;
     const lacks = !upTo.leq(timestamp);
     const isDue =

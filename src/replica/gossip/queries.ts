@@ -91,10 +91,11 @@ function standsBy(turn: Turn, { executor, reportsOnly }: Query): boolean {
  */
 function mayLackUpdates({ state, nowMs }: Turn, peer: Peer): boolean {
   const { value, durableLength, forced, tuning } = state;
-  if (peer.link === null || isDistant(peer)) return !value.value().leq(peer.timestamp);
-  if (peer.inFlight.length > 0 || peer.sentUpTo < durableLength) return true;
+  const { flow, inFlight, sentUpTo, dueAtMs } = peer.stream;
+  if (flow.state === 'idle' || isDistant(peer)) return !value.value().leq(peer.timestamp);
+  if (inFlight.length > 0 || sentUpTo < durableLength) return true;
   // Small gossip messages get no acknowledgement.
-  const gossipedAtMs = peer.gossipAtMs - tuning.gossipPauseMs;
+  const gossipedAtMs = dueAtMs - tuning.gossipPauseMs;
   if (nowMs < gossipedAtMs + (peer.roundTripMs ?? 0) + GOSSIP_HANDLING_MS) return true;
   return forced.role === 'primary' && orderedIn(value.value()) > orderedIn(peer.timestamp);
 }

@@ -34,67 +34,64 @@ import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timest
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
 import type { BacklogExtent, LinkId, Offer } from '../interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../interface/identity.js';
-import {
-  type BranchesState,
-  type BranchLink,
-  emptyBranchesState,
-  newBranchLink,
-} from './branch-state.js';
-import { noTransfers, type Transfers } from './transfer-state.js';
+import { BranchesState } from './branch-state.js';
+import { AMONG_MEMBERS, BranchLink, Stream, Transfers } from './link-state.js';
 
-/** Another member, whether or not it can be reached now. */
-export interface Peer {
+/** What this replica knows of another replica, whether or not that replica is connected. */
+export class Peer {
   readonly name: Name;
-  link: LinkId | null;
-  memberId: MemberId | null;
-  origin: Origin | null;
   /** The peer's advertised address; empty before its first hello. */
   address: string;
-  /** Null until it is measured. An earlier release answers no pings. */
-  roundTripMs: number | null;
+  memberId: MemberId | null = null;
+  origin: Origin | null = null;
   /** The epoch that the peer last reported; see `Acknowledged.epoch`. */
-  epoch: number;
-  /** Its wall clock minus this replica's monotonic clock, ms; null without a heartbeat on this connection. */
-  wallOffsetMs: number | null;
-  /** The floor in that heartbeat, whether or not the floor counts yet. */
-  toldFloorMs: number | null;
-  /** The peer's latest reported timestamp that the local state covers. Compaction uses it (rule A13). */
-  covered: VectorTimestamp;
-  /** A later reported timestamp that the state does not cover yet, or null. */
-  uncovered: VectorTimestamp | null;
-  /** The peer creates no record with an older stamp (rule A32). The state covers its earlier records and entries. */
-  floorMs: number;
-  /** A reported floor that does not count yet, or null. */
-  uncoveredFloor: ReportedFloor | null;
+  epoch = 0;
+
   /** `tableTS`: the peer's latest known `replicaTS`. A hello may lower it (rule A11). */
-  timestamp: VectorTimestamp;
+  timestamp = VectorTimestamp.zero;
   /** The peer's first report since this start, or since the peer lost its disk (rule A10). */
-  firstHeard: VectorTimestamp | null;
-  /** Records below this position of the log were sent on this connection, or need not be. */
-  sentUpTo: number;
-  /** Below this position everything it may lack is sent, above only records of this start. */
-  completeUpTo: number;
-  /** The gossip messages that await its acknowledgement, oldest first. */
-  inFlight: { readonly serial: number; readonly sentAtMs: number; readonly bytes: number }[];
-  transfers: Transfers;
-  branchLink: BranchLink;
-  /** The size of the gossip since the last message that needed an acknowledgement. */
-  unacknowledgedBytes: number;
-  /** The earliest time for the next gossip message. The pause batches records. */
-  gossipAtMs: number;
-  /** Until this time the peer gets gossip without pauses, because it fetched recently. */
-  hurriesUntilMs: number;
-  /** Until this time received records are written at once, because the peer recently fetched such records. */
-  needsRelayUntilMs: number;
-  nextSerial: number;
-  /** The peer's gossip message that is not acknowledged yet, because too many out-of-order records wait. */
-  owedSerial: number | null;
-  /** The earliest time for the next acknowledgement to a distant peer. */
-  acknowledgeAtMs: number;
+  firstHeard: VectorTimestamp | null = null;
+  /** The peer's latest reported timestamp that the local state covers. Compaction uses it (rule A13). */
+  covered = VectorTimestamp.zero;
+  /** A later reported timestamp that the state does not cover yet, or null. */
+  uncovered: VectorTimestamp | null = null;
   /** Its last heartbeat asked for no new updates (rule A13). */
-  isLogOverflowing: boolean;
+  isLogOverflowing = false;
   /** The absent member that keeps the peer's log above its limit, by its last heartbeat. */
   absentLaggard: Name | undefined;
+
+  /** Its wall clock minus this replica's monotonic clock, ms; null without a heartbeat on this connection. */
+  wallOffsetMs: number | null = null;
+  /** The floor in that heartbeat, whether or not the floor counts yet. */
+  toldFloorMs: number | null = null;
+  /** The peer creates no record with an older stamp (rule A32). The state covers its earlier records and entries. */
+  floorMs = 0;
+  /** A reported floor that does not count yet, or null. */
+  uncoveredFloor: ReportedFloor | null = null;
+
+  link: LinkId | null = null;
+  /** Null until it is measured. An earlier release answers no pings. */
+  roundTripMs: number | null = null;
+  /** Numbers the gossip messages across connections. */
+  nextSerial = 1;
+  policy = AMONG_MEMBERS;
+  stream = new Stream();
+  transfers = new Transfers();
+  branchLink = new BranchLink();
+
+  constructor(name: Name, address: string) {
+    this.name = name;
+    this.address = address;
+  }
+
+  /** Forgets the state of the previous connection. */
+  setLink(link: LinkId | null, batchBytes: number | null = null): void {
+    this.link = link;
+    this.toldFloorMs = null;
+    this.stream = new Stream();
+    this.transfers = new Transfers(batchBytes);
+    this.branchLink = new BranchLink();
+  }
 }
 
 /** Whether a peer is at another site (rule A20). */
@@ -218,21 +215,21 @@ export interface Label {
 }
 
 /** The state for compacting the log (rule A13) and for forgetting old sessions (A32). */
-export interface CompactionState {
+export class CompactionState {
   /** The newest durable snapshot reflects the log below this position. */
-  savedLength: number;
+  savedLength = 0;
   /** Records that a member has compacted. They count as held by all members once the state covers `after`. */
-  compacted: { readonly records: VectorTimestamp; readonly after: VectorTimestamp } | null;
-  heldByMembers: VectorTimestamp;
+  compacted: { readonly records: VectorTimestamp; readonly after: VectorTimestamp } | null = null;
+  heldByMembers = VectorTimestamp.zero;
   /** Members that kept the log above its limit at the last check, and since when. */
-  readonly laggards: Map<Name, number>;
-  lookedAtMs: number;
+  readonly laggards = new Map<Name, number>();
+  lookedAtMs = Number.NEGATIVE_INFINITY;
   /** Sessions and tombstones below this stamp are forgotten, ms. */
-  horizonMs: number;
+  horizonMs = 0;
   /** When to check this replica's floor again. */
-  nextFloorMs: number;
+  nextFloorMs = Number.NEGATIVE_INFINITY;
   /** The log's length after the resubmission (rule D7); infinite until then, and 0 with nothing to resubmit. */
-  resubmittedLength: number;
+  resubmittedLength = 0;
 }
 
 /** What the core knows of the records and entries that wait for peers on disk (rule A38). */
@@ -245,13 +242,13 @@ interface BacklogState extends BacklogExtent {
 }
 
 /** Estimates of the time, as offsets from the monotonic clock; see `clocks.ts`. */
-export interface TimeState {
+export class TimeState {
   /** The median of the members' clocks; null until this start has heard another member. */
-  agreedOffsetMs: number | null;
+  agreedOffsetMs: number | null = null;
   /** Attested by the data at the start, or by a period of probation; null before the first reading. */
-  provenOffsetMs: number | null;
+  provenOffsetMs: number | null = null;
   /** The current period, and the earliest trusted time in it. */
-  probation: { readonly sinceMs: number; offsetMs: number } | null;
+  probation: { readonly sinceMs: number; offsetMs: number } | null = null;
 }
 
 export interface GossipState {
@@ -295,6 +292,8 @@ export interface GossipState {
   readonly stampHearers: Set<LinkId>;
   readonly peers: Map<Name, Peer>;
   readonly peerByLink: Map<LinkId, Peer>;
+  /** The peers without the branches. */
+  readonly membersAndLearners: Map<Name, Peer>;
   readonly fetches: Map<Origin, OutstandingFetch>;
   /** Keyed by origin, because only an origin's next record can be stored. */
   readonly missingBodies: Map<Origin, MissingBody>;
@@ -341,7 +340,10 @@ export interface GossipSnapshot {
 export function emptyGossipState(
   membership: Membership,
   snapshot: GossipSnapshot,
-): Omit<GossipState, 'self' | 'tuning' | 'gossip' | 'forced' | 'peers' | 'peerByLink'> {
+): Omit<
+  GossipState,
+  'self' | 'tuning' | 'gossip' | 'forced' | 'peers' | 'peerByLink' | 'membersAndLearners'
+> {
   const received = new TimestampBuilder(snapshot.log.collected);
   const durable = new TimestampBuilder(snapshot.log.collected);
   const value = new TimestampBuilder(snapshot.valueTimestamp);
@@ -373,16 +375,7 @@ export function emptyGossipState(
     earlySinceMs: null,
     counted: false,
     mustRecover: null,
-    compaction: {
-      savedLength: 0,
-      compacted: null,
-      heldByMembers: VectorTimestamp.zero,
-      laggards: new Map(),
-      lookedAtMs: Number.NEGATIVE_INFINITY,
-      horizonMs: 0,
-      resubmittedLength: 0,
-      nextFloorMs: Number.NEGATIVE_INFINITY,
-    },
+    compaction: new CompactionState(),
     backlog: {
       after: VectorTimestamp.zero,
       upTo: VectorTimestamp.zero,
@@ -390,7 +383,7 @@ export function emptyGossipState(
       isSearchDue: false,
       verdicts: new Map(),
     },
-    branches: emptyBranchesState(),
+    branches: new BranchesState(),
     delayMs: 0,
     inGossipLog: new FollowedRequests(),
     nextFetchSerial: 1,
@@ -399,39 +392,7 @@ export function emptyGossipState(
     antiEntropyTimestamp: VectorTimestamp.zero,
     receivesUpdateUntilMs: Number.NEGATIVE_INFINITY,
     wallOffsetMs: null,
-    time: { agreedOffsetMs: null, provenOffsetMs: null, probation: null },
+    time: new TimeState(),
     wakeAtMs: Number.POSITIVE_INFINITY,
   };
 }
-
-export const unknownPeer = (name: Name, address: string): Peer => ({
-  name,
-  address,
-  roundTripMs: null,
-  epoch: 0,
-  wallOffsetMs: null,
-  toldFloorMs: null,
-  covered: VectorTimestamp.zero,
-  uncovered: null,
-  floorMs: 0,
-  uncoveredFloor: null,
-  link: null,
-  memberId: null,
-  origin: null,
-  timestamp: VectorTimestamp.zero,
-  firstHeard: null,
-  sentUpTo: 0,
-  completeUpTo: 0,
-  inFlight: [],
-  transfers: noTransfers(),
-  branchLink: newBranchLink(),
-  unacknowledgedBytes: 0,
-  gossipAtMs: 0,
-  hurriesUntilMs: 0,
-  needsRelayUntilMs: 0,
-  nextSerial: 1,
-  owedSerial: null,
-  acknowledgeAtMs: 0,
-  isLogOverflowing: false,
-  absentLaggard: undefined,
-});

@@ -3,7 +3,7 @@
  * continues any change in progress.
  */
 
-import { isBranch } from '../gossip/branches.js';
+import { isBranch } from '../gossip/roles.js';
 import { updateCounted } from '../gossip/counted.js';
 import { activateWhenReported, dropWhenHeld } from './activate.js';
 import { grantStarts, notePromises, updateFence } from './fence.js';

@@ -9,7 +9,7 @@ import { copiesIn, type Final, SESSIONS_CONTINUE } from '../../log/membership.js
 import { oldestStampMs } from '../../log/record.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
-import { isBranch } from '../gossip/branches.js';
+import { isBranch } from '../gossip/roles.js';
 import { awaitsRoom } from '../gossip/compaction.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { awaitsTransfer } from '../gossip/transfers.js';

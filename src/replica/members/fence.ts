@@ -7,7 +7,7 @@
 import { trace } from '../../base/followed-requests.js';
 import { memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
 import type { Boot, ClaimGranted, ClaimRefused } from '../../wire/membership-messages.js';
-import { isBranchLink } from '../gossip/branches.js';
+import { isBranchLink } from '../gossip/roles.js';
 import type { LinkId, ReplicaCounterpart } from '../interface/events.js';
 import { isMember } from '../gossip/label.js';
 import { send, wakeBy } from '../gossip/turn.js';
@@ -136,7 +136,7 @@ export function notePromises(turn: MembersTurn): void {
   const { fences, forced } = state;
   // A peer with epoch 0 may have missed its grant, so send the grant again.
   for (const peer of state.peerByLink.values()) {
-    if (peer.epoch === 0 && !isBranchLink(state, peer)) fences.owedGrants.add(peer.name);
+    if (peer.epoch === 0 && !isBranchLink(peer)) fences.owedGrants.add(peer.name);
   }
   if (nowMs < fences.notesAtMs + NOTE_EVERY_MS) return;
   for (const { memberId: member, boot, promises } of state.peers.values()) {

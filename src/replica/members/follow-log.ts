@@ -10,11 +10,12 @@ import {
 } from '../../log/membership.js';
 import { noteStart } from './fence.js';
 import { resumeRequest } from '../gossip/resume.js';
+import { assignRoles } from '../gossip/roles.js';
 import { allWaiting } from '../gossip/waiting.js';
 import { readyAll } from '../order/pending.js';
 import { endWhereVoid } from './ending.js';
 import { onFormed } from './forming.js';
-import { type MemberPeer, type MembersState, type MembersTurn, unknownMember } from './state.js';
+import { MemberPeer, type MembersState, type MembersTurn } from './state.js';
 import { tellRetired } from './tell.js';
 
 /** Processes the membership changes since the last call. */
@@ -90,8 +91,9 @@ function wordsOf(change: MembershipChange): string {
 export function addPeer(state: MembersState, name: Name, address: string): MemberPeer {
   const known = state.peers.get(name);
   if (known !== undefined) return known;
-  const peer = unknownMember(name, address);
+  const peer = new MemberPeer(name, address);
   state.peers.set(name, peer);
+  assignRoles(state);
   return peer;
 }
 
@@ -109,9 +111,9 @@ export function forgetStrangers(state: MembersState): void {
     const isNamed = configurations.some(
       (each) => each !== null && peersIn(state, each).some((one) => one.name === name),
     );
-    if (isNamed) continue;
-    peers.delete(name);
+    if (!isNamed) peers.delete(name);
   }
+  assignRoles(state);
 }
 
 /** Creates a peer for each member of the configurations in this log. */

@@ -5,10 +5,9 @@ import type { Final, Membership } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Boot, RecoverHalted } from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
-import { unknownPeer } from '../gossip/state.js';
 import type { Turn } from '../gossip/turn.js';
 import type { BranchKind } from '../interface/identity.js';
-import { type OrderPeer, type OrderState, unheardOf } from '../order/state.js';
+import { OrderPeer, type OrderState } from '../order/state.js';
 
 /** An operator who waits for a change to be in force. */
 export interface Operator {
@@ -39,129 +38,121 @@ export interface Recovery {
 }
 
 /** Bringing the newest configuration into force (`report.ts`, `activate.ts`). */
-export interface Activation {
+export class Activation {
   /** Reports for it, by member, since it was committed. */
-  readonly reports: Map<MemberId, VectorTimestamp>;
+  readonly reports = new Map<MemberId, VectorTimestamp>();
   /** An operator accepts that updates may be lost which only an absent member holds. */
-  isForced: boolean;
+  isForced = false;
   /** The retired member without whose report this replica has ordered the activation. */
-  unheard: MemberId | null;
+  unheard: MemberId | null = null;
   /** When this replica reported last. */
-  reportedAtMs: number;
+  reportedAtMs = Number.NEGATIVE_INFINITY;
   /** When the configuration was committed here. */
-  committedAtMs: number;
+  committedAtMs = Number.NEGATIVE_INFINITY;
 }
 
 /** Changes that the primary may order next (`propose.ts`, `operators.ts`). */
-export interface Proposals {
+export class Proposals {
   /** An event may have made the next membership change possible. */
-  isDue: boolean;
-  readonly operators: Operator[];
+  isDue = true;
+  readonly operators: Operator[] = [];
   /** Members that have asked to leave for a rebuild, each with its donor. */
-  readonly rebuilds: Map<MemberId, MemberId>;
+  readonly rebuilds = new Map<MemberId, MemberId>();
   /** For each absent branch whose successor has resubmitted, a timestamp that covers those records. */
-  readonly resubmitted: Map<MemberId, VectorTimestamp>;
+  readonly resubmitted = new Map<MemberId, VectorTimestamp>();
   /** A cluster version that each member could run at its latest known start, or 0. */
-  commonVersion: number;
+  commonVersion = 0;
   /** The earliest time to close origins again. */
-  nextClosingAtMs: number;
+  nextClosingAtMs = 0;
   /** The durable logs at the last two checks. A learner that has reached the earlier check has caught up. */
-  looked: Look | null;
-  lookedBefore: Look | null;
+  looked: Look | null = null;
+  lookedBefore: Look | null = null;
 }
 
 /** The grants for this start, and those owed to the peers (`fence.ts`). */
-export interface Fences {
+export class Fences {
   /** Members that have granted this start, itself included. */
-  readonly granted: Set<Name>;
+  readonly granted = new Set<Name>();
   /** Since when a majority, but not every member, has granted this start. */
-  grantedSinceMs: number | null;
+  grantedSinceMs: number | null = null;
   /** Since when another process of this identity is said to run; null while none is. */
-  duplicateSinceMs: number | null;
+  duplicateSinceMs: number | null = null;
   /** When a peer last reported that other process. */
-  duplicateAtMs: number | null;
+  duplicateAtMs: number | null = null;
   /** Connected members whose grants wait for the disk. */
-  readonly owedGrants: Set<Name>;
+  readonly owedGrants = new Set<Name>();
   /** When the peers' promises were last stored. */
-  notesAtMs: number;
+  notesAtMs = Number.NEGATIVE_INFINITY;
 }
 
 /** Recovery from the loss of a majority (`recover.ts`, `release.ts`). */
-export interface Recoveries {
+export class Recoveries {
   /** The recovery that this replica leads, or null. */
-  recovery: Recovery | null;
+  recovery: Recovery | null = null;
   /** The operator to answer once the recovery is durable. */
-  recovered: { readonly link: LinkId; readonly requestId: number } | null;
+  recovered: { readonly link: LinkId; readonly requestId: number } | null = null;
   /** The replica that is owed a report once this replica has paused. */
-  owesHalted: { readonly to: Name; readonly plan: string } | null;
+  owesHalted: { readonly to: Name; readonly plan: string } | null = null;
   /** A bounded list of aborted plans, which is reported to each connecting peer. */
-  readonly givenUp: string[];
+  readonly givenUp: string[] = [];
   /** Since when the other of two members is connected as a new identity. */
-  pairBrokenAtMs: number | null;
+  pairBrokenAtMs: number | null = null;
 }
 
 /** The founding from `--members` (`forming.ts`). */
-export interface Forming {
+export class Forming {
   /** The peers that were forming when they connected. */
-  readonly peers: Map<LinkId, { isInSync: boolean }>;
+  readonly peers = new Map<LinkId, { isInSync: boolean }>();
   /** Connected front ends that cannot follow the cluster into epoch 2. */
-  readonly outdatedFrontends: Map<LinkId, Name>;
+  readonly outdatedFrontends = new Map<LinkId, Name>();
   /** Since when this start has had no such front end. */
-  undisturbedSinceMs: number | null;
+  undisturbedSinceMs: number | null = null;
   /** Identities that epoch 2 does not name, and that may have created records. */
-  readonly latecomers: Set<MemberId>;
+  readonly latecomers = new Set<MemberId>();
 }
 
 /** Whether this identity is over (`ending.ts`). */
-export interface Ending {
+export class Ending {
   /** This identity was removed, and may go. */
-  hasLeft: boolean;
+  hasLeft = false;
   /** Whether the process can run its next identity beside this identity (rule D12). */
-  mayStandIn: boolean;
+  mayStandIn = false;
   /** Set while this identity is retired and serves on. `isNeeded`: it has served clients during its absence. */
-  standsIn: { readonly finals: readonly Final[]; readonly isNeeded: boolean } | null;
+  standsIn: { readonly finals: readonly Final[]; readonly isNeeded: boolean } | null = null;
   /** How far this identity has caught up, and when it last made progress. */
-  progress: string;
-  progressAtMs: number;
+  progress = '';
+  progressAtMs = Number.POSITIVE_INFINITY;
   /** The fetches after too long a time without progress, and the peers that have answered one. */
-  lastResort: { readonly firstSerial: number; readonly answered: Set<Name> } | null;
+  lastResort: { readonly firstSerial: number; readonly answered: Set<Name> } | null = null;
 }
 
 /** What was last announced to front ends about the members (`tell.ts`). */
-export interface Telling {
+export class Telling {
   /** Counts front ends that came and went. */
-  frontendChanges: number;
-  told: { readonly label: number; readonly isActivated: boolean; readonly changes: number } | null;
+  frontendChanges = 0;
+  told: { readonly label: number; readonly isActivated: boolean; readonly changes: number } | null =
+    null;
   /** When the last periodic announcement was sent. */
-  toldAtMs: number;
+  toldAtMs = 0;
 }
 
 /** Another member, or a replica that wants to join. */
-export interface MemberPeer extends OrderPeer {
-  boot: Boot | null;
+export class MemberPeer extends OrderPeer {
+  boot: Boot | null = null;
   /** The peer's last reported count of promises. */
-  promises: number;
-  versions: readonly [number, number];
-  joins: 'add' | 'replace' | null;
+  promises = 0;
+  versions: readonly [number, number] = [1, 1];
+  joins: 'add' | 'replace' | null = null;
   /** As in the peer's hello. */
   branch: BranchKind | undefined;
   /** The peer's last heartbeat confirmed the seals up to this entry (rule D11). */
-  confirmedSeq: number;
+  confirmedSeq = 0;
 }
-
-export const unknownMember = (name: Name, address: string): MemberPeer => ({
-  ...unheardOf(unknownPeer(name, address)),
-  boot: null,
-  promises: 0,
-  versions: [1, 1],
-  joins: null,
-  branch: undefined,
-  confirmedSeq: 0,
-});
 
 export interface MembersState extends OrderState {
   readonly peers: Map<Name, MemberPeer>;
   readonly peerByLink: Map<LinkId, MemberPeer>;
+  readonly membersAndLearners: Map<Name, MemberPeer>;
   /** The membership that `followLog` last processed. */
   followed: Membership | null;
   readonly activation: Activation;
@@ -186,51 +177,11 @@ export const heldByMembers = ({ membership, peers, self, durable }: MembersState
 /** Nothing is under way. */
 export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
   followed: null,
-  activation: {
-    reports: new Map(),
-    isForced: false,
-    unheard: null,
-    reportedAtMs: Number.NEGATIVE_INFINITY,
-    committedAtMs: Number.NEGATIVE_INFINITY,
-  },
-  proposals: {
-    isDue: true,
-    operators: [],
-    rebuilds: new Map(),
-    resubmitted: new Map(),
-    commonVersion: 0,
-    nextClosingAtMs: 0,
-    looked: null,
-    lookedBefore: null,
-  },
-  fences: {
-    granted: new Set(),
-    grantedSinceMs: null,
-    duplicateSinceMs: null,
-    duplicateAtMs: null,
-    owedGrants: new Set(),
-    notesAtMs: Number.NEGATIVE_INFINITY,
-  },
-  recoveries: {
-    recovery: null,
-    recovered: null,
-    owesHalted: null,
-    givenUp: [],
-    pairBrokenAtMs: null,
-  },
-  forming: {
-    peers: new Map(),
-    outdatedFrontends: new Map(),
-    undisturbedSinceMs: null,
-    latecomers: new Set(),
-  },
-  ending: {
-    hasLeft: false,
-    mayStandIn: false,
-    standsIn: null,
-    progress: '',
-    progressAtMs: Number.POSITIVE_INFINITY,
-    lastResort: null,
-  },
-  telling: { frontendChanges: 0, told: null, toldAtMs: 0 },
+  activation: new Activation(),
+  proposals: new Proposals(),
+  fences: new Fences(),
+  recoveries: new Recoveries(),
+  forming: new Forming(),
+  ending: new Ending(),
+  telling: new Telling(),
 });

@@ -5,7 +5,7 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { isLater, isSameBallot } from '../../timestamp/ballot.js';
-import { isBranch } from '../gossip/branches.js';
+import { isBranch } from '../gossip/roles.js';
 import { answerPrimary, appendEarly } from './backup.js';
 import { askForVotes, keepPromise } from './election.js';
 import { become } from './follow.js';
@@ -67,7 +67,7 @@ function regainVote(turn: OrderTurn): void {
   let { view } = log;
   for (const { name } of state.membership.configuration.members) {
     if (name === state.self.name) continue;
-    const firstStanding = state.peers.get(name)?.firstStanding ?? null;
+    const firstStanding = state.membersAndLearners.get(name)?.firstStanding ?? null;
     if (firstStanding === null || durable.compareTo(firstStanding) < 0) return;
     if (isLater(firstStanding.view, view)) view = firstStanding.view;
   }

@@ -61,7 +61,7 @@ export function answerPrimary(turn: OrderTurn): void {
   const { owesAnswer, durable, log, underWay } = forced;
   if (owesAnswer === null || !mayAcknowledge(state)) return;
   if (underWay.length > 0 && !forced.hasReachedDisk) return;
-  const peer = state.peers.get(owesAnswer.to);
+  const peer = state.membersAndLearners.get(owesAnswer.to);
   const { view } = owesAnswer;
   if (underWay.length === 0 || !isSameBallot(log.view, view)) forced.owesAnswer = null;
   if (peer === undefined || peer.link === null || !isSameBallot(log.view, view)) return;

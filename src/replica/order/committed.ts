@@ -73,12 +73,11 @@ function proofOfLaterView(
 
 /** Compacts committed entries that all other members or the backlog hold, and a durable local snapshot reflects (rule A13). */
 export function compactEntries({ state }: OrderTurn): void {
-  const { forced, peers } = state;
+  const { forced } = state;
   const entry = Math.min(releasedEntries(state), forced.savedUpTo, forced.durable.commit);
   if (entry <= forced.log.base) return;
   forced.log.compact(entry);
   forced.durable.compact(entry);
-  for (const peer of peers.values()) peer.sentEntries = Math.max(peer.sentEntries, entry);
 }
 
 /** Returns the last entry that all peers or the backlog hold durably, and that the local state reflects. */

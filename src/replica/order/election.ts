@@ -26,7 +26,7 @@ export function ask(turn: OrderTurn): void {
   forced.supporters.add(self.name);
   trace(turn, () => ({ event: 'asks for votes', detail: `log of ${forced.durable.op} entries` }));
   if (isQuorum(turn.state, forced.supporters)) return stand(turn);
-  for (const peer of turn.state.peers.values()) askPeer(turn, peer);
+  for (const peer of turn.state.membersAndLearners.values()) askPeer(turn, peer);
 }
 
 function beginRound(turn: OrderTurn): void {
@@ -77,7 +77,7 @@ export function askForVotes(turn: OrderTurn): void {
   assert(log.view.owner === state.self.memberId, 'a candidate stands for its own ballot');
   forced.hasAsked = true;
   forced.supporters.add(state.self.name);
-  for (const peer of state.peers.values()) askPeer(turn, peer);
+  for (const peer of state.membersAndLearners.values()) askPeer(turn, peer);
   beginView(turn);
 }
 
@@ -129,7 +129,7 @@ export function keepPromise(turn: OrderTurn): void {
   if (!isSameBallot(log.view, promise.view) || log.isNormal) forced.promise = null;
   else if (isSameBallot(durable.view, promise.view)) {
     forced.promise = null;
-    const peer = state.peers.get(promise.to);
+    const peer = state.membersAndLearners.get(promise.to);
     if (peer !== undefined) answer(turn, peer, 'vote', promise.round, true, false);
   }
 }
@@ -178,7 +178,7 @@ function beginView(turn: OrderTurn): void {
   forced.early.clear();
   // Changes that an earlier view of this member had ordered may be gone from the log.
   forced.proposedUpTo = 0;
-  for (const peer of state.peers.values()) {
+  for (const peer of state.membersAndLearners.values()) {
     peer.match = 0;
     peer.sentEntries = log.op;
     peer.answeredAtMs = nowMs;
@@ -204,8 +204,8 @@ export function onNack(turn: OrderTurn, peer: OrderPeer, { view }: Nack): void {
 
 /** Discards the votes and acknowledgements of a member's earlier start. */
 export function forgetVotesOf(turn: OrderTurn, name: Name): void {
-  const { forced, peers } = turn.state;
+  const { forced, membersAndLearners } = turn.state;
   forced.supporters.delete(name);
-  const peer = peers.get(name);
+  const peer = membersAndLearners.get(name);
   if (peer !== undefined) peer.match = 0;
 }

@@ -3,9 +3,8 @@
 import type { Name } from '../../base/ids.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { ForcedStanding } from '../../wire/forced-messages.js';
-import type { Heartbeat } from '../../wire/messages.js';
-import { isBranch, isBranchLink } from '../gossip/branches.js';
 import { fetchMissing } from '../gossip/fetch.js';
+import { isBranch } from '../gossip/roles.js';
 import { wakeBy } from '../gossip/turn.js';
 import { owe } from './backup.js';
 import { ask } from './election.js';
@@ -27,18 +26,8 @@ import {
 import { commitTo } from './write-log.js';
 
 /** Handles a peer's heartbeat. The primary's heartbeat also proves that it is alive, and carries its commit number. */
-export function onStanding(
-  turn: OrderTurn,
-  peer: OrderPeer,
-  { standing, status }: Pick<Heartbeat, 'standing' | 'status'>,
-): void {
-  const { state, nowMs } = turn;
-  const { forced } = state;
-  peer.standing = standing;
-  peer.heardAtMs = nowMs;
-  peer.status = status.value;
-  peer.firstStanding ??= standing;
-  if (isBranchLink(state, peer)) return;
+export function onStanding(turn: OrderTurn, peer: OrderPeer, standing: ForcedStanding): void {
+  const { forced } = turn.state;
   forced.greatestN = Math.max(forced.greatestN, standing.view.n);
   const { primary } = standing;
   if (primary?.name === peer.name && primary.view.owner === peer.memberId) {
@@ -80,7 +69,7 @@ function onStandingWithoutPrimary(
 /** Treats a refused connection to the primary like a timeout, because its process is gone. */
 export function onRefused(turn: OrderTurn, name: Name): void {
   const { state } = turn;
-  if (state.peers.get(name)?.link == null) onPrimaryGone(turn, name);
+  if (state.membersAndLearners.get(name)?.link == null) onPrimaryGone(turn, name);
 }
 
 /** Handles the loss of the primary. A restarted process never resumes its view. */
@@ -99,7 +88,8 @@ export function probePrimary(turn: OrderTurn): void {
   const { state } = turn;
   const { primary, role } = state.forced;
   if (primary === null || role === 'primary' || !hearsPrimary(turn) || isBranch(state)) return;
-  if (state.peers.get(primary)?.link === null) turn.effects.push({ kind: 'probe', peer: primary });
+  if (state.membersAndLearners.get(primary)?.link === null)
+    turn.effects.push({ kind: 'probe', peer: primary });
 }
 
 export function checkPrimaryOnTick(turn: OrderTurn): void {
@@ -125,7 +115,7 @@ const standsBack = ({ state }: OrderTurn): boolean =>
 /** Check-quorum: a quorum has answered lately, this member included. */
 function isAnswered({ state, nowMs }: OrderTurn): boolean {
   const answering = new Set([state.self.name]);
-  for (const [name, { answeredAtMs }] of state.peers) {
+  for (const [name, { answeredAtMs }] of state.membersAndLearners) {
     if (nowMs - answeredAtMs < QUORUM_MS) answering.add(name);
   }
   return isQuorum(state, answering);
@@ -141,7 +131,7 @@ export function excusePause({ state, nowMs }: OrderTurn, lateMs: number): void {
   if (!(lateMs > PAUSE_MS) || lateMs === Number.POSITIVE_INFINITY) return;
   const moved = (atMs: number): number => Math.max(atMs, Math.min(nowMs, atMs + lateMs));
   forced.heardAtMs = moved(forced.heardAtMs);
-  for (const peer of state.peers.values()) {
+  for (const peer of state.membersAndLearners.values()) {
     peer.answeredAtMs = moved(peer.answeredAtMs);
     peer.heardAtMs = moved(peer.heardAtMs);
   }

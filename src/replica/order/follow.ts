@@ -4,7 +4,7 @@ import { trace } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { type Ballot, isLater, isSameBallot } from '../../timestamp/ballot.js';
 import type { ForcedStanding } from '../../wire/forced-messages.js';
-import { isBranch } from '../gossip/branches.js';
+import { isBranch } from '../gossip/roles.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { readyAll } from './pending.js';
 import type { OrderPeer, OrderState, OrderTurn, Role } from './state.js';
@@ -25,10 +25,10 @@ export function primaryHeard(turn: OrderTurn): Name | null {
 }
 
 /** Returns the primary of the latest view that a connected member hears. A branch takes part in no view (rule K3). */
-export function reportedPrimary({ peerByLink }: OrderState): ForcedStanding['primary'] {
+export function reportedPrimary({ membersAndLearners }: OrderState): ForcedStanding['primary'] {
   let latest: ForcedStanding['primary'] = null;
-  for (const { standing } of peerByLink.values()) {
-    const primary = standing?.primary ?? null;
+  for (const { link, standing } of membersAndLearners.values()) {
+    const primary = link === null ? null : (standing?.primary ?? null);
     if (primary !== null && (latest === null || isLater(primary.view, latest.view)))
       latest = primary;
   }

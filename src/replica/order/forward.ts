@@ -3,7 +3,7 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { numberOf } from '../../log/record.js';
-import { isBranch, isBranchPeer } from '../gossip/branches.js';
+import { isBranch } from '../gossip/roles.js';
 import { isReceiving } from '../gossip/transfers.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { hearsPrimary, reportedPrimary } from './follow.js';
@@ -19,7 +19,7 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
   const dueMs = pending.forwardedAtMs + FORWARD_AGAIN_MS;
   if (nowMs < dueMs) return wakeBy(turn, dueMs);
   const to = wayToPrimary(turn);
-  const peer = to === null ? undefined : state.peers.get(to);
+  const peer = to === null ? undefined : state.membersAndLearners.get(to);
   if (peer === undefined || peer.link === null) return;
   pending.forwardedAtMs = nowMs;
   wakeBy(turn, nowMs + FORWARD_AGAIN_MS);
@@ -59,9 +59,7 @@ function wayToPrimary(turn: OrderTurn): Name | null {
   const { forced } = state;
   if (isBranch(state)) return wayFromBranch(state);
   if (hearsPrimary(turn)) return forced.primary;
-  for (const [name, peer] of state.peers) {
-    const { standing, heardAtMs, link } = peer;
-    if (isBranchPeer(state, peer)) continue;
+  for (const { name, standing, heardAtMs, link } of state.membersAndLearners.values()) {
     const primary = standing?.primary?.name;
     if (primary === undefined || primary === state.self.name) continue;
     if (nowMs - heardAtMs < RECENT_MS && link !== null) return name;
@@ -71,7 +69,11 @@ function wayToPrimary(turn: OrderTurn): Name | null {
 
 function wayFromBranch(state: OrderState): Name | null {
   const primary = reportedPrimary(state)?.name;
-  if (primary === undefined || state.peers.get(primary)?.link != null) return primary ?? null;
-  const members = [...state.peerByLink.values()];
-  return members.find(({ standing }) => standing?.primary?.name === primary)?.name ?? null;
+  if (primary === undefined || state.membersAndLearners.get(primary)?.link != null)
+    return primary ?? null;
+  const members = [...state.membersAndLearners.values()];
+  return (
+    members.find(({ link, standing }) => link !== null && standing?.primary?.name === primary)
+      ?.name ?? null
+  );
 }

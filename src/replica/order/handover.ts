@@ -85,7 +85,7 @@ function successors(turn: OrderTurn, statuses: readonly StatusValue[]): OrderPee
   const isSound = (peer: OrderPeer): boolean =>
     isHeard(turn, peer) &&
     state.membership.electorates.every((each) => isMemberIn(state, each, peer.name));
-  const sound = [...state.peers.values()].filter(isSound);
+  const sound = [...state.membersAndLearners.values()].filter(isSound);
   return statuses.flatMap((status) => sound.filter((peer) => peer.status === status));
 }
 

@@ -7,7 +7,7 @@ import { majorityIn } from '../../log/membership.js';
 import { keyOf, numberOf, type UpdateBody, type UpdateId } from '../../log/record.js';
 import type { ForcedAnswer } from '../../log/results-table.js';
 import type { ForcedAnswered } from '../../wire/forced-messages.js';
-import { isBranch } from '../gossip/branches.js';
+import { isBranch } from '../gossip/roles.js';
 import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { sentBefore } from '../gossip/updates.js';
@@ -82,12 +82,12 @@ export function answerWith(
  * it.
  */
 function copiesOf({ state }: OrderTurn, seq: number): number {
-  const { forced, membership, peers } = state;
+  const { forced, membership, membersAndLearners } = state;
   const majority = majorityIn(membership.configuration);
   if (isBranch(state)) return majority + 1;
   if (forced.role !== 'primary' || seq === 0) return majority;
   let holders = 1;
-  for (const { match } of peers.values()) if (match >= seq) holders++;
+  for (const { match } of membersAndLearners.values()) if (match >= seq) holders++;
   return Math.max(majority, holders);
 }
 

@@ -9,7 +9,7 @@ import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, type ForcedEntry } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { Prepare, PrepareOk } from '../../wire/forced-messages.js';
-import { isBranch, isBranchPeer } from '../gossip/branches.js';
+import { isBranch } from '../gossip/roles.js';
 import { send } from '../gossip/turn.js';
 import { appendEarly, owe } from './backup.js';
 import { follow } from './follow.js';
@@ -22,8 +22,9 @@ import { commitTo } from './write-log.js';
 export function prepareAll(turn: OrderTurn): void {
   const { state } = turn;
   const { forced } = state;
-  for (const peer of state.peers.values()) {
-    if (peer.link === null || isBranchPeer(state, peer)) continue;
+  for (const peer of state.membersAndLearners.values()) {
+    if (peer.link === null) continue;
+    peer.sentEntries = Math.max(peer.sentEntries, forced.durable.base);
     if (peer.sentEntries >= forced.durable.op && !forced.commitUntold) continue;
     if (shouldPullEntries(turn, peer, Math.max(peer.match, peer.standing?.commit ?? 0))) {
       // A majority commits faster than this peer's link carries. The next heartbeat makes the peer catch up.
@@ -83,10 +84,10 @@ export function onPrepareOk(turn: OrderTurn, peer: OrderPeer, { view, op }: Prep
 
 /** An entry is committed when a quorum holds it durably in this view; this disk counts like any other. */
 export function commitWhatQuorumHolds(turn: OrderTurn): void {
-  const { forced, peers, self } = turn.state;
+  const { forced, membersAndLearners, self } = turn.state;
   const { log, durable } = forced;
   if (forced.role !== 'primary' || log.commit === log.op) return;
-  const held = new Map([...peers].map(([name, { match }]) => [name, match]));
+  const held = new Map([...membersAndLearners].map(([name, { match }]) => [name, match]));
   const seq = heldByQuorum(turn.state, held.set(self.name, durable.op));
   if (seq <= log.commit) return;
   trace(turn, () => ({ event: 'committed', detail: `up to entry ${seq}, view ${log.view.n}` }));

@@ -21,7 +21,7 @@ import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { ForcedStanding } from '../../wire/forced-messages.js';
 import type { ReplicaStatus, StatusValue } from '../../wire/messages.js';
 import type { LinkId, Objection } from '../interface/events.js';
-import type { GossipState, Peer } from '../gossip/state.js';
+import { type GossipState, Peer } from '../gossip/state.js';
 import type { Turn } from '../gossip/turn.js';
 
 /**
@@ -32,21 +32,21 @@ import type { Turn } from '../gossip/turn.js';
 export type Role = 'backup' | 'asking' | 'candidate' | 'starting' | 'primary';
 
 /** Another member, as elections and quorums see it. */
-export interface OrderPeer extends Peer {
+export class OrderPeer extends Peer {
   /** The peer's last report on its forced log, and when it arrived. */
-  standing: ForcedStanding | null;
-  heardAtMs: number;
-  status: StatusValue;
+  standing: ForcedStanding | null = null;
+  heardAtMs = Number.NEGATIVE_INFINITY;
+  status: StatusValue = 'ACTIVE';
   /** The peer's first report since it learned of this start, or since it lost its disk. */
-  firstStanding: ForcedStanding | null;
+  firstStanding: ForcedStanding | null = null;
   /** How many entries the peer holds durably in this primary's view. */
-  match: number;
+  match = 0;
   /** When it last answered this primary. */
-  answeredAtMs: number;
+  answeredAtMs = Number.NEGATIVE_INFINITY;
   /** Entries up to this one were sent to it on this connection, or need not be. */
-  sentEntries: number;
+  sentEntries = 0;
   /** Until this time, the answer to a `get-state` is awaited from it. */
-  stateDueAtMs: number;
+  stateDueAtMs = Number.NEGATIVE_INFINITY;
 }
 
 /** A connection that waits for the answer to a forced update: of a front end, or of a replica that forwarded it. */
@@ -95,87 +95,95 @@ export interface HandoverUnderWay {
   to: Name | null;
 }
 
-export interface ForcedState {
+export class ForcedState {
   /** The log as it is in memory; `durable` is what the disk has of it. */
   readonly log: ForcedLog;
   readonly durable: ForcedLog;
   /** Changes of `log` that are not durable yet, oldest first. */
-  readonly underWay: ForcedTransition[];
+  readonly underWay: ForcedTransition[] = [];
   /** Something became durable in this step. */
-  hasReachedDisk: boolean;
-  role: Role;
+  hasReachedDisk = false;
+  role: Role = 'backup';
   /** The primary that was heard last, and its view. */
-  primary: Name | null;
-  primaryView: Ballot;
-  heardAtMs: number;
+  primary: Name | null = null;
+  primaryView = ZERO_BALLOT;
+  heardAtMs = Number.NEGATIVE_INFINITY;
   /** When the primary is suspected. */
-  suspectAtMs: number;
-  backOffMs: number;
+  suspectAtMs = Number.POSITIVE_INFINITY;
+  backOffMs = 0;
   /** The greatest number of a ballot that was seen. */
-  greatestN: number;
+  greatestN = 0;
   /** Counts the rounds of asking and voting. */
-  round: number;
+  round = 0;
   /** Members that would vote for this one, or did. */
-  readonly supporters: Set<Name>;
+  readonly supporters = new Set<Name>();
   /** The candidate has asked for votes: its own promise is durable. */
-  hasAsked: boolean;
+  hasAsked = false;
   /** A vote that is given once the promise is durable. */
-  promise: { readonly to: Name; readonly round: number; readonly view: Ballot } | null;
+  promise: { readonly to: Name; readonly round: number; readonly view: Ballot } | null = null;
   /** The primary that is owed a report of the durable log. */
-  owesAnswer: { readonly to: Name; readonly view: Ballot } | null;
+  owesAnswer: { readonly to: Name; readonly view: Ballot } | null = null;
   /** The last entry reported as durable. Heartbeats repeat the report. */
-  answeredOp: number;
+  answeredOp = 0;
   /** The no-op that began this primary's view. */
-  noOpSeq: number;
+  noOpSeq = 0;
   /** The backups have not been told the commit number yet. */
-  commitUntold: boolean;
-  nackedAtMs: number;
+  commitUntold = false;
+  nackedAtMs = Number.NEGATIVE_INFINITY;
   /** The handover in progress. The primary orders nothing until it ends. */
-  handover: HandoverUnderWay | null;
+  handover: HandoverUnderWay | null = null;
   /** When the last handover began. */
-  handedOverAtMs: number;
+  handedOverAtMs = Number.NEGATIVE_INFINITY;
   /** This candidate was asked by the primary to stand. */
-  isSuccessor: boolean;
-  stateAskedAtMs: number;
+  isSuccessor = false;
+  stateAskedAtMs = Number.NEGATIVE_INFINITY;
   /** The dependencies that kept this replica from adopting the last log that it was sent. */
-  stateNeeds: VectorTimestamp | null;
+  stateNeeds: VectorTimestamp | null = null;
   /** Entries of this view that arrived before they could be appended, by number. */
-  readonly early: Map<number, ForcedEntry>;
+  readonly early = new Map<number, ForcedEntry>();
   /** Entries executed, no-ops included; and the last update and the last view among them. */
-  executed: number;
-  executedView: Ballot;
+  executed = 0;
+  executedView = ZERO_BALLOT;
   /** The entry that the service is executing, or 0. */
-  executing: number;
+  executing = 0;
   readonly results: ResultsTable;
   /** Updates of the log that were not executed, by session and number. */
-  readonly unexecuted: Map<string, Extract<ForcedEntry, { kind: 'update' }>>;
-  readonly pending: MeasuredMap<string, PendingForced>;
+  readonly unexecuted: Map<string, Extract<ForcedEntry, { kind: 'update' }>> = new Map();
+  readonly pending: MeasuredMap<string, PendingForced> = new MeasuredMap(({ body }) =>
+    bytesOf(body.args),
+  );
   /** Pending requests to check in this step. */
-  readonly ready: Set<PendingForced>;
+  readonly ready = new Set<PendingForced>();
   /** Pending requests whose dependencies the state does not cover. */
-  readonly parked: WaitIndex<ParkedForced>;
-  readonly parkedRequests: Set<PendingForced>;
+  readonly parked = new WaitIndex<ParkedForced>();
+  readonly parkedRequests = new Set<PendingForced>();
   /** Pending requests that wait because too many entries are uncommitted. */
-  readonly blocked: Set<PendingForced>;
+  readonly blocked = new Set<PendingForced>();
   /** Updates that this primary has ordered and that are not committed, oldest first. */
-  readonly uncommitted: { readonly seq: number; readonly bytes: number }[];
+  readonly uncommitted: { readonly seq: number; readonly bytes: number }[] = [];
   /** The entry that brought the newest committed configuration. */
-  configuredSeq: number;
+  configuredSeq = 0;
   /** The entry of the last membership change that this primary has ordered. The next change waits for it. */
-  proposedUpTo: number;
+  proposedUpTo = 0;
   /** Membership changes that are in force, and that the members layer has not processed yet. */
-  readonly changes: MembershipChange[];
+  readonly changes: MembershipChange[] = [];
   /** This member wants a better log although it is not a candidate. */
-  wantsBestLog: boolean;
+  wantsBestLog = false;
   /** A durable snapshot reflects `savedUpTo` entries. A snapshot's log may begin after `givenUpTo`. */
-  savedUpTo: number;
-  givenUpTo: number;
+  savedUpTo = 0;
+  givenUpTo = 0;
+
+  constructor(ttlMs: number, results: KeptResults, log: KeptForced) {
+    this.log = new ForcedLog(log);
+    this.durable = new ForcedLog(log);
+    this.results = new ResultsTable(ttlMs, results);
+  }
 }
 
 export interface OrderState extends GossipState {
   readonly forced: ForcedState;
-  readonly peers: Map<Name, OrderPeer>;
-  readonly peerByLink: Map<LinkId, OrderPeer>;
+  /** Branches take part in no view, so this layer does not see them (rule K3). */
+  readonly membersAndLearners: Map<Name, OrderPeer>;
   /** For pauses that must differ between replicas. */
   readonly random: Random;
   status: ReplicaStatus;
@@ -184,66 +192,3 @@ export interface OrderState extends GossipState {
 }
 
 export type OrderTurn = Turn<OrderState>;
-
-export function emptyForcedState(ttlMs: number, kept: KeptResults, log: KeptForced): ForcedState {
-  return {
-    log: new ForcedLog(log),
-    durable: new ForcedLog(log),
-    underWay: [],
-    hasReachedDisk: false,
-    role: 'backup',
-    primary: null,
-    primaryView: ZERO_BALLOT,
-    heardAtMs: Number.NEGATIVE_INFINITY,
-    suspectAtMs: Number.POSITIVE_INFINITY,
-    backOffMs: 0,
-    greatestN: 0,
-    round: 0,
-    supporters: new Set(),
-    hasAsked: false,
-    promise: null,
-    owesAnswer: null,
-    answeredOp: 0,
-    noOpSeq: 0,
-    commitUntold: false,
-    nackedAtMs: Number.NEGATIVE_INFINITY,
-    handover: null,
-    handedOverAtMs: Number.NEGATIVE_INFINITY,
-    isSuccessor: false,
-    stateAskedAtMs: Number.NEGATIVE_INFINITY,
-    stateNeeds: null,
-    early: new Map(),
-    executed: 0,
-    executedView: ZERO_BALLOT,
-    executing: 0,
-    results: new ResultsTable(ttlMs, kept),
-    unexecuted: new Map(),
-    pending: new MeasuredMap(({ body }) => bytesOf(body.args)),
-    ready: new Set(),
-    parked: new WaitIndex(),
-    parkedRequests: new Set(),
-    blocked: new Set(),
-    uncommitted: [],
-    configuredSeq: 0,
-    proposedUpTo: 0,
-    changes: [],
-    wantsBestLog: false,
-    savedUpTo: 0,
-    givenUpTo: 0,
-  };
-}
-
-/** Extends a gossip peer with the order layer's initial fields. */
-export function unheardOf(peer: Peer): OrderPeer {
-  return {
-    ...peer,
-    standing: null,
-    heardAtMs: Number.NEGATIVE_INFINITY,
-    status: 'ACTIVE',
-    firstStanding: null,
-    match: 0,
-    answeredAtMs: Number.NEGATIVE_INFINITY,
-    sentEntries: 0,
-    stateDueAtMs: Number.NEGATIVE_INFINITY,
-  };
-}

@@ -16,7 +16,7 @@ import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
 import type { Arithmetic } from '../../engine/environment/arithmetic.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
-import { isBranch } from '../../replica/gossip/branches.js';
+import { isBranch } from '../../replica/gossip/roles.js';
 import { isMember } from '../../replica/gossip/label.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { ReplicaEvent } from '../../replica/interface/events.js';

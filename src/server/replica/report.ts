@@ -4,7 +4,7 @@ import { nameOf } from '../../base/ids.js';
 import type { BranchReport, PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import { branchesIn } from '../../log/membership.js';
-import { isBranchPeer } from '../../replica/gossip/branches.js';
+import { isBranchPeer } from '../../replica/gossip/roles.js';
 import { clockAheadMs, clockDoubtedMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
@@ -29,7 +29,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     pid: init.pid,
     peerRoundTripsMs: Object.fromEntries(
       [...state.peerByLink.values()]
-        .filter((peer) => !isBranchPeer(state, peer))
+        .filter((peer) => !isBranchPeer(peer))
         .map(({ name, roundTripMs }) => [name, roundTripMs]),
     ),
     frontendZones: Object.fromEntries(

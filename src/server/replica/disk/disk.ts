@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
-import { linksAmongMembers } from '../../../replica/gossip/branches.js';
+import { linksAmongMembers } from '../../../replica/gossip/roles.js';
 import type { LinkId } from '../../../replica/interface/events.js';
 import {
   awaitsRoom,

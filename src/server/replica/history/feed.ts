@@ -1,7 +1,7 @@
 /** Connects a replica's history to its driver, its front ends and its peers (rule A30). */
 
 import { HearsayError } from '../../../base/errors.js';
-import { isBranch } from '../../../replica/gossip/branches.js';
+import { isBranch } from '../../../replica/gossip/roles.js';
 import { positionOfSnapshot } from '../../../wire/history/cursor.js';
 import { encodeBatch } from '../../../wire/history/batch.js';
 import { Positions } from '../../../wire/history/position.js';

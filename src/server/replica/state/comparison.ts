@@ -6,7 +6,7 @@
 import { compareNames, type Name } from '../../../base/ids.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
-import { isBranch, isBranchLink, isBranchPeer } from '../../../replica/gossip/branches.js';
+import { isBranch, isBranchPeer } from '../../../replica/gossip/roles.js';
 import { isListed, isMemberIn } from '../../../replica/gossip/label.js';
 import { isDistant, type Peer } from '../../../replica/gossip/state.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
@@ -107,7 +107,6 @@ export class StateComparison implements DriverPart {
   get members(): MemberComparison[] {
     const { position } = this;
     return this.#otherMembers()
-      .filter((peer) => !isBranchPeer(this.#init.state, peer))
       .map((peer) => this.#results.on(peer, position))
       .sort((one, other) => compareNames(one.name, other.name));
   }
@@ -115,10 +114,8 @@ export class StateComparison implements DriverPart {
   /** The branches whose states differed at their latest comparison. */
   get differingBranches(): Name[] {
     const { position } = this;
-    return this.#otherMembers()
-      .filter(
-        (peer) => isBranchPeer(this.#init.state, peer) && this.#results.on(peer, position).differs,
-      )
+    return this.#branches()
+      .filter((peer) => this.#results.on(peer, position).differs)
       .map(({ name }) => name);
   }
 
@@ -167,11 +164,11 @@ export class StateComparison implements DriverPart {
     this.#tickedAt = position;
     if (this.#nowMs < this.#restedAtMs || this.#results.latestOwn?.position === position) return;
     if (this.#reading !== null || this.#round !== null) return;
-    const links = this.#memberLinks();
+    const links = this.#comparingLinks();
     if (isBranch(this.#init.state)) return this.#askAsBranch(position, links);
     const needsCut = this.#busyTicks >= BUSY_TICKS || this.#wasInterrupted;
-    const cutting = links.filter(
-      (link) => needsCut && this.#init.links.supports(link, 'stateCuts') && !this.#hasBranch(link),
+    const cutting = this.#memberLinks().filter(
+      (link) => needsCut && this.#init.links.supports(link, 'stateCuts'),
     );
     this.#announce(
       { kind: 'state-check', position, hash: null },
@@ -188,11 +185,6 @@ export class StateComparison implements DriverPart {
     if (this.#busyTicks > 0 || links.length === 0) return;
     this.#restedAtMs = this.#nowMs + BRANCH_ASK_MS;
     this.#announce({ kind: 'state-check', position, hash: null }, links);
-  }
-
-  #hasBranch(link: LinkId): boolean {
-    const peer = this.#init.state.peerByLink.get(link);
-    return peer !== undefined && isBranchLink(this.#init.state, peer);
   }
 
   #onCheck(link: LinkId, check: StateCheck): void {
@@ -220,7 +212,7 @@ export class StateComparison implements DriverPart {
     const exchanges = [...this.#exchanges.values()];
     if (!exchanges.some(({ received }) => received?.position === position)) return;
     // The peers read their states at the same time, so one lull in the updates serves all.
-    this.#announce({ kind: 'state-check', position, hash: null }, this.#memberLinks());
+    this.#announce({ kind: 'state-check', position, hash: null }, this.#comparingLinks());
     this.#begin(() => new LiveReading(this.#init, this.#nowMs));
   }
 
@@ -230,8 +222,8 @@ export class StateComparison implements DriverPart {
     if (own === undefined || own.hash === null) return;
     const { position, hash } = own;
     const restMs = Math.ceil(Math.max(0, this.#restedAtMs - this.#nowMs));
-    this.#announce({ kind: 'state-check', position, hash, restMs }, this.#memberLinks());
-    for (const peer of this.#otherMembers()) this.#results.judge(peer);
+    this.#announce({ kind: 'state-check', position, hash, restMs }, this.#comparingLinks());
+    for (const peer of [...this.#otherMembers(), ...this.#branches()]) this.#results.judge(peer);
   }
 
   /** Several members may lead at once. They get the same offers, and so send the same cut. */
@@ -307,9 +299,7 @@ export class StateComparison implements DriverPart {
     this.#wasInterrupted = result === 'lost' && this.isHashing;
     this.#endReading();
     if (result === 'lost') return true;
-    const distant = this.#otherMembers().filter(
-      (peer) => isConnectedAfar(peer) && !isBranchPeer(this.#init.state, peer),
-    ).length;
+    const distant = this.#otherMembers().filter(isConnectedAfar).length;
     this.#restedAtMs += DISTANT_REST_MS * Math.max(0, distant - FEW_DISTANT);
     if (isBranch(this.#init.state)) this.#restedAtMs += BRANCH_REST_MS;
     this.#results.noteOwn(result, reading.beganMs);
@@ -362,21 +352,28 @@ export class StateComparison implements DriverPart {
     const { state } = this.#init;
     if (!isListed(state)) return [];
     const { configuration } = state.membership;
-    return [...state.peers.values()].filter(
-      (peer) => isMemberIn(state, configuration, peer.name) || isBranchPeer(state, peer),
+    return [...state.membersAndLearners.values()].filter(({ name }) =>
+      isMemberIn(state, configuration, name),
     );
   }
 
-  /** Includes a branch only while it asks about the position of this replica. */
-  #memberLinks(): LinkId[] {
+  #branches(): Peer[] {
     const { state } = this.#init;
-    let position: string | undefined;
-    return this.#otherMembers().flatMap((peer) => {
-      if (peer.link === null) return [];
-      if (!isBranchPeer(state, peer)) return [peer.link];
-      position ??= this.position;
-      return this.#exchanges.get(peer.link)?.received?.position === position ? [peer.link] : [];
-    });
+    return isListed(state) ? [...state.peers.values()].filter(isBranchPeer) : [];
+  }
+
+  #memberLinks(): LinkId[] {
+    return this.#otherMembers().flatMap(({ link }) => link ?? []);
+  }
+
+  /** Adds each branch that asks about the position of this replica. */
+  #comparingLinks(): LinkId[] {
+    const branches = this.#branches().flatMap(({ link }) => link ?? []);
+    const position = branches.length === 0 ? null : this.position;
+    const asking = branches.filter(
+      (link) => this.#exchanges.get(link)?.received?.position === position,
+    );
+    return [...this.#memberLinks(), ...asking];
   }
 
   #exchangeOn(link: LinkId): Exchange {

@@ -7,7 +7,7 @@ import { HearsayError } from '../../../base/errors.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
 import { clusterSupports } from '../../../compat/capabilities.js';
 import type { Journal } from '../../../platform/ports/journal.js';
-import { isBranch } from '../../../replica/gossip/branches.js';
+import { isBranch } from '../../../replica/gossip/roles.js';
 import { describeForming } from '../../../replica/members/forming.js';
 import { isMember } from '../../../replica/gossip/label.js';
 import { silentIn } from '../../../replica/members/propose.js';
