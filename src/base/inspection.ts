@@ -65,6 +65,8 @@ export type Obstacle =
   | { readonly kind: 'dependencies'; readonly forms: readonly (readonly MissingRecords[])[] }
   /** These peers have not reported the record, or their reports do not count yet (rule A13). */
   | { readonly kind: 'peers' | 'reports'; readonly names: readonly string[] }
+  /** At a branch: the members' summary of all branches lacks the record (rule K5). */
+  | { readonly kind: 'branches' }
   | { readonly kind: 'disk' | 'body' | 'backlog' | 'earlier-record' | 'forming' | 'forced-log' };
 
 /** A view names so many missing ranges or peers. One more range shows that the list goes on. */
@@ -94,14 +96,23 @@ interface Call {
   readonly user: string;
 }
 
-export function summarise([first, ...others]: readonly Call[]): CallSummary {
-  const { operation = '', args = {}, user = '' } = first ?? {};
+/** Listing the keys of a large argument takes milliseconds, and an open view asks for the same calls again. */
+const texts = new WeakMap<Call, string>();
+
+export function summarise(calls: readonly Call[]): CallSummary {
+  const [first = { operation: '', args: {}, user: '' }] = calls;
+  const text = texts.get(first) ?? textOf(first);
+  texts.set(first, text);
+  return { text, user: shown(first.user), more: Math.max(calls.length - 1, 0) };
+}
+
+function textOf({ operation, args }: Call): string {
   let text = '';
   for (const piece of piecesOfCall(operation, args)) {
     text += piece;
     if (text.length > LIMITS.inspectedLength) break;
   }
-  return { text: shown(text), user: shown(user), more: others.length };
+  return shown(text);
 }
 
 const shown = (text: string): string => printable(shortened(text, LIMITS.inspectedLength));

@@ -84,7 +84,7 @@ export function sectionsOf(inspection: Inspection): InspectionSection[] {
       record.status,
     );
     return record.isSecond
-      ? { ...row, call: `second record${row.call ? ` of ${row.call}` : ''}` }
+      ? { ...row, call: `2nd record${row.call === null ? '' : `: ${row.call}`}` }
       : row;
   };
   return [
@@ -147,6 +147,8 @@ function describeObstacle(inspection: Inspection, obstacle: Obstacle): string {
       return `executed; not known to be at ${describeNames(obstacle.names)}`;
     case 'reports':
       return `executed; kept until this replica catches up with ${describeNames(obstacle.names)}`;
+    case 'branches':
+      return 'executed; not known to be at every branch';
     case 'earlier-record':
       return 'executed; kept behind an earlier record';
     case 'forming':

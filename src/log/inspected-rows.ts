@@ -14,6 +14,7 @@ import {
 import { LIMITS } from '../base/limits.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { isAlias, type TravellingRecord, updatesIn } from './record.js';
+import type { Holding } from './update-log.js';
 
 export type RecordRow = InspectedRecord<VectorTimestamp>;
 export type RequestRow = InspectedRequest<VectorTimestamp>;
@@ -26,38 +27,48 @@ export function rowOf(
 ): RecordRow {
   const { origin, seq, prev } = record;
   const call = isAlias(record) ? null : summarise(updatesIn(record.body));
-  return { origin, seq, call, isSecond, prev, status, obstacle: obstacle && distinct(obstacle) };
+  return { origin, seq, call, isSecond, prev, status, obstacle };
 }
 
-/** While the members change, a peer counts once for each configuration. */
-const distinct = (obstacle: Obstacle): Obstacle =>
-  'names' in obstacle
-    ? { kind: obstacle.kind, names: [...new Set(obstacle.names)].sort(compareNames) }
-    : obstacle;
+/** Sorts peers, and lists each once. While the members change, a peer counts for both configurations. */
+export const byName = <Peer extends { readonly name: string }>(peers: readonly Peer[]): Peer[] =>
+  [...new Map(peers.map((peer) => [peer.name, peer])).values()].sort((one, other) =>
+    compareNames(one.name, other.name),
+  );
 
-/** `running` are the origins of the current starts. They get a column before their first record. */
+interface Origins {
+  /** The origins of the current starts. They get a column before their first record. */
+  readonly running: readonly Origin[];
+  /** The final counts of the origins that have left the timestamps. Their records may still be in the log. */
+  readonly dropped: ReadonlyMap<Origin, number>;
+  readonly holdingOf: (report: VectorTimestamp) => Holding;
+}
+
 export function aligned(
-  running: readonly Origin[],
   findings: Findings<VectorTimestamp>,
+  { running, dropped, holdingOf }: Origins,
 ): Inspection {
   const all = [...originsByInterest(running, findings)];
-  const origins = all.slice(0, LIMITS.inspectedOrigins).sort(compareNames);
+  const origins = all.slice(0, LIMITS.inspectedOrigins).sort(compareNames) as Origin[];
   const countsOf = (timestamp: VectorTimestamp): Counts =>
-    origins.map((origin) => timestamp.get(origin as Origin));
+    origins.map((origin) => timestamp.get(origin));
+  const heldBy = (report: VectorTimestamp): Counts => {
+    const held = holdingOf(report);
+    return origins.map(
+      (origin) => (held.mayLack?.(origin) ? undefined : dropped.get(origin)) ?? held.get(origin),
+    );
+  };
   const withCounts = <Row extends RecordRow | RequestRow>({ total, items }: Excerpt<Row>) => ({
     total,
     items: items.map((row) => ({ ...row, prev: countsOf(row.prev) })),
   });
-  const table = new Map(findings.table.map(({ name, timestamp }) => [name, timestamp]));
   return {
     name: findings.name,
     origins,
     omittedOrigins: all.length - origins.length,
-    replicaTimestamp: countsOf(findings.replicaTimestamp),
-    valueTimestamp: countsOf(findings.valueTimestamp),
-    table: [...table]
-      .sort(([one], [other]) => compareNames(one, other))
-      .map(([name, timestamp]) => ({ name, timestamp: countsOf(timestamp) })),
+    replicaTimestamp: heldBy(findings.replicaTimestamp),
+    valueTimestamp: heldBy(findings.valueTimestamp),
+    table: findings.table.map(({ name, timestamp }) => ({ name, timestamp: heldBy(timestamp) })),
     requests: withCounts(findings.requests),
     early: withCounts(findings.early),
     log: withCounts(findings.log),

@@ -233,12 +233,19 @@ export class UpdateLog {
   /** The first position that `known` does not cover; `length` when it covers all that is here. */
   firstUncovered(known: Holding): number {
     let first = this.length;
-    for (const [origin, { compacted, positions, isForgotten }] of this.#origins) {
-      if (isForgotten && known.mayLack?.(origin) !== true) continue;
-      const position = positions[Math.max(known.get(origin) - compacted, 0)];
+    for (const [origin, records] of this.#origins) {
+      const position = firstUncoveredOf(origin, records, known);
       if (position !== undefined && position < first) first = position;
     }
     return first;
+  }
+
+  /** Whether `known` covers the record at a position, whatever the records of other origins. */
+  isCovered(position: number, known: Holding): boolean {
+    const { origin } = this.at(position);
+    const records = this.#origins.get(origin);
+    assert(records !== undefined, `no records of ${origin}`);
+    return position < (firstUncoveredOf(origin, records, known) ?? this.length);
   }
 
   /** The number of an origin's records below a position, compacted or not. */
@@ -393,6 +400,15 @@ export class UpdateLog {
       if (updates.size === 0) this.#updates.delete(session);
     }
   }
+}
+
+function firstUncoveredOf(
+  origin: Origin,
+  { compacted, positions, isForgotten }: OriginRecords,
+  known: Holding,
+): number | undefined {
+  if (isForgotten && known.mayLack?.(origin) !== true) return undefined;
+  return positions[Math.max(known.get(origin) - compacted, 0)];
 }
 
 /** Finds the update with this number in a body. */

@@ -2,10 +2,9 @@
 
 import { firstOf, type Inspection, lacking, type Obstacle, summarise } from '../base/inspection.js';
 import { LIMITS } from '../base/limits.js';
-import { aligned, type RecordRow, type RequestRow, rowOf } from '../log/inspected-rows.js';
-import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import { covers } from './gossip/branches.js';
-import { heldUpTo, holdersOf, keepsAll, releasedUpdates } from './gossip/compaction.js';
+import { aligned, byName, type RecordRow, type RequestRow, rowOf } from '../log/inspected-rows.js';
+import { holdingOf } from './gossip/branches.js';
+import { holdersOf, keepsAll, releasedUpdates } from './gossip/compaction.js';
 import { formsOf } from './gossip/waiting.js';
 import type { ReplicaState } from './state.js';
 
@@ -15,15 +14,17 @@ export function inspect(state: ReplicaState): Inspection {
     rowOf(record, 'waits', lacking([early.missingBefore(record)], 'body')),
   );
   const running = [self, ...peers.values()].flatMap(({ origin }) => origin ?? []);
-  return aligned(running, {
+  const findings = {
     name: self.name,
     replicaTimestamp: state.durable.value(),
     valueTimestamp: state.value.value(),
-    table: holdersOf(state),
+    table: byName(holdersOf(state)),
     requests: { total: waitingById.size + forced.pending.size, items: firstOf(requests(state)) },
     early: { total: early.size, items: earlyRows },
     log: { total: log.length - log.base, items: newestRecords(state) },
-  });
+  };
+  const { dropped } = state.membership;
+  return aligned(findings, { running, dropped, holdingOf: (report) => holdingOf(state, report) });
 }
 
 function* requests(state: ReplicaState): Generator<RequestRow> {
@@ -38,29 +39,30 @@ function* requests(state: ReplicaState): Generator<RequestRow> {
       const calls = request.calls ?? [request];
       const kind = calls[0]?.precondition ? 'check' : 'query';
       yield { kind, call: summarise(calls), ...needs(request) };
-    } else if (request !== undefined)
-      yield {
-        kind: 'update',
-        call: summarise([request, ...(request.more ?? [])]),
-        ...needs(request),
-      };
+    } else if (request !== undefined) {
+      const calls = [request, ...(request.more ?? [])];
+      yield { kind: 'update', call: summarise(calls), ...needs(request) };
+    }
   }
   for (const pending of state.forced.pending.values())
     yield { kind: 'forced update', call: summarise([pending.body]), ...needs(pending) };
 }
 
 function newestRecords(state: ReplicaState): RecordRow[] {
-  const { log, value, unexecuted } = state;
+  const { self, log, value, unexecuted } = state;
   const released = releasedUpdates(state);
-  const holders = holdersOf(state).map((peer) => ({ peer, upTo: heldUpTo(state, peer.covered) }));
+  const holders = byName(holdersOf(state));
+  const without = (report: 'timestamp' | 'covered'): ((position: number) => string[]) => {
+    const holdings = holders.map((peer) => [peer.name, holdingOf(state, peer[report])] as const);
+    return (at) => holdings.flatMap(([name, held]) => (log.isCovered(at, held) ? [] : [name]));
+  };
+  const [unreported, uncounted] = [without('timestamp'), without('covered')];
 
-  const whyKept = (position: number, record: VectorTimestamp): Obstacle => {
-    const behind = holders.filter(({ upTo }) => upTo <= position).map(({ peer }) => peer);
-    const without = behind.filter(({ timestamp }) => !covers(state, timestamp, record));
-    if (without.length > 0) return { kind: 'peers', names: without.map(({ name }) => name) };
-    if (keepsAll(state)) return { kind: 'forming' };
-    if (position > released) return { kind: 'earlier-record' };
-    return { kind: 'reports', names: behind.map(({ name }) => name) };
+  const whyKept = (position: number): Obstacle => {
+    const [peers, reports] = [unreported(position), uncounted(position)];
+    if (peers.length > 0) return { kind: 'peers', names: peers };
+    if (reports.length === 0) return { kind: keepsAll(state) ? 'forming' : 'earlier-record' };
+    return self.branch === undefined ? { kind: 'reports', names: reports } : { kind: 'branches' };
   };
 
   const length = Math.min(log.length - log.base, LIMITS.inspectedRows);
@@ -68,9 +70,9 @@ function newestRecords(state: ReplicaState): RecordRow[] {
     const position = log.length - 1 - age;
     const record = log.at(position);
     const isSecond = log.heldAt(position).positions[0] !== position;
-    const own = VectorTimestamp.of([[record.origin, record.seq]]);
     if (position < released) return rowOf(record, 'discardable', null, isSecond);
-    if (own.leq(value)) return rowOf(record, 'executed', whyKept(position, own), isSecond);
+    if (record.seq <= value.get(record.origin))
+      return rowOf(record, 'executed', whyKept(position), isSecond);
     // A local record enters the queue once it is durable. A stable record stays there only for a search of the backlog.
     const obstacle: Obstacle = unexecuted.has(record.origin, record.seq)
       ? lacking([unexecuted.missingBefore(record)], 'backlog')

@@ -64,12 +64,13 @@ describe('an inspection of a replica', () => {
 
   it('explains a record that all peers hold, and that must stay', () => {
     const replica = connectedReplica();
-    for (const n of [1, 2]) replica.update(body(n));
+    replica.update(body(1));
     replica.durable();
-    replica.hears(2, ts({ 'rm-1': 2 }));
-    replica.hears(3, ts({ 'rm-1': 2, 'rm-3': 1 }));
+    replica.gossip(3, [record('rm-3', 1)]);
+    replica.hears(2, ts({ 'rm-1': 1, 'rm-3': 1 }));
+    replica.hears(3, ts({ 'rm-1': 1, 'rm-3': 2 }));
     expect(notesIn(replica)).to.deep.equal([
-      'rm-1:2 executed; kept behind an earlier record',
+      'rm-3:1 executed; kept behind an earlier record',
       'rm-1:1 executed; kept until this replica catches up with rm-3',
     ]);
     const forming = connectedReplica({ isForming: true });
@@ -91,7 +92,7 @@ describe('an inspection of a replica', () => {
     replica.gossip(2, [record('rm-2', 1, body(1), ts({ 'rm-1': 1 }))]);
     expect(section(replica, 'Update log').rows[0]).to.deep.include({
       ...{ title: 'rm-2:1', counts: [1, 0, 0], unmet: [0], note: 'waits for rm-1:1' },
-      call: 'second record of set key="k" value=1 by ann',
+      call: '2nd record: set key="k" value=1 by ann',
     });
   });
 

@@ -55,14 +55,11 @@ export function compactableUpdates(state: GossipState): number {
   if (keepsAll(state)) return state.log.base;
   const { log, value, compaction } = state;
   let upTo = log.length;
-  for (const { covered } of holdersOf(state)) upTo = Math.min(upTo, heldUpTo(state, covered));
-  upTo = Math.max(upTo, heldUpTo(state, compaction.heldByMembers));
+  for (const { covered } of holdersOf(state))
+    upTo = Math.min(upTo, log.firstUncovered(holdingOf(state, covered)));
+  upTo = Math.max(upTo, log.firstUncovered(holdingOf(state, compaction.heldByMembers)));
   return Math.max(Math.min(upTo, log.firstUncovered(value)), log.base);
 }
-
-/** Returns the position below which a report includes every record. */
-export const heldUpTo = (state: GossipState, report: VectorTimestamp): number =>
-  state.log.firstUncovered(holdingOf(state, report));
 
 /** Like `compactableUpdates`, but a record also counts if the backlog has it. */
 export function releasedUpdates(state: GossipState): number {
@@ -104,7 +101,7 @@ function updateLaggards({ state, nowMs }: Turn): void {
 function lacksTooMuch(state: GossipState, peer: Peer): boolean {
   const { log, forced, tuning, backlog } = state;
   if (keepsBacklog(state) && !backlog.isDiskFull) return false;
-  const position = heldUpTo(state, peer.covered.merge(backlog.upTo));
+  const position = log.firstUncovered(holdingOf(state, peer.covered.merge(backlog.upTo)));
   const seq = Math.max(orderedIn(peer.timestamp), backlog.upTo.get(FORCED_ORIGIN), forced.log.base);
   return (
     Math.max(log.sizeFrom(position), forced.log.lastUpdate - seq) > tuning.logLimit ||

@@ -48,9 +48,8 @@ function Chooser({ client, names }: { client: PageClient; names: readonly string
         ))}
       </nav>
       <p class="hint">
-        Each column counts the records that one replica has created. The replica timestamp names the
-        records on disk, the value timestamp the executed records, and the table what each peer has
-        reported.
+        Each column counts the records of one replica. The replica timestamp covers what is on disk,
+        and the value timestamp what is executed.
       </p>
       <div class="inspections">
         {names
@@ -85,10 +84,13 @@ function Inspector({ client, name }: { client: PageClient; name: string }) {
   }, [client, name]);
 
   if (shown === null) return <p class="hint">Asking {name} …</p>;
-  if (typeof shown !== 'string') return <InspectionView inspection={shown} />;
-  return (
+  return typeof shown === 'string' ? (
     <p class="trouble" role="alert">
       {shown}
     </p>
+  ) : (
+    <div style={{ '--origins': shown.origins.length }}>
+      <InspectionView inspection={shown} />
+    </div>
   );
 }

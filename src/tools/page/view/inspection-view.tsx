@@ -19,7 +19,11 @@ export function InspectionView({ inspection }: { inspection: Inspection }) {
             <th scope="col">{name}</th>
             {origins.map((origin) => (
               <th key={origin} scope="col" title={origin}>
-                {labelOf(inspection, origin)}
+                {labelOf(inspection, origin)
+                  .split(/(?=~)/)
+                  .map((line) => (
+                    <span>{line}</span>
+                  ))}
               </th>
             ))}
           </tr>
@@ -49,8 +53,13 @@ function Row({ row: { title, counts, unmet, call, status, note } }: { row: Inspe
     <>
       <tr class={status === null ? '' : 'dependent'}>
         <th scope="row">
-          {title}
-          {status === null ? null : <span> depends on</span>}
+          {status === null ? (
+            title
+          ) : (
+            <>
+              <b>{title}</b> <span>needs</span>
+            </>
+          )}
         </th>
         {counts.map((count, column) => (
           <td class={count === 0 ? 'zero' : ''}>
