@@ -15,11 +15,12 @@ import { DEFAULT_TUNING, type ReplicaState, type ReplicaTuning } from '../../src
 import type { Query, ReplicaToFrontend, StatusValue } from '../../src/wire/messages.js';
 import { Core, type OutsideEffect, type Surroundings, type WithoutTime } from './core.js';
 import type { Travelling } from './greeting.js';
-import { frontendNamed } from './identities.js';
+import { foundation, frontendNamed } from './identities.js';
 import { Links } from './links.js';
-import { FRONTEND_LINK, Network, type Parcel } from './network.js';
-import type { Node, Saved } from './node.js';
+import { type Flight, FRONTEND_LINK, Network, type Parcel } from './network.js';
+import { newDirectory, Node, type Saved } from './node.js';
 import { bodyOf, queryOf, type RequestInit, requestOf, WALL_MS } from './requests.js';
+import type { Stock } from './stock.js';
 import { VirtualTime } from './virtual-time.js';
 import { ClusterAudit } from './cluster-audit.js';
 
@@ -66,7 +67,7 @@ export abstract class Cluster {
     this.network = new Network(
       this.time,
       (from, to) => this.slow.get(`${from}>${to}`) ?? networkMs(delays),
-      (place, link, parcel) => this.receive(this.node(place), link, parcel),
+      (flight) => this.deliver(flight),
     );
     this.audit = new ClusterAudit(this.nodes);
     this.links = new Links(this.nodes, this.network, this.time);
@@ -111,6 +112,23 @@ export abstract class Cluster {
 
   protected newMember(name: Name): MemberId {
     return `${name}.d${this.nextNonce++}` as MemberId;
+  }
+
+  /** Starts `count` connected members of a formed cluster. Each runs a copy of `service`. */
+  protected form(count: number, service: Stock): void {
+    const members = Array.from({ length: count }, (_, index) => {
+      const name = `rm-${index + 1}` as Name;
+      return { name, id: this.newMember(name), address: name };
+    });
+    const snapshot = foundation(members);
+    this.audit.book.found(snapshot.membership);
+    for (const { name, id } of members) {
+      const node = new Node(name);
+      node.directory = newDirectory(name, id, snapshot, { service });
+      this.nodes.push(node);
+      this.start(name);
+    }
+    this.links.connect();
   }
 
   // ---- Time ----
@@ -174,8 +192,13 @@ export abstract class Cluster {
     node.core = core;
     this.audit.started(node);
     core.begin();
-    this.step(node, { kind: 'link-up', link: FRONTEND_LINK, counterpart: frontendNamed('fe-1') });
+    this.onStarted(node);
     this.#sendClock(node);
+  }
+
+  /** Connects the front end whose requests `ask` and `say` send. */
+  protected onStarted(node: Node): void {
+    this.step(node, { kind: 'link-up', link: FRONTEND_LINK, counterpart: frontendNamed('fe-1') });
   }
 
   /** Kills a process. `keeps` chooses how many unsynced items and parcels in flight survive. */
@@ -289,6 +312,10 @@ export abstract class Cluster {
     else happen(node.core);
   }
 
+  protected deliver({ to, link, parcel }: Flight): void {
+    this.receive(this.node(to), link, parcel);
+  }
+
   /** Turns a parcel into an event. */
   protected receive(node: Node, link: LinkId, parcel: Parcel): void {
     if (parcel === null) return this.step(node, { kind: 'link-down', link });
@@ -334,7 +361,7 @@ export abstract class Cluster {
     this.audit.check(node, effects);
     const end = effects.find((effect) => effect.kind === 'end' || effect.kind === 'halt');
     if (end !== undefined) return this.onEnd(node, end);
-    this.#write(node);
+    this.write(node);
     this.onStep(node, effects);
   }
 
@@ -360,7 +387,7 @@ export abstract class Cluster {
   }
 
   /** Syncs the unsynced items as one group. The resulting step starts the next group. */
-  #write(node: Node): void {
+  protected write(node: Node): void {
     const { directory, life } = node;
     if (directory === null || node.isWriting) return;
     const count = directory.disk.unsynced.length;

@@ -3,8 +3,8 @@
 import { assert } from '../../src/base/assert.js';
 import type { Name } from '../../src/base/ids.js';
 import { Cluster, type ClusterInit, type Ending } from './cluster.js';
-import { foundation } from './identities.js';
-import { copyOf, newDirectory, Node } from './node.js';
+import { copyOf, type Node } from './node.js';
+import { Stock } from './stock.js';
 
 export interface FormedClusterInit extends ClusterInit {
   /** @default 3 */
@@ -14,19 +14,7 @@ export interface FormedClusterInit extends ClusterInit {
 export class FormedCluster extends Cluster {
   constructor({ members: count = 3, ...init }: FormedClusterInit = {}) {
     super(init);
-    const members = Array.from({ length: count }, (_, index) => {
-      const name = `rm-${index + 1}` as Name;
-      return { name, id: this.newMember(name), address: name };
-    });
-    const snapshot = foundation(members);
-    this.audit.book.found(snapshot.membership);
-    for (const { name, id } of members) {
-      const node = new Node(name);
-      node.directory = newDirectory(name, id, snapshot);
-      this.nodes.push(node);
-      this.start(name);
-    }
-    this.links.connect();
+    this.form(count, new Stock());
   }
 
   /** The primary of the latest view, or null. */

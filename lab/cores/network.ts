@@ -4,23 +4,35 @@
  */
 
 import type { LinkId } from '../../src/replica/interface/events.js';
-import type { Greeting, Travelling } from './greeting.js';
+import type { Travelling } from './greeting.js';
 import type { VirtualTime } from './virtual-time.js';
 
 /** Null marks the end of the connection. */
 export type Parcel = Travelling | null;
 
+/** A parcel on its way. */
+export interface Flight {
+  /** Counts all parcels of the network. */
+  readonly id: number;
+  readonly from: string;
+  readonly to: string;
+  /** The number that the receiver knows the connection by. */
+  readonly link: LinkId;
+  readonly sentMs: number;
+  readonly dueMs: number;
+  readonly parcel: Parcel;
+}
+
 interface End {
   readonly place: string;
-  readonly greeting: Greeting;
+  readonly greeting: Travelling;
 }
 
 interface Channel {
   readonly from: string;
   readonly to: string;
-  /** The number that the receiver knows the connection by. */
   readonly link: LinkId;
-  readonly parcels: { readonly dueMs: number; readonly parcel: Parcel }[];
+  readonly parcels: Flight[];
   isScheduled: boolean;
 }
 
@@ -35,19 +47,26 @@ export const FRONTEND_LINK = 1;
 export class Network {
   readonly #time: VirtualTime;
   readonly #delayMs: (from: string, to: string) => number;
-  readonly #deliver: (place: string, link: LinkId, parcel: Parcel) => void;
+  readonly #deliver: (flight: Flight) => void;
   readonly #connections = new Set<Connection>();
+  readonly #flights = new Set<Flight>();
   readonly #blocked = new Set<string>();
   #nextLink: LinkId = FRONTEND_LINK + 1;
+  #nextFlight = 1;
 
   constructor(
     time: VirtualTime,
     delayMs: (from: string, to: string) => number,
-    deliver: (place: string, link: LinkId, parcel: Parcel) => void,
+    deliver: (flight: Flight) => void,
   ) {
     this.#time = time;
     this.#delayMs = delayMs;
     this.#deliver = deliver;
+  }
+
+  /** The parcels on their way, oldest first. */
+  get flights(): ReadonlySet<Flight> {
+    return this.#flights;
   }
 
   connect(a: End, b: End): void {
@@ -79,7 +98,7 @@ export class Network {
       const own = connection.channels.find(({ to }) => to === place);
       if (own === undefined) continue;
       this.#break(connection, keeps);
-      own.parcels.length = 0;
+      this.#lose(own, 0);
     }
   }
 
@@ -93,6 +112,10 @@ export class Network {
     for (const { channels } of this.#connections) {
       for (const channel of channels) this.#schedule(channel);
     }
+  }
+
+  isBlocked(from: string, to: string): boolean {
+    return this.#blocked.has(`${from}>${to}`);
   }
 
   send(from: string, link: LinkId, message: Travelling): void {
@@ -123,15 +146,22 @@ export class Network {
     if (connection.isBroken) return;
     connection.isBroken = true;
     for (const channel of connection.channels) {
-      channel.parcels.length = keeps(channel.parcels.length);
+      this.#lose(channel, keeps(channel.parcels.length));
       this.#push(channel, null);
     }
   }
 
+  #lose({ parcels }: Channel, kept: number): void {
+    for (const flight of parcels.splice(kept)) this.#flights.delete(flight);
+  }
+
   #push(channel: Channel, parcel: Parcel): void {
-    const lastMs = channel.parcels.at(-1)?.dueMs ?? 0;
-    const dueMs = Math.max(lastMs, this.#time.nowMs + this.#delayMs(channel.from, channel.to));
-    channel.parcels.push({ dueMs, parcel });
+    const { from, to, link, parcels } = channel;
+    const sentMs = this.#time.nowMs;
+    const dueMs = Math.max(parcels.at(-1)?.dueMs ?? 0, sentMs + this.#delayMs(from, to));
+    const flight = { id: this.#nextFlight++, from, to, link, sentMs, dueMs, parcel };
+    parcels.push(flight);
+    this.#flights.add(flight);
     this.#schedule(channel);
   }
 
@@ -141,14 +171,15 @@ export class Network {
     channel.isScheduled = true;
     this.#time.at(first.dueMs, () => {
       channel.isScheduled = false;
-      if (this.#blocked.has(`${channel.from}>${channel.to}`)) return;
+      if (this.isBlocked(channel.from, channel.to)) return;
       const next = channel.parcels[0];
       if (next === undefined) return;
       if (next.dueMs > this.#time.nowMs) return this.#schedule(channel);
       channel.parcels.shift();
+      this.#flights.delete(next);
       this.#schedule(channel);
       if (next.parcel === null) this.#forget(channel);
-      this.#deliver(channel.to, channel.link, next.parcel);
+      this.#deliver(next);
     });
   }
 

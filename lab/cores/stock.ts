@@ -17,7 +17,10 @@ export class Stock implements CoreService {
   stock = 10;
 
   copy(): Stock {
-    const copy = new Stock();
+    return this.copyTo(new Stock());
+  }
+
+  protected copyTo<Copy extends Stock>(copy: Copy): Copy {
     copy.done.push(...this.done);
     for (const id of this.applied) copy.applied.add(id);
     for (const key of this.#keys) copy.#keys.add(key);

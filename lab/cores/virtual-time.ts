@@ -26,15 +26,17 @@ export class VirtualTime {
     this.at(this.nowMs + ms, run);
   }
 
+  /** Advances to the next timer, if there is one, and runs it. */
+  runNext(): void {
+    const next = this.#due.pop();
+    if (next === undefined) return;
+    this.nowMs = next.atMs;
+    next.run();
+  }
+
   /** Runs the timers that are due by `endMs`. */
   runTo(endMs: number): void {
-    for (;;) {
-      const next = this.#due.at(-1);
-      if (next === undefined || next.atMs > endMs) break;
-      this.#due.pop();
-      this.nowMs = next.atMs;
-      next.run();
-    }
+    while ((this.#due.at(-1)?.atMs ?? Number.POSITIVE_INFINITY) <= endMs) this.runNext();
     this.nowMs = endMs;
   }
 }
