@@ -4,7 +4,7 @@
  * points backwards. Events from distant processes arrive late, so the diagram lays out its end again.
  */
 
-import { inCausalOrder, messagesOf } from '../../platform/observe/causal-order.js';
+import { inCausalOrder, type Messages, messagesOf } from '../../platform/observe/causal-order.js';
 import type { TraceEvent } from '../../wire/messages.js';
 
 /** The diagram keeps this many of the newest events, about 10 MB. */
@@ -72,6 +72,12 @@ export class Diagram {
   readonly #senders = new Map<string, Dot>();
   /** The clock of the latest dropped event. */
   #forgotten: Clock | null = null;
+  readonly #messagesOf: (event: TraceEvent, host: string) => Messages;
+
+  /** `pair` names the messages that an event sends and receives. A name begins with its kind, as in `ARROW_KINDS`. */
+  constructor(pair = messagesOf) {
+    this.#messagesOf = pair;
+  }
 
   get dots(): readonly Dot[] {
     return this.#dots;
@@ -148,7 +154,7 @@ export class Diagram {
     if (!this.lanes.includes(host)) this.#arrange([...this.lanes, host]);
     const lane = this.#dotsOf.get(host) ?? [];
     this.#dotsOf.set(host, lane);
-    const { sends, receives } = messagesOf(event, host);
+    const { sends, receives } = this.#messagesOf(event, host);
     const causes = [
       ...receives.flatMap((key) => {
         const from = this.#senders.get(key);
@@ -225,6 +231,7 @@ const ARROW_KINDS: Readonly<Record<string, ArrowKind>> = {
   gossip: 'gossip',
   fetch: 'fetch',
   fetched: 'fetch',
+  order: 'order',
 };
 
 const kindOf = (key: string): ArrowKind => ARROW_KINDS[key.split(' ')[0] ?? ''] ?? 'request';

@@ -10,29 +10,21 @@ import type { Dot } from '../diagram.js';
 import type { Cluster } from './cluster.js';
 import {
   type Choice,
-  type Colours,
+  coloursOf,
   draw,
+  fitToScreen,
   labelWidthOf,
   type Swimlanes,
-  laneY,
-  screenX,
-  type View,
+  nearestDot,
+  viewOf,
 } from './drawing.js';
+import { Legend } from './legend.js';
 
 const HEIGHT = 330;
 const ZOOM_MAX = 6;
 const ZOOM_MIN = 0.15;
-/** A finger is less exact than a mouse. */
-const NEAR = 22;
 /** Empty room at the right, where the next events come. */
 const AHEAD = 60;
-
-const LEGEND = [
-  ['request', 'request and answer'],
-  ['gossip', 'gossip'],
-  ['fetch', 'fetch on demand'],
-  ['order', 'order by the primary'],
-] as const;
 
 /** Leaves room for a lane's name, its zone and a note. */
 const LANE_HEIGHT_MIN = 46;
@@ -70,7 +62,11 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Swiml
   };
   const pointer = usePointer(now.current, {
     onDrag: () => setFollows(false),
-    onClick: (x, y) => choose(nearest(cluster, canvas.current, now.current, x, y)),
+    onClick: (x, y) => {
+      const { diagram } = cluster;
+      if (canvas.current !== null)
+        choose(nearestDot(diagram, viewOf(canvas.current, diagram, now.current), x, y));
+    },
     onPinch: zoomBy,
   });
   const onKey = (event: KeyboardEvent): void => {
@@ -88,11 +84,7 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Swiml
     <section class="card gossip" aria-label="Events">
       <header>
         <h2>Events</h2>
-        <ul class="legend">
-          {LEGEND.map(([kind, words]) => (
-            <li class={kind}>{words}</li>
-          ))}
-        </ul>
+        <Legend />
         <div class="buttons">
           <button type="button" onClick={() => zoomBy(1 / 1.5)} title="Zoom out (-)">
             −
@@ -182,71 +174,13 @@ function startDrawing(element: HTMLCanvasElement, cluster: Cluster, now: FrameSt
     const key = `${state} ${now.choice?.dot.x} ${now.choice?.update}`;
     if (key === drawn) return;
     drawn = key;
-    const scale = devicePixelRatio;
-    if (element.width !== width * scale || element.height !== height * scale) {
-      element.width = width * scale;
-      element.height = height * scale;
-    }
-    context.setTransform(scale, 0, 0, scale, 0, 0);
-    const view: View = { from: now.from, zoom: now.zoom, width, height, labelWidth };
-    draw(context, cluster, view, now.choice, colours, now.lanes);
+    fitToScreen(context);
+    draw(context, cluster, viewOf(element, diagram, now), now.choice, colours, now.lanes);
   });
   return () => {
     cancelAnimationFrame(frame);
     theme.removeEventListener('change', onTheme);
   };
-}
-
-function coloursOf(element: HTMLElement): Colours {
-  const style = getComputedStyle(element);
-  const colour = (name: string): string => style.getPropertyValue(`--${name}`).trim();
-  return {
-    text: colour('text'),
-    faint: colour('faint'),
-    line: colour('line'),
-    back: colour('card'),
-    warning: colour('warning'),
-    arrows: {
-      request: colour('request'),
-      answer: colour('request'),
-      gossip: colour('gossip'),
-      fetch: colour('fetch'),
-      order: colour('order'),
-    },
-    updates: Array.from({ length: 7 }, (_, index) => colour(`update-${index + 1}`)),
-  };
-}
-
-/** Finds the event nearest to a point on the canvas, or null if none is close. */
-function nearest(
-  { diagram }: Cluster,
-  element: HTMLCanvasElement | null,
-  now: FrameState,
-  x: number,
-  y: number,
-): Dot | null {
-  if (element === null) return null;
-  const { clientWidth: width, clientHeight: height } = element;
-  const view: View = {
-    from: now.from,
-    zoom: now.zoom,
-    width,
-    height,
-    labelWidth: labelWidthOf(diagram),
-  };
-  let found: Dot | null = null;
-  let least = NEAR;
-  for (const dot of diagram.dots) {
-    const lane = diagram.lanes.indexOf(dot.event.host);
-    const away = Math.hypot(
-      screenX(dot.x, view) - x,
-      laneY(lane, diagram.lanes.length, height) - y,
-    );
-    // At equal distance, prefer an update to a message.
-    const distance = away + (dot.event.id?.includes(':') === true ? 0 : 4);
-    if (distance < least) [found, least] = [dot, distance];
-  }
-  return found;
 }
 
 function neighbour({ diagram: { dots } }: Cluster, dot: Dot | null, step: number): Dot | null {

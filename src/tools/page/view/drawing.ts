@@ -61,6 +61,65 @@ export function laneY(index: number, lanes: number, height: number): number {
 export const screenX = (x: number, { from, zoom, labelWidth }: View): number =>
   labelWidth + (x - from) * zoom;
 
+export function viewOf(
+  { clientWidth: width, clientHeight: height }: HTMLCanvasElement,
+  diagram: Diagram,
+  { from, zoom }: Pick<View, 'from' | 'zoom'>,
+): View {
+  return { from, zoom, width, height, labelWidth: labelWidthOf(diagram) };
+}
+
+/** Gives a canvas one pixel for each pixel of the screen. */
+export function fitToScreen(context: CanvasRenderingContext2D): void {
+  const { canvas } = context;
+  const scale = devicePixelRatio;
+  const [width, height] = [canvas.clientWidth * scale, canvas.clientHeight * scale];
+  if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });
+  context.setTransform(scale, 0, 0, scale, 0, 0);
+}
+
+export function coloursOf(element: HTMLElement): Colours {
+  const style = getComputedStyle(element);
+  const colour = (name: string): string => style.getPropertyValue(`--${name}`).trim();
+  return {
+    text: colour('text'),
+    faint: colour('faint'),
+    line: colour('line'),
+    back: colour('card'),
+    warning: colour('warning'),
+    arrows: {
+      request: colour('request'),
+      answer: colour('request'),
+      gossip: colour('gossip'),
+      fetch: colour('fetch'),
+      order: colour('order'),
+    },
+    updates: Array.from({ length: 7 }, (_, index) => colour(`update-${index + 1}`)),
+  };
+}
+
+/** A finger is less exact than a mouse. */
+const NEAR = 22;
+
+/** Finds the event nearest to a point on the canvas, or null if none is close. */
+export function nearestDot(diagram: Diagram, view: View, x: number, y: number): Dot | null {
+  let found: Dot | null = null;
+  let least = NEAR;
+  for (const dot of diagram.dots) {
+    const [dotX, dotY] = pointOf(diagram, view, dot);
+    const away = Math.hypot(dotX - x, dotY - y);
+    // At equal distance, prefer an update to a message.
+    const distance = away + (dot.event.id?.includes(':') === true ? 0 : 4);
+    if (distance < least) [found, least] = [dot, distance];
+  }
+  return found;
+}
+
+export const pointOf = ({ lanes }: Diagram, view: View, dot: Dot): [x: number, y: number] => [
+  screenX(dot.x, view),
+  laneY(lanes.indexOf(dot.event.host), lanes.length, view.height),
+];
+
 /** What the page knows of the events. */
 interface Story {
   readonly diagram: Diagram;
@@ -320,7 +379,12 @@ function circle(
   context.stroke();
 }
 
-function ring(context: CanvasRenderingContext2D, x: number, y: number, colour: string): void {
+export function ring(
+  context: CanvasRenderingContext2D,
+  x: number,
+  y: number,
+  colour: string,
+): void {
   context.strokeStyle = colour;
   context.beginPath();
   context.arc(x, y, 9, 0, 2 * Math.PI);
