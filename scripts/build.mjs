@@ -16,7 +16,7 @@ import { bundleProduct, isBundled } from './bundles.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const MODULE_FOLDERS = ['src', 'lab', 'test', 'bench', 'db', 'examples'];
 /** These pages have their own bundlers. */
-const PAGES = /^(src\/tools\/page\/view|examples\/task-app)\//;
+const PAGES = /^(src\/tools\/page\/view|lab\/playground\/view|examples\/task-app)\//;
 
 /** Lists the paths below `folder`, relative to `base` and with forward slashes. */
 function pathsIn(base, folder) {

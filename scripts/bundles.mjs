@@ -14,6 +14,7 @@ import { isBuiltin } from 'node:module';
 import { basename, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { bundlePlayground } from './playground.mjs';
 import { bundleCommand, keepCompiled } from './program.mjs';
 
 /** Packages in the older form of modules ask for others by this function, which the newer one lacks. */
@@ -70,6 +71,7 @@ export async function bundleProduct({ isTemporary }) {
   if (exists('src/engine/sqlite')) copySqliteWasm();
   if (exists('src/tools/page/view')) await bundlePage();
   await Promise.all([
+    exists('lab/playground/view') && bundlePlayground(root, join(dist, PAGE), licensesOf),
     exists('src/tools/cli/quick-main.ts') && buildCommand(isTemporary),
     exists('src/index.ts') && bundleLibrary(NODE_ENTRIES, LIBRARY, { platform: 'node', sourcemap }),
     exists('src/browser.ts') &&

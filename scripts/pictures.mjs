@@ -185,10 +185,18 @@ async function photographTerminal(name) {
   }
 }
 
+async function showWaitingQuery(page) {
+  await page.click('text=Playground');
+  await page.getByLabel('Situation').selectOption('fetch');
+  while ((await page.locator('[data-topic=waits]').count()) === 0) await page.click('text="Next"');
+  await sleep(500);
+}
+
 const PICTURES = {
   gossip: (name) => photograph('movies', name, rateFilms),
   order: (name) => photograph('hungry', name, orderFood),
   regions: (name) => photograph('kv', name, cutOffRegion, ['--regions', '3'], 1140),
+  playground: (name) => photograph('kv', name, showWaitingQuery, ['1', '1'], 720),
   terminal: photographTerminal,
 };
 

@@ -13,6 +13,7 @@ const FOLDER = new URL('dist/src/page/files/', PACKAGE_ROOT);
 const FILES: Readonly<Record<string, readonly [name: string, contentType: string]>> = {
   '/': ['index.html', 'text/html; charset=utf-8'],
   '/page.js': ['page.js', 'text/javascript; charset=utf-8'],
+  '/playground.html': ['playground.html', 'text/html; charset=utf-8'],
   '/page.css': ['page.css', 'text/css; charset=utf-8'],
 };
 
@@ -24,6 +25,9 @@ const HEADERS = {
   'Referrer-Policy': 'no-referrer',
 };
 
+/** The playground has its script inside. The file brings its own policy, which names that script by its hash. */
+const PLAYGROUND_HEADERS = { ...HEADERS, 'Content-Security-Policy': "frame-ancestors 'none'" };
+
 /** Returns the file for a path, or null. The page starts as `user`. */
 export async function pageFile(path: string, user: string): Promise<HttpAnswer | null> {
   const [name, contentType] = FILES[path] ?? [];
@@ -31,5 +35,6 @@ export async function pageFile(path: string, user: string): Promise<HttpAnswer |
   const text = await readFile(new URL(name, FOLDER), 'utf8');
   const body =
     path === '/' ? text.replace('<body>', `<body data-user="${encodeURIComponent(user)}">`) : text;
-  return { status: 200, contentType, body, headers: HEADERS };
+  const headers = path === '/playground.html' ? PLAYGROUND_HEADERS : HEADERS;
+  return { status: 200, contentType, body, headers };
 }

@@ -1,7 +1,9 @@
 /** The page in a real browser, against a cluster that `hearsay up` started. */
 
+import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
+import { read } from '../../docs/pages.js';
 import { HearsayProcess, until } from '../cli/hearsay-process.js';
 import { runCommand } from '../cli/run-command.js';
 import { closePages, executablePath, sharedBrowser } from './browser.js';
@@ -59,6 +61,17 @@ describe('the page', () => {
 
   const wordsOf = (operation: string, fields: Readonly<Record<string, string>>): string =>
     [operation, ...Object.entries(fields).map(([name, text]) => `${name}=${text}`)].join(' ');
+
+  it('leads to the playground, which can be saved as one file', async () => {
+    await page.click('text=Playground');
+    await page.click('button:text-is("Next")');
+    expect(await page.textContent('.sentence')).to.include('sends update Ann:1');
+    const [download] = await Promise.all([page.waitForEvent('download'), page.click('[download]')]);
+    expect(download.suggestedFilename()).to.equal('hearsay-playground.html');
+    expect(readFileSync(await download.path(), 'utf8')).to.equal(
+      read('dist/src/page/files/playground.html'),
+    );
+  });
 
   it('starts as the user of the launch, and remembers a change', async () => {
     const user = page.getByLabel('user', { exact: true });

@@ -82,6 +82,9 @@ function Page() {
             ? `${status === null ? '' : ', '}not connected`
             : ` · through ${client.frontend.replace(/^wss?:\/\//, '')}`}
         </p>
+        <a href="playground.html" title="Step through the protocol, message by message">
+          Playground
+        </a>
         <label class="user">
           You are user
           <input

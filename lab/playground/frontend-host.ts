@@ -1,0 +1,91 @@
+/** Runs a front-end core in virtual time, in the place of its driver. */
+
+import { assert, InvariantError } from '../../src/base/assert.js';
+import type { Name } from '../../src/base/ids.js';
+import type { FrontendEvent } from '../../src/frontend/events.js';
+import { emptyState, type FrontendState } from '../../src/frontend/state.js';
+import { step } from '../../src/frontend/step.js';
+import type { WithoutTime } from '../cores/core.js';
+import type { Flight } from '../cores/network.js';
+import { WALL_MS } from '../cores/requests.js';
+import type { FrontendName } from './cast.js';
+import { orderingOf } from './cinema.js';
+import { type Surroundings, timerFor } from './host.js';
+
+export class FrontendHost {
+  readonly name: FrontendName;
+  readonly #state: FrontendState;
+  readonly #surroundings: Surroundings;
+  readonly #wake: (atMs: number) => void;
+
+  constructor(name: FrontendName, firstRequestId: number, surroundings: Surroundings) {
+    this.name = name;
+    this.#state = emptyState(
+      { name: name as Name, members: null, firstRequestId },
+      { trace: false },
+    );
+    this.#surroundings = surroundings;
+    this.#wake = timerFor(surroundings.time, () => this.#handle({ kind: 'tick' }));
+  }
+
+  /** Whether a request with this id at the replicas still lacks its reply to the client. */
+  isPending(requestId: number): boolean {
+    return this.#state.pending.get(requestId) !== undefined;
+  }
+
+  receive(flight: Flight): void {
+    this.#handle(this.#eventOf(flight));
+  }
+
+  #eventOf({ link, parcel }: Flight): WithoutTime<FrontendEvent> {
+    if (parcel === null) {
+      const isReplica = this.#state.replicaByLink.has(link);
+      return isReplica ? { kind: 'replica-down', link } : { kind: 'client-down', client: link };
+    }
+    switch (parcel.kind) {
+      case 'hello':
+        return { kind: 'client-up', client: link };
+      case 'greeting': {
+        const { counterpart } = parcel;
+        assert(counterpart.role === 'replica', 'front ends never dial each other');
+        return { kind: 'replica-up', link, name: counterpart.name, memberId: counterpart.memberId };
+      }
+      case 'configuration':
+        return { kind: 'configuration', configuration: parcel.configuration, cut: parcel.cut };
+      case 'client-update': {
+        const update = { request: parcel, ordering: orderingOf(parcel.operation) };
+        return { kind: 'client-update', client: link, ...update, hasPrecondition: false };
+      }
+      case 'client-query':
+        return { kind: 'client-query', client: link, request: parcel };
+      case 'acknowledged':
+      case 'forced-answered':
+      case 'answer':
+      case 'collected':
+      case 'declined':
+      case 'heartbeat': {
+        const wallMs = WALL_MS + this.#surroundings.time.nowMs;
+        return { kind: 'replica-message', link, message: parcel, wallMs };
+      }
+      default:
+        throw new InvariantError(`${this.name} was sent ${parcel.kind}`);
+    }
+  }
+
+  /** Each event is a turn of its own, so requests are never gathered into groups. */
+  #handle(event: WithoutTime<FrontendEvent>): void {
+    const state = this.#state;
+    this.#step(event);
+    while (state.newQueries.length + state.gathered.length > 0) this.#step({ kind: 'turn-end' });
+    if (state.toCancel.size > 0) this.#step({ kind: 'flush' });
+  }
+
+  #step(event: WithoutTime<FrontendEvent>): void {
+    const { time, network } = this.#surroundings;
+    for (const effect of step(this.#state, { ...event, nowMs: time.nowMs })) {
+      if (effect.kind === 'send') network.send(this.name, effect.link, effect.message);
+      else if (effect.kind === 'reply') network.send(this.name, effect.client, effect.message);
+      else if (effect.kind === 'wake') this.#wake(effect.atMs);
+    }
+  }
+}

@@ -1,0 +1,216 @@
+/** Puts the changes inside a replica into words, from its core's traces and two inspections. */
+
+import type { Origin } from '../../src/base/ids.js';
+import type { Counts, InspectedRecord, Inspection } from '../../src/base/inspection.js';
+import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
+import type { Query, Trace, Update } from '../../src/wire/messages.js';
+import type { Clause, Moment } from './clause.js';
+import {
+  entryText,
+  listOf,
+  recordsText,
+  timestampText,
+  type Vector,
+  vectorOf,
+} from './notation.js';
+import type { Scene } from './scene.js';
+
+const timestampOf = ({ origins }: Inspection, counts: Counts): VectorTimestamp =>
+  VectorTimestamp.of(origins.map((origin, column) => [origin as Origin, counts[column] ?? 0]));
+
+const valueOf = (inspection: Inspection): VectorTimestamp =>
+  timestampOf(inspection, inspection.valueTimestamp);
+
+/** Returns the records that `others` lacks. */
+const except = (records: readonly InspectedRecord[], others: readonly InspectedRecord[]) =>
+  records
+    .filter(({ origin, seq }) => !others.some((each) => each.origin === origin && each.seq === seq))
+    .toReversed();
+
+export function replicaClauses(moment: Moment, before: Inspection, after: Inspection): Clause[] {
+  const { received, traces } = moment;
+  const scene = moment.after;
+  const moved = [
+    vectorOf(scene, 'value timestamp before', valueOf(before)),
+    vectorOf(scene, 'value timestamp after', valueOf(after), valueOf(before)),
+  ];
+  const isReport =
+    received?.parcel?.kind === 'heartbeat' || received?.parcel?.kind === 'gossip-acknowledged';
+  return [
+    ...requestClauses(moment, after),
+    ...earlyClauses(scene, before, after),
+    ...traces.flatMap((trace) => traceClause(moment, trace, moved) ?? []),
+    ...(isReport ? reportClauses(scene, received.from, before, after) : []),
+    ...discardClauses(scene, before, after),
+  ];
+}
+
+/** Explains why a request that has just arrived waits, or needs no new record. */
+function requestClauses(
+  { after: scene, received, traces, sent }: Moment,
+  after: Inspection,
+): Clause[] {
+  const request = received?.parcel;
+  if (request?.kind !== 'query' && request?.kind !== 'update') return [];
+  const value = valueOf(after);
+  if (traces.some(({ event }) => event.endsWith(' waits'))) {
+    const missing = request.prev.missingFrom(value);
+    const entries = (seqOf: (origin: Origin) => number): string =>
+      missing.map(({ origin }) => entryText(scene, { origin, seq: seqOf(origin) })).join(' ');
+    const needs = entries((origin) => request.prev.get(origin));
+    const has = entries((origin) => value.get(origin));
+    const text = `waits: the ${request.kind} needs ${needs}, and it has ${has}`;
+    return [{ text, topic: 'waits', vectors: comparison(scene, request, value) }];
+  }
+  const isAccepted = traces.some(({ event }) => event.startsWith('accepted '));
+  if (
+    request.kind === 'update' &&
+    !isAccepted &&
+    sent.some(({ parcel }) => parcel?.kind === 'acknowledged')
+  )
+    return [{ text: 'knows this id already', topic: 'duplicate' }];
+  return [];
+}
+
+/** The second row names the same updates by their second records. The replica needs to cover only one row (rule A7). */
+function comparison(
+  scene: Scene,
+  request: Pick<Query | Update, 'kind' | 'prev' | 'alternative'>,
+  value: VectorTimestamp,
+): Vector[] {
+  const { kind, prev, alternative } = request;
+  return [
+    vectorOf(scene, `prev of the ${kind}`, prev, value),
+    ...(alternative === undefined
+      ? []
+      : [vectorOf(scene, 'or its second records', alternative, value)]),
+    vectorOf(scene, 'value timestamp', value),
+  ];
+}
+
+function earlyClauses(scene: Scene, before: Inspection, after: Inspection): Clause[] {
+  const [record] = except(after.early.items, before.early.items);
+  if (record === undefined) return [];
+  const name = entryText(scene, record);
+  if (record.obstacle?.kind !== 'dependencies')
+    return [
+      {
+        text: `holds ${name} back until the update’s body comes with the other record`,
+        topic: 'second',
+      },
+    ];
+  const missing = record.obstacle.forms
+    .flat()
+    .map(({ origin, to }) => entryText(scene, { origin, seq: to }));
+  const vectors = [
+    vectorOf(scene, `${name} depends on`, timestampOf(after, record.prev), valueOf(after)),
+    vectorOf(scene, 'value timestamp', valueOf(after)),
+  ];
+  return [{ text: `holds ${name} back until it has ${listOf(missing)}`, topic: 'early', vectors }];
+}
+
+function traceClause(moment: Moment, trace: Trace, moved: readonly Vector[]): Clause | null {
+  const { event, id, detail, before = VectorTimestamp.zero, after = before } = trace;
+  const scene = moment.after;
+  const [range] = after.missingFrom(before);
+  const record =
+    range === undefined ? '' : entryText(scene, { origin: range.origin, seq: range.to });
+  switch (event) {
+    case 'accepted rate': {
+      const vectors = [
+        vectorOf(scene, 'prev of the update', before),
+        vectorOf(scene, `timestamp of ${record}`, after, before),
+      ];
+      return { text: `accepts it as record ${record}`, topic: 'accepts', vectors };
+    }
+    case 'executed rate':
+      return { text: `executes update ${id}`, topic: 'executes', vectors: moved };
+    case 'merged second record':
+      return {
+        text: `counts ${record} without executing ${id} again`,
+        topic: 'second',
+        vectors: moved,
+      };
+    case 'query ratings': {
+      const query = moment.received?.parcel;
+      const isFirstForm = before.leq(after);
+      const text = `finds that its value timestamp covers ${isFirstForm ? '' : 'the second records of '}the query’s prev`;
+      if (query?.kind === 'query')
+        return { text, topic: 'answers', vectors: comparison(scene, query, after) };
+      const vectors = isFirstForm
+        ? comparison(scene, { kind: 'query', prev: before }, after)
+        : moved;
+      return { text, topic: 'answers', vectors };
+    }
+    case 'ordered take':
+      return { text: `orders update ${id} as ${detail?.replace(',', ' of')}`, topic: 'order' };
+    case 'executed take':
+      return { text: `executes update ${id}`, topic: 'order', vectors: moved };
+    case 'committed':
+      return { text: `commits ${detail?.replace(/,.*/, '')}`, topic: 'order' };
+    case 'is primary':
+      return { text: `becomes the primary of ${detail}`, topic: 'election' };
+    case 'stepped down':
+      return { text: `stops being the primary (${detail})`, topic: 'election' };
+    default:
+      return null;
+  }
+}
+
+function reportClauses(
+  scene: Scene,
+  peer: string,
+  before: Inspection,
+  after: Inspection,
+): Clause[] {
+  const rowOf = (inspection: Inspection): VectorTimestamp =>
+    timestampOf(inspection, inspection.table.find(({ name }) => name === peer)?.timestamp ?? []);
+  const [old, row] = [rowOf(before), rowOf(after)];
+  if (row.leq(old)) return [];
+  const vectors = [
+    vectorOf(scene, `row ${peer} before`, old),
+    vectorOf(scene, `row ${peer} after`, row, old),
+  ];
+  return [{ text: `notes that ${peer} has ${timestampText(scene, row)}`, topic: 'table', vectors }];
+}
+
+/** Marks the counts in which a peer is behind this replica. */
+function tableOf(scene: Scene, inspection: Inspection): Vector[] {
+  const value = valueOf(inspection);
+  const rows = inspection.table.map(({ name, timestamp }) => {
+    const row = timestampOf(inspection, timestamp);
+    const { marked } = vectorOf(scene, name, value, row);
+    return { ...vectorOf(scene, `${name} has reported`, row), marked };
+  });
+  return [vectorOf(scene, 'value timestamp', value), ...rows];
+}
+
+/** Names the records that a snapshot cannot free, because some peers have not reported them. */
+export function snapshotClause(scene: Scene, inspection: Inspection): Clause {
+  const kept = inspection.log.items
+    .filter(({ obstacle }) => obstacle?.kind === 'peers')
+    .toReversed();
+  if (kept.length === 0) return { text: 'saves a snapshot', topic: 'snapshot' };
+  const peers = new Set(
+    kept.flatMap(({ obstacle }) => (obstacle?.kind === 'peers' ? obstacle.names : [])),
+  );
+  const text = `saves a snapshot, but keeps ${recordsText(scene, kept)}, which ${listOf([...peers].sort())} may lack`;
+  return { text, topic: 'table', vectors: tableOf(scene, inspection) };
+}
+
+function discardClauses(scene: Scene, before: Inspection, after: Inspection): Clause[] {
+  const discardableIn = ({ log }: Inspection) =>
+    log.items.filter(({ status }) => status === 'discardable');
+  const grown = except(after.log.items, before.log.items).length;
+  const goneCount = before.log.total + grown - after.log.total;
+  const freed = except(discardableIn(after), discardableIn(before));
+  const vectors = tableOf(scene, after);
+  if (goneCount > 0) {
+    const gone = except(before.log.items, after.log.items);
+    const names = gone.length === goneCount ? recordsText(scene, gone) : `${goneCount} records`;
+    return [{ text: `discards ${names}`, topic: 'discards', vectors }];
+  }
+  if (freed.length === 0) return [];
+  const text = `may discard ${recordsText(scene, freed)}`;
+  return [{ text, topic: 'discardable', vectors }];
+}

@@ -1,0 +1,90 @@
+/** Explains the playground's terms, and holds its rarely used controls. */
+
+import { SEED_MAX } from '../address.js';
+import type { Controlled } from './controls-view.js';
+
+const TERMS = [
+  [
+    'Processes',
+    'Ann and Bob are clients. A front end (fe) passes their requests to replicas (rm, replica managers). Each replica has all data.',
+  ],
+  [
+    'Update and record',
+    'Ann:1 is the id of Ann’s first update. rm-1:2 is the second record that rm-1 has written. A record holds an update and its dependencies.',
+  ],
+  [
+    'Timestamp',
+    'One count for each replica: 2 under rm-1 means the records rm-1:1 and rm-1:2. A timestamp covers another if it is at least as great in every column.',
+  ],
+  [
+    'prev',
+    'The client’s timestamp, sent with each request. An update has two records, so a request may name either the first or the second records.',
+  ],
+  [
+    'Replica and value timestamp',
+    'The records that a replica has on disk, and the records that it has executed.',
+  ],
+  [
+    'Timestamp table',
+    'The replica timestamp that each peer has last reported, by gossip or in a heartbeat. A heartbeat that changes the table is never hidden.',
+  ],
+  [
+    'Primary and order',
+    'The sale of a ticket is a forced (totally ordered) update. The column “order” counts the primary’s entries. A view is one primary’s term of office.',
+  ],
+  [
+    'Diagram',
+    'Time runs to the right. A hollow dot accepts an update, a full dot sends or executes it, and an orange ring waits. Click a dot to return to its step.',
+  ],
+] as const;
+
+export function GuideView({ player, change }: Controlled) {
+  const { gossip } = player.step.scene;
+  const other = gossip === 'on' ? 'off' : 'on';
+  return (
+    <footer class="card guide">
+      <h2>Terms</h2>
+      <dl>
+        {TERMS.map(([term, meaning]) => (
+          <div>
+            <dt>{term}</dt>
+            <dd>{meaning}</dd>
+          </div>
+        ))}
+      </dl>
+      <div class="buttons">
+        <button
+          type="button"
+          onClick={() => change(() => player.act({ verb: 'gossip', value: other }))}
+        >
+          Switch gossip {other}
+        </button>
+        <label title="Determines the delays of messages and the timeouts of elections">
+          Seed{' '}
+          <input
+            type="number"
+            required
+            min={0}
+            max={SEED_MAX}
+            key={player.timeline.plan.seed}
+            defaultValue={player.timeline.plan.seed}
+            onChange={({ currentTarget: input }) => {
+              if (input.reportValidity())
+                change(() => player.restart({ seed: input.valueAsNumber }));
+            }}
+          />
+        </label>
+        {location.protocol === 'file:' ? null : (
+          <a href={location.pathname} download="hearsay-playground.html">
+            Save the playground as one file
+          </a>
+        )}
+      </div>
+      <p class="hint">
+        The arrow keys step, and the space bar plays. The address replays what you see, so you can
+        share it. This page runs hearsay’s real protocol code, with a simulated network, disks and
+        clock.
+      </p>
+    </footer>
+  );
+}

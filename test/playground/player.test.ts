@@ -1,0 +1,149 @@
+/** The playground's controls and links. */
+
+import { expect } from 'chai';
+import { ALL_ACTIONS, nameOfAction } from '../../lab/playground/actions.js';
+import { ACTIONS_MAX, addressOf, fragmentOf, SEED_MAX } from '../../lab/playground/address.js';
+import { Player } from '../../lab/playground/player.js';
+import { STEPS_MAX } from '../../lab/playground/timeline.js';
+import { SeededRandom } from '../../src/base/random.js';
+import { blocks } from '../docs/pages.js';
+
+const stateOf = ({ step }: Player): string => JSON.stringify(step);
+
+function forwardTo(player: Player, form: RegExp): void {
+  for (let count = 0; !form.test(player.step.sentence); count++) {
+    expect(count, `steps until ${form}`).to.be.below(100);
+    player.forward();
+  }
+}
+
+describe("the playground's player", () => {
+  it('shows the same states going back, going forwards, and from the link', () => {
+    const random = new SeededRandom(5);
+    const player = new Player('#situation=free&seed=7');
+    const states = new Map<number, string>();
+    for (let count = 0; count < 40; count++) {
+      if (count % 5 > 0) player.forward();
+      else if (count % 10 === 0) player.act({ verb: 'rate', client: 'Ann', stars: 1 + count / 10 });
+      else player.act(random.pick(ALL_ACTIONS));
+      states.set(player.index, stateOf(player));
+    }
+    expect(stateOf(new Player(fragmentOf(player.address)))).to.equal(stateOf(player));
+    // Each action has replayed the cores, so the earlier states come from another run.
+    for (const [index, state] of [...states].toReversed()) {
+      expect([player.index, stateOf(player)]).to.deep.equal([index, state]);
+      player.back();
+    }
+    for (const state of states.values()) {
+      player.forward();
+      expect(stateOf(player)).to.equal(state);
+    }
+  });
+
+  it('drops the later actions when a student acts at an earlier step', () => {
+    const player = new Player('#situation=free&actions=0.rate.Ann.4_3.kill.rm-1&step=2');
+    player.act({ verb: 'read', client: 'Bob' });
+    expect(fragmentOf(player.address)).to.include('actions=0.rate.Ann.4_2.read.Bob&step=3');
+  });
+
+  it('delivers the messages of a held link when it opens, and loses those of a cut link', () => {
+    for (const [verb, frontend] of [
+      ['hold', 'fe-1'],
+      ['cut', 'fe-2'],
+    ] as const) {
+      const player = new Player('#situation=free&actions=0.rate.Ann.4&step=1');
+      player.act({ verb, link: ['Ann', 'fe-1'] });
+      if (verb === 'hold') player.act({ verb: 'open', link: ['Ann', 'fe-1'] });
+      forwardTo(player, /^fe-\d sends update/);
+      expect(player.step.host).to.equal(frontend);
+    }
+  });
+
+  it('lets a client leave a silent front end', () => {
+    const player = new Player('#situation=free&actions=0.hold.Ann.fe-1_1.rate.Ann.4&step=2');
+    forwardTo(player, /^Ann connects to fe-2 and retries update Ann:1/);
+  });
+
+  it('restarts a killed replica from its disk, with a new column', () => {
+    const player = new Player('#situation=update');
+    forwardTo(player, /^Ann gets the reply/);
+    player.act({ verb: 'kill', replica: 'rm-1' });
+    expect(player.step.scene.replicas['rm-1']).to.equal(null);
+    player.act({ verb: 'start', replica: 'rm-1' });
+    expect(player.step.scene.replicas['rm-1']?.ratings).to.deep.equal({ Ann: 4 });
+    expect(player.step.scene.origins).to.have.length(4);
+  });
+
+  it('hides heartbeats until they are asked for, and pauses at a lesson', () => {
+    const player = new Player('');
+    player.toggle();
+    while (player.isPlaying) player.playOn();
+    expect(player.step.kind).to.equal('lesson');
+    player.follow('#situation=free');
+    player.forward();
+    expect(player.step.kind).to.equal('idle');
+    player.showsHeartbeats = true;
+    player.goTo(0);
+    player.forward();
+    expect(player.step.sentence).to.include('sends a heartbeat');
+  });
+
+  it('plays only a little in advance of a run that never rests', () => {
+    const player = new Player('#situation=free&actions=0.cut.rm-1.rm-3&step=1');
+    expect(player.timeline.steps).to.have.length.below(250);
+    expect(player.timeline.steps.at(-1)?.kind).to.equal('event');
+  });
+
+  it('refuses an action that would not fit into a link', () => {
+    const actions = Array.from({ length: ACTIONS_MAX }, (_, after) => `${after}.forget.Ann`);
+    const player = new Player(`#actions=${actions.join('_')}&step=${ACTIONS_MAX}`);
+    player.act({ verb: 'read', client: 'Ann' });
+    expect(player.trouble).to.include('This run is full');
+    player.back();
+    player.act({ verb: 'read', client: 'Ann' });
+    expect(player.trouble).to.equal(null);
+  });
+});
+
+describe("the playground's links", () => {
+  it('hold the longest run', () => {
+    const [longest] = ALL_ACTIONS.toSorted(
+      (a, b) => nameOfAction(b).length - nameOfAction(a).length,
+    );
+    const actions = Array.from({ length: ACTIONS_MAX }, (_, index) => ({
+      after: STEPS_MAX - ACTIONS_MAX + index,
+      action: longest as (typeof ALL_ACTIONS)[number],
+    }));
+    const { situation } = addressOf('situation=dependency').plan;
+    const address = { plan: { situation, seed: SEED_MAX, actions }, step: STEPS_MAX };
+    expect(addressOf(fragmentOf(address))).to.deep.equal(address);
+  });
+
+  it("replay the manual's example", () => {
+    const [link = ''] = blocks('docs/course/playground.md', 'text');
+    const { step, trouble } = new Player(link.trim().slice(link.indexOf('#')));
+    expect([trouble, step.kind, step.host]).to.deep.equal([null, 'action', 'Ann']);
+  });
+
+  const tooMany = Array.from({ length: ACTIONS_MAX + 1 }, (_, after) => `${after}.read.Ann`);
+  const DAMAGED = {
+    'situation=nothing': 'there is no situation "nothing"',
+    'situation=free&seed=1&actions=0.rate.Ann.4': 'its end is missing',
+    'situation=free&se': 'it has the unknown part "se"',
+    'step=1&step=2': 'it has the part "step" twice',
+    'actions=0.rate.Ann.6&step=1': 'there is no action "0.rate.Ann.6"',
+    'actions=0.cut.Ann.rm-1&step=1': 'there is no action',
+    'actions=2.read.Ann_2.read.Bob&step=1': 'the action "2.read.Bob" is out of order',
+    [`actions=${STEPS_MAX}.read.Ann&step=1`]:
+      'the step of an action must be a whole number up to 2999',
+    'seed=-1': 'the seed must be a whole number up to 999999, not "-1"',
+    [`step=${STEPS_MAX + 1}`]: 'the step must be a whole number up to 3000',
+    [`actions=${tooMany.join('_')}&step=1`]: 'it has 101 actions, and at most 100 are allowed',
+    [`seed=${'0'.repeat(2500)}`]: 'it has 2505 characters, and at most 2500 are allowed',
+  };
+
+  it('say what is wrong if they are damaged or too long', () => {
+    for (const [fragment, message] of Object.entries(DAMAGED))
+      expect(() => addressOf(fragment), fragment).to.throw(message);
+  });
+});
