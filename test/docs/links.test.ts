@@ -27,6 +27,22 @@ describe('links and citations', () => {
     expect(count).to.be.greaterThan(30);
   });
 
+  it('lead from each chapter of the course to functions that exist', () => {
+    const chapters = filesIn('docs/course', '.md').filter((page) => /\/\d/.test(page));
+    expect(chapters).to.have.length(7);
+    for (const page of chapters) {
+      const links = [...prose(page).matchAll(/\[`(\w+)`\]\(\.\.\/\.\.\/([\w/-]+\.ts)\)/g)];
+      expect(links.length, page).to.be.greaterThan(1);
+      for (const [, name, file = ''] of links) {
+        const declaration = new RegExp(
+          `^(export function | {2})${name}\\(.*[{(]$|^export function ${name}\\($`,
+          'm',
+        );
+        expect(declaration.test(read(file)), `${page}: ${name} in ${file}`).to.equal(true);
+      }
+    }
+  });
+
   it('name no file in backticks that does not exist', () => {
     const missing: string[] = [];
     for (const page of allPages()) {

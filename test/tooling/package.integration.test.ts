@@ -232,9 +232,9 @@ describe('the files of the package', () => {
         ),
       );
     expect(links.length).to.be.greaterThan(200);
-    // A folder is there where a file in it is. The tests that show a promise stay with the source.
+    // A folder is there where a file in it is. Tests and the course's functions stay with the source.
     const isThere = (link: string): boolean =>
-      link.startsWith('test/') ||
+      /^(test|src|lab)\//.test(link) ||
       paths.some((path) => `${path}/`.startsWith(posix.join(link, '/')));
     expect(links.filter((link) => !isThere(link))).to.deep.equal([]);
     expect(
