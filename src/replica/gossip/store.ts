@@ -123,19 +123,7 @@ export function fetchForEarly(turn: Turn): void {
 
 /** Fetches the dependencies of out-of-order records at once. */
 export function fetchBeforeEarly(turn: Turn): void {
-  const ranges: MissingRange[] = [];
-  for (const head of turn.state.early.heads()) ranges.push(...neededBefore(turn, head));
+  const { early } = turn.state;
+  const ranges = [...early.heads()].flatMap((head) => early.missingBefore(head));
   if (ranges.length > 0) fetchMissing(turn, ranges, turn.nowMs + GIVE_UP_MS);
-}
-
-/** Returns what a record needs first: its origin's earlier records, and what its `prev` names. */
-function neededBefore(turn: Turn, { origin, seq, prev }: TravellingRecord): MissingRange[] {
-  const { received } = turn.state;
-  return prev
-    .with(origin, seq)
-    .missingFrom(received)
-    .flatMap((range) => {
-      if (range.origin !== origin) return [range];
-      return range.from < seq ? [{ origin, from: range.from, to: seq - 1 }] : [];
-    });
 }
