@@ -72,14 +72,14 @@ function replyUpdated(
   }));
   let latest = ZERO_STAMP;
   for (const [, copy] of copies) latest = laterStamp(latest, copy.latest);
-  const reply = {
+  const message = {
     kind: 'updated',
     requestId: request.requestId,
     copies: copies.length,
     timestamp,
     latest,
     result: null,
+    ...(alternative === timestamp ? null : { alternative }),
   } as const;
-  const message = alternative === timestamp ? reply : { ...reply, alternative };
   turn.effects.push({ kind: 'reply', client, message });
 }
