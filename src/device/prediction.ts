@@ -24,9 +24,16 @@ export interface Write {
 /** The writes of one update, in their order. */
 export type Prediction = readonly Write[];
 
-/** Returns the writes of `apply`. An update that fails, or that reads a table with SQL, has none. */
-export function recordWrites(tables: MergedTables, apply: (db: Database) => unknown): Prediction {
-  const recorder = new Recorder(tables);
+/**
+ * Returns the writes of `apply`. An update that fails, or that reads a table with SQL, has none. Each write after a
+ * random number is uncertain, because no number of trials can rule out a rare draw.
+ */
+export function recordWrites(
+  tables: MergedTables,
+  hasDrawn: () => boolean,
+  apply: (db: Database) => unknown,
+): Prediction {
+  const recorder = new Recorder(tables, hasDrawn);
   try {
     const returned = apply(recorder);
     return recorder.hasRead || isRefusal(returned) ? [] : recorder.writes;
@@ -67,9 +74,11 @@ class Recorder implements Database {
   readonly writes: Write[] = [];
   hasRead = false;
   readonly #tables: MergedTables;
+  readonly #hasDrawn: () => boolean;
 
-  constructor(tables: MergedTables) {
+  constructor(tables: MergedTables, hasDrawn: () => boolean) {
     this.#tables = tables;
+    this.#hasDrawn = hasDrawn;
   }
 
   all(): never {
@@ -114,7 +123,7 @@ class Recorder implements Database {
 
   removeAll(name: string, prefix: Fields): void {
     const key = this.#table(name).prefixOf(prefix);
-    this.writes.push({ method: 'removeAll', table: name, key, values: {} });
+    this.#record({ method: 'removeAll', table: name, key, values: {} });
   }
 
   #writeRow(method: 'put' | 'ensure', name: string, row: Fields): void {
@@ -123,7 +132,7 @@ class Recorder implements Database {
     const values = Object.fromEntries(
       table.columns.map((column) => [column.name, column.parse(row[column.name])]),
     );
-    this.writes.push({ method, table: name, key: table.keyOf(row), values });
+    this.#record({ method, table: name, key: table.keyOf(row), values });
   }
 
   #writeAt(
@@ -133,7 +142,11 @@ class Recorder implements Database {
     values: Write['values'],
   ): void {
     table.expectFields('key', key);
-    this.writes.push({ method, table: table.name, key: table.keyOf(key), values });
+    this.#record({ method, table: table.name, key: table.keyOf(key), values });
+  }
+
+  #record(write: Write): void {
+    this.writes.push(this.#hasDrawn() ? { ...write, isUncertain: true } : write);
   }
 
   #table(name: string): MergedTable {

@@ -1,7 +1,9 @@
 /** Compares two trials of one update. A plain time may differ between them, but no key, id or code may (rule A43). */
 
 import { isContainer, isSame } from '../base/same-values.js';
+import { presentAsText } from '../engine/environment/update-time.js';
 import type { MergedTables } from '../engine/merged/tables.js';
+import type { QueuedUpdate } from '../offline/api.js';
 import type { Prediction, Write } from './prediction.js';
 
 export interface Trial {
@@ -34,6 +36,20 @@ export function uncertainWrites(tables: MergedTables, first: Trial, other: Trial
       (hasMoved && isStatus(table, column));
     return !isSame(key, twin.key) || !Object.keys(values).every(isKept);
   });
+}
+
+/**
+ * Returns the writes whose key contains the present time, although the update does not. In a page, code can keep
+ * `Date.now` from before the trials, which then cannot move that clock.
+ */
+export function keyedByRealClock(writes: Prediction, { id, args }: QueuedUpdate): Write[] {
+  const marks = presentAsText();
+  const hasMark = (value: unknown): boolean => {
+    const text = JSON.stringify(value);
+    return marks.some((mark) => text.includes(mark));
+  };
+  const marked = writes.filter(({ key }) => hasMark(key.map(String)));
+  return marked.length === 0 || hasMark([id, args]) ? [] : marked;
 }
 
 function isSameButForTime(value: unknown, twin: unknown, first: Trial, other: Trial): boolean {

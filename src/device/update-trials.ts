@@ -13,10 +13,11 @@ import { atTime, hasDrawn, isRealReading } from '../engine/environment/update-ti
 import type { MergedTables } from '../engine/merged/tables.js';
 import type { QueuedUpdate } from '../offline/api.js';
 import { sessionIn } from '../offline/state.js';
+import type { Database } from '../platform/ports/database.js';
 import { stampText } from '../timestamp/stamp.js';
 import { copyArguments } from '../wire/arguments.js';
-import { type Prediction, recordWrites, type Write } from './prediction.js';
-import { type Trial, uncertainWrites } from './uncertain-writes.js';
+import { type Prediction, recordWrites } from './prediction.js';
+import { keyedByRealClock, type Trial, uncertainWrites } from './uncertain-writes.js';
 
 /** 500 days, an hour, a minute, a second and a millisecond: this changes every field of a date. */
 const FAR_MS = 500 * 86_400_000 + 3_661_001;
@@ -24,7 +25,7 @@ const FAR_MS = 500 * 86_400_000 + 3_661_001;
 /** An update with a deadline may write nothing at a far time, so the trials go both ways, and one stays near. */
 const SHIFTS_MS = [1001, FAR_MS, -FAR_MS];
 
-/** A draw from few values may repeat itself a few times. */
+/** A schema that generates one of few values may repeat itself a few times. */
 const REDRAWS: readonly number[] = Array.from({ length: 32 }, () => 0);
 
 export class UpdateTrials {
@@ -45,8 +46,11 @@ export class UpdateTrials {
   /** Returns the writes at the time of the call, and marks the uncertain ones. */
   predict(update: QueuedUpdate, user: string): Prediction {
     const first = this.#run(update, user, 0, 0);
-    const uncertain = new Set<Write>();
-    for (const [at, shiftMs] of [...SHIFTS_MS, ...(first.usesChance ? REDRAWS : [])].entries()) {
+    const uncertain = new Set([
+      ...first.writes.filter(({ isUncertain }) => isUncertain),
+      ...keyedByRealClock(first.writes, update),
+    ]);
+    for (const [at, shiftMs] of [...SHIFTS_MS, ...(first.hasGenerated ? REDRAWS : [])].entries()) {
       if (uncertain.size === first.writes.length) break;
       const other = this.#run(update, user, shiftMs, at + 1);
       for (const write of uncertainWrites(this.#tables, first, other)) uncertain.add(write);
@@ -61,33 +65,32 @@ export class UpdateTrials {
     user: string,
     shiftMs: number,
     logical: number,
-  ): Trial & { readonly usesChance: boolean } {
+  ): Trial & { readonly hasGenerated: boolean } {
     const { id } = update;
     const timeMs = Math.max(0, update.timeMs + shiftMs);
     const digest = logical === 0 ? '' : digestOf(String(logical));
     const stamp = stampText({ physicalMs: timeMs, logical }, sessionIn(id), digest);
     const context = applyContextOf({ user, stamp, id });
-    let usesChance = false;
+    let [hasGenerated, usesRandom] = [false, false];
     const random = (): number => {
-      usesChance = true;
+      usesRandom = true;
       return context.random();
     };
-    const writes = recordWrites(this.#tables, (db) => {
+    const apply = (db: Database): unknown => {
       // A schema or `apply` may change its arguments, and the store's are frozen.
       const given = (): Arguments => copyArguments(update.args);
-      usesChance = this.#generated.missingIn(given()) !== undefined;
-      const raw = usesChance
+      hasGenerated = this.#generated.missingIn(given()) !== undefined;
+      const raw = hasGenerated
         ? withClockAt(timeMs, this.#generated.complete(given()), update.args)
         : given();
       // A replica seeds the schema with the id alone, so those random numbers are final.
       const args = atTime(timeMs, id, () => this.#check.parse(raw));
-      return atTime(timeMs, `${id} ${stamp}`, () => {
-        const returned = this.#definition.apply(db, args, { ...context, random });
-        usesChance ||= hasDrawn();
-        return returned;
-      });
-    });
-    return { timeMs, stamp, writes, usesChance };
+      return atTime(timeMs, `${id} ${stamp}`, () =>
+        this.#definition.apply(db, args, { ...context, random }),
+      );
+    };
+    const writes = recordWrites(this.#tables, () => usesRandom || hasDrawn(), apply);
+    return { timeMs, stamp, writes, hasGenerated };
   }
 }
 

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { z } from 'zod';
+import { LocalService } from '../../src/device/local-service.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
@@ -21,6 +22,7 @@ interface Way {
 const text = z.string();
 const secret = text.default(() => randomUUID());
 const keptRandom = Math.random;
+const hrtime = process.hrtime.bigint;
 const isoOf = (ms: number): string => new Date(ms).toISOString();
 /** Set to the day after the simulated present. */
 let deadlineMs = 0;
@@ -56,6 +58,8 @@ const HIDDEN: Record<string, Way> = {
   nestedCode: { row: ({ random }) => ({ json: [{ code: random() }] }) },
   columnDefault: { row: () => ({ code: undefined }) },
   coin: { row: ({ random }) => ({ flag: random() < 0.5 }) },
+  rareKey: { row: ({ random }) => ({ id: Math.floor(random() * 1e6) === 37 ? 'rare' : '' }) },
+  rareCode: { row: () => ({ code: Math.random() < 1e-6 ? 'rare' : '' }) },
   mathCoin: { row: () => ({ flag: Math.random() < 0.5 }) },
 };
 
@@ -90,43 +94,46 @@ const updateOf = (way: string, { schema, lookup, row }: Way) => ({
     db.put('audit', { stamp: context.stamp });
     db.put('marks', { ws: 'w', way });
     if (fields !== null) db.put('notes', { ws: 'w', way, id: '', code: '', ...fields });
+    db.put('audit', { stamp: `${context.random()}` });
   },
 });
 
-const service: Service = defineService({
-  name: 'notes',
-  version: 1,
-  edition: 2,
-  tables: {
-    notes: {
-      key: { ws: text, way: text, id: text },
-      columns: {
-        code: text.default(() => `${Math.random()}`),
-        time: text.default(''),
-        number: z.number().default(0),
-        flag: z.boolean().default(false),
-        json: z.array(z.unknown()).default([]),
+const serviceOf = (ways: [string, Way][]): Service =>
+  defineService({
+    name: 'notes',
+    version: 1,
+    edition: 2,
+    tables: {
+      notes: {
+        key: { ws: text, way: text, id: text },
+        columns: {
+          code: text.default(() => `${Math.random()}`),
+          time: text.default(''),
+          number: z.number().default(0),
+          flag: z.boolean().default(false),
+          json: z.array(z.unknown()).default([]),
+        },
+      },
+      marks: { key: { ws: text, way: text } },
+      audit: { key: { stamp: text } },
+    },
+    scopes: {
+      workspace: { by: ['ws'], tables: ['notes', 'marks'], queries: ['list'], allow: () => true },
+    },
+    queries: {
+      list: {
+        about: 'The notes',
+        args: z.object({ ws: text }),
+        run: (db, { ws }) =>
+          db.all<{ way: string }>(
+            'SELECT way, id, code, flag FROM marks LEFT JOIN notes USING (ws, way) WHERE ws = ? ORDER BY way',
+            [ws],
+          ),
       },
     },
-    marks: { key: { ws: text, way: text } },
-    audit: { key: { stamp: text } },
-  },
-  scopes: {
-    workspace: { by: ['ws'], tables: ['notes', 'marks'], queries: ['list'], allow: () => true },
-  },
-  queries: {
-    list: {
-      about: 'The notes',
-      args: z.object({ ws: text }),
-      run: (db, { ws }) =>
-        db.all<{ way: string }>(
-          'SELECT way, id, code, flag FROM marks LEFT JOIN notes USING (ws, way) WHERE ws = ? ORDER BY way',
-          [ws],
-        ),
-    },
-  },
-  updates: Object.fromEntries(WAYS.map(([name, way]) => [name, updateOf(name, way)])) as {},
-});
+    updates: Object.fromEntries(ways.map(([name, way]) => [name, updateOf(name, way)])) as {},
+  });
+const service = serviceOf(WAYS);
 
 describe('an update that generates values', () => {
   it('shows at once only if the cluster will keep its ids and codes', () =>
@@ -144,4 +151,21 @@ describe('an update that generates values', () => {
       expect(notesAt(-1)).to.have.length(WAYS.length);
       for (const at of shown.keys()) expect(notesAt(-1)).to.include.deep.members(notesAt(at));
     }));
+
+  it('is not predicted if its key has the time of a clock that no trial can move', () => {
+    // This clock stays real, as a `Date.now` does that a page has kept since its import.
+    const [startMs, startTicks] = [Date.now(), hrtime()];
+    const keptNow = () => startMs + Number((hrtime() - startTicks) / 1_000_000n);
+    const isPredicted = (keyOf: (givenMs: number) => string, givenMs = 0) => {
+      const way: Way = { schema: z.number(), row: (_, ms) => ({ id: keyOf(ms as number) }) };
+      const local = new LocalService(serviceOf([['add', way]]));
+      const update = { id: 'tab:1', operation: 'add', args: { value: givenMs }, timeMs: startMs };
+      const note = local.predict(update, undefined, 'ann').find(({ table }) => table === 'notes');
+      return note !== undefined && note.isUncertain !== true;
+    };
+    expect(isPredicted(() => `note-${Math.floor(keptNow() / 1000)}`)).to.equal(false);
+    expect(isPredicted(() => (keptNow() - (keptNow() % 36)).toString(36))).to.equal(false);
+    expect(isPredicted(() => isoOf(keptNow()).slice(0, 19))).to.equal(false);
+    expect(isPredicted(isoOf, keptNow()), 'the page has passed the time').to.equal(true);
+  });
 });

@@ -116,6 +116,16 @@ export const isRealReading = (value: unknown): boolean =>
   value >= Math.floor(performance.timeOrigin) &&
   value <= SYSTEM.date.now();
 
+/** Returns how the real time begins as a number of seconds or milliseconds, in base 36, and as an ISO time. */
+export function presentAsText(): string[] {
+  const ms = SYSTEM.date.now();
+  return [
+    String(ms).slice(0, 7),
+    ms.toString(36).slice(0, 5),
+    new SYSTEM.date(ms).toISOString().slice(0, 16),
+  ];
+}
+
 /** 52 bits: a double holds them exactly. */
 const RANDOM_DIGITS = 13;
 
