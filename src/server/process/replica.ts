@@ -20,6 +20,7 @@ import { MemoryPlace } from '../storage/memory-place.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
 import { spaceOfReplica } from '../../platform/files/disk-space.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { warmUpSqlite } from '../../engine/sqlite/warm-up.js';
 import { Arithmetic } from '../../engine/environment/arithmetic.js';
 import { isBuiltIn } from '../../services/registry.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
@@ -35,6 +36,9 @@ import { prepareInitialState } from './initial-state.js';
 import type { LifeComponents, RestoredBackup, WantedCluster } from '../replica/life/components.js';
 import { ReplicaLife } from '../replica/life/life.js';
 import { quotaFrom } from '../replica/state/quota.js';
+
+/** Other processes of a new cluster are probably still starting until then. */
+const WARM_UP_AFTER_MS = 2000;
 
 /** Callbacks for a replica that stops by itself. */
 export interface RunInit {
@@ -67,9 +71,14 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   const isReady = readiness(scheduler, waitsFor, () => life?.isOfUse === true);
 
   const releaseLimits = useLimits(sinks);
+  const warmUp = scheduler.after(WARM_UP_AFTER_MS, () => {
+    // A failure, such as a lack of memory, only postpones the optimization.
+    if ((options.state ?? 'memory') === 'memory') warmUpSqlite().catch(() => {});
+  });
   let released: Promise<void> | null = null;
   const release = (): Promise<void> => {
     released ??= (async () => {
+      warmUp.cancel();
       releaseLimits();
       loopDelay.close();
       await discovery?.close();
