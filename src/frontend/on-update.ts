@@ -37,13 +37,15 @@ export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
 function advanceAtPair(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
   const { durability, minCopies } = leadOf(pending);
-  const [least, wanted] = [Math.max(1, minCopies), copiesWanted(state)];
+  const least = Math.max(1, minCopies);
+  const wanted = copiesWanted(state); // Two, unless the cluster has one member.
   const copies = countCopies(turn, pending);
   if (copies >= (durability === 'one-copy' ? least : wanted)) return succeed(turn, pending);
-  const hopedFor = soonCounted(turn, pending);
-  const missing = wanted - copies - hopedFor - awaited(state, pending, nowMs);
+  const inOtherEpoch = soonCounted(turn, pending);
+  const missing = wanted - copies - inOtherEpoch - awaited(state, pending, nowMs);
+  // At first both copies are missing, so this sends the update to the pair.
   if (missing > 0) askMore(turn, pending, missing);
-  if (isOver(turn, pending) || hopedFor + awaited(state, pending, nowMs) > 0) return;
+  if (isOver(turn, pending) || inOtherEpoch + awaited(state, pending, nowMs) > 0) return;
   // No replica is left to ask.
   if (holders(turn, pending).length >= least) succeed(turn, pending);
   else if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);

@@ -28,7 +28,7 @@ export function isExcepted({ acknowledged }: PendingUpdate, index: number): bool
   return false;
 }
 
-/** Ends a group's request, and sends each unanswered update again as its own request. */
+/** Ends a group's request, and sends each unanswered update again as its own request, when the caller iterates. */
 export function* separate(turn: Turn, group: PendingUpdate): Generator<PendingUpdate> {
   stopAsking(turn, group);
   for (const [index, call] of group.calls.entries()) {

@@ -183,6 +183,7 @@ export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartb
   peer.firstStanding ??= message.standing;
   peer.status = message.status.value;
   peer.heardAtMs = turn.nowMs;
+  if (!isBranchLink(peer)) onStanding(turn, peer, message.standing);
+  // The heartbeat's commit number may just have made this replica a branch.
   if (isBranchLink(peer)) onBranchHeartbeat(turn, peer, message);
-  else onStanding(turn, peer, message.standing);
 }

@@ -68,10 +68,21 @@ describe('the rules of lazy replication', () => {
       expect(row).to.deep.equal(ts({ 'rm-2': 1, 'rm-3': 4 }));
     });
 
-    it('sends a peer only the records that the timestamp table does not show at that peer', () => {
+    it("sends a replica's own records at once, and leaves other records to their creator", () => {
+      replica.gossip(2, [record('rm-2', 1)]);
+      replica.update(body(1));
+      const messages = sends(replica.durable(), 'gossip');
+      expect(messages.map(({ records }) => records.map(shown))).to.deep.equal([
+        ['rm-1:1'],
+        ['rm-1:1'],
+      ]);
+    });
+
+    it('later sends a peer all records that the timestamp table does not show at that peer', () => {
       replica.gossip(2, [record('rm-2', 1), record('rm-2', 2)]);
       replica.hears(3, ts({ 'rm-2': 1 }));
       replica.durable();
+      // Anti-entropy sends a record that has been durable for a whole period of one second.
       const effects = replica.wait(2000);
       expect(linksOf(effects, 'gossip')).to.deep.equal([TO_RM3]);
       expect(sent(effects, 'gossip').records.map(shown)).to.deep.equal(['rm-2:2']);
@@ -108,6 +119,15 @@ describe('the rules of lazy replication', () => {
       expect(recordsAfterSnapshot(), 'rm-3 may lack the record').to.equal(1);
       replica.hears(3, ts({ 'rm-1': 1 }));
       expect(recordsAfterSnapshot()).to.equal(0);
+    });
+
+    it('keeps a record until a snapshot of the state reflects it', () => {
+      const beforeUpdate = reflectedBy(replica.state);
+      replica.update(body(1));
+      replica.durable();
+      for (const peer of [2, 3]) replica.hears(peer, ts({ 'rm-1': 1 }));
+      replica.step({ kind: 'snapshot-saved', ...beforeUpdate });
+      expect(replica.records.map(shown)).to.deep.equal(['rm-1:1']);
     });
 
     it('still recognizes a retry of a discarded update', () => {

@@ -1,6 +1,6 @@
 /**
- * Compacts the update log (rule A13). A record leaves once the timestamp table shows that all other members have
- * it, and a durable local snapshot reflects it.
+ * Compacts the update log (rule A13), which the paper calls discarding. A record leaves once the timestamp table shows it
+ * at all other members, branches and connected learners, and a durable local snapshot reflects it.
  *
  * No further record of an update can arrive after its body is compacted. A replica creates a record only for an
  * update that it does not know. So a member that reports a record creates no more for that update, and its report
@@ -55,8 +55,10 @@ export function compactableUpdates(state: GossipState): number {
   if (keepsAll(state)) return state.log.base;
   const { log, value, compaction } = state;
   let upTo = log.length;
+  // The paper's rule: every row of the timestamp table must show the record.
   for (const { covered } of holdersOf(state))
     upTo = Math.min(upTo, log.firstUncovered(holdingOf(state, covered)));
+  // A learner also relies on a member's earlier compaction; see `onCompacted`.
   upTo = Math.max(upTo, log.firstUncovered(holdingOf(state, compaction.heldByMembers)));
   return Math.max(Math.min(upTo, log.firstUncovered(value)), log.base);
 }

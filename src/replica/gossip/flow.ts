@@ -1,6 +1,7 @@
 /**
  * When to send gossip (rules A11, A20). A streaming link sends records as soon as they are durable. A pause after each
- * message batches bursts, and acknowledgements keep the sender from flooding the receiver.
+ * message batches bursts, and acknowledgements keep the sender from flooding the receiver. A disk write, a tick, a hello,
+ * an acknowledgement and a branch's heartbeat each lead to `gossipTo`.
  */
 
 import { trace } from '../../base/followed-requests.js';

@@ -1,6 +1,7 @@
 /**
  * What a gossip message carries, and how its receiver merges it (Ladin et al., section 2.4; rule A11). A message has
- * the sender's `replicaTS`, and the records that the receiver may lack, in causal order. `flow.ts` decides when to send.
+ * the sender's `replicaTS`, and the records that the receiver may lack, in causal order. Unlike in the paper, a replica
+ * normally sends only its own records, and those of other origins during a repair. `flow.ts` decides when to send.
  */
 
 import { trace } from '../../base/followed-requests.js';

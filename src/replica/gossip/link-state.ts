@@ -47,7 +47,7 @@ export class Stream {
   /** Until this time the peer gets gossip without pauses, because it fetched recently. */
   hurriesUntilMs = 0;
   /** Until this time received records are written at once, because the peer recently fetched such records. */
-  needsRelayUntilMs = 0;
+  writesAtOnceUntilMs = 0;
   /** The peer's latest message, until this replica has acknowledged it. */
   owedSerial: number | null = null;
   /** The earliest time for the next acknowledgement to a distant peer. */

@@ -43,7 +43,7 @@ export function onFetch(
   if (!isPull && !ranges.every((range) => wasGossiped(turn, peer, range)))
     peer.stream.hurriesUntilMs = turn.nowMs + HURRY_MS;
   if (!isPull && ranges.some(({ origin }) => origin !== state.self.origin))
-    peer.stream.needsRelayUntilMs = turn.nowMs + HURRY_MS;
+    peer.stream.writesAtOnceUntilMs = turn.nowMs + HURRY_MS;
   const mostWeight = batchWeightFor(peer);
   const source = segment?.length ? fromSegment(state, ranges, segment) : fromLog(state, ranges);
   const { records, entries, weight } = isPull

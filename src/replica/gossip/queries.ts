@@ -24,7 +24,7 @@ import { coveredPast, reachesTip, waitFor } from './waiting.js';
 /** About how long a peer takes to execute gossip that has arrived. */
 const GOSSIP_HANDLING_MS = 1;
 
-/** Handles a new query. A `collect` is answered at once, whatever the state. */
+/** Handles a new query. If a `collect` query must wait, the replica reports its `replicaTS` at once. */
 export function onQueryArrival(turn: Turn, link: LinkId, query: Query): void {
   if (query.collect && coveredPast(turn, query) === null) send(turn, link, reportOf(turn, query));
   onQuery(turn, link, query, turn.nowMs + query.timeoutMs);
@@ -61,6 +61,7 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
   const includes = calls?.some(({ tracks }) => tracks !== undefined)
     ? calls.map(({ tracks }) => tracks && lastIncluded(turn, tracks))
     : undefined;
+  // The driver runs the query, and sends the answer.
   turn.effects.push({
     kind: 'read',
     link,

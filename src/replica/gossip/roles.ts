@@ -21,7 +21,10 @@ export function assignRoles(state: GossipState): void {
   const toMembers = isBranch(state) ? FROM_BRANCH : AMONG_MEMBERS;
   state.membersAndLearners.clear();
   for (const peer of state.peers.values()) {
-    peer.policy = state.membership.isBranch(peer.memberId) ? TO_BRANCH : toMembers;
+    const policy = state.membership.isBranch(peer.memberId) ? TO_BRANCH : toMembers;
+    // A pause waits for the records that the earlier policy sends.
+    if (policy !== peer.policy) peer.stream.flow = { state: 'idle' };
+    peer.policy = policy;
     if (!isBranchPeer(peer)) state.membersAndLearners.set(peer.name, peer);
     switchStream(state, peer);
   }

@@ -29,7 +29,7 @@ export function recordsDurable({ state }: Turn, length: number): void {
  */
 export function isWriteAwaited({ unacknowledged, peers }: GossipState, nowMs: number): boolean {
   if (unacknowledged.size > 0) return true;
-  for (const { stream } of peers.values()) if (nowMs < stream.needsRelayUntilMs) return true;
+  for (const { stream } of peers.values()) if (nowMs < stream.writesAtOnceUntilMs) return true;
   return false;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Parks requests until the state covers their dependencies (rules A2.2, A7, A10). The replica fetches missing
  * records at once instead of waiting for gossip. At its deadline a request is removed, and fails with a TIMEOUT
- * that names the missing records.
+ * that names the missing records. `executeStable` returns the requests whose records have executed, and `resume.ts` serves them.
  */
 
 import { traceRequest } from '../../base/followed-requests.js';
