@@ -22,7 +22,7 @@ interface Way {
 const text = z.string();
 const secret = text.default(() => randomUUID());
 const keptRandom = Math.random;
-const hrtime = process.hrtime.bigint;
+const hrtime = (): bigint => process.hrtime.bigint();
 const isoOf = (ms: number): string => new Date(ms).toISOString();
 /** Set to the day after the simulated present. */
 let deadlineMs = 0;
