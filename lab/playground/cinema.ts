@@ -1,6 +1,6 @@
 /**
  * The playground's service: the ratings of one film, and the tickets for its showing. `rate` is causal, and `take` is
- * forced. The real engine needs SQLite, which would triple the size of the file.
+ * forced. It stands in for the engine, so that the file needs no SQLite.
  */
 
 import type { UpdateBody } from '../../src/log/record.js';

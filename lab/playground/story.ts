@@ -27,6 +27,9 @@ const MARKED = [/ waits$/, /^is primary$/, /^executed /, /^(accepted|ordered) /]
 const STEP_MS = 22;
 const PAUSE_MS = 1000;
 
+/** More dots than any screen has room for. */
+const DOTS_SHOWN = 100;
+
 const keyOf = ({ id, parcel }: Flight): string => `${arrowOf(parcel)} ${id}`;
 
 export function storyOf(steps: readonly Step[], isShown: (step: Step) => boolean): Story {
@@ -53,7 +56,7 @@ export function storyOf(steps: readonly Step[], isShown: (step: Step) => boolean
   }
   const diagram = new Diagram((event) => messages.get(event) ?? { sends: [], receives: [] });
   diagram.know([...CLIENTS, ...FRONTENDS], REPLICAS);
-  diagram.add([...indexes.keys()]);
+  diagram.add([...indexes.keys()].slice(-DOTS_SHOWN));
   const indexOf = ({ event }: Dot): number => indexes.get(event) ?? 0;
   return { diagram, ways, named: namedDots(diagram.dots), indexOf };
 }

@@ -8,6 +8,7 @@ import type { Player } from '../player.js';
 import { linkIndexOf, type Scene } from '../scene.js';
 import { labelOfParcel, type Trip } from '../trips.js';
 import { shownTrips } from './map-view.js';
+import { Prose } from './prose.js';
 import { VectorsView } from './vectors-view.js';
 
 export type Selection = { readonly link: Link } | { readonly trip: Trip };
@@ -43,7 +44,9 @@ export function DetailsView({ player, selection, select, act }: Props) {
       : `Message: ${titleOf(selection.trip)}`;
   return (
     <section class="card details" aria-label={title} tabIndex={-1} ref={section}>
-      <h2>{title}</h2>
+      <h2>
+        <Prose text={title} />
+      </h2>
       {'link' in selection ? (
         <LinkDetails {...{ player, select, act }} link={selection.link} />
       ) : (

@@ -2,6 +2,7 @@
 
 import { SEED_MAX } from '../address.js';
 import type { Controlled } from './controls-view.js';
+import { Prose } from './prose.js';
 
 const TERMS = [
   [
@@ -10,7 +11,7 @@ const TERMS = [
   ],
   [
     'Update and record',
-    'Ann:1 is the id of Ann’s first update. rm-1:2 is the second record that rm-1 has written. A record holds an update and its dependencies.',
+    'Ann:1 is the id of Ann’s first update. A replica that accepts an update writes a record of it into its log. rm-1:2 is record number 2 of rm-1.',
   ],
   [
     'Timestamp',
@@ -22,7 +23,7 @@ const TERMS = [
   ],
   [
     'Replica and value timestamp',
-    'The records that a replica has on disk, and the records that it has executed.',
+    'The replica timestamp counts the records on a replica’s disk. The value timestamp counts the records that it has executed, and that its answers include.',
   ],
   [
     'Timestamp table',
@@ -48,7 +49,9 @@ export function GuideView({ player, change }: Controlled) {
         {TERMS.map(([term, meaning]) => (
           <div>
             <dt>{term}</dt>
-            <dd>{meaning}</dd>
+            <dd>
+              <Prose text={meaning} />
+            </dd>
           </div>
         ))}
       </dl>

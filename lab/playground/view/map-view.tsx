@@ -116,7 +116,9 @@ function placeOf(scene: Scene, trip: Trip, rank: number, trips: readonly Trip[])
   const { from, to, sentMs, dueMs } = trip;
   const [[x1, y1], [x2, y2]] = [POINTS[from as ProcessName], POINTS[to as ProcessName]];
   const passed = isHeld(scene, trip) ? 0 : Math.min(1, (scene.nowMs - sentMs) / (dueMs - sentMs));
-  const share = 0.36 + 0.28 * passed;
+  // On a short link, a message stays clear of both processes.
+  const start = Math.max(0.36, 58 / Math.hypot(x2 - x1, y2 - y1));
+  const share = start + (1 - 2 * start) * passed;
   const angle = Math.atan2(y2 - y1, x2 - x1);
   // Messages that cross keep to their right, so that they do not hide each other.
   const aside = trips.some((other) => other.from === to && other.to === from) ? 10 : 0;

@@ -3,11 +3,12 @@
 import { RULES } from '../rules.js';
 import type { Step } from '../timeline.js';
 import type { Select } from './details-view.js';
+import { Prose } from './prose.js';
 import { VectorsView } from './vectors-view.js';
 
 const HINTS: Partial<Record<Step['kind'], string>> = {
   introduction:
-    'Press Next or the right arrow key. At any step, you can open a message, change a link, or kill a replica.',
+    'Press Next or the right arrow key. At any step, you can open a message, change a link, or kill a replica. The terms are explained at the bottom.',
   lesson: 'Choose the next situation, or go back and change what happens.',
 };
 
@@ -19,7 +20,9 @@ export function StepView({ step, select }: { step: Step; select: Select }) {
   return (
     <section class="card step" data-kind={kind} data-topic={topic} aria-label="This step">
       <div aria-live="polite">
-        <p class={`sentence ${sentence.length > LONG_SENTENCE ? 'long' : ''}`}>{sentence}</p>
+        <p class={`sentence ${sentence.length > LONG_SENTENCE ? 'long' : ''}`}>
+          <Prose text={sentence} />
+        </p>
         <p class="rule">{topic === null ? HINTS[kind] : RULES[topic]}</p>
       </div>
       <VectorsView scene={scene} vectors={vectors} />

@@ -10,7 +10,6 @@ import {
   pointOf,
   ring,
   type View,
-  viewOf,
 } from '../../../src/tools/page/view/drawing.js';
 import { Legend } from '../../../src/tools/page/view/legend.js';
 import { REPLICAS } from '../cast.js';
@@ -21,10 +20,19 @@ const ZOOM = 1.25;
 /** Empty room at the right, for the caption of the latest dot. */
 const AHEAD = 50;
 
+/** The diagram is drawn for this size of type, and grows with the page's type on a large screen. */
+const BASE_FONT_PX = 15;
+
+const scaleOf = (canvas: HTMLCanvasElement): number =>
+  Number.parseFloat(getComputedStyle(canvas).fontSize) / BASE_FONT_PX;
+
 /** Keeps the latest dot in view. */
 function latestOf(canvas: HTMLCanvasElement, { diagram }: Story): View {
-  const room = canvas.clientWidth - labelWidthOf(diagram) - AHEAD;
-  return viewOf(canvas, diagram, { from: Math.max(0, diagram.width - room / ZOOM), zoom: ZOOM });
+  const scale = scaleOf(canvas);
+  const [width, height] = [canvas.clientWidth / scale, canvas.clientHeight / scale];
+  const labelWidth = labelWidthOf(diagram);
+  const from = Math.max(0, diagram.width - (width - labelWidth - AHEAD) / ZOOM);
+  return { from, zoom: ZOOM, width, height, labelWidth };
 }
 
 export function StoryView({ player, goTo }: { player: Player; goTo: (index: number) => void }) {
@@ -44,6 +52,8 @@ export function StoryView({ player, goTo }: { player: Player; goTo: (index: numb
       const colours = coloursOf(context.canvas);
       const gone = REPLICAS.filter((name) => step.scene.replicas[name] === null);
       fitToScreen(context);
+      const scale = scaleOf(context.canvas);
+      context.scale(scale, scale);
       draw(context, story, view, null, colours, { gone, silent: [], cutOff: [] });
       const current = story.diagram.dots.find((dot) => story.indexOf(dot) === index);
       if (current !== undefined)
@@ -67,7 +77,8 @@ export function StoryView({ player, goTo }: { player: Player; goTo: (index: numb
         role="img"
         aria-label="Space-time diagram of the steps so far"
         onClick={({ currentTarget, offsetX, offsetY }) => {
-          const dot = nearestDot(story.diagram, latestOf(currentTarget, story), offsetX, offsetY);
+          const [view, scale] = [latestOf(currentTarget, story), scaleOf(currentTarget)];
+          const dot = nearestDot(story.diagram, view, offsetX / scale, offsetY / scale);
           if (dot !== null) goTo(story.indexOf(dot));
         }}
       />

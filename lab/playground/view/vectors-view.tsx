@@ -13,7 +13,7 @@ export function VectorsView({ scene, vectors }: { scene: Scene; vectors: readonl
           <tr>
             <td />
             {scene.origins.map((origin) => (
-              <th scope="col">{labelOf(scene, origin)}</th>
+              <th scope="col">{labelOf(scene, origin).replace('~', '\n~')}</th>
             ))}
           </tr>
         </thead>
