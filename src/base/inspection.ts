@@ -63,8 +63,8 @@ export interface MissingRecords {
 export type Obstacle =
   /** Each form of the dependencies lists its first missing ranges. Either form is enough (rule A7). */
   | { readonly kind: 'dependencies'; readonly forms: readonly (readonly MissingRecords[])[] }
-  /** These peers have not reported the record, or their reports do not count yet (rule A13). */
-  | { readonly kind: 'peers' | 'reports'; readonly names: readonly string[] }
+  /** These peers have not reported the record, are ahead of the state, or must report once more (rule A13). */
+  | { readonly kind: 'peers' | 'reports' | 'next-reports'; readonly names: readonly string[] }
   /** At a branch: the members' summary of all branches lacks the record (rule K5). */
   | { readonly kind: 'branches' }
   | { readonly kind: 'disk' | 'body' | 'backlog' | 'earlier-record' | 'forming' | 'forced-log' };

@@ -147,6 +147,8 @@ function describeObstacle(inspection: Inspection, obstacle: Obstacle): string {
       return `executed; not known to be at ${describeNames(obstacle.names)}`;
     case 'reports':
       return `executed; kept until this replica catches up with ${describeNames(obstacle.names)}`;
+    case 'next-reports':
+      return `executed; kept until the next report of ${describeNames(obstacle.names)}`;
     case 'branches':
       return 'executed; not known to be at every branch';
     case 'earlier-record':

@@ -1,5 +1,6 @@
 /** Describes a replica's timestamps, waiting requests and newest records. It asks the rules, and changes nothing. */
 
+import type { Name } from '../base/ids.js';
 import { firstOf, type Inspection, lacking, type Obstacle, summarise } from '../base/inspection.js';
 import { LIMITS } from '../base/limits.js';
 import { aligned, byName, type RecordRow, type RequestRow, rowOf } from '../log/inspected-rows.js';
@@ -52,7 +53,7 @@ function newestRecords(state: ReplicaState): RecordRow[] {
   const { self, log, value, unexecuted } = state;
   const released = releasedUpdates(state);
   const holders = byName(holdersOf(state));
-  const without = (report: 'timestamp' | 'covered'): ((position: number) => string[]) => {
+  const without = (report: 'timestamp' | 'covered'): ((position: number) => Name[]) => {
     const holdings = holders.map((peer) => [peer.name, holdingOf(state, peer[report])] as const);
     return (at) => holdings.flatMap(([name, held]) => (log.isCovered(at, held) ? [] : [name]));
   };
@@ -62,7 +63,9 @@ function newestRecords(state: ReplicaState): RecordRow[] {
     const [peers, reports] = [unreported(position), uncounted(position)];
     if (peers.length > 0) return { kind: 'peers', names: peers };
     if (reports.length === 0) return { kind: keepsAll(state) ? 'forming' : 'earlier-record' };
-    return self.branch === undefined ? { kind: 'reports', names: reports } : { kind: 'branches' };
+    if (self.branch !== undefined) return { kind: 'branches' };
+    const names = reports.filter((name) => state.peers.get(name)?.timestamp.leq(value) !== true);
+    return names.length > 0 ? { kind: 'reports', names } : { kind: 'next-reports', names: reports };
   };
 
   const length = Math.min(log.length - log.base, LIMITS.inspectedRows);

@@ -73,6 +73,10 @@ describe('an inspection of a replica', () => {
       'rm-3:1 executed; kept behind an earlier record',
       'rm-1:1 executed; kept until this replica catches up with rm-3',
     ]);
+    replica.gossip(2, [record('rm-3', 2)], ts({ 'rm-1': 1, 'rm-3': 1 }));
+    expect(notesIn(replica).at(-1)).to.equal('rm-1:1 executed; kept until the next report of rm-3');
+    replica.hears(3, ts({ 'rm-1': 1, 'rm-3': 2 }));
+    expect(notesIn(replica).at(-1)).to.equal('rm-1:1 can be discarded');
     const forming = connectedReplica({ isForming: true });
     forming.update(body(1));
     forming.durable();
