@@ -43,10 +43,14 @@ export function recordWrites(
   }
 }
 
-/** Returns the writes to one scope. They show together, so one uncertain write leaves none. */
+/**
+ * Returns the writes to one scope. They show together, so one uncertain write leaves none. An uncertain counter is only
+ * left out: a daily total must not hide its sale, which the user would then enter again.
+ */
 export function writesIn(prediction: Prediction, scope: Scope, prefix: ScopePrefix): Prediction {
   const writes = prediction.filter(
-    ({ table, key }) =>
+    ({ method, table, key, isUncertain }) =>
+      !(isUncertain && (method === 'add' || method === 'ensure')) &&
       scope.tables.some((each) => each.table.name === table) &&
       prefix.every((value, at) => at >= key.length || key[at] === value),
   );

@@ -19,11 +19,11 @@ import { copyArguments } from '../wire/arguments.js';
 import { type Prediction, recordWrites } from './prediction.js';
 import { keyedByRealClock, type Trial, uncertainWrites } from './uncertain-writes.js';
 
-/** 500 days, an hour, a minute, a second and a millisecond: this changes every field of a date. */
-const FAR_MS = 500 * 86_400_000 + 3_661_001;
+/** A day, an hour, a minute, a second and a millisecond, and the same with a month and with a year more. */
+const DISTANCES_MS = [1, 32, 500].map((days) => days * 86_400_000 + 3_661_001);
 
-/** An update with a deadline may write nothing at a far time, so the trials go both ways, and one stays near. */
-const SHIFTS_MS = [1001, FAR_MS, -FAR_MS];
+/** An update may write only within some period, so the trials go both ways, and at several distances. */
+const SHIFTS_MS = [1001, ...DISTANCES_MS.flatMap((ms) => [ms, -ms])];
 
 /** A schema that generates one of few values may repeat itself a few times. */
 const REDRAWS: readonly number[] = Array.from({ length: 32 }, () => 0);

@@ -50,6 +50,14 @@ const HIDDEN: Record<string, Way> = {
   dayKeyBeforeDeadline: {
     row: ({ timeMs }) => (timeMs > deadlineMs ? null : { id: isoOf(timeMs).slice(0, 10) }),
   },
+  dayKeyInSeason: {
+    row: ({ timeMs }) =>
+      Math.abs(timeMs - deadlineMs) > 5 * 86_400_000 ? null : { id: isoOf(timeMs).slice(0, 10) },
+  },
+  monthKeyInSeason: {
+    row: ({ timeMs }) =>
+      Math.abs(timeMs - deadlineMs) > 60 * 86_400_000 ? null : { id: isoOf(timeMs).slice(0, 7) },
+  },
   randomCode: { row: () => ({ code: `${Math.random()}` }) },
   keptRandomCode: { row: () => ({ code: `${keptRandom()}` }) },
   timeCode: { row: ({ timeMs }) => ({ code: timeMs.toString(36) }) },
@@ -94,6 +102,9 @@ const updateOf = (way: string, { schema, lookup, row }: Way) => ({
     db.put('audit', { stamp: context.stamp });
     db.put('marks', { ws: 'w', way });
     if (fields !== null) db.put('notes', { ws: 'w', way, id: '', code: '', ...fields });
+    const day = { ws: 'w', day: isoOf(context.timeMs).slice(0, 10) };
+    db.ensure('days', day);
+    db.add('days', day, { notes: 1 } as never);
     db.put('audit', { stamp: `${context.random()}` });
   },
 });
@@ -116,9 +127,15 @@ const serviceOf = (ways: [string, Way][]): Service =>
       },
       marks: { key: { ws: text, way: text } },
       audit: { key: { stamp: text } },
+      days: { key: { ws: text, day: text }, counters: ['notes'] },
     },
     scopes: {
-      workspace: { by: ['ws'], tables: ['notes', 'marks'], queries: ['list'], allow: () => true },
+      workspace: {
+        by: ['ws'],
+        tables: ['notes', 'marks', 'days'],
+        queries: ['list'],
+        allow: () => true,
+      },
     },
     queries: {
       list: {
