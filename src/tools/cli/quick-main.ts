@@ -46,6 +46,16 @@ const EAGER_OPTIMIZATION_FLAGS = [
   '--bytecode-size-allowance-per-tick=1100',
 ];
 
+/** Nearly every command needs these modules of Node.js, and the modules that they load. */
+const COMMON_MODULES = [
+  'child_process',
+  'crypto',
+  'fs/promises',
+  'https',
+  'worker_threads',
+  'zlib',
+];
+
 /** Optimizing the code of the start would only prolong the start. */
 const START_MS = 3000;
 
@@ -56,8 +66,10 @@ function setFlags(flags: readonly string[]): void {
   if (process.version.startsWith('v20.')) for (const flag of flags) setFlagsFromString(flag);
 }
 
+const load = createRequire(import.meta.url);
+// V8 rejects a cache that was saved under other flags. That includes the cache of Node's own modules.
+for (const name of COMMON_MODULES) load(`node:${name}`);
 setFlags(NODE_20_FLAGS);
-// V8 rejects a cache that was saved under other flags.
 if (cacheMode !== 'keep') setTimeout(setFlags, START_MS, EAGER_OPTIMIZATION_FLAGS).unref();
 
 // If an idle process collects its last tick object, V8 forgets that object's hidden class. `nextTick` then stays slow, and
@@ -93,4 +105,4 @@ if (cacheMode === 'keep') {
 type ImportHere = (name: string) => Promise<unknown>;
 type Command = (require: NodeJS.Require, place: string, importHere: ImportHere) => void;
 const command = script.runInThisContext() as Command;
-command(createRequire(import.meta.url), import.meta.url, (name) => import(name));
+command(load, import.meta.url, (name) => import(name));
