@@ -54,6 +54,7 @@ function freshProject(): ProjectCopy {
       'scripts/prepare.mjs',
       'scripts/build.mjs',
       'scripts/bundles.mjs',
+      'scripts/playground.mjs',
       'scripts/program.mjs',
     ],
     'src/tools/cli/quick-main.ts',
