@@ -10,6 +10,7 @@ import { testsOfSource, testsWithin } from './testing/paths.mjs';
 import { Progress } from './testing/progress.mjs';
 import { digestOfInputs, storedResult, storeResult } from './testing/results.mjs';
 import { jobsOf, recordTimes } from './testing/schedule.mjs';
+import { Turns, watchIdleCores } from './testing/turns.mjs';
 
 const HELP = `Usage: npm test -- [PATH…] [OPTIONS]
 
@@ -21,10 +22,13 @@ const HELP = `Usage: npm test -- [PATH…] [OPTIONS]
   --resume        skip the files that have passed with the same sources
   --record        write the files' times to test/times.txt
 
-TEST_JOBS sets the number of processes. With TEST_SKIPS=fail, a skipped test counts as a failure.`;
+TEST_JOBS fixes the number of processes. With TEST_SKIPS=fail, a skipped test counts as a failure.`;
 
 /** These tests skip without the right to create namespaces, which no installed program can give. */
 const NEEDS_PRIVILEGES = /^(integration\/namespaces|platform\/journal\/journal-process)\./;
+
+/** These further workers run files only while a core is idle. */
+const SPARE_WORKERS = process.env.TEST_JOBS === undefined ? 2 : 0;
 
 function exit(status, message) {
   (status === 0 ? console.log : console.error)(message);
@@ -102,7 +106,7 @@ function onResult(reported, output) {
 async function work(jobs) {
   const options = { grep: flags.grep, bail: flags.bail };
   while (jobs.length > 0 && !bail.signal.aborted) {
-    const unstarted = await runJob(jobs.shift(), { options, onResult, signal: bail.signal });
+    const unstarted = await runJob(jobs.shift(), { options, onResult, signal: bail.signal, turns });
     if (unstarted.length > 0) jobs.unshift(unstarted);
   }
 }
@@ -130,6 +134,8 @@ const jobs = jobsOf(
   chosen.filter(({ id }) => !results.has(id)),
   workers,
 );
-await Promise.all(Array.from({ length: workers }, () => work(jobs)));
+const turns = new Turns(workers);
+watchIdleCores(() => turns.admitOne());
+await Promise.all(Array.from({ length: workers + SPARE_WORKERS }, () => work(jobs)));
 if (flags.record) recordTimes(tests, [...results.values()].filter(isComplete));
 process.exitCode = progress.end(problems) ? 0 : 1;

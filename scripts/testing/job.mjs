@@ -3,6 +3,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { ROOT } from './levels.mjs';
+import { secondsOfAll } from './schedule.mjs';
 
 /** A worker exits by itself after its tests, unless a test has left a timer or a socket open. */
 const LINGER_MS = 10_000;
@@ -10,7 +11,7 @@ const OUTPUT_LENGTH = 3000;
 const NOTHING = { passed: 0, failed: [], skipped: [], cpuSeconds: 0, wallSeconds: 0 };
 
 /** Calls `onResult` after each file, and again if that result turns out wrong. Returns the tests that did not start. */
-export async function runJob(tests, { options, onResult, signal }) {
+export async function runJob(tests, { options, onResult, signal, turns }) {
   const worker = fork(new URL('worker.mjs', import.meta.url), {
     cwd: ROOT,
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
@@ -24,21 +25,28 @@ export async function runJob(tests, { options, onResult, signal }) {
     // A process that a crashed test has left may hold the pipe open.
     worker.once('exit', () => setTimeout(() => stream.destroy(), 1000).unref());
   }
+  const closed = once(worker, 'close');
+  // If the worker has crashed, its exit reports that.
+  const send = (test) => worker.send({ test, options }, () => {});
   let running = null;
-  const next = () => {
-    running = signal.aborted ? null : (tests[results.length] ?? null);
-    // If the worker has crashed, its exit reports that.
-    worker.send({ test: running, options }, () => {});
-    if (running === null) setTimeout(() => worker.kill('SIGKILL'), LINGER_MS).unref();
-  };
-  worker.on('message', (report) => {
-    results.push({ ...report, id: running.id });
+  const runFile = async (test) => {
+    if (signal.aborted) return false;
+    running = test;
+    send(test);
+    const [report] = await Promise.race([once(worker, 'message'), closed.then(() => [])]);
+    if (report === undefined) return false;
+    running = null;
+    results.push({ ...report, id: test.id });
     onResult(results.at(-1), output);
     output = '';
-    next();
-  });
-  next();
-  const [status, killer] = await once(worker, 'close');
+    return true;
+  };
+  for (const [index, test] of tests.entries()) {
+    if (!(await turns.take(secondsOfAll(tests.slice(index)), () => runFile(test)))) break;
+  }
+  send(null);
+  setTimeout(() => worker.kill('SIGKILL'), LINGER_MS).unref();
+  const [status, killer] = await closed;
 
   const fail = (result, title) =>
     onResult({ ...result, failed: [...result.failed, { title, error: '' }] }, output);

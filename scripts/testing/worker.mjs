@@ -4,6 +4,7 @@ import { on } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 import { config } from 'chai';
 import Mocha from 'mocha';
 import { isIntegration, ROOT } from './levels.mjs';
@@ -12,6 +13,19 @@ import { isIntegration, ROOT } from './levels.mjs';
 const UNIT_TIMEOUT_MS = 120_000;
 const ERROR_LENGTH = 3000;
 const CLOCK_TICKS_PER_SECOND = 100;
+
+/**
+ * V8's optimizer would take a quarter of this process's CPU time, so it does less. The servers that tests start keep
+ * their own settings. V8's flags change between versions, so these apply only to the version on which they were measured.
+ */
+const NODE_20_FLAGS = [
+  '--interrupt-budget=250000',
+  '--max-inlined-bytecode-size-cumulative=200',
+  '--max-valid-polymorphic-map-count=10',
+  '--wasm-tiering-budget=200000000',
+  '--no-flush-bytecode',
+  '--always-sparkplug',
+];
 
 const settings = JSON.parse(readFileSync(join(ROOT, '.mocharc.json'), 'utf8'));
 
@@ -82,6 +96,8 @@ process.on('unhandledRejection', (error) => {
 
 // Chai's proxies detect misspelled assertions, as the type check does. They take most of an assertion's time.
 config.useProxy = false;
+
+if (process.version.startsWith('v20.')) for (const flag of NODE_20_FLAGS) setFlagsFromString(flag);
 
 const plugins = {};
 for (const path of settings.require)

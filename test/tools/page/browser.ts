@@ -4,13 +4,17 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Browser } from 'playwright-core';
 
+const findProgram = (...names: readonly string[]): string | undefined =>
+  (process.env.PATH ?? '')
+    .split(delimiter)
+    .flatMap((folder) => names.map((name) => join(folder, name)))
+    .find(existsSync);
+
 /** Chromium as Debian and others name it; undefined = it is not installed. */
-export const executablePath = (process.env.PATH ?? '')
-  .split(delimiter)
-  .flatMap((folder) =>
-    ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)),
-  )
-  .find(existsSync);
+export const executablePath = findProgram('chromium', 'chromium-browser', 'google-chrome');
+
+/** The same engine without windows, which opens a page in less than half the CPU time. */
+const headlessPath = findProgram('chromium-headless-shell') ?? executablePath;
 
 /** What a browser asks the world by itself is left out: nothing but the page is wanted. */
 export const ARGUMENTS = [
@@ -26,7 +30,7 @@ export const sharedBrowser = (): Promise<Browser> => (launched ??= launch());
 
 async function launch(): Promise<Browser> {
   const { chromium } = await import('playwright-core');
-  const browser = await chromium.launch({ executablePath: executablePath ?? '', args: ARGUMENTS });
+  const browser = await chromium.launch({ executablePath: headlessPath ?? '', args: ARGUMENTS });
   // scripts/isolate-tests.mjs emits this event.
   process.once('testsEnded', () => void browser.close());
   return browser;
