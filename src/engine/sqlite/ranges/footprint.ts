@@ -18,7 +18,7 @@ import {
   overwrites,
   SEEKS,
 } from './opcodes.js';
-import type { RowsReader } from './side-reader.js';
+import type { SideReader } from './side-reader.js';
 import { type Access, type Source, type Sources, treated, ValueFlow } from './value-flow.js';
 
 export interface TableWrites {
@@ -43,7 +43,7 @@ const INSTRUCTIONS_MAX = 5000;
 /** The build for pages has this flag on an Insert that writes nothing. */
 const ONLY_CALLS_HOOK = 0x40;
 
-export function footprintOf(reader: RowsReader, layouts: Layouts, sql: string): Footprint {
+export function footprintOf(reader: SideReader, layouts: Layouts, sql: string): Footprint {
   // The statement guard runs EXPLAIN itself, in the middle of a query.
   const rows = /^\s*EXPLAIN\b/i.test(sql) ? [] : reader.once(`EXPLAIN ${sql}`);
   const programs = programsIn(rows);
@@ -119,7 +119,7 @@ class ProgramAnalysis {
   /** By the address of the instruction that moves a cursor. */
   readonly #accesses = new Map<number, Access>();
 
-  constructor(reader: RowsReader, cursors: Cursors, index: number, caller: Call | undefined) {
+  constructor(reader: SideReader, cursors: Cursors, index: number, caller: Call | undefined) {
     this.cursors = cursors;
     this.flow = new ValueFlow(cursors, {
       name: String(index),
@@ -250,7 +250,7 @@ function findersOfKey({ tree, key }: Access): Access[] | null {
 }
 
 /** EXPLAIN shows a virtual table only as its address. A table of the service can hide the function. */
-function isJsonEach(reader: RowsReader, { opcode, p4 }: Instruction): boolean {
+function isJsonEach(reader: SideReader, { opcode, p4 }: Instruction): boolean {
   const known = reader.first(Infinity, "EXPLAIN SELECT 1 FROM json_each('0')") ?? [];
   return programsIn(known)
     .flat()

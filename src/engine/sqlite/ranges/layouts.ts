@@ -2,7 +2,7 @@
 
 import { canNameRange } from '../../../base/range-names.js';
 import { piecesOf } from '../../sql/syntax.js';
-import type { RowsReader } from './side-reader.js';
+import type { SideReader } from './side-reader.js';
 
 /** The conversion that SQLite applies to a value before it stores or seeks the value. */
 export type Affinity = 'text' | 'numeric' | null;
@@ -44,7 +44,7 @@ export class Table {
   readonly rows: Tree;
   readonly indexes = new Map<string, Tree>();
 
-  constructor(reader: RowsReader, name: string) {
+  constructor(reader: SideReader, name: string) {
     this.name = name;
     const columns = reader.once(COLUMNS, [name]) as [string, string, number, number][];
     const indexes = reader.once(INDEXES, [name]) as [string, string, string | null][];
@@ -72,7 +72,7 @@ export class Table {
     return { table: this, fields, key, isPrimary: key.length > 0, condition: null };
   }
 
-  #indexTree(reader: RowsReader, index: string, sql: string | null): Tree {
+  #indexTree(reader: SideReader, index: string, sql: string | null): Tree {
     const rows = reader.once(INDEX_FIELDS, [index]) as [
       number,
       string | null,
@@ -101,10 +101,10 @@ export class Table {
 
 /** The tables of one connection, until its schema changes. */
 export class Layouts {
-  readonly #reader: RowsReader;
+  readonly #reader: SideReader;
   readonly #tables = new Map<string, Table>();
 
-  constructor(reader: RowsReader) {
+  constructor(reader: SideReader) {
     this.#reader = reader;
   }
 

@@ -7,9 +7,6 @@ import { isEngineFailure } from '../sql-failures.js';
 /** The texts follow from the schema and the followed groupings, so there are seldom more. */
 const STATEMENTS_MAX = 256;
 
-/** What the analysis of a statement needs. */
-export type RowsReader = Pick<SideReader, 'once' | 'first'>;
-
 export class SideReader {
   readonly #connection: BareConnection;
   readonly #statements = new Map<string, SqlStatement>();
