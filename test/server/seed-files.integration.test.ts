@@ -125,6 +125,10 @@ describe("a service's seed", () => {
       const [, ...rows] = source.rows('items.csv');
       for (const row of rows) put(itemOf(row));
     },
+    doubles(source, put) {
+      for (const row of source.rows('items.csv'))
+        if (row.line > 1) [{ id: `before ${row.line}`, price: 0 }, itemOf(row)].map(put);
+    },
     converts: converting,
   };
 
@@ -143,6 +147,40 @@ describe("a service's seed", () => {
   it('names only the file if the line is unknown', async () => {
     write('items.csv', 'id,price\na,free\nb,2\n');
     expect(await outcomeOf(converting)).to.contain(`seed had read items.csv in ${folder}:`);
+  });
+
+  it('names no innocent line', async () => {
+    write('good.csv', 'id,price\na,1\nb,2\nc,3\n');
+    write('items.csv', 'id,price\nd,1\ne,free\nf,3\ng,4\n');
+    const rowsOf = (source: Source, file: string) => [...source.rows(file)].slice(1);
+    const faulty = { id: 'z', price: -9 };
+    const seeds: Seed[] = [
+      (source, put) =>
+        [rowsOf(source, 'good.csv'), rowsOf(source, 'items.csv')].map((rows) =>
+          rows.map(itemOf).map(put),
+        ),
+      (source, put) => rowsOf(source, 'items.csv').toReversed().map(itemOf).map(put),
+      (source, put) => {
+        for (const row of rowsOf(source, 'good.csv')) put(itemOf(row));
+        put(faulty);
+      },
+      (source, put) => {
+        for (const row of source.rows('good.csv')) {
+          if (row.line > 1) put(itemOf(row));
+          if (row.line === 3) break;
+        }
+        put(faulty);
+      },
+      (source, put) => {
+        const batch: SqlRow[] = [];
+        for (const row of source.rows('items.csv'))
+          if (row.line > 1 && batch.push(itemOf(row)) === 3) batch.splice(0).map(put);
+      },
+    ];
+    for (const [at, seed] of seeds.entries())
+      expect(await outcomeOf(seed), `seed ${at}`)
+        .to.contain('seed had read')
+        .and.not.contain(', line');
   });
 
   it('names the row of a bad value in an SQLite file', async () => {
