@@ -18,6 +18,17 @@ const TIED = [
   `SELECT n.id ${JOINED} ORDER BY i.id LIMIT 5`,
   `SELECT (SELECT id ${OWN} ORDER BY title)`,
   `WITH own AS (SELECT * ${OWN}) SELECT id FROM own ORDER BY title LIMIT 5`,
+  `SELECT a FROM (SELECT id AS a, title AS b ${OWN}) ORDER BY b LIMIT 1`,
+  `WITH own(a, b) AS (SELECT id, title ${OWN}) SELECT a FROM own ORDER BY b LIMIT 1`,
+  `WITH x AS (SELECT i.id, n.id AS note ${JOINED}) SELECT * FROM x ORDER BY id LIMIT 1`,
+  `SELECT n FROM (SELECT length(title) AS size, count(*) AS n ${OWN} GROUP BY title) ORDER BY size LIMIT 1`,
+  `SELECT id, title ${OWN} AND id = 'a' UNION ALL SELECT id, issue FROM notes ORDER BY title LIMIT 2`,
+  `SELECT id, title ${OWN} UNION SELECT id, upper(title) ${OWN} ORDER BY id LIMIT 2`,
+  `SELECT j.value FROM issues i, json_each(i.title) j WHERE ws = 'w' ORDER BY i.id LIMIT 1`,
+  `SELECT id FROM (SELECT id, row_number() OVER (ORDER BY title) AS n ${OWN}) WHERE n <= 3`,
+  `SELECT id, lag(title) OVER w ${OWN} WINDOW w AS (PARTITION BY ws ORDER BY title)`,
+  `SELECT id, count(*) OVER (ORDER BY title ROWS 1 PRECEDING) ${OWN}`,
+  `SELECT id, max(title) ${OWN}`,
 ];
 
 const UNTIED = [
@@ -30,6 +41,19 @@ const UNTIED = [
   `SELECT n.*, title ${JOINED} ORDER BY n.issue, n.id LIMIT 5`,
   `SELECT EXISTS (SELECT id ${OWN} LIMIT 1)`,
   `WITH own AS (SELECT * ${OWN}) SELECT * FROM own ORDER BY id LIMIT 5`,
+  `SELECT b FROM (SELECT id AS a, title b ${OWN}) ORDER BY a LIMIT 1`,
+  `WITH x AS (SELECT i.id, n.id AS note, title ${JOINED}) SELECT * FROM x ORDER BY id, note LIMIT 1`,
+  `SELECT * FROM (SELECT title, count(*) AS n ${OWN} GROUP BY title) ORDER BY n, title LIMIT 1`,
+  `SELECT id, last FROM issues, (SELECT max(id) AS last FROM notes) WHERE ws = 'w' ORDER BY id LIMIT 1`,
+  `SELECT id, title ${OWN} UNION ALL SELECT id, issue FROM notes ORDER BY title, 1 LIMIT 2`,
+  `SELECT 'a' AS kind, id, title ${OWN} UNION ALL SELECT 'b', id, title ${OWN} ORDER BY id, kind LIMIT 2`,
+  `SELECT j.value FROM issues i, json_each(i.title) j WHERE ws = 'w' ORDER BY i.id, j.key LIMIT 1`,
+  'WITH RECURSIVE c(n, m) AS (SELECT 1, 2 UNION ALL SELECT n + 1, m FROM c LIMIT 3) SELECT * FROM c',
+  `SELECT id, row_number() OVER (ORDER BY title DESC, id) ${OWN}`,
+  `SELECT title, lag(title) OVER (w ORDER BY title ROWS 1 PRECEDING) ${OWN} WINDOW w AS (PARTITION BY ws)`,
+  `SELECT id, rank() OVER (ORDER BY title), count(*) OVER () ${OWN}`,
+  `SELECT i.title, max(n.id), count(*) ${JOINED} GROUP BY i.id`,
+  `SELECT id, max(title, 'a') ${OWN}`,
 ];
 
 const [about, text] = ['A test', z.string()];
