@@ -17,6 +17,7 @@ import {
 import { jsonArrayFrom, jsonBuildObject, jsonObjectFrom } from 'kysely/helpers/sqlite';
 import { z } from 'zod';
 import { defineService } from '../../src/engine/contract/define.js';
+import { countStoppedCall } from '../../src/engine/environment/stopped-calls.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { withKysely } from '../../src/kysely.js';
 import type { Database, SqlValue } from '../../src/platform/ports/database.js';
@@ -48,7 +49,8 @@ const typed = withKysely({
     },
   },
   schema: {
-    forced: 'CREATE TABLE seats (id TEXT PRIMARY KEY, is_on BOOLEAN, n INT) WITHOUT ROWID',
+    forced: `CREATE TABLE seats (id TEXT PRIMARY KEY, is_on BOOLEAN, n INT) WITHOUT ROWID;
+      CREATE TABLE options (id INT PRIMARY KEY, is_on BOOLEAN, v JSON, word TEXT) WITHOUT ROWID`,
   },
 });
 const { tables, schema, all } = typed;
@@ -71,7 +73,7 @@ type Person = (typeof PEOPLE)[number];
 
 /** Generated statements have no static types. */
 type Untyped = Record<
-  'people' | 'seats' | 'own',
+  'people' | 'seats' | 'options' | 'own',
   Record<'id' | 'is_on' | 'n' | 'word' | 'tags' | 'card' | 'v', unknown>
 >;
 type Builder = QueryCreator<Untyped>;
@@ -173,10 +175,13 @@ const stored = (value: unknown): SqlValue => {
   return Array.isArray(value) ? JSON.stringify(value) : (value as SqlValue);
 };
 
+/** Has only public methods, like a service's own wrapper for logging. */
+const wrapped = (db: Database): Database => ({ all: db.all.bind(db) }) as Database;
+
 describe('the rows of typed statements', () => {
   let db: SqlDatabase;
   let warnings: string[];
-  let work: (guarded: Database) => void;
+  let work: (guarded: Database) => void = () => {};
 
   const perform = (guarded: Database): null => {
     work(guarded);
@@ -188,19 +193,23 @@ describe('the rows of typed statements', () => {
     seed(guarded) {
       for (const person of PEOPLE) guarded.put('people', person);
       guarded.run("INSERT INTO seats VALUES ('1', 'false', 15)");
+      work(guarded);
     },
     queries: { read: { ...operation, run: perform } },
     updates: { write: { ...operation, ordering: 'forced', apply: perform } },
   });
 
+  const applyWork = () =>
+    service.applyForced(db, 'write', {}, { user: 'ann', id: 's:1', stamp: '000000000001' });
+
   function rowsOf(statement: Compilable, part: 'query' | 'apply' = 'query'): unknown[] {
     let rows: unknown[] = [];
     warnings = [];
     work = (guarded) => {
-      rows = all(guarded, statement);
+      rows = all(part === 'apply' ? wrapped(guarded) : guarded, statement);
     };
     if (part === 'query') service.query(db, 'read', {}, 'ann');
-    else service.applyForced(db, 'write', {}, { user: 'ann', id: 's:1', stamp: '000000000001' });
+    else applyWork();
     return rows;
   }
 
@@ -363,6 +372,75 @@ describe('the rows of typed statements', () => {
     }
     expect(rowsOf(seats.select('n').where('n', 'in', [15]), 'apply')).to.deep.equal([{ n: 15 }]);
     expect(warnings).to.deep.equal([]);
+  });
+
+  const byNumber = seats.select('id').where('id', 'in', [1]);
+
+  it('stay those of release 0.3.0 in seed', async () => {
+    const parts = [
+      sql`${pathOf('card', '->>', ['pair'])}`.as('pair'),
+      sql`${pathOf('card', '->>', ['pair', 1])}`.as('second'),
+      sql`${pathOf('card', '->>', ['any'])}`.as('any'),
+    ];
+    let rows: unknown[] = [];
+    work = (guarded) => {
+      rows = [byNumber, first.select(parts)].map((each) => all(guarded, each));
+    };
+    const empty = await openSqlDatabase({ edition: 2 });
+    service.createTables(empty);
+    service.seed(empty, { label: 'nothing', rows: () => [] }, () => {});
+    empty.close();
+    expect(rows).to.deep.equal([[], [{ pair: ['York', true], second: true, any: 1 }]]);
+  });
+
+  it("are a query's rows once apply has ended, even by a stop that skips `finally`", () => {
+    work = (guarded) => {
+      expect(all(wrapped(guarded), byNumber)).to.deep.equal([]);
+      countStoppedCall();
+      expect(all(db, byNumber)).to.deep.equal([{ id: '1' }]);
+    };
+    applyWork();
+    expect(rowsOf(byNumber)).to.deep.equal([{ id: '1' }]);
+  });
+
+  /** Stores each value in a column of a hand-written table, and returns what the expression makes of it. */
+  function readBack(name: string, values: readonly SqlValue[], term: Expression<unknown>) {
+    db.run('DELETE FROM options');
+    for (const [id, value] of values.entries())
+      db.run(`INSERT INTO options (id, ${name}) VALUES (?, ?)`, [id, value]);
+    return all(db, kysely.selectFrom('options').select(named(term)).orderBy('id')).map(
+      ({ v }) => v,
+    );
+  }
+
+  it('decode a single value in a JSON column, also beside a fallback', () => {
+    const values = ['"dark"', 'true', '7', '[1]', null];
+    for (const fallback of [eb.val('{}'), sql`'{}'`])
+      expect(readBack('v', values, eb.fn.coalesce('v', fallback))).to.deep.equal([
+        'dark',
+        true,
+        7,
+        [1],
+        {},
+      ]);
+    expect(() => readBack('v', ['"dark"'], eb.fn.coalesce('v', 'word'))).to.throw('one type');
+  });
+
+  it('decode the words that files have for booleans, also beside a fallback', () => {
+    const [yes, no] = [
+      ['TRUE', 't', 'Yes', 'x', -1],
+      ['', 'FALSE', 'f', 'no '],
+    ];
+    const fallbacks = [eb.val(0), sql`0`, eb.val('unknown')];
+    for (const term of [
+      eb.ref('is_on'),
+      ...fallbacks.map((each) => eb.fn.coalesce('is_on', each)),
+    ]) {
+      expect(readBack('is_on', yes, term)).to.deep.equal(yes.map(() => true));
+      expect(readBack('is_on', no, term)).to.deep.equal(no.map(() => false));
+      expect(() => readBack('is_on', ['maybe'], term)).to.throw('BOOLEAN, but holds "maybe"');
+    }
+    expect(readBack('is_on', [null], eb.fn.coalesce('is_on', eb.val('no')))).to.deep.equal(['no']);
   });
 
   it('read the same ranges for numbers after `in` as for their texts', () => {

@@ -37,6 +37,7 @@ import {
   unsettledCall,
 } from './functions.js';
 import { explain, functionOf, type Instruction } from './program.js';
+import { runAsWriter } from './running-writer.js';
 import type { ServiceTables } from './schema.js';
 import {
   type Analysis,
@@ -153,7 +154,7 @@ export class StatementGuard {
     }
     guarded.stopsBeforeLoan = stoppedCalls();
     try {
-      return use(guarded);
+      return runAsWriter(guarded, () => use(guarded));
     } finally {
       guarded.isOpen = false;
       guarded.writer = null;

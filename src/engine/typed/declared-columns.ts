@@ -7,7 +7,6 @@ import { mergedTablesOf } from '../merged/tables.js';
 import { listIn, TABLE_CONSTRAINT } from '../sql/all-rows.js';
 import { meaningOf, statementsIn, tokensOf, wordsOf } from '../sql/schema.js';
 import {
-  ANY_JSON,
   BOOLEAN,
   type Columns,
   type Encoding,
@@ -15,12 +14,14 @@ import {
   encodingOfType,
   NUMBER,
   type TableColumns,
+  UNKNOWN,
 } from './encodings.js';
 
 const ENCODED_TYPES: ReadonlyMap<string, Encoding> = new Map([
   ['bool', BOOLEAN],
   ['boolean', BOOLEAN],
-  ['json', ANY_JSON],
+  // Unlike a merged table's column, this one may hold a single value, such as `"dark"`.
+  ['json', [{ kind: 'extracted', part: UNKNOWN, isOfRows: false }]],
 ]);
 
 /** Throws InvariantError for a malformed merged table, as `defineService` would. */

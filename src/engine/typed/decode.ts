@@ -52,20 +52,28 @@ function decoded(column: string, stored: unknown, encoding: Encoding): unknown {
   return value;
 }
 
-const isOnlyBoolean = (encoding: Encoding): boolean =>
-  encoding.every(({ kind }) => kind === 'boolean');
+/** Whether no other alternative can have yielded the value. */
+const isOnlyBoolean = (encoding: Encoding, stored: number | string): boolean =>
+  hasKind(encoding, 'boolean') &&
+  encoding.every(
+    (form) => form.kind === 'boolean' || ('constant' in form && form.constant !== String(stored)),
+  );
+
+/** A BOOLEAN column keeps the text of a file's field, or of DEFAULT 'false'. */
+const TRUE_TEXT = /^(?:true|t|yes|y|on|x)$/i;
+const FALSE_TEXT = /^(?:false|f|no|n|off)?$/i;
 
 function decodedNumber(column: string, stored: number, encoding: Encoding): number | boolean {
   if (!hasKind(encoding, 'boolean')) return stored;
-  if (stored !== 0 && stored !== 1) return isOnlyBoolean(encoding) ? true : stored;
+  if (stored !== 0 && stored !== 1) return isOnlyBoolean(encoding, stored) ? true : stored;
   if (hasKind(encoding, 'number')) throw new InvariantError(mixed(column, encoding));
   return stored === 1;
 }
 
 function decodedText(column: string, stored: string, encoding: Encoding): unknown {
-  if (isOnlyBoolean(encoding)) {
-    // A column that says DEFAULT 'false' holds that text.
-    if (stored === 'true' || stored === 'false') return stored === 'true';
+  if (isOnlyBoolean(encoding, stored)) {
+    if (TRUE_TEXT.test(stored.trim())) return true;
+    if (FALSE_TEXT.test(stored.trim())) return false;
     throw notAsDeclared(column, 'BOOLEAN', stored);
   }
   if (!encoding.some(isJsonText)) return stored;

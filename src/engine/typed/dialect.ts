@@ -44,7 +44,7 @@ import { encodingWithin } from './result-columns.js';
 export interface Compiled extends CompiledQuery {
   /** The operands that may be text, and that `in` compares with numbers. In `sql`, no text matches a number. */
   readonly comparedWithNumbers?: Encoding;
-  /** Compiles a statement so that such numbers match as after `=`. That is not for `apply`. */
+  /** Compiles a statement so that such numbers match as after `=`. That is not for `apply` or `seed`. */
   readonly recompile?: (query: RootOperationNode) => Compiled;
 }
 

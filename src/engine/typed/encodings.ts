@@ -5,13 +5,14 @@ import type { z } from 'zod';
 type JsonShape = z.core.JSONSchema.JSONSchema;
 
 export type Form =
-  /** `unknown` is a constant or raw SQL, which may be written in the form of another alternative, such as `'[]'`. */
-  | { readonly kind: 'boolean' | 'number' | 'text' | 'unknown' }
+  | { readonly kind: 'boolean' | 'number' | 'text' }
+  /** A constant or raw SQL, which may be written in the form of another alternative, such as `'[]'`. */
+  | { readonly kind: 'unknown'; readonly constant?: string }
   /** An array or object as JSON text. The references in `shape` point into `root`. */
   | { readonly kind: 'json'; readonly shape: JsonShape; readonly root: JsonShape }
   /** One row or a list of rows as JSON text, whose columns are encoded in turn. */
   | { readonly kind: 'rows'; readonly columns: Columns }
-  /** Any value as JSON text, from `->`. `part` is what `->>` would give, and a part of rows is still encoded so. */
+  /** Any value as JSON text, from `->` or a JSON column. `part` is what `->>` would give, and a part of rows is still encoded so. */
   | { readonly kind: 'extracted'; readonly part: Encoding; readonly isOfRows: boolean };
 
 /** The forms of an expression's alternatives, in their order. NULL has no form. */
@@ -94,6 +95,15 @@ export const encodingOfPart = (whole: Encoding, step: string): Encoding =>
       return typeof part === 'object' ? encodingOfShape(part, form.root) : UNKNOWN;
     });
   });
+
+/** Release 0.3.0 decoded only a declared part whose alternatives are all booleans, or all arrays and objects. */
+export function releasedEncodingOfPart(whole: Encoding, step: string): Encoding {
+  const part = encodingOfPart(
+    whole.filter(({ kind }) => kind === 'json'),
+    step,
+  );
+  return part.every(({ kind }) => kind === part[0]?.kind) ? part : UNKNOWN;
+}
 
 function partsOf(shape: JsonShape, step: string): (JsonShape | boolean | undefined)[] {
   const { properties = {}, patternProperties = {}, prefixItems = [], items } = shape;

@@ -42,6 +42,7 @@ import {
   hasKind,
   isEncoded,
   NUMBER,
+  releasedEncodingOfPart,
   type TableColumns,
   TEXT,
   UNKNOWN,
@@ -62,7 +63,7 @@ interface Source {
 interface Reading {
   /** The declared tables and the common table expressions. */
   readonly tables: TableColumns;
-  /** Finds the encodings that release 0.3.0 found, for `apply`. */
+  /** Finds the encodings that release 0.3.0 found, for `apply` and `seed`. */
   readonly asReleased?: boolean;
   /** Returns a statement or subquery as it was before the plugins. */
   readonly writtenOf?: (statement: OperationNode) => OperationNode;
@@ -240,6 +241,8 @@ function encodingOfColumn(name: string, table: TableNode | undefined, scope: Sco
 function encodingOfValue(value: unknown): Encoding {
   if (value === null) return [];
   if (typeof value === 'boolean') return BOOLEAN;
+  if (typeof value === 'number' || typeof value === 'string')
+    return [{ kind: 'unknown', constant: String(value).toWellFormed() }];
   return Array.isArray(value) || isPlainObject(value) ? ANY_JSON : UNKNOWN;
 }
 
@@ -272,12 +275,13 @@ const yieldsJson = ({ traversal }: JSONReferenceNode): boolean =>
   (JSONPathNode.is(traversal) ? traversal.inOperator : traversal.operator)?.operator === '->';
 
 function encodingOfPath(node: JSONReferenceNode, scope: Scope): Encoding {
-  // `apply` reads no merged table, so its JSON has no declared parts.
-  if (scope.asReleased) return yieldsJson(node) && !scope.isEmbedded ? ANY_JSON : UNKNOWN;
+  if (scope.asReleased && yieldsJson(node)) return scope.isEmbedded ? UNKNOWN : ANY_JSON;
   const { reference, traversal } = node;
   const steps = JSONPathNode.is(traversal) ? traversal.pathLegs : traversal.values;
   const whole = encodingOf(reference, scope);
-  const part = steps.map(({ value }) => String(value)).reduce(encodingOfPart, whole);
+  const part = steps
+    .map(({ value }) => String(value))
+    .reduce(scope.asReleased ? releasedEncodingOfPart : encodingOfPart, whole);
   if (!yieldsJson(node)) return part;
   const isOfRows = hasKind(whole, 'rows');
   if (!scope.isEmbedded) return [{ kind: 'extracted', part, isOfRows }];
@@ -287,7 +291,7 @@ function encodingOfPath(node: JSONReferenceNode, scope: Scope): Encoding {
 /** Recognizes `sql.ref`, `sql.lit` and the helpers for nested rows. Other raw SQL stays as SQLite returns it. */
 function encodingOfRaw({ sqlFragments, parameters }: RawNode, scope: Scope): Encoding {
   const [[start = ''], [first, second]] = [sqlFragments, parameters];
-  if (first === undefined) return UNKNOWN;
+  if (first === undefined) return /^\d+$/.test(start) ? encodingOfValue(Number(start)) : UNKNOWN;
   if (second !== undefined)
     return NESTED_ROWS.test(start)
       ? [{ kind: 'rows', columns: columnsOf(second, scope, true) }]

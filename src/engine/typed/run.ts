@@ -1,6 +1,6 @@
 /**
- * Runs a typed statement on a service's database. In `apply`, a statement keeps the SQL, rows and errors of release
- * 0.3.0, because logs must replay alike and replicas of two releases must agree. A wrong result gets a warning there.
+ * Runs a typed statement on a service's database. In `apply` and `seed`, a statement keeps the SQL, rows and errors of
+ * release 0.3.0, because logs and imports must give the same state in every release. A wrong result gets a warning there.
  */
 
 import type { Compilable } from 'kysely';
@@ -10,7 +10,7 @@ import { orElse } from '../../base/or-else.js';
 import { shortened } from '../../base/phrases.js';
 import { differingArgument } from '../../base/same-values.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import type { Access } from '../sql/statement-guard.js';
+import { runningWriter } from '../sql/running-writer.js';
 import type { Caller } from '../sql/statement.js';
 import { decodeRow, decodeRowAsReleased, mixturesIn, ONE_TYPE, type Row } from './decode.js';
 import { type Compiled, storedValuesOf } from './dialect.js';
@@ -19,13 +19,12 @@ import { adoptTwins, withTwins } from './mixed-paths.js';
 import { renamingIn, skippedPluginsOf } from './plugins.js';
 import { resultColumnsOf } from './result-columns.js';
 
-/** The statement guard's database has these members. A test may pass a plain database. */
-type Guarded = Database & Partial<Caller & { readonly access: Access }>;
+/** The statement guard's database has these members. A wrapper or a test's plain database lacks them. */
+type Guarded = Database & Partial<Caller>;
 
 type Read = (sql: string, parameters: readonly SqlValue[]) => Row[];
 
-const isInApply = ({ access }: Guarded): boolean =>
-  access === 'apply-causal' || access === 'apply-forced';
+const runsAsReleased = (): boolean => runningWriter() !== undefined;
 
 export function changeRows(db: Guarded, statement: Compilable): number {
   const { sql, parameters } = compile(db, statement);
@@ -40,7 +39,7 @@ export function readRows(
 ): Row[] {
   const compiled = compile(db, statement);
   warn(db, compiled, skippedPluginsOf(compiled.query));
-  return (isInApply(db) ? releasedRows : typedRows)(db, compiled, tables, read);
+  return (runsAsReleased() ? releasedRows : typedRows)(db, compiled, tables, read);
 }
 
 function compile(db: Guarded, statement: Compilable): Compiled {
@@ -51,7 +50,7 @@ function compile(db: Guarded, statement: Compilable): Compiled {
   const compiled: Compiled = statement.compile();
   const { comparedWithNumbers = [] } = compiled;
   if (comparedWithNumbers.length === 0) return compiled;
-  if (!isInApply(db)) return compiled.recompile?.(compiled.query) ?? compiled;
+  if (!runsAsReleased()) return compiled.recompile?.(compiled.query) ?? compiled;
   if (hasKind(comparedWithNumbers, 'text'))
     warn(db, compiled, ['the numbers after "in" match no text: pass them as text']);
   return compiled;
@@ -109,7 +108,7 @@ function wrongValueIn(
     decodeRow(right, columns);
     decodeRowAsReleased(given, released);
     const name = differingArgument(right, given);
-    if (name !== undefined) return `apply decodes the column ${name} wrongly: ${ONE_TYPE}`;
+    if (name !== undefined) return `apply and seed decode the column ${name} wrongly: ${ONE_TYPE}`;
   }
   return undefined;
 }
@@ -117,7 +116,8 @@ function wrongValueIn(
 const encodedAmong = (columns: Columns): Columns =>
   columns.filter(([, encoding]) => encoding.some(isEncoded));
 
-function warn(caller: Guarded, { sql }: Compiled, mistakes: readonly string[]): void {
+function warn(db: Guarded, { sql }: Compiled, mistakes: readonly string[]): void {
+  const caller = runningWriter() ?? db;
   for (const mistake of mistakes)
     caller.db?.onMistake?.(
       `in ${caller.title}, ${mistake}; in SQL: ${shortened(sql, LIMITS.stringLength)}`,
