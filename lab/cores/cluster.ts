@@ -169,7 +169,8 @@ export abstract class Cluster {
     node.renew();
     const { disk, member, joins, epochs, hasForgotten } = directory;
     const from = directory.saved ?? directory.beginning;
-    const origin = `${member}~s${this.nextNonce++}` as Origin;
+    const nonce = `s${this.nextNonce++}`;
+    const origin = `${member}~${this.nameOfStart(nonce, directory.boots + 1)}` as Origin;
     node.service = from.service.copy();
     const core = new Core({
       identity: {
@@ -186,7 +187,7 @@ export abstract class Cluster {
         hasForgotten,
       },
       ...{ disk, service: node.service, epochs },
-      ...{ nowMs: this.time.nowMs, random: this.random.child(`core ${origin}`) },
+      ...{ nowMs: this.time.nowMs, random: this.random.child(`core ${member}~${nonce}`) },
       surroundings: this.#surroundingsOf(node),
     });
     node.core = core;
@@ -194,6 +195,11 @@ export abstract class Cluster {
     core.begin();
     this.onStarted(node);
     this.#sendClock(node);
+  }
+
+  /** Returns the part of an origin that tells a member's starts apart. */
+  protected nameOfStart(nonce: string, _number: number): string {
+    return nonce;
   }
 
   /** Connects the front end whose requests `ask` and `say` send. */

@@ -11,7 +11,7 @@ export const SEED_MAX = 999_999;
 /** Has room for `ACTIONS_MAX` of the longest actions. */
 const LENGTH_MAX = 2500;
 
-const KEYS = ['situation', 'seed', 'actions', 'step'];
+const KEYS = ['situation', 'seed', 'actions', 'event', 'end'];
 const ACTIONS = new Map(ALL_ACTIONS.map((action) => [nameOfAction(action), action]));
 
 export interface Address {
@@ -22,11 +22,11 @@ export interface Address {
 /** Its message says what is wrong with a link. */
 export class LinkError extends Error {}
 
-/** The step comes last, so that a link that was cut short is noticed. */
+/** `event` counts the hidden steps too. The closing `end` exposes a link that was cut short. */
 export function fragmentOf({ plan: { situation, seed, actions }, step }: Address): string {
   const named = actions.map(({ after, action }) => `${after}.${nameOfAction(action)}`);
   const list = named.length === 0 ? '' : `&actions=${named.join('_')}`;
-  return `#situation=${situation.name}&seed=${seed}${list}&step=${step}`;
+  return `#situation=${situation.name}&seed=${seed}${list}&event=${step}&end`;
 }
 
 /** Throws a LinkError if the fragment is damaged or too long. An empty fragment is the first situation. */
@@ -36,6 +36,7 @@ export function addressOf(fragment: string): Address {
       `it has ${fragment.length} characters, and at most ${LENGTH_MAX} are allowed`,
     );
   const fields = new URLSearchParams(fragment.replace(/^#/, ''));
+  if (fields.size > 0 && !fields.has('end')) throw new LinkError('its end is missing');
   for (const key of fields.keys()) {
     if (!KEYS.includes(key)) throw new LinkError(`it has the unknown part ${show(key)}`);
     if (fields.getAll(key).length > 1) throw new LinkError(`it has the part ${show(key)} twice`);
@@ -44,14 +45,13 @@ export function addressOf(fragment: string): Address {
   const situation = SITUATIONS.find((each) => each.name === name);
   if (situation === undefined) throw new LinkError(`there is no situation ${show(name)}`);
   const list = fields.get('actions');
-  if (list !== null && !fields.has('step')) throw new LinkError('its end is missing');
   return {
     plan: {
       situation,
       seed: wholeNumber('the seed', fields.get('seed') ?? '1', SEED_MAX),
       actions: list === null ? [] : actionsOf(list.split('_')),
     },
-    step: wholeNumber('the step', fields.get('step') ?? '0', STEPS_MAX),
+    step: wholeNumber('the event', fields.get('event') ?? '0', STEPS_MAX),
   };
 }
 
@@ -63,7 +63,7 @@ function actionsOf(texts: readonly string[]): TimedAction[] {
     const [step = '', ...name] = text.split('.');
     const action = ACTIONS.get(name.join('.'));
     if (action === undefined) throw new LinkError(`there is no action ${show(text)}`);
-    const after = wholeNumber('the step of an action', step, STEPS_MAX - 1);
+    const after = wholeNumber('the event of an action', step, STEPS_MAX - 1);
     if (after <= last) throw new LinkError(`the action ${show(text)} is out of order`);
     last = after;
     return { after, action };

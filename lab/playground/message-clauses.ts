@@ -1,6 +1,7 @@
 /** Puts the messages that a process has received and sent into words. */
 
-import { numberOf } from '../../src/log/record.js';
+import { isAlias, numberOf, type TravellingRecord } from '../../src/log/record.js';
+import type { ForcedEntry } from '../../src/log/forced-log.js';
 import type { Outcome } from '../../src/wire/messages.js';
 import type { Ratings } from './cinema.js';
 import type { Clause, Moment } from './clause.js';
@@ -45,11 +46,12 @@ export function receiptClause(
     case 'declined':
       return { text: `learns that ${from} declines with ${parcel.code}` };
     case 'gossip':
-      return { text: `receives ${recordsText(after, parcel.records)} by gossip`, topic: 'gossip' };
+      return { text: `receives ${cargoText(after, parcel.records)} by gossip`, topic: 'gossip' };
     case 'fetched':
       return {
         text: `receives ${recordsText(after, parcel.records)} from ${from}`,
         topic: 'fetch',
+        isRoutine,
       };
     case 'pre-vote':
     case 'vote':
@@ -59,10 +61,12 @@ export function receiptClause(
       const text = `learns that ${from} ${verb} ${parcel.granted ? 'for' : 'against'} it`;
       return { text, topic: 'election' };
     }
-    case 'prepare':
-      if (parcel.entries.length === 0)
+    case 'prepare': {
+      const last = parcel.entries.at(-1);
+      if (last === undefined)
         return { text: `learns that ${from} has committed entry ${parcel.commit}`, topic: 'order' };
-      return { text: `receives entry ${parcel.entries.at(-1)?.seq} from ${from}`, topic: 'order' };
+      return { text: `receives ${forcedText(last)} from ${from}`, topic: 'order' };
+    }
     case 'prepare-ok': {
       const held = parcel.op === null ? 'the log of an earlier view' : `entry ${parcel.op}`;
       return { text: `learns that ${from} has ${held}`, topic: 'order', isRoutine };
@@ -134,12 +138,12 @@ function sendingClause(scene: Scene, { parcel, isRoutine }: Trip, to: string): C
     case 'declined':
       return { text: `declines the request of ${to} with ${parcel.code}` };
     case 'gossip':
-      return { text: `gossips ${recordsText(scene, parcel.records)} to ${to}`, topic: 'gossip' };
+      return { text: `gossips ${cargoText(scene, parcel.records)} to ${to}`, topic: 'gossip' };
     case 'fetch':
-      return { text: `asks ${to} for what it lacks`, topic: 'fetch' };
+      return { text: `asks ${to} for what it lacks`, topic: 'fetch', isRoutine };
     case 'fetched': {
       const text = `answers the fetch of ${to} with ${recordsText(scene, parcel.records)}`;
-      return { text, topic: 'fetch' };
+      return { text, topic: 'fetch', isRoutine };
     }
     case 'forward':
       return { text: `passes the update to the primary, ${to}`, topic: 'order' };
@@ -159,7 +163,7 @@ function sendingClause(scene: Scene, { parcel, isRoutine }: Trip, to: string): C
     }
     case 'prepare': {
       const last = parcel.entries.at(-1);
-      const news = last === undefined ? 'its commit number' : `entry ${last.seq}`;
+      const news = last === undefined ? 'its commit number' : forcedText(last);
       return { text: `sends ${news} to ${to}`, topic: 'order' };
     }
     case 'prepare-ok':
@@ -174,6 +178,14 @@ function sendingClause(scene: Scene, { parcel, isRoutine }: Trip, to: string): C
       return { text: `sends “${labelOfParcel(parcel)}” to ${to}`, isRoutine };
   }
 }
+
+function cargoText(scene: Scene, records: readonly TravellingRecord[]): string {
+  const isBare = records.length > 0 && records.every(isAlias);
+  return `${recordsText(scene, records)}${isBare ? ' (no body)' : ''}`;
+}
+
+const forcedText = ({ kind, seq }: ForcedEntry): string =>
+  `${kind === 'no-op' ? 'the empty ' : ''}entry ${seq}`;
 
 const valueText = (outcome: Outcome): string =>
   outcome.kind === 'value' ? ratingsText(outcome.value as Ratings) : outcome.kind;

@@ -29,7 +29,7 @@ export function contentsOf(scene: Scene, parcel: Parcel): Contents {
 
 function recordField(scene: Scene, record: TravellingRecord): [string, string] {
   const body = isAlias(record)
-    ? `second record of update ${numberOf(record.id)}, without its body`
+    ? `update ${numberOf(record.id)}, without its body`
     : updatesIn(record.body)
         .map((each) => `update ${numberOf(each)}, ${each.operation} ${JSON.stringify(each.args)}`)
         .join('; ');

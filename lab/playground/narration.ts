@@ -5,9 +5,10 @@ import type { ReplicaName } from './cast.js';
 import { FILM } from './cinema.js';
 import type { Clause, Moment } from './clause.js';
 import { receiptClause, sendingClauses } from './message-clauses.js';
-import { listOf, outcomeText, type Vector, vectorOf } from './notation.js';
+import { listOf, outcomeText, timestampText, type Vector, vectorOf } from './notation.js';
 import { replicaClauses, snapshotClause } from './replica-clauses.js';
 import { firstTopicOf, type Topic } from './rules.js';
+import { linkIndexOf } from './scene.js';
 
 export interface Narration {
   readonly sentence: string;
@@ -72,14 +73,27 @@ function clientClauses({ host, before, after, outcomes }: Moment): Clause[] {
   );
   if (old === undefined || client === undefined) return [];
   return outcomes.map((outcome): Clause => {
-    if (outcome.kind === 'failed') return { text: `gets the error “${outcomeText(outcome)}”` };
+    if (outcome.kind === 'failed')
+      return { text: `gets the error “${outcomeText(outcome)}”`, topic: 'fails' };
     const vectors = [
       vectorOf(after, `${host}’s timestamp before`, old.prev),
       vectorOf(after, 'timestamp of the reply', outcome.message.timestamp),
       vectorOf(after, `${host}’s timestamp after`, client.prev, old.prev),
     ];
     const verb = outcome.kind === 'answered' ? 'reads' : 'gets the reply';
-    return { text: `${verb} “${outcomeText(outcome)}”`, topic: 'learns', vectors };
+    const text = `${verb} “${outcomeText(outcome)}”`;
+    const other = outcome.kind === 'updated' ? outcome.message.alternative : undefined;
+    if (other === undefined || client.alternative.equals(client.prev))
+      return { text, topic: 'learns', vectors };
+    const forms = [client.prev, client.alternative].map((form) => timestampText(after, form));
+    return {
+      text: `${text}, so the next request needs either ${forms.join(' or ')}`,
+      topic: 'either',
+      vectors: [
+        ...vectors.slice(1),
+        vectorOf(after, 'its alternative', client.alternative, old.alternative),
+      ],
+    };
   });
 }
 
@@ -105,7 +119,10 @@ export function narrateAction(action: Action, moment: Omit<Moment, 'host'>): Nar
     const isSame = moment.before.links.join() === moment.after.links.join();
     if (isSame) return narrationOf(link, [{ text: 'stays as it is' }]);
     if (action.verb === 'hold') return say(link, 'holds its messages', 'hold');
-    return action.verb === 'cut' ? say(link, 'is cut', 'cut') : say(link, 'is open', 'connect');
+    if (action.verb === 'cut') return say(link, 'is cut', 'cut');
+    const wasHeld =
+      moment.before.links[linkIndexOf({ from: action.link[0], to: action.link[1] })] === 'held';
+    return say(link, 'is open', wasHeld ? 'release' : 'connect');
   }
   if ('replica' in action) {
     const { replica, verb } = action;

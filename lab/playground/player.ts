@@ -36,6 +36,13 @@ export class Player {
     );
   }
 
+  /** The situation's lesson is reached, and no action has followed it. */
+  get isScriptOver(): boolean {
+    const steps = this.timeline.steps.slice(0, this.index + 1);
+    const last = steps.findLast(({ kind }) => kind === 'lesson' || kind === 'action');
+    return last?.kind === 'lesson';
+  }
+
   readonly isShown = (step: Step): boolean => this.showsHeartbeats || !step.isRoutine;
 
   /** Shows the step that a link names. */

@@ -1,9 +1,11 @@
 /** Puts the changes inside a replica into words, from its core's traces and two inspections. */
 
-import type { Origin } from '../../src/base/ids.js';
+import { nameOf, type Origin } from '../../src/base/ids.js';
 import type { Counts, InspectedRecord, Inspection } from '../../src/base/inspection.js';
+import { labelOf } from '../../src/client/inspection-notes.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Query, Trace, Update } from '../../src/wire/messages.js';
+import { REPLICAS } from './cast.js';
 import type { Clause, Moment } from './clause.js';
 import {
   entryText,
@@ -13,7 +15,8 @@ import {
   type Vector,
   vectorOf,
 } from './notation.js';
-import type { Scene } from './scene.js';
+import { linkIndexOf, type Scene } from './scene.js';
+import { isFruitless } from './trips.js';
 
 const timestampOf = ({ origins }: Inspection, counts: Counts): VectorTimestamp =>
   VectorTimestamp.of(origins.map((origin, column) => [origin as Origin, counts[column] ?? 0]));
@@ -38,6 +41,7 @@ export function replicaClauses(moment: Moment, before: Inspection, after: Inspec
     received?.parcel?.kind === 'heartbeat' || received?.parcel?.kind === 'gossip-acknowledged';
   return [
     ...requestClauses(moment, after),
+    ...unreachableClauses(moment, after),
     ...earlyClauses(scene, before, after),
     ...traces.flatMap((trace) => traceClause(moment, trace, moved) ?? []),
     ...(isReport ? reportClauses(scene, received.from, before, after) : []),
@@ -55,10 +59,14 @@ function requestClauses(
   const value = valueOf(after);
   if (traces.some(({ event }) => event.endsWith(' waits'))) {
     const missing = request.prev.missingFrom(value);
-    const entries = (seqOf: (origin: Origin) => number): string =>
-      missing.map(({ origin }) => entryText(scene, { origin, seq: seqOf(origin) })).join(' ');
-    const needs = entries((origin) => request.prev.get(origin));
-    const has = entries((origin) => value.get(origin));
+    const entries = (timestamp: VectorTimestamp): string[] =>
+      missing.map(({ origin }) => {
+        const seq = timestamp.get(origin);
+        return seq === 0
+          ? `nothing from ${labelOf(scene, origin)}`
+          : entryText(scene, { origin, seq });
+      });
+    const [needs, has] = [request.prev, value].map((each) => listOf(entries(each)));
     const text = `waits: the ${request.kind} needs ${needs}, and it has ${has}`;
     return [{ text, topic: 'waits', vectors: comparison(scene, request, value) }];
   }
@@ -72,7 +80,30 @@ function requestClauses(
   return [];
 }
 
-/** The second row names the same updates by their second records. The replica needs to cover only one row (rule A7). */
+/** Explains an empty answer to a fetch, if no replica in reach has a record that a request waits for. */
+function unreachableClauses({ host, received, after: scene }: Moment, after: Inspection): Clause[] {
+  const obstacle = after.requests.items[0]?.obstacle;
+  if (received?.isRoutine !== false || !isFruitless(received.parcel)) return [];
+  const [range] = obstacle?.kind === 'dependencies' ? obstacle.forms.flat() : [];
+  if (range === undefined) return [];
+  const origin = range.origin as Origin;
+  const linkTo = (to: string) => scene.links[linkIndexOf({ from: host, to })];
+  const holders = REPLICAS.filter((peer) => {
+    const inside = scene.replicas[peer]?.inspection;
+    if (inside === undefined) return peer === nameOf(origin);
+    return peer !== host && timestampOf(inside, inside.replicaTimestamp).get(origin) >= range.to;
+  });
+  if (holders.some((peer) => scene.replicas[peer] !== null && linkTo(peer) === 'open')) return [];
+  const reasons = holders.map((peer) =>
+    scene.replicas[peer] === null ? `${peer} is down` : `its link to ${peer} is ${linkTo(peer)}`,
+  );
+  if (reasons.length === 0) return [];
+  if (scene.gossip === 'off') reasons.push('gossip is off');
+  const text = `reaches no replica that has ${entryText(scene, { origin, seq: range.to })}: ${listOf(reasons)}`;
+  return [{ text, topic: 'unreachable' }];
+}
+
+/** The second row names the same updates by their other records. The replica needs to cover only one row (rule A7). */
 function comparison(
   scene: Scene,
   request: Pick<Query | Update, 'kind' | 'prev' | 'alternative'>,
@@ -83,7 +114,7 @@ function comparison(
     vectorOf(scene, `prev of the ${kind}`, prev, value),
     ...(alternative === undefined
       ? []
-      : [vectorOf(scene, 'or its second records', alternative, value)]),
+      : [vectorOf(scene, 'or its alternative', alternative, value)]),
     vectorOf(scene, 'value timestamp', value),
   ];
 }
@@ -134,13 +165,13 @@ function traceClause(moment: Moment, trace: Trace, moved: readonly Vector[]): Cl
     case 'query ratings': {
       const query = moment.received?.parcel;
       const isFirstForm = before.leq(after);
-      const text = `finds that its value timestamp covers ${isFirstForm ? '' : 'the second records of '}the query’s prev`;
+      const text = `finds that its value timestamp covers ${isFirstForm ? '' : 'the alternative to '}the query’s prev`;
       if (query?.kind === 'query')
         return { text, topic: 'answers', vectors: comparison(scene, query, after) };
       const vectors = isFirstForm
         ? comparison(scene, { kind: 'query', prev: before }, after)
         : moved;
-      return { text, topic: 'answers', vectors };
+      return { text, topic: 'resumes', vectors };
     }
     case 'ordered take':
       return { text: `orders update ${id} as ${detail?.replace(',', ' of')}`, topic: 'order' };

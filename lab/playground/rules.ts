@@ -3,6 +3,8 @@
 export const RULES = {
   waits:
     'A replica serves a request only if its value timestamp covers the request’s prev: it must be at least as great in every column. Otherwise the client could read older data than it has seen.',
+  unreachable:
+    'The replica asks again and again, in steps that are hidden with the heartbeats. The request waits until the record arrives or its time runs out.',
   discards:
     'A replica discards a record if it has executed it, all peers have reported it, and a snapshot on disk includes its effect. Timestamps still count the record.',
   discardable:
@@ -13,16 +15,18 @@ export const RULES = {
     'Replicas remember the ids of updates. An update executes once, however often it arrives.',
   answers:
     'The value timestamp counts the records that the replica has executed. If it covers the query’s prev in every column, the replica answers at once.',
+  resumes:
+    'The wait ends because the value timestamp now covers the query’s prev in every column. So the answer includes all that the client has seen.',
   accepts:
     'A replica numbers each new update with the next count in its own column. It acknowledges the update only when the record is on disk.',
   election:
-    'A replica becomes primary if a majority votes for it. Any two majorities share a replica, so the new primary knows every committed entry.',
+    'Only tickets need a primary, and ratings go on without one. A majority elects the primary. Any two majorities share a replica, so no committed entry is lost.',
   order:
-    'Forced updates run in one total order. The primary numbers each as an entry, which is committed once a majority has it on disk.',
+    'Only tickets need this order. Each new primary writes one empty entry (the first wrote entry 1), and then an entry for each sale. An entry is committed once a majority has it on disk.',
   executes:
     'A replica executes a record once its value timestamp covers the record’s dependencies. It then raises that timestamp by the record.',
   second:
-    'Two replicas accept each update, so the update has two records. One travels without the body (the operation and its arguments), and only raises the timestamps.',
+    'Both replicas that accept an update write a record. To save bytes, a record travels without the body (operation and arguments) if the receiver has the body or gets it from the other replica.',
   fetch:
     'A timestamp shows exactly which records are missing. The replica fetches them instead of waiting for gossip.',
   table:
@@ -32,6 +36,10 @@ export const RULES = {
     'A client without an answer cannot know whether its update has arrived. It retries with the same id.',
   moves:
     'A front end keeps no state of a client. The client has its timestamp, so it can move to any front end.',
+  either:
+    'Either record brings the whole update, so the client’s timestamp counts only one, and its alternative counts the other. Needing both would block the client if a replica died before it gossiped.',
+  fails:
+    'A client gets an error rather than data older than it has seen. An update that timed out may still take effect.',
   learns:
     'A client merges the timestamp of each reply into its own, by taking the greater count in each column.',
   copies:
@@ -40,11 +48,12 @@ export const RULES = {
   prev: 'A client’s timestamp counts the records that it has seen from each replica. Each request carries this timestamp as prev.',
   forget: 'Replicas keep no list of what a client has seen. Only the client’s timestamp says so.',
   hold: 'A held link keeps its messages in order, and neither end notices more than silence.',
+  release: 'The connection never closed, so the held messages now arrive, in their order.',
   cut: 'Messages on a cut link are lost, and both ends see their connection close.',
   connect:
-    'On each new connection, two replicas exchange timestamps and send what the other lacks.',
+    'The two ends can connect again. Two replicas then exchange timestamps and send what the other lacks.',
   crash:
-    'A killed replica keeps only its disk. Each start gets a new column, so no two records share a name.',
+    'A killed replica keeps only its disk. Each start gets a new column, such as rm-1~2 for the second, so no two records share a name.',
   snapshot:
     'A snapshot stores the state, so a restart does not need the records behind that state.',
   heartbeat: 'Heartbeats show that a replica is alive, and report the records on its disk.',

@@ -1,8 +1,8 @@
 /** The state of the world after one step, as plain data. Later steps do not change a scene. */
 
 import { assert } from '../../src/base/assert.js';
-import { compareNames } from '../../src/base/ids.js';
-import type { Inspection } from '../../src/base/inspection.js';
+import { compareNames, type Origin } from '../../src/base/ids.js';
+import type { Counts, Excerpt, Inspection } from '../../src/base/inspection.js';
 import { inspect } from '../../src/replica/inspection.js';
 import type { Past } from '../../src/timestamp/past.js';
 import type { Flight } from '../cores/network.js';
@@ -47,19 +47,49 @@ export function sceneOf(world: World, earlier?: Scene, stepped?: ReadonlySet<str
     const known = node.state !== null && stepped?.has(name) === false && earlier?.replicas[name];
     return [name, known || replicaOf(node)] as const;
   });
-  const origins = replicas.flatMap(([, replica]) => replica?.inspection.origins ?? []);
-  const all = new Set([...(earlier?.origins ?? []), ...origins]);
+  const seen = replicas.flatMap(([, replica]) => replica?.inspection.origins ?? []);
+  const all = new Set([...(earlier?.origins ?? []), ...seen]);
+  const origins =
+    all.size === earlier?.origins.length ? earlier.origins : [...all].sort(compareNames);
+  const aligned = replicas.map(([name, replica]) => [
+    name,
+    replica && { ...replica, inspection: widened(replica.inspection, origins, world.node(name)) },
+  ]);
   return {
     nowMs: world.time.nowMs,
-    origins: all.size === earlier?.origins.length ? earlier.origins : [...all].sort(compareNames),
+    origins,
     clients: world.clients.map(({ name, frontend, openCalls, lastOutcome, session }) => {
       const { prev, alternative } = session;
       return { name, frontend, openCalls, lastOutcome, prev, alternative };
     }),
-    replicas: Object.fromEntries(replicas) as Scene['replicas'],
+    replicas: Object.fromEntries(aligned) as Scene['replicas'],
     links: LINKS.map((link) => world.stateOf(link)),
     trips: world.trips,
     gossip: world.gossip,
+  };
+}
+
+/** Gives an inspection the scene's columns. An origin that has left the timestamps keeps its final count. */
+function widened(inspection: Inspection, origins: readonly string[], { state }: Node): Inspection {
+  if (inspection.origins.length === origins.length) return inspection;
+  const wide = (counts: Counts, finals?: ReadonlyMap<Origin, number>): Counts =>
+    origins.map(
+      (origin) => counts[inspection.origins.indexOf(origin)] ?? finals?.get(origin as Origin) ?? 0,
+    );
+  const held = (counts: Counts): Counts => wide(counts, state?.membership.dropped);
+  const rows = <Row extends { prev: Counts }>({ total, items }: Excerpt<Row>): Excerpt<Row> => ({
+    total,
+    items: items.map((row) => ({ ...row, prev: wide(row.prev) })),
+  });
+  return {
+    ...inspection,
+    origins,
+    replicaTimestamp: held(inspection.replicaTimestamp),
+    valueTimestamp: held(inspection.valueTimestamp),
+    table: inspection.table.map((row) => ({ ...row, timestamp: held(row.timestamp) })),
+    requests: rows(inspection.requests),
+    early: rows(inspection.early),
+    log: rows(inspection.log),
   };
 }
 

@@ -102,7 +102,7 @@ export const SITUATIONS: readonly [Situation, ...Situation[]] = [
     end: {
       when: calm,
       lesson:
-        'A query carries what its client has seen. A replica that is behind lets the query wait, fetches the missing records, and only then answers.',
+        'A query carries what its client has seen. A replica that is behind lets the query wait, and fetches the missing records. It answers only once it has them.',
     },
   },
   {

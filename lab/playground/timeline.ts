@@ -15,7 +15,7 @@ import { type Happening, World } from './world.js';
 /** Includes the hidden steps, of which an idle cluster takes about 15 a second. */
 export const STEPS_MAX = 3000;
 
-/** A run may never rest, as when a replica keeps asking for votes. So only this many steps are played in advance. */
+/** A run may never rest, as when a replica keeps asking for votes. So playing in advance ends at the first shown step after this many. */
 const STEPS_AHEAD = 200;
 
 /** Longer than any timeout of an election, so a cluster that is idle for this long stays idle. */
@@ -39,7 +39,7 @@ export interface Plan {
 }
 
 export interface Step extends Narration {
-  /** `lesson` ends a script, and `idle` is a time with only heartbeats. */
+  /** `lesson` ends a script, and `idle` is a time with only routine steps. */
   readonly kind: 'introduction' | 'action' | 'event' | 'lesson' | 'idle';
   readonly scene: Scene;
   /** The process that has acted, or null. */
@@ -92,8 +92,9 @@ export class Timeline {
 
   #playBeyond(index: number): void {
     const steps = this.#steps;
-    const last = Math.min(index + STEPS_AHEAD, STEPS_MAX);
-    while (steps.length <= last && (steps.length <= index || !isRest(steps.at(-1))))
+    const isFarEnough = (last: Step | undefined): boolean =>
+      steps.length > index + STEPS_AHEAD ? last?.isRoutine === false : isRest(last);
+    while (steps.length <= STEPS_MAX && (steps.length <= index || !isFarEnough(steps.at(-1))))
       this.#advance();
   }
 
@@ -124,7 +125,10 @@ export class Timeline {
     while (!this.#runNext()) {
       if (this.#world.time.nowMs - this.#eventfulAtMs < IDLE_MS) continue;
       this.#scene = sceneOf(this.#world, this.#scene);
-      return this.#remark('idle', `${IDLE_MS / 1000} s pass in which only heartbeats are sent.`);
+      return this.#remark(
+        'idle',
+        `${IDLE_MS / 1000} s pass with only routine messages, such as heartbeats.`,
+      );
     }
   }
 

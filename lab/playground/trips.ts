@@ -40,11 +40,24 @@ export interface Trip extends Flight {
   readonly isRoutine: boolean;
 }
 
-/** `cause` is the message that the sender has just received. A backup answers each heartbeat with `prepare-ok`. */
-export function tripOf(flight: Flight, cause: Flight | null): Trip {
-  const isEcho = flight.parcel?.kind === 'prepare-ok' && cause?.parcel?.kind === 'heartbeat';
-  return { ...flight, isRoutine: isEcho || followed(flight.parcel) === undefined };
+/** `cause` is the message that the sender has just received. A new fetch is added to `fetches`, and its repeats are routine. */
+export function tripOf(flight: Flight, cause: Trip | null, fetches: Set<string>): Trip {
+  const { from, to, parcel } = flight;
+  if (parcel?.kind === 'fetch') {
+    const key = JSON.stringify([from, to, parcel.ranges]);
+    const isRoutine = fetches.has(key);
+    fetches.add(key);
+    return { ...flight, isRoutine };
+  }
+  // A backup answers each heartbeat with `prepare-ok`.
+  const isEcho =
+    (parcel?.kind === 'prepare-ok' && cause?.parcel?.kind === 'heartbeat') ||
+    (isFruitless(parcel) && cause?.isRoutine === true);
+  return { ...flight, isRoutine: isEcho || followed(parcel) === undefined };
 }
+
+export const isFruitless = (parcel: Parcel): boolean =>
+  parcel?.kind === 'fetched' && parcel.records.length + parcel.entries.length === 0;
 
 export const arrowOf = (parcel: Parcel): ArrowKind => followed(parcel)?.[1] ?? 'request';
 

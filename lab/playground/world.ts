@@ -66,6 +66,8 @@ export class World extends Cluster {
   /** The parcels on their way, oldest first. */
   trips: readonly Trip[] = [];
   readonly #tripOf = new WeakMap<Flight, Trip>();
+  /** The fetches that were sent since the last action. */
+  readonly #fetches = new Set<string>();
   #happening = nothing();
 
   constructor(seed: number) {
@@ -105,6 +107,7 @@ export class World extends Cluster {
   }
 
   perform(action: Action): Happening {
+    this.#fetches.clear();
     return this.#observe(() => this.#perform(action));
   }
 
@@ -117,7 +120,7 @@ export class World extends Cluster {
     for (const flight of this.network.flights) {
       let trip = this.#tripOf.get(flight);
       if (trip === undefined) {
-        trip = tripOf(flight, happening.received);
+        trip = tripOf(flight, happening.received, this.#fetches);
         this.#tripOf.set(flight, trip);
         happening.sent.push(trip);
       }
@@ -205,6 +208,10 @@ export class World extends Cluster {
       ordering: orderingOf(parcel.operation),
     };
     this.step(node, { kind: 'update', link, ...update, wallMs: this.wallMs });
+  }
+
+  protected override nameOfStart(_nonce: string, number: number): string {
+    return String(number);
   }
 
   protected override onStarted(node: Node): void {

@@ -75,7 +75,10 @@ export function sectionsOf(inspection: Inspection): InspectionSection[] {
     ),
     call: call && describeCall(call),
     status,
-    note: obstacle === null ? 'can be discarded' : describeObstacle(inspection, obstacle),
+    note:
+      obstacle === null
+        ? 'can be discarded at the next snapshot'
+        : describeObstacle(inspection, obstacle),
   });
   const recordRow = (record: InspectedRecord): InspectionRow => {
     const row = dependent(
@@ -83,8 +86,9 @@ export function sectionsOf(inspection: Inspection): InspectionSection[] {
       record,
       record.status,
     );
+    if (row.call === null) return { ...row, call: 'no body yet' };
     return record.isSecond
-      ? { ...row, call: `2nd record${row.call === null ? '' : `: ${row.call}`}` }
+      ? { ...row, call: `same update as an earlier record: ${row.call}` }
       : row;
   };
   return [

@@ -72,7 +72,7 @@ describe('the playground', () => {
 
   for (const { name, title } of SITUATIONS) {
     it(`steps through “${title}” as in Node, and back through the same states`, async () => {
-      const { steps } = new Timeline(addressOf(`situation=${name}`).plan);
+      const { steps } = new Timeline(addressOf(`situation=${name}&end`).plan);
       const [, ...shown] = steps.filter(({ isRoutine }) => !isRoutine);
       await page.getByLabel('Situation').selectOption(name);
       const start = await page.textContent('.stage');
@@ -85,7 +85,7 @@ describe('the playground', () => {
   }
 
   it('works by keyboard, and replays the result from its address', async () => {
-    await follow('situation=update&step=2');
+    await follow('situation=update&event=2&end');
     await tabTo('Link rm-1 to rm-3, open');
     await page.keyboard.press('Enter');
     await tabTo('Hold');
@@ -116,7 +116,7 @@ describe('the playground', () => {
 
   it('takes a step back after 200 steps within 0.3 s', async () => {
     const ratings = Array.from({ length: 20 }, (_, index) => `${index * 14}.rate.Ann.3`);
-    await follow(`situation=free&actions=${ratings.join('_')}&step=280`);
+    await follow(`situation=free&actions=${ratings.join('_')}&event=280&end`);
     const [, position] = /Step (\d+)/.exec((await page.textContent('.count')) ?? '') ?? [];
     expect(Number(position)).to.be.at.least(200);
     // The fastest of three, because other tests share the cores.
@@ -135,14 +135,14 @@ describe('the playground', () => {
   });
 
   it('says that a run is full at its last step', async () => {
-    await follow(`situation=free&step=${STEPS_MAX}`);
+    await follow(`situation=free&event=${STEPS_MAX}&end`);
     await press('ArrowRight', 1);
     expect(await page.textContent('[role=alert]')).to.include('This run is full');
   });
 
   it('shows the text of a damaged link as text, and fits a phone', async () => {
     await page.setViewportSize({ width: 360, height: 740 });
-    await follow('situation=<b>gone</b>');
+    await follow('situation=<b>gone</b>&end');
     expect(await page.textContent('[role=alert]')).to.include(
       'there is no situation "<b>gone</b>"',
     );

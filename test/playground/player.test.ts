@@ -6,6 +6,7 @@ import { ACTIONS_MAX, addressOf, fragmentOf, SEED_MAX } from '../../lab/playgrou
 import { Player } from '../../lab/playground/player.js';
 import { STEPS_MAX } from '../../lab/playground/timeline.js';
 import { SeededRandom } from '../../src/base/random.js';
+import { labelOf } from '../../src/client/inspection-notes.js';
 import { blocks } from '../docs/pages.js';
 
 const stateOf = ({ step }: Player): string => JSON.stringify(step);
@@ -20,7 +21,7 @@ function forwardTo(player: Player, form: RegExp): void {
 describe("the playground's player", () => {
   it('shows the same states going back, going forwards, and from the link', () => {
     const random = new SeededRandom(5);
-    const player = new Player('#situation=free&seed=7');
+    const player = new Player('#situation=free&seed=7&end');
     const states = new Map<number, string>();
     for (let count = 0; count < 40; count++) {
       if (count % 5 > 0) player.forward();
@@ -41,9 +42,9 @@ describe("the playground's player", () => {
   });
 
   it('drops the later actions when a student acts at an earlier step', () => {
-    const player = new Player('#situation=free&actions=0.rate.Ann.4_3.kill.rm-1&step=2');
+    const player = new Player('#situation=free&actions=0.rate.Ann.4_3.kill.rm-1&event=2&end');
     player.act({ verb: 'read', client: 'Bob' });
-    expect(fragmentOf(player.address)).to.include('actions=0.rate.Ann.4_2.read.Bob&step=3');
+    expect(fragmentOf(player.address)).to.include('actions=0.rate.Ann.4_2.read.Bob&event=3');
   });
 
   it('delivers the messages of a held link when it opens, and loses those of a cut link', () => {
@@ -51,7 +52,7 @@ describe("the playground's player", () => {
       ['hold', 'fe-1'],
       ['cut', 'fe-2'],
     ] as const) {
-      const player = new Player('#situation=free&actions=0.rate.Ann.4&step=1');
+      const player = new Player('#situation=free&actions=0.rate.Ann.4&event=1&end');
       player.act({ verb, link: ['Ann', 'fe-1'] });
       if (verb === 'hold') player.act({ verb: 'open', link: ['Ann', 'fe-1'] });
       forwardTo(player, /^fe-\d sends update/);
@@ -60,18 +61,39 @@ describe("the playground's player", () => {
   });
 
   it('lets a client leave a silent front end', () => {
-    const player = new Player('#situation=free&actions=0.hold.Ann.fe-1_1.rate.Ann.4&step=2');
+    const player = new Player('#situation=free&actions=0.hold.Ann.fe-1_1.rate.Ann.4&event=2&end');
     forwardTo(player, /^Ann connects to fe-2 and retries update Ann:1/);
   });
 
   it('restarts a killed replica from its disk, with a new column', () => {
-    const player = new Player('#situation=update');
+    const player = new Player('#situation=update&end');
     forwardTo(player, /^Ann gets the reply/);
     player.act({ verb: 'kill', replica: 'rm-1' });
     expect(player.step.scene.replicas['rm-1']).to.equal(null);
     player.act({ verb: 'start', replica: 'rm-1' });
     expect(player.step.scene.replicas['rm-1']?.ratings).to.deep.equal({ Ann: 4 });
-    expect(player.step.scene.origins).to.have.length(4);
+    const { scene } = player.step;
+    const labels = scene.origins.map((origin) => labelOf(scene, origin));
+    expect(labels).to.deep.equal(['rm-1~1', 'rm-1~2', 'rm-2', 'rm-3']);
+    for (const replica of Object.values(scene.replicas))
+      expect(replica?.inspection.origins).to.deep.equal(scene.origins);
+    expect(scene.replicas['rm-3']?.inspection.valueTimestamp).to.deep.equal([1, 0, 1, 0]);
+  });
+
+  it('says once why a fetch brings nothing, and goes on to the client’s error', () => {
+    for (const [action, reason] of [
+      ['6.kill.rm-1', 'rm-1 is down'],
+      ['15.cut.rm-1.rm-3', 'its link to rm-1 is cut'],
+    ]) {
+      const player = new Player(`#situation=fetch&actions=${action}&end`);
+      forwardTo(player, /^Ann gets the error/);
+      const shown = player.timeline.steps.slice(0, player.index).filter(player.isShown);
+      expect(
+        shown.map(({ sentence }) => sentence).filter((text) => text.includes('receives no record')),
+      ).to.deep.equal([
+        `rm-3 receives no record from rm-2 and reaches no replica that has rm-1:2: ${reason} and gossip is off.`,
+      ]);
+    }
   });
 
   it('hides heartbeats until they are asked for, and pauses at a lesson', () => {
@@ -79,7 +101,11 @@ describe("the playground's player", () => {
     player.toggle();
     while (player.isPlaying) player.playOn();
     expect(player.step.kind).to.equal('lesson');
-    player.follow('#situation=free');
+    player.forward();
+    expect(player.isScriptOver).to.equal(true);
+    player.act({ verb: 'read', client: 'Ann' });
+    expect(player.isScriptOver).to.equal(false);
+    player.follow('#situation=free&end');
     player.forward();
     expect(player.step.kind).to.equal('idle');
     player.showsHeartbeats = true;
@@ -89,14 +115,14 @@ describe("the playground's player", () => {
   });
 
   it('plays only a little in advance of a run that never rests', () => {
-    const player = new Player('#situation=free&actions=0.cut.rm-1.rm-3&step=1');
-    expect(player.timeline.steps).to.have.length.below(250);
+    const player = new Player('#situation=free&actions=0.cut.rm-1.rm-3&event=1&end');
+    expect(player.timeline.steps).to.have.length.below(350);
     expect(player.timeline.steps.at(-1)?.kind).to.equal('event');
   });
 
   it('refuses an action that would not fit into a link', () => {
     const actions = Array.from({ length: ACTIONS_MAX }, (_, after) => `${after}.forget.Ann`);
-    const player = new Player(`#actions=${actions.join('_')}&step=${ACTIONS_MAX}`);
+    const player = new Player(`#actions=${actions.join('_')}&event=${ACTIONS_MAX}&end`);
     player.act({ verb: 'read', client: 'Ann' });
     expect(player.trouble).to.include('This run is full');
     player.back();
@@ -114,7 +140,7 @@ describe("the playground's links", () => {
       after: STEPS_MAX - ACTIONS_MAX + index,
       action: longest as (typeof ALL_ACTIONS)[number],
     }));
-    const { situation } = addressOf('situation=dependency').plan;
+    const { situation } = addressOf('situation=dependency&end').plan;
     const address = { plan: { situation, seed: SEED_MAX, actions }, step: STEPS_MAX };
     expect(addressOf(fragmentOf(address))).to.deep.equal(address);
   });
@@ -125,25 +151,30 @@ describe("the playground's links", () => {
     expect([trouble, step.kind, step.host]).to.deep.equal([null, 'action', 'Ann']);
   });
 
+  it('are refused wherever they are cut short', () => {
+    const link = fragmentOf(addressOf('situation=free&actions=0.rate.Ann.4&event=92&end'));
+    for (let length = 2; length < link.length; length++)
+      expect(() => addressOf(link.slice(0, length))).to.throw('its end is missing');
+  });
+
   const tooMany = Array.from({ length: ACTIONS_MAX + 1 }, (_, after) => `${after}.read.Ann`);
   const DAMAGED = {
     'situation=nothing': 'there is no situation "nothing"',
-    'situation=free&seed=1&actions=0.rate.Ann.4': 'its end is missing',
     'situation=free&se': 'it has the unknown part "se"',
-    'step=1&step=2': 'it has the part "step" twice',
-    'actions=0.rate.Ann.6&step=1': 'there is no action "0.rate.Ann.6"',
-    'actions=0.cut.Ann.rm-1&step=1': 'there is no action',
-    'actions=2.read.Ann_2.read.Bob&step=1': 'the action "2.read.Bob" is out of order',
-    [`actions=${STEPS_MAX}.read.Ann&step=1`]:
-      'the step of an action must be a whole number up to 2999',
+    'event=1&event=2': 'it has the part "event" twice',
+    'actions=0.rate.Ann.6&event=1': 'there is no action "0.rate.Ann.6"',
+    'actions=0.cut.Ann.rm-1&event=1': 'there is no action',
+    'actions=2.read.Ann_2.read.Bob&event=1': 'the action "2.read.Bob" is out of order',
+    [`actions=${STEPS_MAX}.read.Ann&event=1`]:
+      'the event of an action must be a whole number up to 2999',
     'seed=-1': 'the seed must be a whole number up to 999999, not "-1"',
-    [`step=${STEPS_MAX + 1}`]: 'the step must be a whole number up to 3000',
-    [`actions=${tooMany.join('_')}&step=1`]: 'it has 101 actions, and at most 100 are allowed',
-    [`seed=${'0'.repeat(2500)}`]: 'it has 2505 characters, and at most 2500 are allowed',
+    [`event=${STEPS_MAX + 1}`]: 'the event must be a whole number up to 3000',
+    [`actions=${tooMany.join('_')}&event=1`]: 'it has 101 actions, and at most 100 are allowed',
+    [`seed=${'0'.repeat(2500)}`]: 'it has 2509 characters, and at most 2500 are allowed',
   };
 
   it('say what is wrong if they are damaged or too long', () => {
     for (const [fragment, message] of Object.entries(DAMAGED))
-      expect(() => addressOf(fragment), fragment).to.throw(message);
+      expect(() => addressOf(`${fragment}&end`), fragment).to.throw(message);
   });
 });

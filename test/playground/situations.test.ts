@@ -8,7 +8,7 @@ import { type Step, Timeline } from '../../lab/playground/timeline.js';
 
 /** Plays a situation up to its lesson, and returns the steps that are not hidden. */
 function play(name: string, seed = 1): Step[] {
-  const { steps } = new Timeline(addressOf(`situation=${name}&seed=${seed}`).plan);
+  const { steps } = new Timeline(addressOf(`situation=${name}&seed=${seed}&end`).plan);
   expect(steps.at(-1)?.kind, `the end of ${name} with seed ${seed}`).to.equal('lesson');
   return steps.filter(({ isRoutine }) => !isRoutine);
 }
@@ -34,6 +34,8 @@ describe("the playground's situations", () => {
       expect(replica?.ratings).to.deep.equal({ Ann: 4 });
       expect(replica?.inspection.valueTimestamp).to.deep.equal([1, 1, 0]);
     }
+    expect(stepOn(steps, 'second').sentence).to.include('(no body)');
+    expect(stepOn(steps, 'either').sentence).to.include('needs either rm-1:1 or rm-2:1');
     const { arrows } = storyOf(steps, () => true).diagram;
     expect(arrows).to.have.length(steps.filter(({ received }) => received !== null).length);
     expect(arrows.filter(({ kind }) => kind === 'gossip')).to.have.length(4);
@@ -48,6 +50,7 @@ describe("the playground's situations", () => {
       { title: 'value timestamp', counts: [1, 0, 0], marked: [] },
     ]);
     expect(scene.replicas['rm-3']?.inspection.requests.total).to.equal(1);
+    expect(stepOn(steps, 'resumes').sentence).to.include('answers fe-2');
     const answer = steps.find(({ received }) => received?.parcel?.kind === 'fetched');
     const [record] = contentsOf(scene, answer?.received?.parcel ?? null).fields;
     expect(record?.join(' ')).to.match(/^record rm-1:2 update Ann:2, .*"stars":5.*on rm-1:1$/);
@@ -95,6 +98,7 @@ describe("the playground's situations", () => {
       'rm-1 saves a snapshot.',
       'rm-1 discards records rm-1:1 and rm-2:1.',
     ]);
+    expect(stepOn(steps, 'release').sentence).to.include('rm-1 and rm-3 is open');
     const totals = replicasAt(steps.at(-1)).map((replica) => replica?.inspection.log.total);
     expect(totals).to.deep.equal([0, 2, 2]);
   });

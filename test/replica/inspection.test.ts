@@ -57,7 +57,7 @@ describe('an inspection of a replica', () => {
     ]);
     replica.hears(3, ts({ 'rm-1': 2 }));
     const kept = 'rm-1:2 executed; not known to be at rm-2';
-    expect(notesIn(replica)).to.deep.equal([kept, 'rm-1:1 can be discarded']);
+    expect(notesIn(replica)).to.deep.equal([kept, 'rm-1:1 can be discarded at the next snapshot']);
     replica.step({ kind: 'snapshot-saved', ...reflectedBy(replica.state) });
     expect(notesIn(replica)).to.deep.equal([kept]);
   });
@@ -76,7 +76,7 @@ describe('an inspection of a replica', () => {
     replica.gossip(2, [record('rm-3', 2)], ts({ 'rm-1': 1, 'rm-3': 1 }));
     expect(notesIn(replica).at(-1)).to.equal('rm-1:1 executed; kept until the next report of rm-3');
     replica.hears(3, ts({ 'rm-1': 1, 'rm-3': 2 }));
-    expect(notesIn(replica).at(-1)).to.equal('rm-1:1 can be discarded');
+    expect(notesIn(replica).at(-1)).to.equal('rm-1:1 can be discarded at the next snapshot');
     const forming = connectedReplica({ isForming: true });
     forming.update(body(1));
     forming.durable();
@@ -96,7 +96,7 @@ describe('an inspection of a replica', () => {
     replica.gossip(2, [record('rm-2', 1, body(1), ts({ 'rm-1': 1 }))]);
     expect(section(replica, 'Update log').rows[0]).to.deep.include({
       ...{ title: 'rm-2:1', counts: [1, 0, 0], unmet: [0], note: 'waits for rm-1:1' },
-      call: '2nd record: set key="k" value=1 by ann',
+      call: 'same update as an earlier record: set key="k" value=1 by ann',
     });
   });
 

@@ -2,6 +2,7 @@
 
 import type { Player } from '../player.js';
 import { SITUATIONS } from '../situations.js';
+import { TermsButton } from './terms-button.js';
 
 export interface Controlled {
   readonly player: Player;
@@ -64,7 +65,9 @@ export function ControlsView({ player, change }: Controlled) {
       />
       <span class="count">
         {count}
-        <small>{elapsedMs} ms</small>
+        <small title="The address names the event, which counts hidden steps too">
+          event {index}, {elapsedMs} ms
+        </small>
       </span>
       <label>
         <input
@@ -77,6 +80,7 @@ export function ControlsView({ player, change }: Controlled) {
       <button type="button" onClick={() => change(() => player.restart({}))}>
         Reset
       </button>
+      <TermsButton label="Terms" />
     </header>
   );
 }

@@ -15,11 +15,15 @@ const TERMS = [
   ],
   [
     'Timestamp',
-    'One count for each replica: 2 under rm-1 means the records rm-1:1 and rm-1:2. A timestamp covers another if it is at least as great in every column.',
+    'One count for each start of a replica: 2 under rm-1 means the records rm-1:1 and rm-1:2. A timestamp covers another if it is at least as great in every column.',
   ],
   [
-    'prev',
-    'The client’s timestamp, sent with each request. An update has two records, so a request may name either the first or the second records.',
+    'Starts',
+    'A restarted replica counts its records in a new column. rm-1~1 is the first start of rm-1, and rm-1~2:1 is the first record of its second start.',
+  ],
+  [
+    'prev and its alternative',
+    'prev is the client’s timestamp, sent with each request. If rm-1:1 and rm-2:1 record the same update, prev counts rm-1:1, and the alternative counts rm-2:1. A replica that covers either has the update.',
   ],
   [
     'Replica and value timestamp',
@@ -31,7 +35,7 @@ const TERMS = [
   ],
   [
     'Primary and order',
-    'The sale of a ticket is a forced (totally ordered) update. The column “order” counts the primary’s entries. A view is one primary’s term of office.',
+    'The sale of a ticket is a forced (totally ordered) update. The column “order” counts the primary’s entries. A view is one primary’s term of office, and begins with an empty entry. Ratings need none of this.',
   ],
   [
     'Diagram',
@@ -40,10 +44,8 @@ const TERMS = [
 ] as const;
 
 export function GuideView({ player, change }: Controlled) {
-  const { gossip } = player.step.scene;
-  const other = gossip === 'on' ? 'off' : 'on';
   return (
-    <footer class="card guide">
+    <footer class="card guide" id="terms" tabIndex={-1}>
       <h2>Terms</h2>
       <dl>
         {TERMS.map(([term, meaning]) => (
@@ -56,12 +58,6 @@ export function GuideView({ player, change }: Controlled) {
         ))}
       </dl>
       <div class="buttons">
-        <button
-          type="button"
-          onClick={() => change(() => player.act({ verb: 'gossip', value: other }))}
-        >
-          Switch gossip {other}
-        </button>
         <label title="Determines the delays of messages and the timeouts of elections">
           Seed{' '}
           <input

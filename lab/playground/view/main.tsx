@@ -77,9 +77,9 @@ function Playground({ player }: { player: Player }) {
             {trouble}
           </p>
         )}
-        <StepView step={step} select={select} />
+        <StepView player={player} select={select} />
         <div class="network">
-          <MapView player={player} selection={selection} select={select} />
+          <MapView player={player} selection={selection} select={select} act={act} />
           {selection === null ? (
             <StoryView player={player} goTo={(index) => change(() => player.goTo(index))} />
           ) : (

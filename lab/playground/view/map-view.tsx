@@ -1,5 +1,6 @@
 /** Shows the processes, their links, and the messages on their way. */
 
+import type { Action } from '../actions.js';
 import { LINKS, type ProcessName, type ReplicaName } from '../cast.js';
 import { arrowOf, labelOfParcel, type Trip } from '../trips.js';
 import type { Player } from '../player.js';
@@ -25,9 +26,10 @@ interface Props {
   readonly player: Player;
   readonly selection: Selection | null;
   readonly select: Select;
+  readonly act: (action: Action) => void;
 }
 
-export function MapView({ player, selection, select }: Props) {
+export function MapView({ player, selection, select, act }: Props) {
   const { scene, host } = player.step;
   const trips = shownTrips(player);
   const button = (label: string, chosen: Selection) => ({
@@ -101,8 +103,15 @@ export function MapView({ player, selection, select }: Props) {
         {(['cut', 'held'] as const).map((state) =>
           scene.links.includes(state) ? <span class={state}>{state} link</span> : null,
         )}
-        {scene.gossip === 'off' ? <b>Gossip is off.</b> : null}
       </p>
+      <label class="switch">
+        <input
+          type="checkbox"
+          checked={scene.gossip === 'on'}
+          onChange={() => act({ verb: 'gossip', value: scene.gossip === 'on' ? 'off' : 'on' })}
+        />{' '}
+        Gossip is {scene.gossip}
+      </label>
       <p class="hint">Click a link or a message.</p>
     </section>
   );

@@ -15,6 +15,7 @@ import { Legend } from '../../../src/tools/page/view/legend.js';
 import { REPLICAS } from '../cast.js';
 import type { Player } from '../player.js';
 import { type Story, storyOf } from '../story.js';
+import { TermsButton } from './terms-button.js';
 
 const ZOOM = 1.25;
 /** Empty room at the right, for the caption of the latest dot. */
@@ -82,7 +83,10 @@ export function StoryView({ player, goTo }: { player: Player; goTo: (index: numb
           if (dot !== null) goTo(story.indexOf(dot));
         }}
       />
-      <Legend />
+      <footer>
+        <TermsButton label="Key to the dots" />
+        <Legend />
+      </footer>
     </section>
   );
 }

@@ -115,7 +115,7 @@ const INDENT = '    ';
 function rowLines(row: InspectionRow, columns: readonly Column[], width: number): Line[] {
   const { title, counts, unmet, call, status, note } = row;
   const vector: Line = [
-    span(pad(status === null ? ` ${title}` : ` ${title} needs`, TITLE_WIDTH)),
+    span(pad(status === null ? ` ${title}` : ` ${title} depends on`, TITLE_WIDTH)),
     ...columns.map(({ index, width: cells }) =>
       unmet.includes(index)
         ? span(pad(`*${counts[index]}`, cells, 'right'), 'warning')

@@ -32,10 +32,10 @@ describe('the inside of a replica', () => {
       'Timestamp table',
       ' rm-2                        11    3',
       'Waiting requests: 1',
-      ' query needs                 12   *3  waits for rm-2:1..3',
+      ' query depends on            12   *3  waits for rm-2:1..3',
       '    search title="{bold}" by 42',
       'Update log: newest 1 of 1,000,000',
-      ' rm-1:12 needs               11    0  executed; not known to be at rm-2',
+      ' rm-1:12 depends on          11    0  executed; not known to be at rm-2',
       '    rate movieId=1 by 42, and 2 more',
       '',
     ]);

@@ -57,7 +57,7 @@ function Row({ row: { title, counts, unmet, call, status, note } }: { row: Inspe
             title
           ) : (
             <>
-              <b>{title}</b> <span>needs</span>
+              <b>{title}</b> <span>depends on</span>
             </>
           )}
         </th>
