@@ -90,7 +90,10 @@ export async function takeBackup(
         return { header, snapshot };
       }
     } catch (error) {
-      if (!(error instanceof HearsayError) || !error.retriable) throw error;
+      if (!(error instanceof HearsayError)) throw error;
+      // Only its own front end knows a branch, and the client may have moved to another front end.
+      const hasLeftBranch = error.code === 'INVALID' && donor === status.branch?.name;
+      if (!error.retriable && !hasLeftBranch) throw error;
       trouble = error;
     }
     // The next attempt promises a later timestamp, so it must not resume this snapshot.

@@ -20,15 +20,22 @@ const [ORIGIN] = ORIGINS as [(typeof ORIGINS)[0]];
  * Takes a backup of a cluster that has acknowledged update 5 at time 5, and one more update before each retry.
  * `offered` has the last update of each snapshot that the replica sends, or null for a timeout.
  */
-async function backUp(...offered: (number | null)[]): Promise<{ updates: number; atMs: number }> {
+async function backUp(
+  ...offered: (number | null | 'leaves the branch')[]
+): Promise<{ updates: number; atMs: number }> {
   let acknowledged = 5;
   const client = {
     cluster: { service: 'kv', schemaHash: '', clusterId: 'one' },
     query: async () => ({ timestamp: { [ORIGIN]: acknowledged }, guarantee: 'fresh' }),
-    status: async () => ({ members: [{ name: 'rm-1', valueTS: { [ORIGIN]: acknowledged } }] }),
+    status: async () => ({
+      members: [{ name: 'rm-1', valueTS: { [ORIGIN]: acknowledged } }],
+      ...(offered[0] === 'leaves the branch' && { branch: { name: 'br-1' } }),
+    }),
     async snapshotPart() {
       acknowledged++;
       const last = offered.shift();
+      if (last === 'leaves the branch')
+        throw new HearsayError('INVALID', 'there is no replica br-1');
       if (last === null) throw new HearsayError('TIMEOUT', 'the snapshot takes long');
       const valueTimestamp = VectorTimestamp.of([
         [ORIGIN, last ?? expect.fail('too many attempts')],
@@ -50,6 +57,10 @@ async function backUp(...offered: (number | null)[]): Promise<{ updates: number;
 describe('the snapshot in a backup', () => {
   it('is not one that an abandoned backup left at the replica', async () => {
     expect(await backUp(3, 6)).to.deep.equal({ updates: 6, atMs: 6 });
+  });
+
+  it("comes from a member if the client has moved away from a branch's front end", async () => {
+    expect(await backUp('leaves the branch', 6)).to.deep.equal({ updates: 6, atMs: 6 });
   });
 
   it('may come from an attempt that timed out, and then has the time of that attempt', async () => {
