@@ -44,6 +44,7 @@ class SlowReplica {
       value: this.value,
       peers: new Map(peers.map((peer) => [peer.name, peer])),
       peerByLink: new Map(peers.map((peer) => [peer.link, peer])),
+      membersAndLearners: new Map(peers.map((peer) => [peer.name, peer])),
       log: { base: 0, firstUncovered: () => 0 },
       forced: { executed: 0, executing: 0, log: { base: 0 } },
       membership: {
