@@ -4,7 +4,7 @@ import { HearsayError } from '../base/errors.js';
 import { NOW } from '../base/operation-description.js';
 import { DISCARD, type FailedUpdate, RETRY } from '../wire/failed-updates.js';
 import type { BackupClient } from './api.js';
-import { replicasOf } from './member-notes.js';
+import { operableIn } from './member-notes.js';
 
 type Operator = Pick<BackupClient, 'status' | 'query' | 'update' | 'failedUpdatesAt'>;
 
@@ -22,7 +22,7 @@ export interface FailedListing {
 
 /** Asks every member, since an update may fail at one replica only. */
 export async function listFailed(client: Operator): Promise<FailedListing> {
-  const replicas = replicasOf(await client.status());
+  const replicas = operableIn(await client.status());
   const byId = new Map<string, ListedUpdate>();
   const unreachable: string[] = [];
   for (const { name, status, failedUpdates } of replicas) {

@@ -12,6 +12,7 @@ import {
   type Obstacle,
 } from '../base/inspection.js';
 import type { ClusterStatus } from './api.js';
+import { operableIn } from './member-notes.js';
 
 export interface InspectionRow {
   readonly title: string;
@@ -31,10 +32,8 @@ export interface InspectionSection {
 }
 
 /** Lists the replicas that the asked front end can look inside: its own branch, or else the members. */
-export function inspectableIn({ branch, members }: ClusterStatus): string[] {
-  const replicas = branch === undefined ? members : branch === null ? [] : [branch];
-  return replicas.map(({ name }) => name);
-}
+export const inspectableIn = (status: ClusterStatus): string[] =>
+  operableIn(status).map(({ name }) => name);
 
 /** Tells two starts of one replica apart. */
 const START_LENGTH = 3;

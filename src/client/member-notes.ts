@@ -19,6 +19,10 @@ export type MemberOrBranch = NonNullable<ClusterStatus['branch']>;
 export const replicasOf = ({ members, branch }: ClusterStatus): readonly MemberOrBranch[] =>
   branch == null ? members : [...members, branch];
 
+/** Lists the replicas that the asked front end can operate: its own branch, or else the members (rule M1). */
+export const operableIn = ({ members, branch }: ClusterStatus): readonly MemberOrBranch[] =>
+  branch === undefined ? members : branch === null ? [] : [branch];
+
 /** Describes awaited replicas, returning sites, unsettled updates and long timestamps (rules D10 to D13). */
 export const absenceNotes = (
   members: readonly MemberOrBranch[],

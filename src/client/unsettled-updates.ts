@@ -4,7 +4,7 @@ import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { UnsettledPage, UnsettledUpdate } from '../wire/membership-messages.js';
 import type { BackupClient } from './api.js';
-import { replicasOf } from './member-notes.js';
+import { operableIn } from './member-notes.js';
 
 type Operator = Pick<BackupClient, 'status' | 'unsettledAt'>;
 
@@ -21,7 +21,7 @@ export interface UnsettledListing {
 }
 
 export async function listUnsettled(client: Operator): Promise<UnsettledListing> {
-  const replicas = replicasOf(await client.status());
+  const replicas = operableIn(await client.status());
   const byId = new Map<string, HeldUpdate>();
   const unreachable: string[] = [];
   for (const { name, status, unsettledUpdates = 0 } of replicas) {

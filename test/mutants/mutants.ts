@@ -3,6 +3,7 @@
 import { BACKLOG_MUTANTS } from './backlog-mutants.js';
 import { ABSENCE_MUTANTS } from './absence-mutants.js';
 import { BRANCH_MUTANTS } from './branch-mutants.js';
+import { BRANCH_RIGHTS_MUTANTS } from './branch-rights-mutants.js';
 import { BURST_MUTANTS } from './burst-mutants.js';
 import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...ABSENCE_MUTANTS,
   ...BRANCH_MUTANTS,
+  ...BRANCH_RIGHTS_MUTANTS,
   ...IDENTITY_MUTANTS,
   ...SAFEGUARD_MUTANTS,
   ...TABLE_MUTANTS,

@@ -58,9 +58,7 @@ describe('looking inside a replica', () => {
     expect(await scene.world.until(client.inspect('br-1'))).to.include({ name: 'br-1' });
     const { code, message } = await scene.failureOf(client.inspect('rm-1'));
     scene.reconnect('br-1');
-    expect(`${code} ${message}`).to.match(
-      /^REFUSED .*for rm-1, connect to a front end at its site/,
-    );
+    expect(`${code} ${message}`).to.match(/^REFUSED .*operates only that branch/);
   });
 
   it("is declined by a member itself if a branch's front end asks", async () => {

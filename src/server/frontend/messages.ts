@@ -12,7 +12,9 @@ import type {
   MessageOf,
   OperationDescription,
 } from '../../wire/messages.js';
+import { otherSiteRefusal } from '../shared/operator-guard.js';
 import { type ClientRequest, refusalOf, expectOwnName, type Sender } from './admission.js';
+import { mayOperate } from './branch-port.js';
 import type { FrontendParts } from './parts.js';
 
 const misdirected = ({ kind }: Message): HearsayError =>
@@ -110,6 +112,7 @@ export function onRequest(
     // The rate is that of a connection, and each HTTP request is a caller of its own.
     if (parts.callers.get(client)?.kind === 'socket') parts.clients.expectRate(client, nowMs);
     operation = parts.requests.operationOf(given, sender);
+    if (!mayOperate(parts.state, given)) throw otherSiteRefusal();
     parts.clients.expectOwnIds(client, given);
     caller = parts.claims.callerOf(given, sender.visitor);
     if (caller !== undefined) parts.accessWarnings?.onUser(given.user);

@@ -3,7 +3,7 @@
 import { ERROR_CODES, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
 import type { PeerLag } from '../../base/peer-lag.js';
-import { isAtBranch, isOwnBranch, ownBranchOf } from '../../frontend/branch.js';
+import { isAtBranch, ownBranchOf } from '../../frontend/branch.js';
 import { primaryOf } from '../../frontend/on-forced.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { ControlProcess } from '../../platform/ports/disturbance.js';
@@ -30,6 +30,7 @@ import type {
 import { otherSiteRefusal } from '../shared/operator-guard.js';
 import type { ProcessVersions } from '../shared/signatures/signature.js';
 import { refusalOf } from './admission.js';
+import { mayOperate } from './branch-port.js';
 import { type BranchReporter, mergeBranches } from './branch-status.js';
 
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
@@ -76,16 +77,8 @@ export class OperatorRequests {
   }
 
   onRequest(link: LinkId, request: RelayedRequest | Control): void {
-    const isLocal =
-      request.kind === 'control' ||
-      ('name' in request &&
-        request.kind !== 'change-members' &&
-        isOwnBranch(this.#init.state, request));
-    if (isLocal) this.#route(link, request);
-    // The member would refuse, so the branch does not dial it.
-    else if (request.kind === 'inspect' && isAtBranch(this.#init.state))
-      this.#init.links.send(link, refusalOf(request.requestId, otherSiteRefusal(request.name)));
-    else this.#withMembers(() => this.#route(link, request));
+    if (mayOperate(this.#init.state, request)) this.#route(link, request);
+    else this.#init.links.send(link, refusalOf(request.requestId, otherSiteRefusal()));
   }
 
   /** Runs `action` at once, except that the front end of a branch first connects to the members (rule K4). */

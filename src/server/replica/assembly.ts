@@ -7,6 +7,7 @@ import { foundedCluster } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
 import { Admission } from './admission.js';
 import type { StoredBacklog } from './backlog/backlog.js';
+import { BranchGuard } from './branch-guard.js';
 import { EventRelay } from './event-relay.js';
 import type { RecoveredReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
@@ -128,6 +129,7 @@ export function assemble(
   const bytes = state.tuning.quotaBytes;
   const quota = new Quota({ ...context, name: init.name, bytes, disk: disk.reserve });
   const admission = new Admission(context, { work, rollout, quota });
+  const branchGuard = new BranchGuard(context);
   const rebuilder = new Rebuilder(context);
   const rejections = new Rejections(state);
   const unsettled = new UnsettledUpdates(context, disk.writer);
@@ -144,6 +146,7 @@ export function assemble(
   });
   const parts: readonly DriverPart[] = [
     admission,
+    branchGuard,
     work.queue,
     work.verdicts,
     meetings,
@@ -167,6 +170,6 @@ export function assemble(
     ...context,
     ...{ parts, partByKind: partsByKind(parts), address, troubles, updates, rollout, math },
     ...{ admission, work, meetings, disk, feed, status, comparison, notices, wholeTables },
-    ...{ rebuilder, rejections, resubmission, unsettled, eventLog },
+    ...{ branchGuard, rebuilder, rejections, resubmission, unsettled, eventLog },
   };
 }

@@ -135,7 +135,8 @@ export class ReplicaDriver {
       onRejected: (link, rejected) => this.#replica.rejections.note(link, rejected),
       onMessage: (link, message, from) => {
         try {
-          this.#onMessage(link, message, from);
+          const allowed = this.#replica.branchGuard.screen(link, message, from);
+          if (allowed !== null) this.#onMessage(link, allowed, from);
         } catch (error) {
           loop.fail(error);
         }
@@ -306,6 +307,7 @@ export class ReplicaDriver {
   #onHello(link: LinkId, hello: Hello): HearsayError | null {
     const { meetings, disk, rollout } = this.#replica;
     const refusal = meetings.onHello(link, hello);
+    if (refusal === null) this.#replica.branchGuard.onHello(link, hello);
     if (refusal === null && hello.role === 'joiner') disk.onJoiner(link, hello.name);
     if (refusal === null) rollout.peers.onHello(link, hello);
     if (refusal === null) this.#replica.math.onHello(link, hello);

@@ -3,12 +3,10 @@
 import type { LinkId } from '../../platform/runtime/links.js';
 import { inspect } from '../../replica/inspection.js';
 import type { Message } from '../../wire/messages.js';
-import { otherSiteRefusal } from '../shared/operator-guard.js';
 import type { ReplicaContext } from './components.js';
 import type { StatusKeeper } from './health.js';
 import type { DriverPart } from './parts.js';
 import { StateHasher } from './state/hasher.js';
-import { declined } from './state/service-state.js';
 
 const KINDS = ['status-request', 'set-status', 'get-failed-updates', 'inspect'] as const;
 
@@ -37,11 +35,7 @@ export class StatusRequests implements DriverPart {
     const answer = (content: Report): void =>
       links.send(link, { kind: 'status-report', requestId: request.requestId, report: content });
     if (request.kind === 'get-failed-updates') return answer(service.failed.page(request.after));
-    if (request.kind === 'inspect') {
-      const isForeign = state.frontends.get(link)?.isAtBranch && state.self.branch === undefined;
-      if (!isForeign) return answer(inspect(state));
-      return links.send(link, declined(request.requestId, otherSiteRefusal(state.self.name)));
-    }
+    if (request.kind === 'inspect') return answer(inspect(state));
     if (request.kind === 'set-status') status.set(request.value);
     else if (request.hash) return this.#hasher.ask(() => answer(report(true)));
     answer(report(false));

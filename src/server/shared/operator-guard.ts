@@ -31,9 +31,9 @@ export function expectOperator(requester: Requester, action: string): void {
   if (objection !== null) throw objection;
 }
 
-/** A branch holds all updates, but no queries of other sites. An inspection would show those that wait (rule A34). */
-export const otherSiteRefusal = (replica: string): HearsayError =>
+/** The answer to an operator's request at a branch that concerns another replica, or the whole cluster (rule M1). */
+export const otherSiteRefusal = (): HearsayError =>
   new HearsayError(
     'REFUSED',
-    `the front end of a branch can look only inside that branch; for ${replica}, connect to a front end at its site`,
+    'the front end of a branch operates only that branch; connect to a front end of the voting members',
   );

@@ -5,7 +5,6 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import type { MemberId } from '../../../base/ids.js';
-import { isBranchPeer } from '../../../replica/gossip/roles.js';
 import { readCursor } from '../../../wire/history/cursor.js';
 import { decodeSegment } from '../../../wire/history/segment.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
@@ -107,7 +106,7 @@ export class HistoryCopier {
     const { dropped, counts } = this.#history.oldest.before;
     if (dropped === 0 && counts.size === 0) return [];
     return [...state.peerByLink]
-      .filter(([, peer]) => !isBranchPeer(peer))
+      .filter(([, peer]) => peer.branch === undefined)
       .map(([link, { memberId }]) => ({ link, peer: memberId }))
       .filter(({ link, peer }) => links.supports(link, 'history') && !this.#exhausted.has(peer));
   }
