@@ -6,6 +6,7 @@
 
 import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import type { WrapTransport } from '../../src/server/process/both-servers.js';
 import { founded, replicasIn } from '../../src/log/membership.js';
 import { SessionClient } from '../../src/client/client.js';
@@ -136,6 +137,8 @@ export class World {
   hasAcceptedLoss = false;
   /** The service of new machines. */
   service: Service;
+  /** The cluster versions of new and readmitted machines. */
+  versions: ReplicaHost['versions'] = CLUSTER_VERSIONS;
   protected readonly init: WorldInit;
   readonly #components: WorldComponents;
   readonly #surroundings: Surroundings;
@@ -291,6 +294,7 @@ export class World {
   readmit(host: ReplicaHost): void {
     const hosts = host.isBranch ? this.branches : this.replicas;
     if (!hosts.includes(host)) hosts.push(host);
+    if (host.versions[1] < this.versions[1]) host.versions = this.versions;
   }
 
   /** It is to run, or to be started again. */
@@ -519,6 +523,7 @@ export class World {
       },
     });
     host.service = this.service;
+    host.versions = this.versions;
     this.machines.set(machine, host);
     if (!isBranch) this.#nextReplica++;
     return host;

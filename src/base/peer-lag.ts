@@ -17,6 +17,8 @@ export interface BranchReport extends PeerLag {
   readonly isRelayed: boolean;
   readonly roundTripMs: number | null;
   readonly serviceVersion: number | null;
+  /** The release of the branch's latest known start. */
+  readonly hearsayVersion?: string | null;
   /** The branch takes no updates until its service is upgraded. */
   readonly isOutdated: boolean;
   /** Its state differed at the latest comparison. */

@@ -18,6 +18,14 @@ export function show(value: unknown): string {
 export const shortened = (text: string, length: number): string =>
   text.length <= length ? text : `${text.slice(0, length)}…`;
 
+const LISTED_NAMES = 5;
+
+/** Names the first few of a list, and counts the rest. */
+export function listed(names: readonly string[]): string {
+  const more = names.length - LISTED_NAMES;
+  return `${names.slice(0, LISTED_NAMES).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 

@@ -229,6 +229,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly differsFrom?: readonly string[];
   /** Replicas that were retired in their absence, and whose updates are not merged yet. */
   readonly awaited?: readonly string[];
+  /** The branches whose release keeps the cluster from a higher version, which all members can run. */
+  readonly clusterVersionHeldBy?: readonly string[];
   /** Updates that returned too late to merge, and wait here for `hearsay unsettled`. */
   readonly unsettledUpdates?: number;
   /** The replica is retired, and serves its site alone until its next identity has caught up. */

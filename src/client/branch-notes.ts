@@ -1,7 +1,7 @@
 /** Describes the branches for `status`, the terminal and the page. A branch that is away for a few days is normal. */
 
 import type { BranchStatus } from '../base/peer-lag.js';
-import { span } from '../base/phrases.js';
+import { listed, span } from '../base/phrases.js';
 import type { ClusterStatus } from './api.js';
 import { describeLag } from './lag-notes.js';
 
@@ -68,6 +68,13 @@ export function branchSummary(branches: readonly BranchStatus[]): string {
     ...(concerns === 0 ? [] : [`${concerns} need${concerns === 1 ? 's' : ''} attention`]),
   ];
   return `${branches.length} branch${branches.length === 1 ? '' : 'es'}: ${counts.join(', ')}`;
+}
+
+/** Names the branches that keep the cluster version from rising. Only the primary's knowledge decides (rule K8). */
+export function heldVersionNotes({ members }: ClusterStatus): string[] {
+  const names = members.find(({ role }) => role === 'primary')?.clusterVersionHeldBy ?? [];
+  if (names.length === 0) return [];
+  return [`the next cluster version waits for an upgrade of hearsay at ${listed(names)}`];
 }
 
 /** Whether the status comes from a branch that no voting member answers. */

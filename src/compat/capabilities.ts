@@ -43,6 +43,7 @@ const CAPABILITIES = {
     pacing: '0.3.0', // A36
     unsettledUpdates: '0.3.0', // D13
     inspection: 'next',
+    obsoleteUpdates: 'next', // K9
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

@@ -48,7 +48,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     this.supervisor =
       shared ?? new Supervisor(service, database.recovery, onInterrupted, supervision);
     this.bodies = new UpdateBodies(service);
-    this.#writer = new UpdateRunner(service, database, troubles, this.supervisor);
+    this.#writer = new UpdateRunner(service, this.bodies, database, troubles, this.supervisor);
     this.#reader = new QueryReader(service, database, troubles, this.supervisor, this.bodies);
   }
 

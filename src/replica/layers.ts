@@ -136,6 +136,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       return askToLeave(turn, event.donor);
     case 'common-version':
       state.proposals.commonVersion = event.version;
+      state.proposals.isDue = true;
       return;
     case 'outdated':
       state.branches.outdated = event.reason;

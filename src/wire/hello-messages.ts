@@ -65,6 +65,8 @@ export const knownSignatures = z.object({
         version: whole,
         signature: whole.nullable(),
         clusterVersion: whole.optional(),
+        protocol: whole.optional(),
+        hearsayVersion,
       }),
     )
     .max(LIMITS.signedReplicas),

@@ -8,11 +8,13 @@ import type * as branches from '../../src/replica/gossip/branches.js';
 import type * as repair from '../../src/replica/gossip/repair.js';
 import type * as absence from '../../src/replica/members/absence.js';
 import type * as order from '../../src/replica/order/order.js';
+import type * as rollout from '../../src/server/replica/rollout.js';
 import type { Mutant } from './mutant.js';
-import { aroundReplica, wrap } from './wrappers.js';
+import { aroundReplica, override, wrap } from './wrappers.js';
 
 const SERVING = 'test/world/branches.test.ts';
 const CHANGES = 'test/world/branch-changes.test.ts';
+const UPGRADES = 'test/world/branch-upgrades.test.ts';
 
 export const BRANCH_MUTANTS: readonly Mutant[] = [
   {
@@ -134,5 +136,31 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
       ),
     ],
     test: { file: CHANGES, title: 'use a new version of the service' },
+  },
+  {
+    id: 'version-omits-branches',
+    rule: 'K8',
+    about: 'the cluster version rises once the members can run it, whatever the branches run',
+    wrappers: [
+      aroundReplica(
+        (real) => (state, event) =>
+          real(
+            state,
+            event.kind === 'common-version' ? { ...event, version: state.self.versions[1] } : event,
+          ),
+      ),
+    ],
+    test: { file: UPGRADES, title: 'waits for each branch' },
+  },
+  {
+    id: 'obsolete-update-blocks',
+    rule: 'K9',
+    about: 'a member rejects the gossip of a branch for one update that the service has lost',
+    wrappers: [
+      wrap<typeof rollout>('src/server/replica/rollout.ts', {
+        Rollout: (real) => override(real, { isObsolete: () => false }),
+      }),
+    ],
+    test: { file: UPGRADES, title: 'fails alone' },
   },
 ];

@@ -1,6 +1,7 @@
 /** Faults of branches (rules K). A plan with branches draws some of these on top of its other faults. */
 
 import type { Origin } from '../../../src/base/ids.js';
+import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
 import { between } from '../../faults/partitions.js';
 import { drawMs } from '../../faults/scene.js';
 import { converge } from '../liveness.js';
@@ -169,6 +170,41 @@ const retiredWhileAway = branchFault('branch retired while away', async (scene, 
   return isRetired;
 });
 
+/** The office gets a release with a higher cluster version. One branch keeps its release to the end, and must not stop (rule K8). */
+const newRelease = branchFault('new release', async (scene, older) => {
+  const { world, random } = scene;
+  const [oldest, newest] = world.versions;
+  const id = older.memberId;
+  if (newest > CLUSTER_VERSIONS[1] || id === null) return false;
+  world.versions = [oldest, newest + 1];
+  const others = [...world.machines.values()].filter((host) => host !== older);
+  for (const host of others) host.versions = world.versions;
+  const night = random.chance(1, 2) && cutOff(scene, older, drawMs(random, 1000, 5000));
+  scene.note(`all sites but ${older.name} get a new release`);
+  for (const host of others) if (world.sites.includes(host)) await restart(scene, host);
+  await night;
+  await restart(scene, older);
+  scene.checksAtRest.add(() => upgradeLast(scene, older));
+  return true;
+});
+
+async function upgradeLast(scene: SimulatedScene, older: ReplicaHost): Promise<string[]> {
+  const { world } = scene;
+  const [, wanted] = world.versions;
+  const hasRisen = (): boolean => world.book.membership?.configuration.version === wanted;
+  if (world.isWanted(older) && older.versions[1] < wanted) {
+    if (hasRisen()) return [`K8: the cluster version has risen without ${older.name}`];
+    older.versions = world.versions;
+    await older.shutDown();
+    await scene.bringUp(older);
+  }
+  const isDone = (): boolean => hasRisen() || world.book.membership?.absent !== undefined;
+  if (!(await scene.waitFor(isDone, CHANGE_PATIENCE_MS)))
+    return ['K8: all sites run the new release, but the cluster version stays'];
+  const { trouble } = await converge(world, world.replicas, { isWhole: true });
+  return trouble === null ? [] : [`after the upgrade of ${older.name}: ${trouble}`];
+}
+
 export const BRANCH_FAULTS: readonly FaultKind[] = [
   restarts,
   absence,
@@ -179,4 +215,5 @@ export const BRANCH_FAULTS: readonly FaultKind[] = [
   { name: 'branch joins', replicasAtLeast: 1, strike: open },
   leaves,
   retiredWhileAway,
+  newRelease,
 ];

@@ -116,14 +116,19 @@ export class UpdateBodies {
 
   /**
    * Checks that records from a peer can be executed, because every replica executes what is stored. `isPeerNewer` says
-   * that the peer runs a newer version of the service. Throws HearsayError INVALID naming the record.
+   * that the peer runs a newer version of the service. Throws HearsayError INVALID naming the record, unless
+   * `isObsolete` excuses its update.
    */
-  checkRecords(records: readonly TravellingRecord[], isPeerNewer: boolean): void {
+  checkRecords(
+    records: readonly TravellingRecord[],
+    isPeerNewer: boolean,
+    isObsolete?: (update: UpdateBody) => boolean,
+  ): void {
     for (const record of records) {
       if (isAlias(record)) continue;
       for (const update of updatesIn(record.body)) {
         const why = this.objectionTo(update, 'causal', isPeerNewer);
-        if (why !== null) throw notExecutable(`record ${record.origin}:${record.seq}`, why);
+        if (why !== null && isObsolete?.(update) !== true) throw notExecutable(`record ${record.origin}:${record.seq}`, why);
       }
     }
   }
@@ -153,6 +158,20 @@ export class UpdateBodies {
     }
     const { operation } = call;
     return this.orderingOf(operation) === ordering ? null : `${operation} is not ${ordering}`;
+  }
+
+  /**
+   * Throws if this version of the service cannot execute a causal update that an earlier version has accepted (rule K9).
+   * An argument that the service has dropped does no harm.
+   */
+  expectExecutable(body: UpdateBody): void {
+    const { operation, args } = body;
+    const known = this.#operations.get(operation);
+    if (known?.ordering !== 'causal')
+      throw new Error(`version ${this.#service.version} of the service has no causal update ${operation}`);
+    if (this.#knowsNames(body)) return;
+    const isKnown = (given: string): boolean => known.arguments.some(({ name }) => name === given);
+    this.#parse(body, Object.fromEntries(Object.entries(args).filter(([given]) => isKnown(given))));
   }
 
   /** A service may get a new operation or argument without a new version. */

@@ -19,6 +19,7 @@ import { stampText } from '../../timestamp/stamp.js';
 import { DISCARD, RETRY } from '../../wire/failed-updates.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { FailedUpdates } from './failed-updates.js';
+import type { UpdateBodies } from './update-bodies.js';
 
 const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
 
@@ -27,18 +28,21 @@ export class UpdateRunner {
   /** How often the service's code has thrown since the start. */
   failures = 0;
   readonly #service: Service;
+  readonly #bodies: UpdateBodies;
   readonly #database: StateDatabase;
   readonly #supervisor: Pick<Supervisor, 'limit'>;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
   constructor(
     service: Service,
+    bodies: UpdateBodies,
     database: StateDatabase,
     troubles: Pick<TroubleLog, 'tellFault'>,
     supervisor: Pick<Supervisor, 'limit'>,
   ) {
     this.#supervisor = supervisor;
     this.#service = atWriteTime(service);
+    this.#bodies = bodies;
     this.#database = database;
     this.#troubles = troubles;
     this.failed = new FailedUpdates(database);
@@ -62,9 +66,10 @@ export class UpdateRunner {
   }
 
   #apply(body: UpdateBody): void {
-    this.#supervisor.limit(() =>
-      this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body)),
-    );
+    this.#supervisor.limit(() => {
+      this.#bodies.expectExecutable(body);
+      this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body));
+    });
   }
 
   /**

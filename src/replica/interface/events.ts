@@ -173,7 +173,7 @@ export type ReplicaEvent = {
   | { readonly kind: 'rebuild'; readonly donor: MemberId }
   /** The service of this branch cannot execute a record of the cluster (rule K8). */
   | { readonly kind: 'outdated'; readonly reason: string }
-  /** Each member could run this cluster version at its latest known start (rule D11). */
+  /** Each member and branch could run this cluster version at its latest known start (rules D11, K8). */
   | { readonly kind: 'common-version'; readonly version: number }
   /** A durable snapshot reflects the update log and the forced log up to these positions. */
   | { readonly kind: 'snapshot-saved'; readonly length: number; readonly forced: number }

@@ -322,12 +322,12 @@ function addressOf({ self, peers }: MembersState, { name, id }: Member): string 
   return peer !== undefined && peer.link !== null && peer.memberId === id ? peer.address : '';
 }
 
-/** The cluster version rises once all members can run the next one (rules I). */
+/** The cluster version rises once all members and branches can run the next one (rules I, K8). */
 function upgraded(state: MembersState): Configuration | null {
-  const { configuration } = state.membership;
-  const { version } = configuration;
-  let highest = state.self.versions[1];
-  for (const { name, id } of replicasIn(configuration)) {
+  const { version, members, branches } = state.membership.configuration;
+  // Branches need not be connected, so the driver reports what they ran last.
+  let highest = branches === undefined ? state.self.versions[1] : state.proposals.commonVersion;
+  for (const { name, id } of members) {
     if (id === state.self.memberId) continue;
     const peer = state.peers.get(name);
     if (peer === undefined || peer.link === null || peer.memberId !== id) return null;

@@ -60,7 +60,7 @@ export class Proposals {
   readonly rebuilds = new Map<MemberId, MemberId>();
   /** For each absent branch whose successor has resubmitted, a timestamp that covers those records. */
   readonly resubmitted = new Map<MemberId, VectorTimestamp>();
-  /** A cluster version that each member could run at its latest known start, or 0. */
+  /** A cluster version that each member and branch could run at its latest known start, or 0. */
   commonVersion = 0;
   /** The earliest time to close origins again. */
   nextClosingAtMs = 0;

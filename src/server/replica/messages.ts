@@ -1,6 +1,7 @@
 /** Checks the messages that a replica receives after the handshake. */
 
 import { HearsayError } from '../../base/errors.js';
+import type { UpdateBody } from '../../log/record.js';
 import { type CoreMessage, DRIVER_KINDS } from '../../replica/interface/events.js';
 import { type Hello, kindsSent, type Message } from '../../wire/messages.js';
 import type { UpdateBodies } from '../../engine/execution/update-bodies.js';
@@ -23,13 +24,14 @@ export function refusalOfMessage(
   from: Hello['role'],
   bodies: Pick<UpdateBodies, 'checkRecords' | 'checkEntries' | 'checkForward'>,
   isPeerNewer = false,
+  isObsolete?: (update: UpdateBody) => boolean,
 ): HearsayError | null {
   if (!ACCEPTED_FROM[from].has(message.kind)) {
     const sender = from === 'frontend' ? 'a front end' : `a ${from}`;
     return new HearsayError('INVALID', `${sender} may not send ${message.kind} to a replica`);
   }
   try {
-    if ('records' in message) bodies.checkRecords(message.records, isPeerNewer);
+    if ('records' in message) bodies.checkRecords(message.records, isPeerNewer, isObsolete);
     if ('entries' in message) bodies.checkEntries(message.entries ?? [], isPeerNewer);
     if (message.kind === 'forward') bodies.checkForward(message, isPeerNewer);
     return null;

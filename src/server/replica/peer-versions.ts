@@ -4,16 +4,16 @@
  */
 
 import * as z from 'zod';
-import type { Name } from '../../base/ids.js';
+import { type Name, nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import { hearsayVersionOf } from '../../compat/capabilities.js';
-import { branchesIn, type Member } from '../../log/membership.js';
+import { hearsayVersionOf, supports } from '../../compat/capabilities.js';
+import { branchesIn, type Member, replicasIn } from '../../log/membership.js';
 import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import { knownSignatures } from '../../wire/hello-messages.js';
 import type { FrontendHello, Hello, ReplicaHello } from '../../wire/messages.js';
 import { pack, unpack } from '../../wire/msgpack.js';
-import { MemberSignatures } from '../shared/signatures/member-signatures.js';
+import { MemberSignatures, type Sighting } from '../shared/signatures/member-signatures.js';
 import {
   decodeSignature,
   missingPart,
@@ -116,7 +116,7 @@ export class PeerVersions {
   onHello(link: LinkId, hello: Hello): void {
     if (hello.role !== 'replica' && hello.role !== 'frontend') return;
     const { role, name, protocol, cluster } = hello;
-    const signature = role === 'replica' ? this.#replicas.onHello(hello) : this.#onFrontend(hello);
+    const signature = role === 'replica' ? this.#onReplica(hello) : this.#onFrontend(hello);
     const versions = {
       hearsayVersion: hearsayVersionOf(hello.hearsayVersion, protocol[1]),
       serviceVersion: cluster.serviceVersion[1],
@@ -124,6 +124,12 @@ export class PeerVersions {
       protocol: protocol[1],
     };
     this.#connected.set(link, { role, name, signature, versions });
+  }
+
+  /** A branch speaks only for itself. */
+  #onReplica(hello: ReplicaHello): Signature | null {
+    const isBranch = hello.branch !== undefined || this.#state.membership.isBranch(hello.memberId);
+    return this.#replicas.onHello(isBranch ? { ...hello, known: undefined } : hello);
   }
 
   /** A front end of an earlier release lists its operations. Its replicas do not, but run the same service. */
@@ -149,7 +155,10 @@ export class PeerVersions {
     const { membership, self } = this.#state;
     const { journal, scheduler, service } = this.#init;
     const { own } = this;
-    this.#replicas.forget((id) => id === self.memberId || membership.isRetired(id));
+    const awaited = new Set(this.#awaited.map(({ id }) => id));
+    this.#replicas.forget(
+      (id) => id === self.memberId || (membership.isRetired(id) && !awaited.has(id)),
+    );
     const signatures = this.#peers.map((member) => this.#replicas.of(member)?.signature ?? null);
     if (!signatures.includes(null)) this.#followsEarlierRelease = false;
     if (!this.#followsEarlierRelease || scheduler.monotonicMs() >= this.#unsureUntilMs)
@@ -164,7 +173,8 @@ export class PeerVersions {
     const others = [...this.#assumed.values(), ...this.running];
     // An update waits for no branch, unless the branch would execute it differently (rule K8).
     const areEqual = this.#replicas.areEqualBesides(
-      (id, signature) => membership.isBranch(id) && signature?.edition === own.edition,
+      (id, signature) =>
+        awaited.has(id) || (membership.isBranch(id) && signature?.edition === own.edition),
     );
     this.#areMixed =
       this.#followsEarlierRelease || !areEqual || others.some((each) => each !== own);
@@ -193,10 +203,50 @@ export class PeerVersions {
     return all.filter(({ name }) => name !== self.name);
   }
 
-  /** The newest cluster version that each member could run at its latest known start, or 0. */
+  /** The retired replicas that may return to a cluster with branches. Any of them may be a branch. */
+  get #awaited(): Member[] {
+    const { branches, absent = [] } = this.#state.membership.configuration;
+    if (branches === undefined) return [];
+    return absent.map(({ id }) => ({ name: nameOf(id), id, address: '' }));
+  }
+
+  /** The other replicas that serve a site, although the members need not hear them. */
+  get #outposts(): Member[] {
+    const { membership, self } = this.#state;
+    const all = [...membership.electorates.flatMap(branchesIn), ...this.#awaited];
+    return all.filter(({ id }) => id !== self.memberId);
+  }
+
+  /** The newest cluster version that every replica could run at its latest known start, or 0 (rule K8). */
   get commonVersion(): number {
-    const versions = this.#peers.map((member) => this.#replicas.of(member)?.clusterVersion ?? 0);
+    return this.#commonVersionOf([...this.#peers, ...this.#outposts]);
+  }
+
+  #commonVersionOf(replicas: readonly Member[]): number {
+    const versions = replicas.map((each) => this.#replicas.of(each)?.clusterVersion ?? 0);
     return Math.min(this.#state.self.versions[1], ...versions);
+  }
+
+  /** The branches that keep the cluster from the version that all members can run. */
+  get holdingBack(): Name[] {
+    const { membership, self } = this.#state;
+    const wanted = this.#commonVersionOf(this.#peers);
+    if (self.branch !== undefined || wanted <= membership.configuration.version) return [];
+    const older = this.#outposts.filter((each) => this.#commonVersionOf([each]) < wanted);
+    return [...new Set(older.map(({ name }) => name))];
+  }
+
+  /** Returns the replicas that would reject an obsolete update, and with it all later gossip (rule K9). */
+  rejecting(operation: string): Name[] {
+    const { membership, self } = this.#state;
+    const accepts = ({ protocol, version, signature }: Sighting): boolean =>
+      supports(protocol, 'obsoleteUpdates') ||
+      (version < this.own.version && signature?.operations.get(operation)?.kind === 'causal');
+    return replicasIn(membership.configuration).flatMap((replica) => {
+      const sighting = this.#replicas.of(replica);
+      const isFine = replica.name === self.name || (sighting !== undefined && accepts(sighting));
+      return isFine ? [] : [replica.name];
+    });
   }
 
   /** The members whose signatures are known or assumed, this replica first. */
@@ -254,9 +304,10 @@ export class PeerVersions {
     return this.#connected.get(link);
   }
 
-  /** The version of the service that a member or branch ran at its latest known start. */
-  serviceVersionOf(member: Member): number | null {
-    return this.#replicas.of(member)?.version ?? null;
+  /** Returns what a member or branch ran at its latest known start. */
+  versionsOf(member: Member): { serviceVersion: number | null; hearsayVersion: string | null } {
+    const { version = null, hearsayVersion = null } = this.#replicas.of(member) ?? {};
+    return { serviceVersion: version, hearsayVersion };
   }
 
   /** The members whose service has another `edition`. An earlier release knows only edition 1. */

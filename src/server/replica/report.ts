@@ -71,6 +71,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     unsettledUpdates: replica.unsettled.count,
     standsIn: state.ending.standsIn !== null,
     clusterVersion: state.membership.configuration.version,
+    clusterVersionHeldBy: rollout.peers.holdingBack,
     waitsFor: obstacleOf(replica),
     view: viewOf(state),
   };
@@ -94,7 +95,7 @@ function lagsOf({ state, disk, rollout, comparison }: Assembly): {
         ...lag,
         isRelayed: peer?.branchLink.isRelay === true,
         roundTripMs: peer?.roundTripMs ?? null,
-        serviceVersion: rollout.peers.serviceVersionOf(branch),
+        ...rollout.peers.versionsOf(branch),
         isOutdated: peer?.branchLink.isOutdated === true,
         differs: differing.has(branch.name),
       },

@@ -6,8 +6,10 @@
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
 import { ROWS } from '../../base/rows-query.js';
-import { bodiesIn } from '../../log/forced-log.js';
+import { listed } from '../../base/phrases.js';
+import { bodiesIn, type ForcedEntry } from '../../log/forced-log.js';
 import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
+import { isBranch } from '../../replica/gossip/roles.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects.js';
 import type { LinkId, Objection } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
@@ -29,6 +31,7 @@ import type { ServiceState } from './state/service-state.js';
 export class Rollout {
   readonly peers: PeerVersions;
   readonly #service: Service;
+  readonly #state: ReplicaState;
   readonly #name: Name;
   readonly #operations: ReadonlySet<string>;
 
@@ -40,7 +43,7 @@ export class Rollout {
   ): Promise<Rollout> {
     const { name } = state.self;
     const peers = await PeerVersions.load(components, state);
-    const rollout = new Rollout(peers, components.service, name);
+    const rollout = new Rollout(peers, components.service, state);
     const { log, executed } = state.forced;
     const what = rollout.#firstObstacle(peers.previous, () => [
       ...replay.flatMap((effect) => (effect.kind === 'apply' ? [effect.body] : [])),
@@ -56,10 +59,11 @@ export class Rollout {
     return rollout;
   }
 
-  private constructor(peers: PeerVersions, service: Service, name: Name) {
+  private constructor(peers: PeerVersions, service: Service, state: ReplicaState) {
     this.peers = peers;
     this.#service = service;
-    this.#name = name;
+    this.#state = state;
+    this.#name = state.self.name;
     this.#operations = new Set([...service.operations, ROWS].map((each) => each.name));
   }
 
@@ -168,6 +172,8 @@ export class Rollout {
 
   /** Returns the reason to reject a peer's records. The service was rolled back here, or has missed an upgrade. */
   refusalOf(link: LinkId, message: Message): HearsayError | null {
+    const tooNew = 'entries' in message ? this.#refusalOfVersion(message.entries) : null;
+    if (tooNew !== null) return tooNew;
     const sender = this.peers.areMixed ? this.peers.at(link) : undefined;
     if (sender?.role !== 'replica') return null;
     const what = this.#firstObstacle(sender.signature, () => [
@@ -182,6 +188,34 @@ export class Rollout {
     return new HearsayError('VERSION', `${cause}; ${remedy}`);
   }
 
+  /** A branch that was rolled back to an earlier release must not log a cluster version that it cannot run (rule K8). */
+  #refusalOfVersion(entries: readonly ForcedEntry[] = []): HearsayError | null {
+    if (!isBranch(this.#state)) return null;
+    const [, newest] = this.#state.self.versions;
+    const version = entries.map(clusterVersionIn).find((each) => each > newest);
+    if (version === undefined) return null;
+    const cause = `the cluster runs version ${version}, and ${this.#name} at most ${newest}`;
+    return new HearsayError('VERSION', `${cause}; upgrade hearsay at ${this.#name}`);
+  }
+
+  /**
+   * Whether a peer's causal update that this service cannot execute is obsolete, and so is stored as failed (rule K9).
+   * Throws HearsayError if that would stop the gossip of a replica of an earlier release.
+   */
+  isObsolete(link: LinkId, { operation }: OperationUse): boolean {
+    const { peers } = this;
+    const { membership, peerByLink } = this.#state;
+    const sender = peers.at(link);
+    if (membership.configuration.branches === undefined || sender?.signature == null) return false;
+    if (peers.isNewer(link) && sender.signature.operations.has(operation)) return false;
+    if (!membership.isBranch(peerByLink.get(link)?.memberId ?? null)) return true;
+    const older = peers.rejecting(operation).filter((name) => name !== sender.name);
+    if (older.length === 0) return true;
+    const cause = `${sender.name} sends ${operation} of an earlier version of the service`;
+    const remedy = `restore that update in the service, or upgrade hearsay at ${listed(older)}`;
+    throw new HearsayError('VERSION', failureText(`${cause}; ${remedy}`));
+  }
+
   /** A later version must execute whatever an earlier version has accepted, so only the reverse is checked. */
   #firstObstacle(source: Signature | null, bodies: () => UpdateBody[]): string | null {
     const { own } = this.peers;
@@ -192,4 +226,12 @@ export class Rollout {
     }
     return null;
   }
+}
+
+/** Returns the cluster version that an entry puts in force, or 0. */
+function clusterVersionIn(entry: ForcedEntry): number {
+  if (entry.kind !== 'change') return 0;
+  const { change } = entry;
+  if (change.kind === 'seal') return change.version;
+  return 'configuration' in change ? change.configuration.version : 0;
 }

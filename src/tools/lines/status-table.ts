@@ -10,6 +10,7 @@ import {
   branchRemedies,
   branchSummary,
   concernsOf,
+  heldVersionNotes,
   isUnlinked,
   ownBranchNotes,
 } from '../../client/branch-notes.js';
@@ -59,6 +60,7 @@ export function statusTable(service: string, status: ClusterStatus, listsBranche
     ...siteLines(status),
     ...versionLines(status),
     ...branchLines(branches, listsBranches),
+    ...heldVersionNotes(status),
     ...paragraph(ownBranchNotes(status)),
     ...paragraph(lagNotes(members)),
     ...waits(replicas),
@@ -145,29 +147,30 @@ function branchLines(branches: readonly BranchStatus[], listsAll: boolean): stri
     branch.relay ?? '-',
     String(branch.records),
     orDash(branch.serviceVersion),
+    branch.hearsayVersion ?? '-',
     concernsOf(branch),
   ]);
   const hint = listed.length < branches.length ? '; "hearsay status --branches" lists all' : '';
   return [
     '',
     `${branchSummary(branches)}${hint}`,
-    ...branchVersionLines(branches),
+    ...versionCounts('the service', branches.flatMap((each) => each.serviceVersion ?? [])),
+    ...versionCounts('hearsay', branches.flatMap((each) => each.hearsayVersion ?? [])),
     ...(rows.length === 0
       ? []
-      : aligned([['BRANCH', 'LINK', 'RELAY', 'LAG', 'VERSION', 'NOTE'], ...rows])),
+      : aligned([['BRANCH', 'LINK', 'RELAY', 'LAG', 'VERSION', 'HEARSAY', 'NOTE'], ...rows])),
     ...branchRemedies(branches),
   ];
 }
 
-/** Counts the branches by the version of the service that they ran last. */
-function branchVersionLines(branches: readonly BranchStatus[]): string[] {
-  const versions = branches.flatMap(({ serviceVersion }) => serviceVersion ?? []);
+/** Counts the branches by the version that they ran last. */
+function versionCounts(what: string, versions: readonly (number | string)[]): string[] {
   const counts = [...new Set(versions)]
-    .toSorted((one, other) => one - other)
+    .toSorted((one, other) => `${one}`.localeCompare(`${other}`, 'en', { numeric: true }))
     .map(
       (version) => `${versions.filter((each) => each === version).length} with version ${version}`,
     );
-  return counts.length === 0 ? [] : [`the service at the branches: ${counts.join(', ')}`];
+  return counts.length === 0 ? [] : [`${what} at the branches: ${counts.join(', ')}`];
 }
 
 function failures(members: readonly MemberOrBranch[]): string[] {

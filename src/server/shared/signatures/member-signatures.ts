@@ -15,9 +15,16 @@ export interface Sighting {
   readonly version: number;
   /** The newest cluster version that the replica can run; 0 if an earlier release has passed the sighting on. */
   readonly clusterVersion: number;
+  /** The newest protocol that the replica speaks; 0 if an earlier release has passed the sighting on. */
+  readonly protocol: number;
+  readonly hearsayVersion: string | undefined;
   /** Null for an earlier release, which sends none. */
   readonly signature: Signature | null;
 }
+
+/** Operators see this text, which a branch may have made up. */
+const asVersion = (text: string | undefined): string | undefined =>
+  text?.match(/^[\w.+-]{1,32}$/)?.[0];
 
 export class MemberSignatures {
   readonly #own: Signature;
@@ -42,8 +49,8 @@ export class MemberSignatures {
   get summary(): string[] {
     return [...this.#sightings]
       .map(
-        ([id, { version, clusterVersion, signature }]) =>
-          `${id} ${version} ${clusterVersion} ${signature?.digest}`,
+        ([id, { version, clusterVersion, protocol, hearsayVersion, signature }]) =>
+          `${id} ${version} ${clusterVersion} ${protocol} ${hearsayVersion} ${signature?.digest}`,
       )
       .sort();
   }
@@ -62,6 +69,8 @@ export class MemberSignatures {
     signature: bytes,
     known,
     versions,
+    protocol,
+    hearsayVersion,
   }: ReplicaHello): Signature | null {
     if (known !== undefined) this.merge(known);
     const signature = decodeSignature(bytes, this.#own);
@@ -69,6 +78,8 @@ export class MemberSignatures {
       boot: boot.number,
       version: cluster.serviceVersion[1],
       clusterVersion: versions[1],
+      protocol: protocol[1],
+      hearsayVersion: asVersion(hearsayVersion),
       signature,
     });
     return signature;
@@ -76,9 +87,11 @@ export class MemberSignatures {
 
   merge({ signatures, replicas }: KnownSignatures): void {
     const decoded = signatures.map((bytes) => decodeSignature(bytes, this.#own));
-    for (const { id, boot, version, clusterVersion = 0, signature: index } of replicas) {
+    for (const { id, boot, version, clusterVersion = 0, protocol = 0, ...rest } of replicas) {
       if (boot <= (this.#sightings.get(id)?.boot ?? 0)) continue;
-      this.#note(id, { boot, version, clusterVersion, signature: decoded[index ?? -1] ?? null });
+      const hearsayVersion = asVersion(rest.hearsayVersion);
+      const signature = decoded[rest.signature ?? -1] ?? null;
+      this.#note(id, { boot, version, clusterVersion, protocol, hearsayVersion, signature });
     }
   }
 
@@ -101,16 +114,15 @@ export class MemberSignatures {
     const signatures: Uint8Array[] = [];
     const replicas: KnownSignatures['replicas'][number][] = [];
     const sorted = [...this.#sightings].sort(([, one], [, other]) => one.version - other.version);
-    for (const [id, { boot, version, clusterVersion, signature }] of sorted) {
+    for (const [id, { signature, hearsayVersion, ...numbers }] of sorted) {
       if (signature !== null && !indexes.has(signature.digest)) {
         if (signatures.length === most) continue;
         indexes.set(signature.digest, signatures.push(signature.bytes) - 1);
       }
       replicas.push({
         id,
-        boot,
-        version,
-        clusterVersion,
+        ...numbers,
+        ...(hearsayVersion !== undefined && { hearsayVersion }),
         signature: indexes.get(signature?.digest ?? '') ?? null,
       });
     }

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../../browser.js';
-import { ownBranchNotes } from '../../../client/branch-notes.js';
+import { heldVersionNotes, ownBranchNotes } from '../../../client/branch-notes.js';
 import { backlogNotes, lagNote } from '../../../client/lag-notes.js';
 import {
   absenceNotes,
@@ -32,7 +32,7 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
   const diverged = divergences(members);
   const { status, disturbed } = cluster;
   const warnings = [
-    ...(status === null ? [] : ownBranchNotes(status)),
+    ...(status === null ? [] : [...ownBranchNotes(status), ...heldVersionNotes(status)]),
     // Under a launcher, the user has cut the connections.
     ...(status === null || disturbed !== null ? [] : connectionNotes(status)),
     ...absenceNotes(members, status?.branches),
