@@ -7,10 +7,10 @@ const DAY_MS = 86_400_000;
 /** `aheadMs` is the clock's lead over the time that the replica uses. */
 export function doubtedClockNote(name: string, aheadMs: number): string {
   const side = aheadMs > 0 ? 'before' : 'after';
+  const doubt = `${name} dates updates ${span(Math.abs(aheadMs))} ${side} its clock, which no member confirms`;
+  if (aheadMs < 0)
+    return `${doubt}; they may still be dated too early: connect a member, or set the clock right`;
   // A day to spare covers the age of the data, and the time until the restart.
   const flag = ` with --max-downtime ${Math.ceil(aheadMs / DAY_MS) + 1}d`;
-  return (
-    `${name} dates updates ${span(Math.abs(aheadMs))} ${side} its clock, which no member confirms; ` +
-    `connect a member, set the clock right, or if it is right, restart ${name}${aheadMs > 0 ? flag : ''}`
-  );
+  return `${doubt}; connect a member, set the clock right, or if it is right, restart ${name}${flag}`;
 }

@@ -32,10 +32,10 @@ const FLOOR_LAG_MS = 2 * UNCONFIRMED_LEAD_MS;
 
 /**
  * Returns the time in a heartbeat, unless it is far ahead of both this process's clock and the replica's own floor.
- * In a cluster of one, the front end has the only second clock.
+ * In a cluster of one, the front end has the only second clock. A clock below that floor is itself wrong.
  */
 export function plausibleTime({ wallMs, floorMs }: Heartbeat, ownWallMs: number = wallMs): number {
-  if (floorMs === 0) return wallMs;
+  if (floorMs === 0 || ownWallMs < floorMs) return wallMs;
   const confirmedMs = Math.max(ownWallMs, floorMs + FLOOR_LAG_MS);
   return wallMs - confirmedMs > UNCONFIRMED_LEAD_MS ? confirmedMs : wallMs;
 }

@@ -11,7 +11,7 @@ import { isSameBallot } from '../timestamp/ballot.js';
 import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import { putOff, takeDue } from './agenda.js';
-import { isAtBranch, reachMembers, wantsMembers } from './branch.js';
+import { isAtBranch, isOwnBranch, reachMembers, wantsMembers } from './branch.js';
 import { cancelOutstanding, noLongerToCancel, sendCancels } from './cancels.js';
 import { advanceChains, dropChain, newChain, onClientUpdate, tickChains } from './chains.js';
 import type { FrontendEffect, FrontendEvent } from './events.js';
@@ -246,7 +246,9 @@ function onReplicaMessage(
   if (wasSilent) for (const pending of distinctPending(state)) advance(turn, pending);
   if (message.kind === 'applied') return hearStamp(state, message.latest);
   if (message.kind === 'heartbeat') {
-    hearClock(turn, replica, plausibleTime(message, event.wallMs));
+    // The front end shares its clock with its branch, which has already judged that clock (rule K10).
+    const isJudged = isOwnBranch(state, replica);
+    hearClock(turn, replica, isJudged ? message.wallMs : plausibleTime(message, event.wallMs));
     replica.holds = message.replicaTimestamp;
     reviewLag(turn, replica);
     onStatus(turn, replica, message.status);

@@ -13,7 +13,7 @@ import {
   takeOwedReports,
 } from './branch-links.js';
 import type { LinkId } from './interface/events.js';
-import { trustedTime, wallAt } from './gossip/clocks.js';
+import { timeForBranch, trustedTime, wallAt } from './gossip/clocks.js';
 import { absentLaggard, isLogOverflowing } from './gossip/compaction.js';
 import { promisedFloor, stampToExceed } from './gossip/horizon.js';
 import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
@@ -27,10 +27,15 @@ import { HEARTBEAT_MS, QUIET_HEARTBEAT_MS } from './order/timing.js';
 import { onStanding, probePrimary } from './order/failure-detector.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';
 
+/** Members compare independent clocks. A front end or a branch may hear only this replica, and so gets the outcome. */
+function timeFor({ state, nowMs }: ReplicaTurn, link: LinkId): number {
+  if (state.frontends.has(link)) return trustedTime(state, nowMs);
+  const isToBranch = state.peerByLink.get(link)?.branch !== undefined;
+  return isToBranch ? timeForBranch(state, nowMs) : wallAt(state, nowMs);
+}
+
 function heartbeatFor(turn: ReplicaTurn, link: LinkId): Heartbeat {
-  const { state, nowMs } = turn;
-  // Peers compare independent clocks. A front end may hear only this replica, so it gets the outcome.
-  const wallMs = state.frontends.has(link) ? trustedTime(state, nowMs) : wallAt(state, nowMs);
+  const { state } = turn;
   const laggard = absentLaggard(state);
   return {
     kind: 'heartbeat',
@@ -39,7 +44,7 @@ function heartbeatFor(turn: ReplicaTurn, link: LinkId): Heartbeat {
     replicaTimestamp: state.durable.value(),
     standing: standingOf(turn),
     epoch: toldEpoch(state),
-    wallMs: Math.max(0, wallMs),
+    wallMs: Math.max(0, timeFor(turn, link)),
     floorMs: promisedFloor(state),
     promises: state.forced.durable.promises,
     isLogOverflowing: isLogOverflowing(state),

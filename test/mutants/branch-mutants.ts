@@ -5,15 +5,17 @@ import type * as membership from '../../src/log/membership.js';
 import type * as links from '../../src/replica/branch-links.js';
 import type * as summary from '../../src/replica/gossip/branch-summary.js';
 import type * as branches from '../../src/replica/gossip/branches.js';
+import type * as clocks from '../../src/replica/gossip/clocks.js';
 import type * as repair from '../../src/replica/gossip/repair.js';
 import type * as absence from '../../src/replica/members/absence.js';
 import type * as order from '../../src/replica/order/order.js';
 import type * as rollout from '../../src/server/replica/rollout.js';
 import type { Mutant } from './mutant.js';
-import { aroundReplica, override, wrap } from './wrappers.js';
+import { aroundReplica, override, pretending, wrap } from './wrappers.js';
 
 const SERVING = 'test/world/branches.test.ts';
 const CHANGES = 'test/world/branch-changes.test.ts';
+const CLOCKS = 'test/world/branch-clocks.test.ts';
 const UPGRADES = 'test/world/branch-upgrades.test.ts';
 
 export const BRANCH_MUTANTS: readonly Mutant[] = [
@@ -162,5 +164,37 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: { file: UPGRADES, title: 'fails alone' },
+  },
+  {
+    id: 'branch-front-end-doubts-members',
+    rule: 'K10',
+    about: "the front end of a branch sets its own clock against the members' time",
+    wrappers: [
+      wrap<typeof branch>('src/frontend/branch.ts', { isOwnBranch: () => () => false }, 'src/frontend/step.ts'),
+    ],
+    test: { file: CLOCKS, title: 'has stood still' },
+  },
+  {
+    id: 'branch-believes-early-clock',
+    rule: 'K10',
+    about: 'a branch without a link believes a clock that is earlier than its data',
+    wrappers: [
+      wrap<typeof clocks>('src/replica/gossip/clocks.ts', {
+        trustedTime: (real) => (state, ...times) =>
+          pretending(state.self, { branch: undefined }, () => real(state, ...times)),
+      }),
+    ],
+    test: { file: CLOCKS, title: 'is years behind' },
+  },
+  {
+    id: 'branch-gets-raw-clock',
+    rule: 'K10',
+    about: 'a member reports its own clock to a branch, however wrong',
+    wrappers: [
+      wrap<typeof clocks>('src/replica/gossip/clocks.ts', {
+        timeForBranch: () => ({ wallOffsetMs }, nowMs) => Math.floor(nowMs + (wallOffsetMs ?? 0)),
+      }),
+    ],
+    test: { file: CLOCKS, title: 'only member that it reaches' },
   },
 ];

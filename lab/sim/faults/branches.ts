@@ -14,6 +14,7 @@ const CHANGE_PATIENCE_MS = 15_000;
 /** Long enough for the members to seal and drop an origin. */
 const NIGHT_MS = 14_000;
 const BRANCHES_MOST = 5;
+const YEAR_MS = 365 * 86_400_000;
 
 const branchFault = (
   name: string,
@@ -170,6 +171,22 @@ const retiredWhileAway = branchFault('branch retired while away', async (scene, 
   return isRetired;
 });
 
+/** The branch starts with a clock that is years off, with or without its link (rule K10). */
+const deadBattery = branchFault('wrong clock of a branch', async (scene, branch) => {
+  const { world, random } = scene;
+  const byMs = random.pick([-8, -8, 1]) * YEAR_MS;
+  scene.note(`the clock of ${branch.name} jumps by ${byMs / YEAR_MS} years`);
+  const lasting = random.chance(1, 2)
+    ? cutOff(scene, branch, drawMs(random, 1000, 5000))
+    : world.pause(drawMs(random, 1000, 3000));
+  branch.stepClock(byMs);
+  await restart(scene, branch);
+  await lasting;
+  await world.pause(drawMs(random, 0, 2000));
+  branch.stepClock(-byMs);
+  return true;
+});
+
 /** The office gets a release with a higher cluster version. One branch keeps its release to the end, and must not stop (rule K8). */
 const newRelease = branchFault('new release', async (scene, older) => {
   const { world, random } = scene;
@@ -216,4 +233,5 @@ export const BRANCH_FAULTS: readonly FaultKind[] = [
   leaves,
   retiredWhileAway,
   newRelease,
+  deadBattery,
 ];

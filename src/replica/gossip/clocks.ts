@@ -34,7 +34,10 @@ export function trustedTime(
   if (provenOffsetMs === null) return wallMs;
   // A replica that starts alone cannot tell a long downtime from a clock that is ahead.
   const provenMs = Math.floor(nowMs + provenOffsetMs);
-  return wallMs - provenMs <= state.tuning.maxDowntimeMs ? wallMs : provenMs;
+  if (wallMs - provenMs > state.tuning.maxDowntimeMs) return provenMs;
+  // A branch believes no clock that is earlier than its data (rule K10).
+  const isBehind = state.self.branch !== undefined && provenMs - wallMs > LIMITS.stampAheadMs;
+  return isBehind ? provenMs : wallMs;
 }
 
 /** How far this replica's clock is ahead of the trusted time while no member can decide between them, ms. Else 0. */
@@ -42,9 +45,16 @@ export function clockDoubtedMs(state: GossipState, nowMs: number): number {
   return heardOffsets(state).length > 0 ? 0 : wallAt(state, nowMs) - trustedTime(state, nowMs);
 }
 
+/** Returns the time that a member reports to a branch, or 0 while the member doubts its clock (rule K10). */
+export const timeForBranch = (state: GossipState, nowMs: number): number =>
+  clockDoubtedMs(state, nowMs) === 0 ? trustedTime(state, nowMs) : 0;
+
 /** Returns the trusted time without recent jumps ahead. Replicas on one machine agree on a wrong clock, too. */
 export function provenTime(state: GossipState, nowMs: number): number {
-  return Math.min(trustedTime(state, nowMs), Math.floor(nowMs + (state.time.provenOffsetMs ?? 0)));
+  const { agreedOffsetMs, provenOffsetMs } = state.time;
+  // The data alone prove nothing against an earlier clock, because the data may be ahead.
+  const limitMs = agreedOffsetMs === null ? wallAt(state, nowMs) : Number.POSITIVE_INFINITY;
+  return Math.min(trustedTime(state, nowMs), Math.floor(nowMs + (provenOffsetMs ?? 0)), limitMs);
 }
 
 /** How far the greatest stamp applied is ahead of the trusted time, ms; 0 within what clients are allowed. */

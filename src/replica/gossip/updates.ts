@@ -208,7 +208,8 @@ export function stampAhead(
   if (!isAhead || physicalMs <= stampToExceed(state).physicalMs) return null;
   const ahead = Math.round((physicalMs - timeMs) / 1000);
   const doubtedMs = clockDoubtedMs(state, nowMs);
-  if (physicalMs <= timeMs + doubtedMs + LIMITS.stampAheadMs)
+  // After a clock that is behind, the present may be any time later.
+  if (doubtedMs < 0 || physicalMs <= timeMs + doubtedMs + LIMITS.stampAheadMs)
     return `${STAMP_IS} ${ahead} s ahead of ${TIME_IN_DOUBT}: ${doubtedClockNote(state.self.name, doubtedMs)}`;
   return `${STAMP_IS} ${ahead} s ahead of ${state.self.name}'s clock; correct the client's clock`;
 }
