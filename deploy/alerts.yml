@@ -127,7 +127,56 @@ groups:
         annotations:
           summary: The branch {{ $labels.branch }} has another state after the same updates
           description: >-
-            Fix the service, and let the branch send its updates. Then start it with an empty directory and --replace.
+            Fix the service, and retry any failed updates. If the state still differs, follow the advice of `hearsay status`.
+            Keep the branch's data directory, which may hold unsent updates.
+
+      - alert: HearsayBranchDiskLow
+        expr: max by (job, branch) (hearsay_branch_disk_level) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The branch {{ $labels.branch }} is running out of disk space
+          description: At a full disk, it refuses updates that add data. Free space there, and keep its data directory.
+
+      - alert: HearsayBranchClockWrong
+        expr: max by (job, branch) (abs(hearsay_branch_clock_ahead_seconds)) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of the branch {{ $labels.branch }} is off by {{ $value | humanizeDuration }}
+          description: After a start without a link, the branch dates its updates wrongly. Set its clock right.
+
+      - alert: HearsayBranchLostUpdates
+        expr: max by (job, branch) (hearsay_branch_lost_updates) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The branch {{ $labels.branch }} has lost updates to damage: {{ $value }}'
+          description: Read its log, check its disk, and keep its data directory.
+
+      # The count of failed updates is outdated while the branch is away.
+      - alert: HearsayBranchUpdatesWait
+        expr: >-
+          max by (job, branch) (hearsay_branch_unsettled_updates) > 0
+          or max by (job, branch) (hearsay_branch_further_failed_updates * hearsay_branch_connected) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Acknowledged updates wait for an operator at the branch {{ $labels.branch }}: {{ $value }}'
+          description: List them at the office, with `hearsay unsettled` and `hearsay failed`.
+
+      - alert: HearsayBranchRejected
+        expr: max by (job, branch) (hearsay_branch_rejected) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The branch {{ $labels.branch }} is rejected
+          description: Its updates may not arrive. `hearsay status` gives the reason. Keep the branch's data directory.
 
       - alert: HearsayDiskSlow
         expr: >-
@@ -217,11 +266,13 @@ groups:
             Client errors are not counted. docs/reference/errors.md explains the outcomes; `hearsay status` shows which replicas are
             missing.
 
-      # A backlog for a closed branch is normal.
+      # A backlog for a closed branch is normal, unless a member lags too.
       - alert: HearsayBacklogOnDisk
         expr: >-
           max by (job) (hearsay_backlog_bytes) > 0
-          unless on (job) min by (job, branch) (hearsay_branch_connected) == 0
+          unless on (job) (
+          min by (job, branch) (hearsay_branch_connected) == 0
+          unless on (job) hearsay_member_lag_seconds > 60)
         for: 10m
         labels:
           severity: warning

@@ -96,6 +96,12 @@ export const LIMITS = {
   openOrigins: 1280,
   /** Branches of a cluster (rule K1). Beyond: a further branch cannot join. */
   branches: 50,
+  /** Characters of a branch's rejection or refusal that a member keeps (rule K11). Beyond: cut off. */
+  rejectionLength: 300,
+  /** Operators' requests that a branch has not answered (rule K12). Beyond: OVERLOADED. */
+  branchQuestions: 16,
+  /** Pages of unsettled or failed updates that one command reads from a branch. Beyond: a warning. */
+  branchPages: 100,
   /** Default size of the change feed's history. Beyond: the oldest is dropped. */
   historyBytes: 1024 * 1024 * 1024,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */

@@ -11,6 +11,18 @@ export interface PeerLag {
   readonly catchUp: { readonly sinceMs: number; readonly received: number } | null;
 }
 
+/** What a branch reports about itself (rule K11). */
+export interface BranchHealth {
+  /** At `full`, the branch refuses updates that add data. */
+  readonly disk: 'ok' | 'low' | 'full';
+  /** How far its clock is ahead of the members' time; 0 within 10 s. */
+  readonly clockAheadMs: number;
+  /** Updates that damage to its disk has made unreadable. */
+  readonly lostUpdates: number;
+  readonly unsettledUpdates: number;
+  readonly failedUpdates: number;
+}
+
 /** What a member knows of one branch. */
 export interface BranchReport extends PeerLag {
   /** The branch has chosen this member as its relay. */
@@ -23,6 +35,12 @@ export interface BranchReport extends PeerLag {
   readonly isOutdated: boolean;
   /** Its state differed at the latest comparison. */
   readonly differs: boolean;
+  /** The branch's latest report. Null if none is known, as for a branch of release 0.3.0. */
+  readonly health?: BranchHealth | null;
+  /** By how many the branch's failed updates exceed the member's. */
+  readonly furtherFailures?: number;
+  /** Why a link of the branch last ended with an error. Null once a later link has lasted. */
+  readonly rejection?: { readonly atMs: number; readonly reason: string } | null;
 }
 
 /** A branch as the voting members see it. The lag comes from the member with the newest report. */

@@ -2,6 +2,7 @@
 
 import type { BranchStatus } from '../base/peer-lag.js';
 import { listed, span } from '../base/phrases.js';
+import { RENEW_BRANCH } from '../base/recovery-command.js';
 import type { ClusterStatus } from './api.js';
 import { describeLag } from './lag-notes.js';
 
@@ -14,16 +15,51 @@ interface Concern {
   readonly remedy: string | null;
 }
 
+const counted = (verb: string, count: number | undefined, noun: string, rest = ''): string | null =>
+  count ? `${verb} ${count} ${noun}${count === 1 ? '' : 's'}${rest}` : null;
+
 /** The most urgent concern comes first. */
 const CONCERNS: readonly Concern[] = [
   {
+    describe: ({ health }) => (health?.disk === 'full' ? 'has a full disk' : null),
+    remedy: 'a branch with a full disk refuses updates that add data: free space there, and keep its data directory',
+  },
+  {
+    describe: ({ rejection }) => (rejection == null ? null : `was rejected: ${rejection.reason}`),
+    remedy: 'a rejected branch exchanges no updates: remove the cause, and keep its data directory',
+  },
+  {
+    describe: ({ health }) => counted('has lost', health?.lostUpdates, 'update', ' to damage'),
+    remedy: 'if a branch has lost updates, read its log, check its disk, and keep its data directory',
+  },
+  {
+    describe: ({ health }) => counted('has', health?.unsettledUpdates, 'unsettled update'),
+    remedy: '"hearsay unsettled" lists and resubmits the unsettled updates of connected branches',
+  },
+  {
+    describe: ({ furtherFailures }) => counted('has', furtherFailures, 'failed update', ' that the members lack'),
+    remedy: '"hearsay failed" lists and retries the failed updates of connected branches',
+  },
+  {
     describe: ({ differs }) => (differs ? 'has another state after the same updates' : null),
     remedy:
-      'if the state of a branch differs, fix the service, let the branch send its updates, and start it with an empty directory and --replace',
+      `if the state of a branch differs, fix the service and retry any failed updates; if it still differs, ${RENEW_BRANCH}`,
   },
   {
     describe: ({ isOutdated }) => (isOutdated ? 'is outdated' : null),
     remedy: 'upgrade an outdated branch: it sends its updates, but receives none',
+  },
+  {
+    describe: ({ health }) => (health?.disk === 'low' ? 'is low on disk space' : null),
+    remedy: 'free space at a branch before its disk is full',
+  },
+  {
+    describe: ({ health }) => {
+      const aheadMs = health?.clockAheadMs ?? 0;
+      if (aheadMs === 0) return null;
+      return `has a clock that is ${span(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
+    },
+    remedy: 'set the clock of a branch right: after a start without a link, it dates updates wrongly',
   },
   {
     describe: ({ absentMs }) =>

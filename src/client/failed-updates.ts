@@ -2,9 +2,10 @@
 
 import { HearsayError } from '../base/errors.js';
 import { NOW } from '../base/operation-description.js';
+import type { BranchStatus } from '../base/peer-lag.js';
 import { DISCARD, type FailedUpdate, RETRY } from '../wire/failed-updates.js';
 import type { BackupClient } from './api.js';
-import { operableIn } from './member-notes.js';
+import { listHeld, type Listing } from './held-updates.js';
 
 type Operator = Pick<BackupClient, 'status' | 'query' | 'update' | 'failedUpdatesAt'>;
 
@@ -13,46 +14,19 @@ export interface ListedUpdate extends FailedUpdate {
   readonly replicas: string[];
 }
 
-export interface FailedListing {
-  /** Oldest first. */
-  readonly updates: readonly ListedUpdate[];
-  /** Members that could not be asked. */
-  readonly unreachable: readonly string[];
-}
+export type FailedListing = Listing<FailedUpdate>;
 
-/** Asks every member, since an update may fail at one replica only. */
-export async function listFailed(client: Operator): Promise<FailedListing> {
-  const replicas = operableIn(await client.status());
-  const byId = new Map<string, ListedUpdate>();
-  const unreachable: string[] = [];
-  for (const { name, status, failedUpdates } of replicas) {
-    if (status.value === 'UNREACHABLE') unreachable.push(name);
-    if ((failedUpdates ?? 0) === 0) continue;
-    for await (const update of failedAt(client, name)) {
-      const listed = byId.get(update.id) ?? { ...update, replicas: [] };
-      listed.replicas.push(name);
-      byId.set(update.id, listed);
-    }
-  }
-  if (unreachable.length === replicas.length) {
-    throw new HearsayError('UNAVAILABLE', 'no replica can be reached; see hearsay status');
-  }
-  return {
-    updates: [...byId.values()].sort((one, other) => one.timeMs - other.timeMs),
-    unreachable,
-  };
-}
-
-async function* failedAt(client: Operator, replica: string): AsyncGenerator<FailedUpdate> {
-  for (let after: string | null = ''; after !== null; ) {
-    const page = await client.failedUpdatesAt(replica, after);
-    yield* page.updates;
-    after = page.next;
-  }
-}
+/** Asks every replica, since an update may fail at one replica only. */
+export const listFailed = async (client: Operator): Promise<FailedListing> =>
+  listHeld(await client.status(), 'failedUpdates', (name, after: string = '') =>
+    client.failedUpdatesAt(name, after),
+  );
 
 const POLL_MS = 50;
 const POLLS_MAX = 200;
+
+/** A branch confirms its position only every few seconds. */
+const BRANCH_POLLS = 100;
 
 /** Retries or discards updates in the given order. Returns the updates that are failed afterwards. */
 export async function resolveFailed(
@@ -67,10 +41,12 @@ export async function resolveFailed(
   let position = 0;
   for (const id of ids) position = forcedPosition((await client.update(name, { id })).timestamp);
   for (let polls = 0; polls < POLLS_MAX; polls++) {
-    const { members } = await client.status();
-    if (members.every(({ valueTS }) => valueTS === null || forcedPosition(valueTS) >= position)) {
+    const { members, branches = [] } = await client.status();
+    const isDone = members.every(
+      ({ valueTS }) => valueTS === null || forcedPosition(valueTS) >= position,
+    );
+    if (isDone && (polls >= BRANCH_POLLS || !branches.some(mayLackResolution)))
       return listFailed(client);
-    }
     await pause(POLL_MS);
   }
   throw new HearsayError(
@@ -78,6 +54,9 @@ export async function resolveFailed(
     `the ${action} is committed, but a replica has not executed it yet; list the failed updates again later`,
   );
 }
+
+const mayLackResolution = ({ absentSinceMs, records, health }: BranchStatus): boolean =>
+  absentSinceMs === null && records > 0 && (health?.failedUpdates ?? 0) > 0;
 
 /** How far a timestamp reaches in the forced log. */
 const forcedPosition = (timestamp: Readonly<Record<string, number>>): number =>

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { Name } from '../base/ids.js';
+import { RENEW_BRANCH } from '../base/recovery-command.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import { pause } from '../platform/runtime/retry.js';
 import type { ClientToFrontend } from '../wire/messages.js';
@@ -85,7 +86,7 @@ function reachableMember({ members, branches = [] }: ClusterStatus, name: Name):
   if (branches.some((each) => each.name === name)) {
     throw new HearsayError(
       'REFUSED',
-      `${name} is a branch, and only voting members take part in a rebuild; to replace the state of a branch, start it with an empty directory and --replace`,
+      `${name} is a branch, and only voting members take part in a rebuild; to replace the state of a branch, ${RENEW_BRANCH}`,
     );
   }
   const member = members.find((each) => each.name === name);

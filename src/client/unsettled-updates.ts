@@ -1,10 +1,9 @@
 /** Lists, resubmits and discards the unsettled updates of a whole cluster (rule D13). */
 
-import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import type { UnsettledPage, UnsettledUpdate } from '../wire/membership-messages.js';
+import type { UnsettledUpdate } from '../wire/membership-messages.js';
 import type { BackupClient } from './api.js';
-import { operableIn } from './member-notes.js';
+import { listHeld, type Listing } from './held-updates.js';
 
 type Operator = Pick<BackupClient, 'status' | 'unsettledAt'>;
 
@@ -13,33 +12,10 @@ export interface HeldUpdate extends UnsettledUpdate {
   readonly replicas: string[];
 }
 
-export interface UnsettledListing {
-  /** Oldest first. */
-  readonly updates: readonly HeldUpdate[];
-  /** Members that could not be asked. */
-  readonly unreachable: readonly string[];
-}
-
-export async function listUnsettled(client: Operator): Promise<UnsettledListing> {
-  const replicas = operableIn(await client.status());
-  const byId = new Map<string, HeldUpdate>();
-  const unreachable: string[] = [];
-  for (const { name, status, unsettledUpdates = 0 } of replicas) {
-    if (status.value === 'UNREACHABLE') unreachable.push(name);
-    for (let from = unsettledUpdates > 0 ? 0 : null; from !== null; ) {
-      const page: UnsettledPage = await client.unsettledAt(name, { action: 'list', ids: [], from });
-      for (const update of page.updates) {
-        const holders = [...(byId.get(update.id)?.replicas ?? []), name];
-        byId.set(update.id, { ...update, replicas: holders });
-      }
-      from = page.next;
-    }
-  }
-  if (unreachable.length === replicas.length)
-    throw new HearsayError('UNAVAILABLE', 'no replica can be reached; see hearsay status');
-  const updates = [...byId.values()].sort((one, other) => one.timeMs - other.timeMs);
-  return { updates, unreachable };
-}
+export const listUnsettled = async (client: Operator): Promise<Listing<UnsettledUpdate>> =>
+  listHeld(await client.status(), 'unsettledUpdates', (name, from: number = 0) =>
+    client.unsettledAt(name, { action: 'list', ids: [], from }),
+  );
 
 /** Further holders discard an update before its first holder acts, so that an interrupted run doubles nothing. */
 export async function settleUpdates(
@@ -48,10 +24,11 @@ export async function settleUpdates(
   updates: readonly HeldUpdate[],
 ): Promise<void> {
   for (const batch of batchesOf(updates)) {
-    const ids = batch.map(({ id }) => id);
+    const idsAt = (name: string): string[] =>
+      batch.flatMap(({ id, replicas }) => (replicas.includes(name) ? [id] : []));
     const [first = '', ...further] = new Set(batch.flatMap(({ replicas }) => replicas));
-    for (const name of further) await client.unsettledAt(name, { action: 'discard', ids, from: 0 });
-    await client.unsettledAt(first, { action, ids, from: 0 });
+    for (const name of further) await client.unsettledAt(name, { action: 'discard', ids: idsAt(name), from: 0 });
+    await client.unsettledAt(first, { action, ids: idsAt(first), from: 0 });
   }
 }
 

@@ -44,6 +44,7 @@ const CAPABILITIES = {
     unsettledUpdates: '0.3.0', // D13
     inspection: 'next',
     obsoleteUpdates: 'next', // K9
+    branchReports: 'next', // K11, K12
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

@@ -121,7 +121,7 @@ export const MEMBERSHIP_MESSAGES = {
   /** Lists the unsettled updates of the replica `name` from an index on, or settles those with `ids` (rule D13). */
   unsettled: message(
     170,
-    RELAYED_REQUEST,
+    [...RELAYED_REQUEST, 'replica > replica'],
     {
       requestId,
       name,

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { DIGEST_DIGITS } from '../base/digest.js';
 import { LIMITS } from '../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { BRANCH_MESSAGES } from './branch-messages.js';
 import {
   type BodyOf,
   type Declaration,
@@ -476,7 +477,7 @@ export const MESSAGES = {
   }),
 
   /** The replica rejects a request. Another replica may accept it. */
-  declined: message(35, 'replica > frontend', { requestId, code, message: longText }),
+  declined: message(35, ['replica > frontend', 'replica > replica'], { requestId, code, message: longText }),
 
   /** Another replica has answered these queries. */
   cancel: message(36, 'frontend > replica', {
@@ -617,7 +618,7 @@ export const MESSAGES = {
   }),
 
   /** JSON about one replica, or about the cluster as `status --json` prints it. */
-  'status-report': message(21, RELAYED_REPLY, { requestId, report: anything }),
+  'status-report': message(21, [...RELAYED_REPLY, 'replica > replica'], { requestId, report: anything }),
 
   'set-status': message(22, RELAYED_REQUEST, {
     requestId,
@@ -628,7 +629,7 @@ export const MESSAGES = {
   /** Asks a replica for a `status-report` with a page of failed updates. `after` is the last page's `next`, or empty. */
   'get-failed-updates': message(
     100,
-    RELAYED_REQUEST,
+    [...RELAYED_REQUEST, 'replica > replica'],
     { requestId, name, after: text() },
     { since: 4 },
   ),
@@ -675,6 +676,7 @@ export const MESSAGES = {
   ...MEMBERSHIP_MESSAGES,
   ...OVERRUN_MESSAGES,
   ...HISTORY_MESSAGES,
+  ...BRANCH_MESSAGES,
 };
 
 type Messages = MessagesOf<typeof MESSAGES>;

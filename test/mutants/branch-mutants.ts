@@ -1,5 +1,6 @@
 /** Bugs in branches (rules K). */
 
+import type * as same from '../../src/base/same-values.js';
 import type * as branch from '../../src/frontend/branch.js';
 import type * as membership from '../../src/log/membership.js';
 import type * as links from '../../src/replica/branch-links.js';
@@ -9,6 +10,8 @@ import type * as clocks from '../../src/replica/gossip/clocks.js';
 import type * as repair from '../../src/replica/gossip/repair.js';
 import type * as absence from '../../src/replica/members/absence.js';
 import type * as order from '../../src/replica/order/order.js';
+import type * as questions from '../../src/server/replica/branches/branch-questions.js';
+import type * as reports from '../../src/server/replica/branches/branch-reports.js';
 import type * as rollout from '../../src/server/replica/rollout.js';
 import type { Mutant } from './mutant.js';
 import { aroundReplica, override, pretending, wrap } from './wrappers.js';
@@ -16,6 +19,7 @@ import { aroundReplica, override, pretending, wrap } from './wrappers.js';
 const SERVING = 'test/world/branches.test.ts';
 const CHANGES = 'test/world/branch-changes.test.ts';
 const CLOCKS = 'test/world/branch-clocks.test.ts';
+const TROUBLE = 'test/world/branch-trouble.test.ts';
 const UPGRADES = 'test/world/branch-upgrades.test.ts';
 
 export const BRANCH_MUTANTS: readonly Mutant[] = [
@@ -196,5 +200,34 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: { file: CLOCKS, title: 'only member that it reaches' },
+  },
+  {
+    id: 'branch-reports-always',
+    rule: 'K11',
+    about: 'a branch repeats its report although nothing has changed',
+    wrappers: [
+      wrap<typeof same>('src/base/same-values.ts', { isSame: () => () => false }, 'src/server/replica/branches/own-report.ts'),
+    ],
+    test: { file: TROUBLE, title: 'costs an idle link nothing' },
+  },
+  {
+    id: 'member-forgets-reports',
+    rule: 'K11',
+    about: 'a member that restarts forgets the trouble of an absent branch',
+    wrappers: [
+      wrap<typeof reports>('src/server/replica/branches/branch-reports.ts', { readBranchReports: () => async () => [] }),
+    ],
+    test: { file: TROUBLE, title: 'outlasts a restart' },
+  },
+  {
+    id: 'member-keeps-request',
+    rule: 'K12',
+    about: "a member answers a request for a branch's updates with its own updates",
+    wrappers: [
+      wrap<typeof questions>('src/server/replica/branches/branch-questions.ts', {
+        BranchQuestions: (real) => override(real, { take: () => false }),
+      }),
+    ],
+    test: { file: TROUBLE, title: 'settles its updates' },
   },
 ];

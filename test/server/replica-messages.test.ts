@@ -40,6 +40,8 @@ const FROM_REPLICAS: readonly MessageKind[] = [
   ...(['frozen', 'claim-granted', 'claim-refused', 'retired', 'leave', 'state-check'] as const),
   ...(['state-cut', 'snapshot-turn', 'hold-log', 'overrun', 'get-segment', 'segment'] as const),
   ...(['recover-halt', 'recover-halted', 'recover-release'] as const),
+  ...(['branch-report', 'branch-news', 'unsettled', 'get-failed-updates'] as const),
+  ...(['status-report', 'declined'] as const),
 ];
 const SENT: Readonly<Record<Hello['role'], readonly MessageKind[]>> = {
   client: [],

@@ -112,6 +112,14 @@ const receipts = fc.record({
   ),
 });
 
+const branchHealth = fc.record({
+  disk: fc.constantFrom('ok', 'low', 'full'),
+  clockAheadMs: fc.integer(),
+  lostUpdates: whole,
+  unsettledUpdates: whole,
+  failedUpdates: whole,
+});
+
 export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<Kind>> } = {
   hello,
   rejected: of('rejected', { code, message: text }),
@@ -572,6 +580,17 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   rebuild: of('rebuild', { requestId, name, from: name }),
   leave: of('leave', { donor: memberId }),
   inspect: of('inspect', { requestId, name }),
+  'branch-report': of('branch-report', { health: branchHealth }),
+  'branch-news': of('branch-news', {
+    branches: fc.array(
+      fc.record({
+        id: memberId,
+        absentSinceMs: fc.option(whole),
+        report: fc.option(fc.record({ atMs: whole, health: branchHealth })),
+      }),
+      { maxLength: 3 },
+    ),
+  }),
   'get-failed-updates': of('get-failed-updates', { requestId, name, after: fc.string() }),
   'get-backup': of('get-backup', {
     requestId,

@@ -183,10 +183,11 @@ describe('an update that the service has lost', function () {
     scene.reconnect('br-1');
     await world.run(5000);
     expect(await idsAt('rm-1')).to.deep.equal([]);
-    expect(world.said.join('\n')).to.include('or upgrade hearsay at br-2');
+    expect(await statusAt('rm-1')).to.match(/^br-1 .* was rejected: .*setPrice.* or upgrade hearsay at br-2/m);
     isEarlier = false;
     await deploy(second, 'br-2');
-    await world.run(10_000);
+    await world.run(45_000);
     expect(await idsAt('br-2')).to.deep.equal(['sale']);
+    expect(await statusAt('rm-1')).not.to.include('rejected');
   });
 });

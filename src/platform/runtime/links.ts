@@ -32,6 +32,8 @@ export interface LinkHandlers {
   onDown?(link: LinkId): void;
   /** The peer has rejected this process. The link closes next. */
   onRejected?(link: LinkId, rejected: Rejected): void;
+  /** Either side ends a link with an error. `name` is from the peer's hello, even a rejected one. */
+  onRejection?(name: Name | null, error: Pick<Rejected, 'code' | 'message'>): void;
   /** Set by servers. Returns null if links to that role are not paced (rule A36). */
   newPacer?(link: PacedLink, role: Hello['role']): LinkPacer | null;
   /** A transfer on a paced link has begun, progressed or ended. */
@@ -231,6 +233,7 @@ export class Links {
     link.isRejected = true;
     const { code, message } = error;
     this.#report(link, isRoutine, `: ${code}: ${message}`);
+    this.#handlers.onRejection?.(link.name, error);
     for (const frame of encodeFrames([{ kind: 'rejected', code, message }])) {
       link.connection.send(frame);
     }
@@ -308,6 +311,7 @@ export class Links {
     const { code, message } = rejected;
     link.isRejected = true;
     this.#report(link, code === 'UNAVAILABLE', ` refused us: ${code}: ${message}`);
+    this.#handlers.onRejection?.(link.name, rejected);
     this.#handlers.onRejected?.(link.id, rejected);
     this.close(link.id, { kind: 'normal', message: 'refused' });
   }

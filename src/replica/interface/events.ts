@@ -41,6 +41,10 @@ export const DRIVER_KINDS = [
   'get-changes',
   'get-segment',
   'segment',
+  'branch-report',
+  'branch-news',
+  'status-report',
+  'declined',
 ] as const;
 
 /** The core receives every other message unchanged. */

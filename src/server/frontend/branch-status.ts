@@ -34,6 +34,10 @@ export function mergeBranches(members: readonly BranchReporter[], wallMs: number
         unreached: report.absentSinceMs === null ? missing.map((each) => each.member) : [],
         isOutdated: all.some(({ isOutdated }) => isOutdated),
         differs: all.some(({ differs }) => differs),
+        // A member of an earlier release has no reports.
+        health: report.health ?? all.find(({ health }) => health != null)?.health ?? null,
+        furtherFailures: Math.max(...all.map(({ furtherFailures = 0 }) => furtherFailures)),
+        rejection: all.flatMap(({ rejection }) => rejection ?? []).toSorted((one, other) => other.atMs - one.atMs)[0] ?? null,
       };
     });
 }

@@ -1,7 +1,7 @@
 /** Routes operators' requests: to all members, to one replica, to the primary, or to the launcher. */
 
 import { ERROR_CODES, HearsayError } from '../../base/errors.js';
-import { compareNames, type Name } from '../../base/ids.js';
+import { compareNames, type Name, nameOf } from '../../base/ids.js';
 import type { PeerLag } from '../../base/peer-lag.js';
 import { isAtBranch, ownBranchOf } from '../../frontend/branch.js';
 import { primaryOf } from '../../frontend/on-forced.js';
@@ -101,11 +101,12 @@ export class OperatorRequests {
 
   #route(link: LinkId, request: RelayedRequest | Control): void {
     switch (request.kind) {
+      case 'get-failed-updates':
+      case 'unsettled':
+        return this.#isOtherBranch(request.name) ? this.#toBranch(link, request) : this.#toReplica(link, request);
       case 'set-status':
       case 'get-backup':
-      case 'get-failed-updates':
       case 'inspect':
-      case 'unsettled':
       case 'rebuild':
         return this.#toReplica(link, request);
       case 'change-members':
@@ -175,13 +176,35 @@ export class OperatorRequests {
     for (const timer of this.#timers) timer.cancel();
   }
 
+  #isOtherBranch(name: Name): boolean {
+    const { state } = this.#init;
+    const { branches = [] } = state.known?.configuration ?? {};
+    return !isOwnBranch(state, { name }) && branches.some((id) => nameOf(id) === name);
+  }
+
+  /** Tries one member after the other, since a branch need not reach all of them (rule K12). */
+  #toBranch(client: LinkId, request: GetFailedUpdates | UnsettledRequest, from = 0): void {
+    const { state, links, cluster } = this.#init;
+    const { members } = cluster.known;
+    for (const [index, { name }] of members.entries()) {
+      const link = state.replicas.get(name)?.link ?? null;
+      // A member of an earlier release would take the request as its own.
+      if (index < from || link === null || !links.supports(link, 'branchReports')) continue;
+      return this.#relay(client, link, request, () => this.#toBranch(client, request, index + 1));
+    }
+    const message = `${request.name} cannot be reached through a member of this release`;
+    const { requestId } = request;
+    links.send(client, { kind: 'failed', requestId, code: 'UNAVAILABLE', message, definite: from === 0 });
+  }
+
   /** Sends a request to one replica, and the answer back to the client. */
-  #relay(client: LinkId, replica: LinkId, request: RelayedRequest): void {
+  #relay(client: LinkId, replica: LinkId, request: RelayedRequest, onUnavailable?: () => void): void {
     const { links } = this.#init;
     const { requestId } = request;
     const id = this.#questions.open((outcome) => {
       if (!('code' in outcome)) return links.send(client, { ...outcome, requestId });
       const { code, message } = outcome;
+      if (code === 'UNAVAILABLE' && onUnavailable !== undefined) return onUnavailable();
       const { definite } = ERROR_CODES[code];
       links.send(client, { kind: 'failed', requestId, code, message, definite });
     }, replica);

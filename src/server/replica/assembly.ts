@@ -8,6 +8,9 @@ import { EventLog } from '../shared/event-log.js';
 import { Admission } from './admission.js';
 import type { StoredBacklog } from './backlog/backlog.js';
 import { BranchGuard } from './branch-guard.js';
+import { BranchQuestions } from './branches/branch-questions.js';
+import { BranchReports, type StoredReports } from './branches/branch-reports.js';
+import { OwnReport } from './branches/own-report.js';
 import { EventRelay } from './event-relay.js';
 import type { RecoveredReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
@@ -41,6 +44,7 @@ export interface Recovery {
   readonly rollout: Rollout;
   readonly math: MathWarnings;
   readonly history: RecoveredHistory;
+  readonly reports: StoredReports;
 }
 
 interface Driver {
@@ -56,7 +60,7 @@ export type Assembly = ReturnType<typeof assemble>;
 export function assemble(
   components: ReplicaComponents,
   context: ReplicaContext,
-  { recovered, backlog, standings, rollout, math, history }: Recovery,
+  { recovered, backlog, standings, rollout, math, history, reports }: Recovery,
   { troubles, operations, address, report }: Driver,
 ) {
   const { init, state, service, loop, links, scheduler, sink } = context;
@@ -134,6 +138,8 @@ export function assemble(
   const rejections = new Rejections(state);
   const unsettled = new UnsettledUpdates(context, disk.writer);
   const resubmission = new Resubmission(context, disk.writer, unsettled);
+  const branchReports = new BranchReports(context, disk.backlog.progress, reports);
+  const branchQuestions = new BranchQuestions(context);
   const clockWarning = new ClockWarning(init.name, sink);
   const status = new StatusKeeper({
     scheduler,
@@ -159,6 +165,9 @@ export function assemble(
     rebuilder,
     unsettled,
     rejections,
+    new OwnReport(context, { reserve: disk.reserve, unsettled }),
+    branchReports,
+    branchQuestions,
     rollout.peers,
     math,
     eventLog,
@@ -171,5 +180,6 @@ export function assemble(
     ...{ parts, partByKind: partsByKind(parts), address, troubles, updates, rollout, math },
     ...{ admission, work, meetings, disk, feed, status, comparison, notices, wholeTables },
     ...{ branchGuard, rebuilder, rejections, resubmission, unsettled, eventLog },
+    ...{ branchReports, branchQuestions },
   };
 }

@@ -25,6 +25,7 @@ import type { Hello, Message } from '../../wire/messages.js';
 import { Pacer } from '../shared/pacing/pacer.js';
 import { assemble, type Assembly, type Recovery } from './assembly.js';
 import { recoverBacklog, unreadableBacklog } from './backlog/backlog.js';
+import { readBranchReports } from './branches/branch-reports.js';
 import { type EndEffect, followMembers, perform, reviewRollout } from './effects.js';
 import { recoverReplica } from './disk/recovery.js';
 import { identityEnd, inheritance, type Stored } from './succession/own-updates.js';
@@ -94,7 +95,8 @@ export class ReplicaDriver {
     await math.onStart(
       hasForced || effects.some(({ kind }) => kind === 'apply' || kind === 'execute'),
     );
-    const recovery = { recovered, backlog, standings, rollout, math, history };
+    const reports = await readBranchReports(journal);
+    const recovery = { recovered, backlog, standings, rollout, math, history, reports };
     const driver = new ReplicaDriver(components, init, state, recovery);
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
@@ -133,6 +135,7 @@ export class ReplicaDriver {
     const links = new Links({
       onHello: (link, hello) => this.#onHello(link, hello),
       onRejected: (link, rejected) => this.#replica.rejections.note(link, rejected),
+      onRejection: (name, error) => this.#replica.branchReports.noteRejection(name, error),
       onMessage: (link, message, from) => {
         try {
           const allowed = this.#replica.branchGuard.screen(link, message, from);
@@ -335,6 +338,7 @@ export class ReplicaDriver {
       rejections.note(link, refusal);
       return links.reject(link, refusal);
     }
+    if (this.#replica.branchQuestions.take(link, message)) return;
     if (!isForCore(message)) return partByKind.get(message.kind)?.onMessage?.(link, message);
     const nowMs = loop.nowMs();
     meter?.countMessage(link, message, state, nowMs);

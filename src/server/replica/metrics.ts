@@ -172,6 +172,52 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ['branch'],
   ),
   gauge(
+    'hearsay_branch_disk_level',
+    "By the branch's latest report: 0 if its disk has room, 1 if it is low, 2 if the branch refuses updates that add data.",
+    ofBranches(({ health }) => ['ok', 'low', 'full'].indexOf(health?.disk ?? 'ok')),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_clock_ahead_seconds',
+    "How far the branch's clock is ahead of the members' time; negative: behind; 0 within 10 s.",
+    ofBranches(({ health }) => (health?.clockAheadMs ?? 0) / 1000),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_lost_updates',
+    'Updates that the branch has reported as lost to damage.',
+    ofBranches(({ health }) => health?.lostUpdates ?? 0),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_unsettled_updates',
+    'Updates that wait at the branch for `hearsay unsettled`.',
+    ofBranches(({ health }) => health?.unsettledUpdates ?? 0),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_further_failed_updates',
+    "By how many the branch's failed updates exceed those of this member.",
+    ofBranches(({ furtherFailures = 0 }) => furtherFailures),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_rejected',
+    '1 if a link of the branch has ended with an error, and no later link has lasted, else 0.',
+    ofBranches(({ rejection }) => (rejection == null ? 0 : 1)),
+    ['branch'],
+  ),
+  gauge(
+    'hearsay_branch_holds_version_back',
+    "1 while the next cluster version waits for an upgrade of the branch, else 0. `release` is the branch's hearsay.",
+    ({ figures }) =>
+      figures.branches.map(({ name, hearsayVersion, holdsVersionBack }) => ({
+        labels: { branch: name, release: hearsayVersion ?? 'unknown' },
+        value: holdsVersionBack ? 1 : 0,
+      })),
+    ['branch', 'release'],
+  ),
+  gauge(
     'hearsay_epoch',
     'Number of the current membership configuration.',
     ({ figures }) => figures.epoch,

@@ -77,7 +77,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
   };
 }
 
-function lagsOf({ state, disk, rollout, comparison }: Assembly): {
+function lagsOf({ state, disk, rollout, comparison, service, branchReports }: Assembly): {
   members: PeerLag[];
   branches: BranchReport[];
 } {
@@ -90,9 +90,13 @@ function lagsOf({ state, disk, rollout, comparison }: Assembly): {
     const branch = listed.get(lag.name);
     if (branch === undefined) return [];
     const peer = lag.absentSinceMs === null ? state.peers.get(branch.name) : undefined;
+    const trouble = branchReports.of(branch.id);
+    const failures = trouble.health?.failedUpdates ?? 0;
     return [
       {
         ...lag,
+        ...trouble,
+        furtherFailures: failures === 0 ? 0 : Math.max(0, failures - service.failedCount),
         isRelayed: peer?.branchLink.isRelay === true,
         roundTripMs: peer?.roundTripMs ?? null,
         ...rollout.peers.versionsOf(branch),
@@ -122,6 +126,7 @@ export function replicaFigures(replica: Assembly) {
   const { state, service, links, journal, scheduler, comparison, work, updates } = replica;
   const { writer, donor, reserve, backlog } = replica.disk;
   const history = replica.feed.report;
+  const holdingBack = new Set<string>(replica.rollout.peers.holdingBack);
   const lags = lagsOf(replica);
   return {
     epoch: state.label.epoch,
@@ -164,6 +169,7 @@ export function replicaFigures(replica: Assembly) {
     members: lags.members.map((lag) => memberLag(lag, scheduler.wallMs())),
     branches: lags.branches.map((branch) => ({
       ...branch,
+      holdsVersionBack: holdingBack.has(branch.name),
       absentMs: Math.max(0, scheduler.wallMs() - (branch.absentSinceMs ?? Infinity)),
     })),
     comparisons: comparison.members,

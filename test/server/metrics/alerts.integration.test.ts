@@ -203,6 +203,25 @@ const CASES: readonly Case[] = [
     fires: [],
   },
   {
+    when: 'a branch is closed, and a backlog stays for a member',
+    but: { [ofBranch('connected')]: '0x40', [backlog]: '5x40', [lag]: '100+60x40' },
+    fires: ['HearsayBacklogOnDisk', 'HearsayMemberLags'],
+  },
+  ...(
+    [
+      ['disk_level', '1', 'HearsayBranchDiskLow'],
+      ['clock_ahead_seconds', '-3600', 'HearsayBranchClockWrong'],
+      ['lost_updates', '3', 'HearsayBranchLostUpdates'],
+      ['unsettled_updates', '3', 'HearsayBranchUpdatesWait'],
+      ['further_failed_updates', '3', 'HearsayBranchUpdatesWait'],
+      ['rejected', '1', 'HearsayBranchRejected'],
+    ] as const
+  ).map(([metric, value, alert]) => ({
+    when: `a branch has ${metric} ${value}`,
+    but: { [ofBranch(metric)]: `${value}x40`, [ofBranch('connected')]: '1x40' },
+    fires: [alert],
+  })),
+  {
     when: 'a branch is away for weeks',
     but: { [ofBranch('absent_seconds')]: '1300000+60x40' },
     fires: ['HearsayBranchAway'],

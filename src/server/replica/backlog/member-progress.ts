@@ -3,7 +3,7 @@
  * starts, so the journal's metadata keep each member's last report.
  */
 
-import { isReservedOrigin, type MemberId, type Name } from '../../../base/ids.js';
+import { isReservedOrigin, type MemberId, type Name, nameOf } from '../../../base/ids.js';
 import type { PeerLag } from '../../../base/peer-lag.js';
 import { type Configuration, type Member, replicasIn } from '../../../log/membership.js';
 import { oldestStampMs } from '../../../log/record.js';
@@ -83,6 +83,19 @@ export class MemberProgress {
       return [this.#peerOf(member)?.covered ?? (stored.leq(value) ? stored : VectorTimestamp.zero)];
     });
     return [...reports, ...[...peerByLink.values()].map(({ covered }) => covered)];
+  }
+
+  /** Returns when a replica was last connected; null while it is, and before the first look. */
+  absentSinceMs(id: MemberId): number | null {
+    const isConnected = this.#peerOf({ name: nameOf(id), id, address: '' })?.link != null;
+    return isConnected ? null : (this.#sightings.get(id)?.atMs ?? null);
+  }
+
+  /** Adopts the longer absence that a peer reports, if this replica has never met the absent replica (rule K11). */
+  hearAbsence(id: MemberId, sinceMs: number): void {
+    const { zero } = VectorTimestamp;
+    const seen = this.#sightings.get(id) ?? { id, atMs: sinceMs, held: zero, covered: zero };
+    if (seen.held.size === 0) this.#sightings.set(id, { ...seen, atMs: Math.min(seen.atMs, sinceMs) });
   }
 
   /** How far each other member is behind this replica, by its latest report. */

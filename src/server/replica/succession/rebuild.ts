@@ -5,6 +5,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
+import { RENEW_BRANCH } from '../../../base/recovery-command.js';
 import { clusterSupports } from '../../../compat/capabilities.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import { isBranch } from '../../../replica/gossip/roles.js';
@@ -87,11 +88,7 @@ export class Rebuilder implements DriverPart {
     const { name } = state.self;
     const { configuration, isForming } = state.membership;
     if (isForming) return new HearsayError('INVALID', describeForming(state));
-    if (isBranch(state)) {
-      const remedy =
-        'once it has sent its updates, stop it, move its data away, and start it with --replace';
-      return new HearsayError('REFUSED', `${name} is a branch; ${remedy}`);
-    }
+    if (isBranch(state)) return new HearsayError('REFUSED', `${name} is a branch; ${RENEW_BRANCH}`);
     const donor = configuration.members.find((member) => member.name === from)?.id ?? null;
     if (donor === null || from === name) {
       return new HearsayError('INVALID', `${name} can only be rebuilt from another member`);

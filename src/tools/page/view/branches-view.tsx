@@ -14,6 +14,9 @@ import type { Cluster } from './cluster.js';
 const CLOSE = [['stop', 'Close', 'shuts the branch down until you open it']] as const;
 const OPEN = ['start', 'Open', 'starts the branch, which then catches up'] as const;
 
+/** Further branches show their concerns when they are chosen. */
+const CONCERNS_SHOWN = 5;
+
 export function BranchesView({ cluster }: { cluster: Cluster }) {
   const { branches = [] } = cluster.status ?? {};
   if (branches.length === 0) return null;
@@ -37,8 +40,16 @@ export function BranchesView({ cluster }: { cluster: Cluster }) {
           </button>
         ))}
       </div>
+      {ofConcern
+        .filter(({ name }) => !cluster.shownBranches.includes(name))
+        .slice(0, CONCERNS_SHOWN)
+        .map((branch) => (
+          <p key={branch.name} class="trouble">
+            <b>{branch.name}</b> {concernsOf(branch)}
+          </p>
+        ))}
       {branchRemedies(branches).map((remedy) => (
-        <p key={remedy} class="trouble">
+        <p key={remedy} class="hint">
           {remedy}
         </p>
       ))}
@@ -68,7 +79,10 @@ function BranchView({ cluster, branch }: { cluster: Cluster; branch: BranchStatu
         <b>{name}</b>
         {address === undefined ? null : <a href={`http://${address}/`}>{address}</a>}
       </div>
-      <p class="hint">{describeLink(branch)}</p>
+      <p class="hint">
+        {describeLink(branch)}
+        {branch.hearsayVersion == null ? null : `; hearsay ${branch.hearsayVersion}`}
+      </p>
       {concerns === '' ? null : <p class="trouble">{concerns}</p>}
       {address === undefined ? null : (
         <Buttons cluster={cluster} name={name} breaks={CLOSE} start={OPEN} switches={['cutOff']} />
