@@ -151,7 +151,7 @@ export type WaitingUpdate<Known extends Operations = AnyOperations> = QueuedUpda
 
 export type FailedUpdate<Known extends Operations = AnyOperations> = QueuedUpdate<Known> & Failure;
 
-/** Consecutive done updates that a restore has lost. The device no longer has their contents. */
+/** Consecutive done updates that a restore or a branch's dead disk has lost. The device no longer has their contents. */
 export interface LostUpdates {
   /** The id of the first update. */
   readonly id: string;

@@ -16,6 +16,8 @@ export interface TabContext {
   readonly options: Required<ClientOptions>;
   /** Whether this tab watches the query with this key. */
   readonly isWatched: (key: string) => boolean;
+  /** Whether the tab must first find out which done updates the cluster has lost. */
+  readonly awaitsLossCheck: () => boolean;
   /** Lets all parts of the tab look at the new state. */
   readonly onChange: () => void;
 }

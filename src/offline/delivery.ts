@@ -195,6 +195,7 @@ export class Delivery {
     // During the write, the connection may have ended, or another tab may have settled an update.
     const isUnchanged =
       this.isConnected && journal.state.era === era && claimed.length === batch.length;
+    const site = this.#context.link.frontend?.isAtBranch ? ({ isAtBranch: true } as const) : {};
     const answered = answeredOf(journal.state);
     const sent = claimed.map((pending) => ({ ...pending }));
     const direct: Attempt[] = isUnchanged
@@ -210,7 +211,7 @@ export class Delivery {
     const attempts = withoutStamps(journal.state, replies, isSetAside ? obstacles : []);
     await Promise.all([
       isSetAside && this.#listAsWaiting(obstacles),
-      journal.append({ kind: 'report', era, claim, attempts, ...passing }),
+      journal.append({ kind: 'report', era, claim, attempts, ...passing, ...site }),
     ]);
     const [first] = obstacles;
     if (first === undefined) return null;

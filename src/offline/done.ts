@@ -114,16 +114,12 @@ export function listLost(
   if (era !== state.era || !state.isRestored) return;
   state.isRestored = false;
   const [certain, all] = [new Set(lost), new Set([...lost, ...doubtful])];
-  const removed = state.done.filter(({ n }) => all.has(n));
-  state.done = state.done.filter(({ n }) => !all.has(n));
-  for (const run of runs) reportRun(state, run);
+  const removed = undo(state, all, runs);
   const rankOf = rankAfterRestore(state);
   for (const done of removed) {
     const { update, n, dependsOn = null, completed, edits } = done;
     const rank = rankOf(done);
     const keepsId = certain.has(n);
-    state.doneBytes -= bytesOf(done);
-    state.bytes += sizeOf(update);
     list(state, update, keepsId ? LOST : PERHAPS_LOST, {
       dependsOn,
       completed,
@@ -132,13 +128,47 @@ export function listLost(
       keepsId,
     });
   }
-  const unlisted = state.pending.flatMap(({ dependsOn: id }) =>
+  removeWithDependants(state, [...removed.map(({ update }) => update), ...basesIn(state, runs)]);
+}
+
+/** Returns the updates that a branch has lost to the queue. They keep their bodies, so each takes effect once (rule K13). */
+export function requeueLost(state: StoreState, { lost, runs }: EntryOf<'resend'>): void {
+  state.settled = settledOf(state);
+  const removed = undo(state, new Set(lost), runs);
+  const rankOf = rankAfterRestore(state);
+  for (const done of removed) {
+    const { update, n, dependsOn = null, completed, edits, stampMs = 0, logical = 0 } = done;
+    const body = { stamp: { physicalMs: stampMs, logical }, ...(completed && { args: completed }) };
+    state.pending.push({
+      ...{ update, session: sessionIn(update.id), n, dependsOn, completed, edits, body },
+      ...{ rank: rankOf(done), renewedAt: state.claims, attempts: 1, doubts: 0 },
+      isOvertaken: true,
+      wasDone: true,
+    });
+  }
+  state.pending.sort((one, other) => one.n - other.n);
+  removeWithDependants(state, basesIn(state, runs));
+}
+
+/** Reports the lost runs, and takes the lost updates out of `done`. The caller lists or queues those updates. */
+function undo(state: StoreState, lost: ReadonlySet<number>, runs: readonly DoneRun[]): Done[] {
+  const removed = state.done.filter(({ n }) => lost.has(n));
+  state.done = state.done.filter(({ n }) => !lost.has(n));
+  for (const done of removed) {
+    state.doneBytes -= bytesOf(done);
+    state.bytes += sizeOf(done.update);
+  }
+  for (const run of runs) reportRun(state, run);
+  return removed;
+}
+
+/** Returns the updates of these runs on which pending updates depend. */
+const basesIn = ({ pending }: StoreState, runs: readonly DoneRun[]) =>
+  pending.flatMap(({ dependsOn: id }) =>
     id !== null && runs.some((run) => isInRun(run, id))
       ? [{ id, operation: 'of an earlier visit' }]
       : [],
   );
-  removeWithDependants(state, [...removed.map(({ update }) => update), ...unlisted]);
-}
 
 function reportRun(state: StoreState, { session, first, last, stampMs }: DoneRun): void {
   const lost = { id: `${session}:${first}`, count: last - first + 1, timeMs: stampMs };

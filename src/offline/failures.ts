@@ -4,6 +4,7 @@ import type { Failure, QueuedUpdate } from './api.js';
 import {
   type Done,
   frozen,
+  isHarmless,
   numberIn,
   type Pending,
   pendingWithId,
@@ -56,13 +57,14 @@ export function fail(state: StoreState, failed: Pending, failure: Failure, keeps
 export function removeWithDependants(state: StoreState, removed: readonly Cause[]): void {
   const causes = new Map<string | null, Cause>(removed.map((each) => [each.id, each]));
   state.pending = state.pending.filter(
-    ({ update, n, dependsOn, completed, edits, rank = {}, doubts }) => {
+    (pending) => {
+      const { update, n, dependsOn, completed, edits, rank = {} } = pending;
       const cause = causes.get(dependsOn);
       if (cause === undefined && !causes.has(update.id)) return true;
       state.waiting.delete(n);
       if (cause === undefined) return false;
       causes.set(update.id, update);
-      const failure = doubts === 0 ? failureOfDependant(describe(cause)) : sentBefore(cause);
+      const failure = isHarmless(pending) ? failureOfDependant(describe(cause)) : sentBefore(cause);
       // The dependants of a lost update keep their order too.
       const kept = state.repeats.get(cause.id)?.rank && rank;
       list(state, update, failure, {
@@ -70,7 +72,7 @@ export function removeWithDependants(state: StoreState, removed: readonly Cause[
         completed,
         edits,
         rank: kept,
-        keepsId: doubts === 0,
+        keepsId: isHarmless(pending),
       });
       return false;
     },
@@ -79,19 +81,20 @@ export function removeWithDependants(state: StoreState, removed: readonly Cause[
   state.rollbacks++;
 }
 
-/** Only a restore can fail an update after its dependant was sent. */
+/** Only a restore or a lost disk can fail an update after its dependant was sent. */
 const sentBefore = (cause: Cause): Failure => ({
   outcome: 'unknown',
   code: 'UNAVAILABLE',
-  message: `the update was sent before a restore, and depends on the failed update ${describe(cause)}`,
+  message: `the update was sent before a restore or the loss of a disk, and depends on the failed update ${describe(cause)}`,
 });
 
 /** Lists all pending updates as failed. They depend on a state that the new cluster never had. */
 export function failAll(state: StoreState, message: string): void {
-  for (const { update, dependsOn, doubts } of state.pending.splice(0)) {
-    const outcome = doubts === 0 ? 'refused' : 'unknown';
+  for (const pending of state.pending.splice(0)) {
+    const { update, dependsOn } = pending;
+    const outcome = isHarmless(pending) ? 'refused' : 'unknown';
     const failure = { outcome, code: 'UNAVAILABLE', message } as const;
-    list(state, update, failure, { dependsOn, keepsId: doubts === 0 });
+    list(state, update, failure, { dependsOn, keepsId: isHarmless(pending) });
   }
   state.waiting.clear();
   state.changes++;
@@ -113,7 +116,7 @@ export function dismiss(state: StoreState, id: string): void {
 /** Returns whether the update is withdrawn. A claim adds a doubt, so the log decides a race with a tab that sends. */
 export function withdraw(state: StoreState, id: string): boolean {
   const pending = pendingWithId(state, id);
-  if (pending === undefined || pending.doubts > 0) return state.withdrawn.includes(id);
+  if (pending === undefined || !isHarmless(pending)) return state.withdrawn.includes(id);
   state.bytes -= sizeOf(pending.update);
   state.withdrawn = [...state.withdrawn, id].slice(-WITHDRAWN_UPDATES);
   removeWithDependants(state, [pending.update]);

@@ -21,11 +21,12 @@ import {
   type StoreState,
 } from './state.js';
 
-export const NEWEST_FORMAT = 3;
+export const NEWEST_FORMAT = 4;
 
-/** Release 3ff2e899 reads format 1, and 0.2.0 format 2. Their tabs work until an entry needs more, and then ask for a reload. */
+/** Release 3ff2e899 reads format 1, 0.2.0 format 2, and 0.3.0 format 3. Their tabs work until an entry needs more, and then ask for a reload. */
 function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'summary') return entry.format ?? 1;
+  if (entry.kind === 'resend') return 4;
   if ('passes' in entry || (entry.kind === 'lost' && entry.runs?.[0] !== undefined)) return 3;
   if (entry.kind === 'report') return entry.attempts.some(({ kind }) => kind === 'void') ? 3 : 1;
   if (entry.kind === 'queue') return entry.mayOvertake === true ? 2 : 1;
@@ -48,7 +49,7 @@ export function isFromOutdatedTab(
 }
 
 /** The fields that an earlier release omits. */
-type LaterField = 'format' | 'isRestored' | 'withdrawn' | 'settled' | 'doneRuns' | 'lost';
+type LaterField = 'format' | 'isRestored' | 'hasUsedBranch' | 'withdrawn' | 'settled' | 'doneRuns' | 'lost';
 
 interface Summary
   extends Omit<StoreState, 'past' | 'answers' | 'answerBytes' | 'waiting' | 'repeats' | LaterField>,
@@ -119,7 +120,7 @@ export function readEntry(text: string): (Entry | Summary) & Authorship {
       'the offline storage is damaged: save a copy, then delete the storage, which loses its unsent updates';
     throw new HearsayError('UNAVAILABLE', message, { cause, retriable: false });
   }
-  if (format === 1 || format === 2 || format === NEWEST_FORMAT) {
+  if (format === 1 || format === 2 || format === 3 || format === NEWEST_FORMAT) {
     const isFromOlderTab = writer === undefined && entry.kind !== 'summary';
     return isFromOlderTab ? { ...entry, isFromOlderTab } : (difference ?? entry);
   }

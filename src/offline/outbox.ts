@@ -71,7 +71,8 @@ export function claim(
     pending.body ??= updates[index]?.body as Body;
     pending.claim = serial;
     pending.attempts++;
-    pending.doubts++;
+    pending.doubts += pending.wasDone === true ? 2 : 1;
+    pending.wasDone = undefined;
     state.stamp = laterStamp(state.stamp, pending.body.stamp);
   }
   return true;
@@ -80,7 +81,7 @@ export function claim(
 /** Applies the attempts of one claim, and passes each acknowledged update to `onDone`. */
 export function report(
   state: StoreState,
-  { era, claim: serial, attempts, passes }: EntryOf<'report'>,
+  { era, claim: serial, attempts, passes, isAtBranch }: EntryOf<'report'>,
   onDone: (done: Done) => void,
 ): void {
   for (const pending of claimedOf(state)) if (pending.claim === serial) pending.claim = undefined;
@@ -105,6 +106,7 @@ export function report(
       (passes ?? pending.mayOvertake) === true ? !isBehind : pending === state.pending[0];
     if (!isInTurn || attempt.kind === 'unsent' || attempt.kind === 'interrupted') isBehind = true;
     else if (attempt.kind === 'done') {
+      state.hasUsedBranch ||= isAtBranch === true && attempt.copies < 2;
       done.push(pending);
       onDone(remember(state, pending, attempt));
     } else refuse(state, pending, attempt);

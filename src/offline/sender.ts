@@ -58,7 +58,7 @@ export class Sender {
 
   /** Sends the next batch if it is due. */
   advance(): void {
-    const { scheduler, journal, onChange } = this.#context;
+    const { scheduler, onChange } = this.#context;
     this.#timer?.cancel();
     if (this.#sending !== null) return;
     const batch = this.#nextBatch();
@@ -68,7 +68,7 @@ export class Sender {
     const nowMs = scheduler.monotonicMs();
     if (claim !== undefined && this.#noticed.claim !== claim)
       this.#noticed = { claim, atMs: nowMs };
-    if (!isConnected(this.#context) || journal.state.isRestored) return;
+    if (!isConnected(this.#context) || this.#context.awaitsLossCheck()) return;
     const freeAtMs = claim === undefined ? 0 : this.#noticed.atMs + TAKE_OVER_MS;
     const dueMs = Math.max(this.#notBeforeMs, freeAtMs);
     if (nowMs < dueMs) this.#timer = scheduler.after(dueMs - nowMs, onChange);
@@ -124,7 +124,7 @@ export class Sender {
     const isStalled = passes
       ? !isSetAside && (isLackOfRoom(error) || error.code === 'EXPIRED')
       : isSetAside && error.code !== 'OVERLOADED' && error.code !== 'TIMEOUT';
-    if (!isStalled || this.#context.journal.state.isRestored) return false;
+    if (!isStalled || this.#context.awaitsLossCheck()) return false;
     const probed = this.#probed;
     const mayProbe = this.#candidatesAfter(error);
     const after = (number: number, size: number): Pending[] =>

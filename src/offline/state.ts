@@ -56,6 +56,8 @@ export interface Pending {
   claim?: number | undefined;
   /** A later update may have executed without this update. */
   isOvertaken?: true;
+  /** A branch has lost the done update, whose old disk may still return. The next claim counts this doubt. */
+  wasDone?: true | undefined;
   /** Null until a tab claims the update. */
   body: Body | null;
   /** The attempts that may have left their tab. */
@@ -143,12 +145,14 @@ export interface CachedAnswer {
 
 export interface StoreState {
   /** The highest format among the entries so far. */
-  format: 1 | 2 | 3;
+  format: 1 | 2 | 3 | 4;
   clusterId: string | null;
   /** Counts changes of the cluster. Replies from an earlier cluster are ignored. */
   era: number;
   /** The cluster was restored from a backup, and no tab has asked yet which done updates it has. */
   isRestored: boolean;
+  /** A branch has acknowledged an update of this store alone (rule K13). */
+  hasUsedBranch: boolean;
   erasures: number;
   /** The session of new updates. Numbers continue across sessions. */
   session: SessionId | null;
@@ -260,6 +264,8 @@ export type Entry =
       readonly era: number;
       readonly claim: number;
       readonly passes?: true;
+      /** The attempts went to the front end of a branch. */
+      readonly isAtBranch?: true;
       readonly attempts: readonly Attempt[];
     }
   /** The update fails before its first attempt, as when its lookup is refused. */
@@ -276,6 +282,13 @@ export type Entry =
       readonly doubtful: readonly number[];
       /** The lost ends of `doneRuns`. */
       readonly runs?: readonly DoneRun[];
+    }
+  /** The numbers of the done updates that a branch has lost, and the lost ends of `doneRuns`. */
+  | {
+      readonly kind: 'resend';
+      readonly era: number;
+      readonly lost: readonly number[];
+      readonly runs: readonly DoneRun[];
     }
   | ({
       readonly kind: 'answer';
@@ -308,6 +321,7 @@ export const emptyStore = (): StoreState => ({
   clusterId: null,
   era: 0,
   isRestored: false,
+  hasUsedBranch: false,
   erasures: 0,
   session: null,
   n: 0,
@@ -359,6 +373,9 @@ export const claimedOf = ({ pending, lastClaimed }: StoreState): Pending[] =>
     0,
     countBelow(pending, (lastClaimed?.n ?? 0) + 1, ({ n }) => n),
   );
+
+/** Whether no attempt of the update has had an effect, or ever will. */
+export const isHarmless = ({ doubts, wasDone }: Pending): boolean => doubts === 0 && wasDone !== true;
 
 /** Returns the pending updates that may have taken effect. */
 export const inDoubt = (state: StoreState): Pending[] =>

@@ -11,7 +11,7 @@ import {
   includeDone,
   type Predict,
 } from './answers.js';
-import { forgetDone, listLost } from './done.js';
+import { forgetDone, listLost, requeueLost } from './done.js';
 import { dismiss, failAll, withdraw } from './failures.js';
 import { noteFormat } from './format.js';
 import { onOlderTabWrote } from './logged-values.js';
@@ -19,7 +19,7 @@ import { claim, eraseUpdates, queue, refuseLookup, report, setAside } from './ou
 import { retry } from './retry.js';
 import { type Authorship, type Entry, noPast, numberIn, type StoreState } from './state.js';
 
-/** For `queue` and `retry`, the update's id. For `claim`, `withdraw` and `answer`, whether the entry took effect. */
+/** For `queue` and `retry`, the update's id. For `claim`, `withdraw`, `resend` and `answer`, whether the entry took effect. */
 export type Applied = string | boolean;
 
 export function stepStore(
@@ -49,6 +49,13 @@ export function stepStore(
       break;
     case 'lost':
       listLost(state, entry);
+      break;
+    case 'resend':
+      // Only the first of several tabs' entries counts. The cached answers include the lost updates.
+      if (entry.era !== state.era) return false;
+      state.era++;
+      dropAnswers(state);
+      requeueLost(state, entry);
       break;
     case 'open':
       state.session = entry.session;

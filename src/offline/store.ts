@@ -32,7 +32,7 @@ import { misnamedIn, predictorOf, project, type Projection } from './optimistic.
 import { argumentsOf, expectEdits, expectId, settingsOf } from './input.js';
 import { Outcomes } from './outcomes.js';
 import { Readables } from './readables.js';
-import { RestoreCheck } from './restore-check.js';
+import { LossCheck } from './loss-check.js';
 import { hasLostItsBasis } from './retry.js';
 import { Sender } from './sender.js';
 import { numberIn, type Pending, sizeOf } from './state.js';
@@ -73,7 +73,7 @@ export class OfflineStore implements Store {
   readonly #options: StoreOptions;
   readonly #sender: Sender;
   readonly #waitingSender: Sender;
-  readonly #restoreCheck: RestoreCheck;
+  readonly #lossCheck: LossCheck;
   readonly #readables = new Readables();
   readonly #outcomes = new Outcomes();
   readonly #watches: Watches;
@@ -136,6 +136,7 @@ export class OfflineStore implements Store {
     const isWatched = (key: string): boolean => this.#watches.get(key) !== undefined;
     this.#context = {
       isWatched,
+      awaitsLossCheck: () => this.#lossCheck.isDue,
       scheduler: components.scheduler,
       journal,
       link,
@@ -155,7 +156,7 @@ export class OfflineStore implements Store {
     this.#clearRows = () => clearRows(openLog, hasLog, options.storage, this.user);
     this.#sender = new Sender(this.#context, 'queue', options.order);
     this.#waitingSender = new Sender(this.#context, 'waiting', options.order);
-    this.#restoreCheck = new RestoreCheck(this.#context);
+    this.#lossCheck = new LossCheck(this.#context);
     this.status = this.#readables.of(() => this.#readStatus());
     log.onAppend = () => {
       if (this.#closing === null) journal.refresh();
@@ -298,7 +299,7 @@ export class OfflineStore implements Store {
     const { journal, link } = this.#context;
     this.#refreshTimer?.cancel();
     this.#watches.close();
-    const parts = [link, this.#sender, this.#waitingSender, this.#restoreCheck];
+    const parts = [link, this.#sender, this.#waitingSender, this.#lossCheck];
     await Promise.all([...parts.map((part) => part.close()), this.#rows?.close()]);
     const isErased = this.#erasures !== null && journal.state.erasures !== this.#erasures;
     // Each tab deletes the rows that it was still writing.
@@ -313,7 +314,7 @@ export class OfflineStore implements Store {
     if (this.#erasures === null || this.#closing !== null) return;
     if (state.erasures !== this.#erasures) return void this.close();
     this.#adoptCluster();
-    this.#restoreCheck.advance();
+    this.#lossCheck.advance();
     this.#sender.advance();
     this.#waitingSender.advance();
     this.#watches.advance();
@@ -353,7 +354,7 @@ export class OfflineStore implements Store {
       error:
         journal.error ??
         link.error ??
-        this.#restoreCheck.error ??
+        this.#lossCheck.error ??
         this.#sender.error ??
         this.#misnamed ??
         this.#lists.error ??

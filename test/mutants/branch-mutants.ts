@@ -3,6 +3,8 @@
 import type * as same from '../../src/base/same-values.js';
 import type * as branch from '../../src/frontend/branch.js';
 import type * as membership from '../../src/log/membership.js';
+import type * as done from '../../src/offline/done.js';
+import type * as losses from '../../src/offline/loss-check.js';
 import type * as links from '../../src/replica/branch-links.js';
 import type * as summary from '../../src/replica/gossip/branch-summary.js';
 import type * as branches from '../../src/replica/gossip/branches.js';
@@ -19,6 +21,7 @@ import { aroundReplica, override, pretending, wrap } from './wrappers.js';
 const SERVING = 'test/world/branches.test.ts';
 const CHANGES = 'test/world/branch-changes.test.ts';
 const CLOCKS = 'test/world/branch-clocks.test.ts';
+const DEAD_DISK = 'test/offline/dead-disk.test.ts';
 const TROUBLE = 'test/world/branch-trouble.test.ts';
 const UPGRADES = 'test/world/branch-upgrades.test.ts';
 
@@ -229,5 +232,28 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: { file: TROUBLE, title: 'settles its updates' },
+  },
+  {
+    id: 'store-trusts-branch',
+    rule: 'K13',
+    about: 'a store never asks whether a branch still has its done updates',
+    wrappers: [
+      wrap<typeof losses>('src/offline/loss-check.ts', { LossCheck: (real) => override(real, { isDue: false }) }),
+    ],
+    test: { file: DEAD_DISK, title: 'in their order' },
+  },
+  {
+    id: 'store-stamps-lost-update',
+    rule: 'K13',
+    about: 'a store gives a lost update a new stamp, although the old disk may return',
+    wrappers: [
+      wrap<typeof done>('src/offline/done.ts', {
+        requeueLost: (real) => (state, entry) => {
+          real(state, entry);
+          for (const pending of state.pending) pending.body = null;
+        },
+      }),
+    ],
+    test: { file: DEAD_DISK, title: 'old disk returns' },
   },
 ];

@@ -20,6 +20,8 @@ interface TabInit {
   readonly hooks?: StorageHooks;
   readonly options?: Partial<StoreOptions<Shop>>;
   readonly isOffline?: boolean;
+  /** The machine whose front end the tab uses. @default any separate front end */
+  readonly site?: string;
 }
 
 export class Tab {
@@ -139,7 +141,8 @@ export class Scene {
       random: world.random.child(tab.name),
       transport,
     };
-    const addresses = world.frontends.map(({ address }) => address);
+    const frontends = init.site === undefined ? world.frontends : world.allFrontends.filter(({ name }) => name === init.site);
+    const addresses = frontends.map(({ address }) => address);
     const all = {
       storage: 'shop',
       user: 'ann',

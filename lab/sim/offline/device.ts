@@ -69,6 +69,10 @@ export class Device implements TabDevice {
     return this.#log.state.erasures;
   }
 
+  get resends(): number {
+    return this.#log.resends;
+  }
+
   get namesLostCluster(): boolean {
     return this.#lostClusterId !== null && this.#lostClusterId === this.#log.state.clusterId;
   }
@@ -145,11 +149,11 @@ export class Device implements TabDevice {
   readonly losesNotice = (): boolean => this.#hasFaults && this.#random.chance(1, 5);
 
   onStored(entries: readonly StoredEntry[]): void {
-    const { namesLostCluster } = this;
+    const { namesLostCluster, resends } = this;
     for (const entry of entries) this.#log.read(entry, this.world.scheduler.wallMs());
     if (entries.some(({ kind }) => kind === 'erase')) this.confirmed = null;
-    // The store drops its answers when it meets the restored cluster.
-    if (namesLostCluster && !this.namesLostCluster) this.confirmed = null;
+    // The store drops its answers when it meets the restored cluster, or finds lost updates.
+    if ((namesLostCluster && !this.namesLostCluster) || resends < this.resends) this.confirmed = null;
   }
 
   connect(transport: Transport, onDialled: () => void): Transport {

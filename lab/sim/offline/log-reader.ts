@@ -20,6 +20,8 @@ export class LogReader {
   /** The updates in the order in which they were first queued. */
   readonly queue: MarkUpdate[] = [];
   readonly state = emptyStore();
+  /** How often the store has found updates that a branch has lost. */
+  resends = 0;
   readonly #ledger: Ledger;
   readonly #keepsOrder: boolean;
   readonly #erased = new Map<string, MarkUpdate>();
@@ -43,7 +45,8 @@ export class LogReader {
       if (body !== null && (pendingWith(state, n)?.renewedAt ?? renewedAt) !== renewedAt)
         this.#onVoid(ledger.find(update.args) as MarkUpdate, body.stamp);
     if (entry.kind === 'claim' && entry.passes === true && applied === true) this.#onPassed(entry);
-    if (entry.kind === 'lost') for (const lost of state.lost) this.#onReported(lost);
+    if (entry.kind === 'resend' && applied === true) this.#onResent(entry);
+    if (entry.kind === 'lost' || entry.kind === 'resend') for (const lost of state.lost) this.#onReported(lost);
     if (entry.kind === 'queue') this.#onQueued(ledger.find(entry.args) as MarkUpdate);
     if (entry.kind === 'withdraw' && applied === true && named) named.isWithdrawn = true;
     if (entry.kind === 'retry' && named && pendingWithId(state, String(applied)))
@@ -79,6 +82,16 @@ export class LogReader {
         update.failures.push(update.failure);
         update.isDone = false;
       }
+    }
+  }
+
+  #onResent({ lost }: EntryOf<'resend'>): void {
+    this.resends++;
+    for (const n of lost) {
+      const update = this.#ledger.find(pendingWith(this.state, n)?.update.args ?? {});
+      if (update === undefined) continue;
+      this.#ledger.count('sent again after a lost disk');
+      update.wasPassed = true;
     }
   }
 

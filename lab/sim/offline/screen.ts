@@ -13,6 +13,7 @@ export interface DeviceRecord {
   /** The cluster was restored, and no tab of the device has met the restored cluster yet. */
   readonly namesLostCluster: boolean;
   readonly logouts: number;
+  readonly resends: number;
 }
 
 export class Screen {
@@ -24,6 +25,8 @@ export class Screen {
   readonly #device: DeviceRecord;
   /** The tab may still show an answer of the lost cluster. */
   #mayStepBack: boolean;
+  /** The tab has dropped its answer after so many of the device's resends. */
+  #resends: number;
   /** The tab knows the queue up to this position. */
   #known: number;
   #confirmed: Set<MarkUpdate> | null;
@@ -34,6 +37,7 @@ export class Screen {
     this.#device = device;
     this.#mayStepBack = device.namesLostCluster;
     this.logouts = device.logouts;
+    this.#resends = device.resends;
     this.#known = device.queue.length;
     this.#confirmed = device.confirmed && new Set(device.confirmed);
   }
@@ -55,6 +59,8 @@ export class Screen {
     const isOutdated = this.#mayStepBack && !this.#device.namesLostCluster;
     if (isOutdated) this.#allowStepBack(marks);
     if (marks === undefined) {
+      if (this.#resends < this.#device.resends) this.#confirmed = null;
+      this.#resends = this.#device.resends;
       if (this.#confirmed !== null) this.#suspect('no answer, although the device had one');
       return;
     }
@@ -72,7 +78,7 @@ export class Screen {
       if (!isOptimistic || update.device !== this.#device.name) confirmed.add(update);
     }
     if (this.hasUnstoredAnswer || (isOutdated && this.#mayStepBack)) return;
-    if (this.logouts < this.#device.logouts) return;
+    if (this.logouts < this.#device.logouts || this.#resends < this.#device.resends) return;
     const stored = (this.#device.confirmed ??= new Set());
     for (const update of confirmed) stored.add(update);
   }

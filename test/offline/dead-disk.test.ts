@@ -1,0 +1,140 @@
+/** A store whose done updates have died with a branch's disk (rule K13). */
+
+import { expect } from 'chai';
+import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
+import { between, cut, mend } from '../world/crowd.js';
+import { DAY_MS, Scene, type Step, type Tab } from './scene.js';
+
+const TEA = { item: 'tea' };
+const SITES = { replicas: 1, branches: 1, frontends: 1 };
+const LINK = between(['br-1'], ['rm-1']);
+
+describe("a store whose updates have died with a branch's disk", function () {
+  this.timeout(60_000);
+  let tab: Tab;
+  let oldDisk: MemoryResidence | null;
+
+  const sell = (count: number): Promise<string[]> =>
+    Promise.all(Array.from({ length: count }, () => tab.store.update('sell', TEA)));
+
+  /** The first sale reaches the office, and the link then fails. */
+  async function open(scene: Scene): Promise<void> {
+    tab = await scene.open({ site: 'br-1' });
+    await sell(1);
+    await scene.world.pause(2000);
+    cut(scene.world, LINK, 0);
+  }
+
+  const sellAlone =
+    (count: number): Step =>
+    async (scene) => {
+      await sell(count);
+      await scene.drained(tab);
+    };
+
+  async function loseDisk({ world }: Scene): Promise<void> {
+    await world.crash('br-1');
+    oldDisk = world.replica('br-1').copyDisk();
+    world.loseDisk('br-1');
+    mend(world, LINK);
+  }
+
+  async function replace({ world }: Scene): Promise<void> {
+    await world.startReplica('br-1');
+    await world.pause(30_000);
+  }
+
+  it('sends them again, in their order, and with their generated values', () =>
+    Scene.play(async (scene) => {
+      await open(scene);
+      const shown = tab.watch();
+      await sell(300);
+      await tab.store.update('label', { ...TEA, label: 'first' });
+      await tab.store.update('scan', TEA);
+      await scene.drained(tab);
+      await scene.world.pause(1000);
+      const { label } = shown.at(-1)?.value ?? {};
+      await loseDisk(scene);
+      await sell(1);
+      await replace(scene);
+      expect(await scene.item()).to.include({ sold: 303, label });
+      expect(shown.at(-1)?.value).to.include({ sold: 303, label });
+      expect(Math.max(...shown.map(({ value }) => value?.sold ?? 0))).to.equal(303);
+      expect(tab.store.status.get()).to.deep.include({ pending: [], failed: [], lost: [] });
+    }, SITES));
+
+  it('doubles none if the old disk returns', () =>
+    Scene.play(
+      [
+        open,
+        sellAlone(3),
+        loseDisk,
+        replace,
+        async (scene) => {
+          const { world } = scene;
+          expect(await scene.item()).to.include({ sold: 4 });
+          await world.replica('br-1').shutDown();
+          if (oldDisk !== null) world.replica('br-1').putBack(oldDisk);
+          await replace(scene);
+          expect(world.said.join()).to.include('3 updates of the previous identity');
+          expect(await scene.item()).to.include({ sold: 4 });
+        },
+      ],
+      SITES,
+    ));
+
+  it('sends them again after days', () =>
+    Scene.play(
+      [
+        open,
+        sellAlone(200),
+        loseDisk,
+        3 * DAY_MS,
+        replace,
+        DAY_MS / 12,
+        DAY_MS / 12,
+        async (scene) => {
+          await scene.drained(tab);
+          expect(await scene.item()).to.include({ sold: 201 });
+          expect(tab.failed).to.deep.equal([]);
+        },
+      ],
+      SITES,
+    ));
+
+  it('counts those whose contents a logout has erased', () =>
+    Scene.play(
+      [
+        open,
+        sellAlone(3),
+        () => tab.store.erase(),
+        loseDisk,
+        replace,
+        async (scene) => {
+          const { store } = await scene.open({ site: 'br-1' });
+          await scene.becomes('the report', () => store.status.get().error !== null);
+          expect(store.status.get().lost?.map(({ count }) => count)).to.deep.equal([3]);
+        },
+      ],
+      SITES,
+    ));
+
+  it('waits at another site, and sends nothing again, while the branch is only cut off', () =>
+    Scene.play(
+      [
+        open,
+        sellAlone(3),
+        async (scene) => {
+          await tab.store.close();
+          tab = await scene.open();
+          await sell(1);
+          await scene.world.pause(30_000);
+          mend(scene.world, LINK);
+          await scene.drained(tab);
+          expect(tab.sentUpdates).to.have.length(1);
+          expect(await scene.item()).to.include({ sold: 5 });
+        },
+      ],
+      SITES,
+    ));
+});
