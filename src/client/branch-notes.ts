@@ -15,14 +15,19 @@ interface Concern {
   readonly remedy: string | null;
 }
 
-const counted = (verb: string, count: number | undefined, noun: string, rest = ''): string | null =>
-  count ? `${verb} ${count} ${noun}${count === 1 ? '' : 's'}${rest}` : null;
+const counted = (
+  verb: string,
+  count: number | undefined,
+  noun: string,
+  rest = '',
+): string | null => (count ? `${verb} ${count} ${noun}${count === 1 ? '' : 's'}${rest}` : null);
 
 /** The most urgent concern comes first. */
 const CONCERNS: readonly Concern[] = [
   {
     describe: ({ health }) => (health?.disk === 'full' ? 'has a full disk' : null),
-    remedy: 'a branch with a full disk refuses updates that add data: free space there, and keep its data directory',
+    remedy:
+      'a branch with a full disk refuses updates that add data: free space there, and keep its data directory',
   },
   {
     describe: ({ rejection }) => (rejection == null ? null : `was rejected: ${rejection.reason}`),
@@ -30,20 +35,21 @@ const CONCERNS: readonly Concern[] = [
   },
   {
     describe: ({ health }) => counted('has lost', health?.lostUpdates, 'update', ' to damage'),
-    remedy: 'if a branch has lost updates, read its log, check its disk, and keep its data directory',
+    remedy:
+      'if a branch has lost updates, read its log, check its disk, and keep its data directory',
   },
   {
     describe: ({ health }) => counted('has', health?.unsettledUpdates, 'unsettled update'),
     remedy: '"hearsay unsettled" lists and resubmits the unsettled updates of connected branches',
   },
   {
-    describe: ({ furtherFailures }) => counted('has', furtherFailures, 'failed update', ' that the members lack'),
+    describe: ({ furtherFailures }) =>
+      counted('has', furtherFailures, 'failed update', ' that the members lack'),
     remedy: '"hearsay failed" lists and retries the failed updates of connected branches',
   },
   {
     describe: ({ differs }) => (differs ? 'has another state after the same updates' : null),
-    remedy:
-      `if the state of a branch differs, fix the service and retry any failed updates; if it still differs, ${RENEW_BRANCH}`,
+    remedy: `if the state of a branch differs, fix the service and retry any failed updates; if it still differs, ${RENEW_BRANCH}`,
   },
   {
     describe: ({ isOutdated }) => (isOutdated ? 'is outdated' : null),
@@ -59,7 +65,8 @@ const CONCERNS: readonly Concern[] = [
       if (aheadMs === 0) return null;
       return `has a clock that is ${span(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
     },
-    remedy: 'set the clock of a branch right: after a start without a link, it dates updates wrongly',
+    remedy:
+      'set the clock of a branch right: after a start without a link, it dates updates wrongly',
   },
   {
     describe: ({ absentMs }) =>

@@ -48,7 +48,9 @@ export async function listHeld<Update extends Listed, Cursor>(
     return false;
   };
   const replicas = operableIn(status);
-  const unreachable = replicas.flatMap((each) => (each.status.value === 'UNREACHABLE' ? [each.name] : []));
+  const unreachable = replicas.flatMap((each) =>
+    each.status.value === 'UNREACHABLE' ? [each.name] : [],
+  );
   if (unreachable.length === replicas.length)
     throw new HearsayError('UNAVAILABLE', 'no replica can be reached; see hearsay status');
   for (const replica of replicas) {
@@ -58,10 +60,14 @@ export async function listHeld<Update extends Listed, Cursor>(
   const branches = status.branch === undefined ? (status.branches ?? []) : [];
   for (const { name, health, absentSinceMs } of branches) {
     if ((health?.[counted] ?? 0) === 0) continue;
-    const isListed = absentSinceMs === null && (await collect(name, LIMITS.branchPages).catch(asFalse));
+    const isListed =
+      absentSinceMs === null && (await collect(name, LIMITS.branchPages).catch(asFalse));
     if (!isListed) unreachable.push(name);
   }
-  return { updates: [...held.values()].sort((one, other) => one.timeMs - other.timeMs), unreachable };
+  return {
+    updates: [...held.values()].sort((one, other) => one.timeMs - other.timeMs),
+    unreachable,
+  };
 }
 
 /** One branch must not hide the updates of the others. */

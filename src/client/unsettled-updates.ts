@@ -27,7 +27,8 @@ export async function settleUpdates(
     const idsAt = (name: string): string[] =>
       batch.flatMap(({ id, replicas }) => (replicas.includes(name) ? [id] : []));
     const [first = '', ...further] = new Set(batch.flatMap(({ replicas }) => replicas));
-    for (const name of further) await client.unsettledAt(name, { action: 'discard', ids: idsAt(name), from: 0 });
+    for (const name of further)
+      await client.unsettledAt(name, { action: 'discard', ids: idsAt(name), from: 0 });
     await client.unsettledAt(first, { action, ids: idsAt(first), from: 0 });
   }
 }

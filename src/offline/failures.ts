@@ -56,27 +56,25 @@ export function fail(state: StoreState, failed: Pending, failure: Failure, keeps
 /** Removes these updates from the queue, and lists the updates that depend on them as failed. */
 export function removeWithDependants(state: StoreState, removed: readonly Cause[]): void {
   const causes = new Map<string | null, Cause>(removed.map((each) => [each.id, each]));
-  state.pending = state.pending.filter(
-    (pending) => {
-      const { update, n, dependsOn, completed, edits, rank = {} } = pending;
-      const cause = causes.get(dependsOn);
-      if (cause === undefined && !causes.has(update.id)) return true;
-      state.waiting.delete(n);
-      if (cause === undefined) return false;
-      causes.set(update.id, update);
-      const failure = isHarmless(pending) ? failureOfDependant(describe(cause)) : sentBefore(cause);
-      // The dependants of a lost update keep their order too.
-      const kept = state.repeats.get(cause.id)?.rank && rank;
-      list(state, update, failure, {
-        dependsOn,
-        completed,
-        edits,
-        rank: kept,
-        keepsId: isHarmless(pending),
-      });
-      return false;
-    },
-  );
+  state.pending = state.pending.filter((pending) => {
+    const { update, n, dependsOn, completed, edits, rank = {} } = pending;
+    const cause = causes.get(dependsOn);
+    if (cause === undefined && !causes.has(update.id)) return true;
+    state.waiting.delete(n);
+    if (cause === undefined) return false;
+    causes.set(update.id, update);
+    const failure = isHarmless(pending) ? failureOfDependant(describe(cause)) : sentBefore(cause);
+    // The dependants of a lost update keep their order too.
+    const kept = state.repeats.get(cause.id)?.rank && rank;
+    list(state, update, failure, {
+      dependsOn,
+      completed,
+      edits,
+      rank: kept,
+      keepsId: isHarmless(pending),
+    });
+    return false;
+  });
   state.changes++;
   state.rollbacks++;
 }

@@ -49,7 +49,14 @@ export function isFromOutdatedTab(
 }
 
 /** The fields that an earlier release omits. */
-type LaterField = 'format' | 'isRestored' | 'hasUsedBranch' | 'withdrawn' | 'settled' | 'doneRuns' | 'lost';
+type LaterField =
+  | 'format'
+  | 'isRestored'
+  | 'hasUsedBranch'
+  | 'withdrawn'
+  | 'settled'
+  | 'doneRuns'
+  | 'lost';
 
 interface Summary
   extends Omit<StoreState, 'past' | 'answers' | 'answerBytes' | 'waiting' | 'repeats' | LaterField>,

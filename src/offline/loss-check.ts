@@ -84,7 +84,9 @@ export class LossCheck {
     const { era, doneRuns } = journal.state;
     const past = { ...journal.state.past };
     const { connections } = link;
-    const unshared = journal.state.done.filter((each) => each.copies < 2 && each.logical !== undefined);
+    const unshared = journal.state.done.filter(
+      (each) => each.copies < 2 && each.logical !== undefined,
+    );
     const runs = await this.#lostEndsOf(doneRuns, past);
     const lost: number[] = [];
     // Each update has followed the earlier ones, so the search ends at a part that is whole.

@@ -375,7 +375,8 @@ export const claimedOf = ({ pending, lastClaimed }: StoreState): Pending[] =>
   );
 
 /** Whether no attempt of the update has had an effect, or ever will. */
-export const isHarmless = ({ doubts, wasDone }: Pending): boolean => doubts === 0 && wasDone !== true;
+export const isHarmless = ({ doubts, wasDone }: Pending): boolean =>
+  doubts === 0 && wasDone !== true;
 
 /** Returns the pending updates that may have taken effect. */
 export const inDoubt = (state: StoreState): Pending[] =>

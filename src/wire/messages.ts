@@ -477,7 +477,11 @@ export const MESSAGES = {
   }),
 
   /** The replica rejects a request. Another replica may accept it. */
-  declined: message(35, ['replica > frontend', 'replica > replica'], { requestId, code, message: longText }),
+  declined: message(35, ['replica > frontend', 'replica > replica'], {
+    requestId,
+    code,
+    message: longText,
+  }),
 
   /** Another replica has answered these queries. */
   cancel: message(36, 'frontend > replica', {
@@ -618,7 +622,10 @@ export const MESSAGES = {
   }),
 
   /** JSON about one replica, or about the cluster as `status --json` prints it. */
-  'status-report': message(21, [...RELAYED_REPLY, 'replica > replica'], { requestId, report: anything }),
+  'status-report': message(21, [...RELAYED_REPLY, 'replica > replica'], {
+    requestId,
+    report: anything,
+  }),
 
   'set-status': message(22, RELAYED_REQUEST, {
     requestId,

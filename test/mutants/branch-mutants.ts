@@ -177,7 +177,11 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K10',
     about: "the front end of a branch sets its own clock against the members' time",
     wrappers: [
-      wrap<typeof branch>('src/frontend/branch.ts', { isOwnBranch: () => () => false }, 'src/frontend/step.ts'),
+      wrap<typeof branch>(
+        'src/frontend/branch.ts',
+        { isOwnBranch: () => () => false },
+        'src/frontend/step.ts',
+      ),
     ],
     test: { file: CLOCKS, title: 'has stood still' },
   },
@@ -187,8 +191,10 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     about: 'a branch without a link believes a clock that is earlier than its data',
     wrappers: [
       wrap<typeof clocks>('src/replica/gossip/clocks.ts', {
-        trustedTime: (real) => (state, ...times) =>
-          pretending(state.self, { branch: undefined }, () => real(state, ...times)),
+        trustedTime:
+          (real) =>
+          (state, ...times) =>
+            pretending(state.self, { branch: undefined }, () => real(state, ...times)),
       }),
     ],
     test: { file: CLOCKS, title: 'is years behind' },
@@ -199,7 +205,10 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     about: 'a member reports its own clock to a branch, however wrong',
     wrappers: [
       wrap<typeof clocks>('src/replica/gossip/clocks.ts', {
-        timeForBranch: () => ({ wallOffsetMs }, nowMs) => Math.floor(nowMs + (wallOffsetMs ?? 0)),
+        timeForBranch:
+          () =>
+          ({ wallOffsetMs }, nowMs) =>
+            Math.floor(nowMs + (wallOffsetMs ?? 0)),
       }),
     ],
     test: { file: CLOCKS, title: 'only member that it reaches' },
@@ -209,7 +218,11 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K11',
     about: 'a branch repeats its report although nothing has changed',
     wrappers: [
-      wrap<typeof same>('src/base/same-values.ts', { isSame: () => () => false }, 'src/server/replica/branches/own-report.ts'),
+      wrap<typeof same>(
+        'src/base/same-values.ts',
+        { isSame: () => () => false },
+        'src/server/replica/branches/own-report.ts',
+      ),
     ],
     test: { file: TROUBLE, title: 'costs an idle link nothing' },
   },
@@ -218,7 +231,9 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K11',
     about: 'a member that restarts forgets the trouble of an absent branch',
     wrappers: [
-      wrap<typeof reports>('src/server/replica/branches/branch-reports.ts', { readBranchReports: () => async () => [] }),
+      wrap<typeof reports>('src/server/replica/branches/branch-reports.ts', {
+        readBranchReports: () => async () => [],
+      }),
     ],
     test: { file: TROUBLE, title: 'outlasts a restart' },
   },
@@ -238,7 +253,9 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K13',
     about: 'a store never asks whether a branch still has its done updates',
     wrappers: [
-      wrap<typeof losses>('src/offline/loss-check.ts', { LossCheck: (real) => override(real, { isDue: false }) }),
+      wrap<typeof losses>('src/offline/loss-check.ts', {
+        LossCheck: (real) => override(real, { isDue: false }),
+      }),
     ],
     test: { file: DEAD_DISK, title: 'in their order' },
   },

@@ -141,7 +141,10 @@ export class Scene {
       random: world.random.child(tab.name),
       transport,
     };
-    const frontends = init.site === undefined ? world.frontends : world.allFrontends.filter(({ name }) => name === init.site);
+    const frontends =
+      init.site === undefined
+        ? world.frontends
+        : world.allFrontends.filter(({ name }) => name === init.site);
     const addresses = frontends.map(({ address }) => address);
     const all = {
       storage: 'shop',

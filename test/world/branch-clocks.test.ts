@@ -21,7 +21,8 @@ const service = defineService({
     times: {
       about: 'Lists the times of the sales',
       args: z.object({}),
-      run: (db) => db.all<{ atMs: number }>('SELECT atMs FROM sales ORDER BY id').map(({ atMs }) => atMs),
+      run: (db) =>
+        db.all<{ atMs: number }>('SELECT atMs FROM sales ORDER BY id').map(({ atMs }) => atMs),
     },
   },
   updates: {
@@ -109,7 +110,7 @@ describe('a branch', function () {
     expect(await sell()).to.equal(0);
   });
 
-  it("is like a voting member, whose front end ignores a clock that is years behind", async () => {
+  it('is like a voting member, whose front end ignores a clock that is years behind', async () => {
     await start(3);
     world.replica('rm-1').stepClock(-8 * YEAR_MS);
     await night(0);

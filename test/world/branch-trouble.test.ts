@@ -28,7 +28,9 @@ describe('the trouble of a branch', function () {
       replicas: 1,
       branches: 1,
       wrapTransport: (host, transport) =>
-        host === 'br-1' ? new TappedTransport(transport, { change: (each) => change(each) }) : transport,
+        host === 'br-1'
+          ? new TappedTransport(transport, { change: (each) => change(each) })
+          : transport,
       ...init,
     });
     ({ world } = scene);
@@ -42,7 +44,7 @@ describe('the trouble of a branch', function () {
 
   async function breakDiskAndClock(): Promise<void> {
     const branch = world.replica('br-1');
-    branch.space = { freeBytes: 1000, sizeBytes: 2 ** 30 };
+    branch.space = { freeBytes: 1000, sizeBytes: 2 ** 30, snapshotBytes: 0 };
     branch.stepClock(-3 * HOUR_MS);
     await world.run(REPORTED_MS);
   }
@@ -50,7 +52,9 @@ describe('the trouble of a branch', function () {
   it('reaches the office when it changes, and costs an idle link nothing', async () => {
     await start();
     await breakDiskAndClock();
-    expect(await tableAt('rm-1')).to.match(/^br-1 .* has a full disk; has a clock that is 3 hours behind$/m);
+    expect(await tableAt('rm-1')).to.match(
+      /^br-1 .* has a full disk; has a clock that is 3 hours behind$/m,
+    );
     let reports = 0;
     change = (message) => {
       if (message.kind === 'branch-report' || message.kind === 'branch-news') reports++;
@@ -85,7 +89,10 @@ describe('the trouble of a branch', function () {
     const id = world.replica('br-2').memberId;
     change = (message) =>
       message.kind === 'branch-report' && id !== null
-        ? { kind: 'branch-news', branches: [{ id, absentSinceMs: 0, report: { atMs: 2 ** 50, health: message.health } }] }
+        ? {
+            kind: 'branch-news',
+            branches: [{ id, absentSinceMs: 0, report: { atMs: 2 ** 50, health: message.health } }],
+          }
         : message;
     await breakDiskAndClock();
     const table = await tableAt('rm-1');
@@ -93,7 +100,9 @@ describe('the trouble of a branch', function () {
     expect(table).not.to.include('br-2');
     const words = `\u001b[2J\n${'x'.repeat(10_000)}`;
     change = (message) =>
-      message.kind === 'branch-report' ? { kind: 'rejected', code: 'INVALID', message: words } : message;
+      message.kind === 'branch-report'
+        ? { kind: 'rejected', code: 'INVALID', message: words }
+        : message;
     await world.run(REPORTED_MS);
     expect(await tableAt('rm-1')).to.match(/^br-1 .* was rejected: \\u001b\[2J\\nx{295}…$/m);
   });
@@ -117,7 +126,11 @@ describe('the trouble of a branch', function () {
       await world.run(5000);
       scene.reconnect('br-1');
       await world.until(world.startReplica('br-1'));
-      await scene.await('unsettled updates', 30_000, () => scene.report('br-1')['unsettledUpdates'] === 3);
+      await scene.await(
+        'unsettled updates',
+        30_000,
+        () => scene.report('br-1')['unsettledUpdates'] === 3,
+      );
       await world.run(REPORTED_MS);
     }
 
@@ -126,14 +139,22 @@ describe('the trouble of a branch', function () {
       expect(await tableAt('rm-1')).to.match(/^br-1 .* has 3 unsettled updates$/m);
       const operator = await operatorAt('rm-1');
       await scene.cutOff('br-1');
-      expect(await world.until(listUnsettled(operator))).to.deep.equal({ updates: [], unreachable: ['br-1'] });
+      expect(await world.until(listUnsettled(operator))).to.deep.equal({
+        updates: [],
+        unreachable: ['br-1'],
+      });
       scene.reconnect('br-1');
       await scene.cutOff('br-1', ['rm-1', 'rm-2']);
       await world.run(REPORTED_MS);
       const { updates } = await world.until(listUnsettled(operator));
-      expect(updates.map(({ replicas }) => replicas.join())).to.deep.equal(['br-1', 'br-1', 'br-1']);
+      expect(updates.map(({ replicas }) => replicas.join())).to.deep.equal([
+        'br-1',
+        'br-1',
+        'br-1',
+      ]);
       await world.until(settleUpdates(operator, 'discard', updates.slice(0, 1)));
-      for (const _ of [1, 2]) await world.until(settleUpdates(operator, 'resubmit', updates.slice(1)));
+      for (const _ of [1, 2])
+        await world.until(settleUpdates(operator, 'resubmit', updates.slice(1)));
       await scene.expectVisits(2);
       await world.run(REPORTED_MS);
       expect(await tableAt('rm-1')).not.to.include('unsettled');
@@ -142,9 +163,15 @@ describe('the trouble of a branch', function () {
     it('stops no listing, whatever the branch answers', async () => {
       await strandUpdates(1);
       const operator = await operatorAt('rm-1');
-      for (const report of [{ updates: [{ id: 7 }], next: null }, { updates: [], next: 0 }]) {
+      for (const report of [
+        { updates: [{ id: 7 }], next: null },
+        { updates: [], next: 0 },
+      ]) {
         change = (message) => (message.kind === 'status-report' ? { ...message, report } : message);
-        expect(await world.until(listUnsettled(operator))).to.deep.equal({ updates: [], unreachable: ['br-1'] });
+        expect(await world.until(listUnsettled(operator))).to.deep.equal({
+          updates: [],
+          unreachable: ['br-1'],
+        });
       }
     });
   });

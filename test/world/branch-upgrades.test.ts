@@ -111,7 +111,8 @@ describe('an update that the service has lost', function () {
         ids: {
           about: 'Lists the rows',
           args: z.object({}),
-          run: (db) => db.all<{ id: string }>('SELECT id FROM rows ORDER BY id').map((row) => row.id),
+          run: (db) =>
+            db.all<{ id: string }>('SELECT id FROM rows ORDER BY id').map((row) => row.id),
         },
       },
       updates: Object.fromEntries(
@@ -121,8 +122,13 @@ describe('an update that the service has lost', function () {
             about: 'Adds a row',
             ordering: 'causal' as const,
             args: z.object(shape),
-            apply: (db: { run(sql: string, values: string[]): unknown }, args: Record<string, string>) =>
-              void db.run('INSERT INTO rows VALUES (?)', [String(args[Object.keys(shape)[0] ?? ''])]),
+            apply: (
+              db: { run(sql: string, values: string[]): unknown },
+              args: Record<string, string>,
+            ) =>
+              void db.run('INSERT INTO rows VALUES (?)', [
+                String(args[Object.keys(shape)[0] ?? '']),
+              ]),
           },
         ]),
       ),
@@ -183,7 +189,9 @@ describe('an update that the service has lost', function () {
     scene.reconnect('br-1');
     await world.run(5000);
     expect(await idsAt('rm-1')).to.deep.equal([]);
-    expect(await statusAt('rm-1')).to.match(/^br-1 .* was rejected: .*setPrice.* or upgrade hearsay at br-2/m);
+    expect(await statusAt('rm-1')).to.match(
+      /^br-1 .* was rejected: .*setPrice.* or upgrade hearsay at br-2/m,
+    );
     isEarlier = false;
     await deploy(second, 'br-2');
     await world.run(45_000);

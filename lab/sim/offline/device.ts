@@ -153,7 +153,8 @@ export class Device implements TabDevice {
     for (const entry of entries) this.#log.read(entry, this.world.scheduler.wallMs());
     if (entries.some(({ kind }) => kind === 'erase')) this.confirmed = null;
     // The store drops its answers when it meets the restored cluster, or finds lost updates.
-    if ((namesLostCluster && !this.namesLostCluster) || resends < this.resends) this.confirmed = null;
+    if ((namesLostCluster && !this.namesLostCluster) || resends < this.resends)
+      this.confirmed = null;
   }
 
   connect(transport: Transport, onDialled: () => void): Transport {

@@ -46,7 +46,8 @@ export class LogReader {
         this.#onVoid(ledger.find(update.args) as MarkUpdate, body.stamp);
     if (entry.kind === 'claim' && entry.passes === true && applied === true) this.#onPassed(entry);
     if (entry.kind === 'resend' && applied === true) this.#onResent(entry);
-    if (entry.kind === 'lost' || entry.kind === 'resend') for (const lost of state.lost) this.#onReported(lost);
+    if (entry.kind === 'lost' || entry.kind === 'resend')
+      for (const lost of state.lost) this.#onReported(lost);
     if (entry.kind === 'queue') this.#onQueued(ledger.find(entry.args) as MarkUpdate);
     if (entry.kind === 'withdraw' && applied === true && named) named.isWithdrawn = true;
     if (entry.kind === 'retry' && named && pendingWithId(state, String(applied)))

@@ -128,7 +128,8 @@ export class UpdateBodies {
       if (isAlias(record)) continue;
       for (const update of updatesIn(record.body)) {
         const why = this.objectionTo(update, 'causal', isPeerNewer);
-        if (why !== null && isObsolete?.(update) !== true) throw notExecutable(`record ${record.origin}:${record.seq}`, why);
+        if (why !== null && isObsolete?.(update) !== true)
+          throw notExecutable(`record ${record.origin}:${record.seq}`, why);
       }
     }
   }
@@ -168,7 +169,9 @@ export class UpdateBodies {
     const { operation, args } = body;
     const known = this.#operations.get(operation);
     if (known?.ordering !== 'causal')
-      throw new Error(`version ${this.#service.version} of the service has no causal update ${operation}`);
+      throw new Error(
+        `version ${this.#service.version} of the service has no causal update ${operation}`,
+      );
     if (this.#knowsNames(body)) return;
     const isKnown = (given: string): boolean => known.arguments.some(({ name }) => name === given);
     this.#parse(body, Object.fromEntries(Object.entries(args).filter(([given]) => isKnown(given))));

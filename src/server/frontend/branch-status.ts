@@ -37,7 +37,10 @@ export function mergeBranches(members: readonly BranchReporter[], wallMs: number
         // A member of an earlier release has no reports.
         health: report.health ?? all.find(({ health }) => health != null)?.health ?? null,
         furtherFailures: Math.max(...all.map(({ furtherFailures = 0 }) => furtherFailures)),
-        rejection: all.flatMap(({ rejection }) => rejection ?? []).toSorted((one, other) => other.atMs - one.atMs)[0] ?? null,
+        rejection:
+          all
+            .flatMap(({ rejection }) => rejection ?? [])
+            .toSorted((one, other) => other.atMs - one.atMs)[0] ?? null,
       };
     });
 }

@@ -103,7 +103,9 @@ export class OperatorRequests {
     switch (request.kind) {
       case 'get-failed-updates':
       case 'unsettled':
-        return this.#isOtherBranch(request.name) ? this.#toBranch(link, request) : this.#toReplica(link, request);
+        return this.#isOtherBranch(request.name)
+          ? this.#toBranch(link, request)
+          : this.#toReplica(link, request);
       case 'set-status':
       case 'get-backup':
       case 'inspect':
@@ -194,11 +196,22 @@ export class OperatorRequests {
     }
     const message = `${request.name} cannot be reached through a member of this release`;
     const { requestId } = request;
-    links.send(client, { kind: 'failed', requestId, code: 'UNAVAILABLE', message, definite: from === 0 });
+    links.send(client, {
+      kind: 'failed',
+      requestId,
+      code: 'UNAVAILABLE',
+      message,
+      definite: from === 0,
+    });
   }
 
   /** Sends a request to one replica, and the answer back to the client. */
-  #relay(client: LinkId, replica: LinkId, request: RelayedRequest, onUnavailable?: () => void): void {
+  #relay(
+    client: LinkId,
+    replica: LinkId,
+    request: RelayedRequest,
+    onUnavailable?: () => void,
+  ): void {
     const { links } = this.#init;
     const { requestId } = request;
     const id = this.#questions.open((outcome) => {

@@ -331,8 +331,12 @@ export class ReplicaDriver {
     if (unknown !== null && isBranch(state)) return this.#onOutdated(unknown.message);
     const refusal =
       unknown ??
-      refusalOfMessage(message, from, service.engine.bodies, rollout.peers.isNewer(link), (update) =>
-        rollout.isObsolete(link, update),
+      refusalOfMessage(
+        message,
+        from,
+        service.engine.bodies,
+        rollout.peers.isNewer(link),
+        (update) => rollout.isObsolete(link, update),
       );
     if (refusal !== null) {
       rejections.note(link, refusal);

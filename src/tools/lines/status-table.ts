@@ -154,8 +154,14 @@ function branchLines(branches: readonly BranchStatus[], listsAll: boolean): stri
   return [
     '',
     `${branchSummary(branches)}${hint}`,
-    ...versionCounts('the service', branches.flatMap((each) => each.serviceVersion ?? [])),
-    ...versionCounts('hearsay', branches.flatMap((each) => each.hearsayVersion ?? [])),
+    ...versionCounts(
+      'the service',
+      branches.flatMap((each) => each.serviceVersion ?? []),
+    ),
+    ...versionCounts(
+      'hearsay',
+      branches.flatMap((each) => each.hearsayVersion ?? []),
+    ),
     ...(rows.length === 0
       ? []
       : aligned([['BRANCH', 'LINK', 'RELAY', 'LAG', 'VERSION', 'HEARSAY', 'NOTE'], ...rows])),

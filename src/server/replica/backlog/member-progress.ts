@@ -95,7 +95,8 @@ export class MemberProgress {
   hearAbsence(id: MemberId, sinceMs: number): void {
     const { zero } = VectorTimestamp;
     const seen = this.#sightings.get(id) ?? { id, atMs: sinceMs, held: zero, covered: zero };
-    if (seen.held.size === 0) this.#sightings.set(id, { ...seen, atMs: Math.min(seen.atMs, sinceMs) });
+    if (seen.held.size === 0)
+      this.#sightings.set(id, { ...seen, atMs: Math.min(seen.atMs, sinceMs) });
   }
 
   /** How far each other member is behind this replica, by its latest report. */

@@ -52,11 +52,16 @@ export class BranchQuestions implements DriverPart {
     const frontend = state.frontends.get(link);
     if (state.self.branch !== undefined) return false;
     if (frontend === undefined) {
-      links.reject(link, new HearsayError('INVALID', `a replica may send ${message.kind} only to a branch`));
+      links.reject(
+        link,
+        new HearsayError('INVALID', `a replica may send ${message.kind} only to a branch`),
+      );
       return true;
     }
     if (message.name === state.self.name) return false;
-    const refusal = frontend.isAtBranch ? new HearsayError('REFUSED', `ask ${message.name} through a front end of the office`) : this.#ask(link, message);
+    const refusal = frontend.isAtBranch
+      ? new HearsayError('REFUSED', `ask ${message.name} through a front end of the office`)
+      : this.#ask(link, message);
     if (refusal !== null) links.send(link, declined(message.requestId, refusal));
     return true;
   }
