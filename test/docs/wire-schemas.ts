@@ -114,7 +114,21 @@ const transition = [
 const word = z.string().optional();
 const counts = z.record(z.string(), z.number()).optional();
 
+const health = z.object({
+  disk: z.enum(['ok', 'low', 'full']),
+  clockAheadMs: z.int(),
+  lostUpdates: whole,
+  unsettledUpdates: whole,
+  failedUpdates: whole,
+});
+
 const NAMED: Readonly<Record<string, z.ZodType>> = {
+  health,
+  news: z.object({
+    id: memberId,
+    absentSinceMs: whole.nullable(),
+    report: z.object({ atMs: whole, health }).nullable(),
+  }),
   whole,
   count,
   flag,

@@ -58,7 +58,7 @@ describe('a higher cluster version', function () {
     await world.run(3000);
     expect(await statusAt('rm-2'))
       .to.match(/waits for an upgrade of hearsay at br-2$/m)
-      .and.match(/^hearsay at the branches: 2 with version \d/m);
+      .and.match(/^releases at the branches: 2 with version \d/m);
     expect(version()).to.equal(PRESENT);
     await upgrade('br-2');
     await scene.await('the next version', 15_000, () => version() === NEXT[1]);

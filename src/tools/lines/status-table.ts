@@ -159,7 +159,7 @@ function branchLines(branches: readonly BranchStatus[], listsAll: boolean): stri
       branches.flatMap((each) => each.serviceVersion ?? []),
     ),
     ...versionCounts(
-      'hearsay',
+      'releases',
       branches.flatMap((each) => each.hearsayVersion ?? []),
     ),
     ...(rows.length === 0
