@@ -31,7 +31,8 @@ const CONCERNS: readonly Concern[] = [
   },
   {
     describe: ({ rejection }) => (rejection == null ? null : `was rejected: ${rejection.reason}`),
-    remedy: 'a rejected branch exchanges no updates: remove the cause, and keep its data directory',
+    remedy:
+      'the updates of a rejected branch may not arrive: remove the cause, and keep its data directory',
   },
   {
     describe: ({ health }) => counted('has lost', health?.lostUpdates, 'update', ' to damage'),

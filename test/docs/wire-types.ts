@@ -28,7 +28,24 @@ const members = [
 const configuration = [1, members, ['rm-3.b8'], [0], 1];
 const finals = [[0, 7]];
 
+const HEALTH = {
+  disk: 'low',
+  clockAheadMs: -1,
+  lostUpdates: 0,
+  unsettledUpdates: 1,
+  failedUpdates: 2,
+};
+const NEWS = { id: 'shop-1.x7', absentSinceMs: null, report: null };
+
 const NAMED: Readonly<Record<string, Samples>> = {
+  health: {
+    good: [HEALTH],
+    bad: [{ ...HEALTH, disk: 'other' }, { ...HEALTH, lostUpdates: -1 }, null],
+  },
+  news: {
+    good: [NEWS, { ...NEWS, absentSinceMs: 1, report: { atMs: 1, health: HEALTH } }],
+    bad: [{ ...NEWS, id: 'shop-1' }, { ...NEWS, report: { atMs: 1 } }, null],
+  },
   whole,
   timestamp: whole,
   origin: whole,

@@ -197,7 +197,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
             pretending(state.self, { branch: undefined }, () => real(state, ...times)),
       }),
     ],
-    test: { file: CLOCKS, title: 'is years behind' },
+    test: { file: CLOCKS, title: 'years behind and its link' },
   },
   {
     id: 'branch-gets-raw-clock',
