@@ -73,6 +73,7 @@ describe('the trouble of a branch', function () {
     await start();
     await scene.visit(await scene.clientAt('br-1'));
     await breakDiskAndClock();
+    for (const client of world.clients) client.vanish();
     for (const site of world.sites.toReversed()) await world.until(site.shutDown());
     await world.run(8 * DAY_MS);
     await world.until(world.startReplica('rm-1'));
@@ -95,14 +96,13 @@ describe('the trouble of a branch', function () {
           }
         : message;
     await breakDiskAndClock();
-    const table = await tableAt('rm-1');
-    expect(table).to.match(/^br-1 .* was rejected: .*branch-news/m);
-    expect(table).not.to.include('br-2');
+    expect(await tableAt('rm-1')).not.to.include('br-2');
     const words = `\u001b[2J\n${'x'.repeat(10_000)}`;
     change = (message) =>
       message.kind === 'branch-report'
         ? { kind: 'rejected', code: 'INVALID', message: words }
         : message;
+    world.replica('br-1').space = null;
     await world.run(REPORTED_MS);
     expect(await tableAt('rm-1')).to.match(/^br-1 .* was rejected: \\u001b\[2J\\nx{295}…$/m);
   });

@@ -181,7 +181,7 @@ export class OperatorRequests {
   #isOtherBranch(name: Name): boolean {
     const { state } = this.#init;
     const { branches = [] } = state.known?.configuration ?? {};
-    return !isOwnBranch(state, { name }) && branches.some((id) => nameOf(id) === name);
+    return !isAtBranch(state) && branches.some((id) => nameOf(id) === name);
   }
 
   /** Tries one member after the other, since a branch need not reach all of them (rule K12). */

@@ -27,6 +27,10 @@ const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = 
     'get-segment',
     'overrun',
     'state-check',
+    'branch-report',
+    // These count only as answers to the member's own questions (rule K12).
+    'status-report',
+    'declined',
     // A branch sends these while it is a learner, and counts in no quorum.
     'get-state',
     'prepare-ok',

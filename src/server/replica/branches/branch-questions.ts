@@ -49,19 +49,8 @@ export class BranchQuestions implements DriverPart {
   take(link: LinkId, message: Message): boolean {
     if (message.kind !== 'unsettled' && message.kind !== 'get-failed-updates') return false;
     const { state, links } = this.#context;
-    const frontend = state.frontends.get(link);
-    if (state.self.branch !== undefined) return false;
-    if (frontend === undefined) {
-      links.reject(
-        link,
-        new HearsayError('INVALID', `a replica may send ${message.kind} only to a branch`),
-      );
-      return true;
-    }
     if (message.name === state.self.name) return false;
-    const refusal = frontend.isAtBranch
-      ? new HearsayError('REFUSED', `ask ${message.name} through a front end of the office`)
-      : this.#ask(link, message);
+    const refusal = this.#ask(link, message);
     if (refusal !== null) links.send(link, declined(message.requestId, refusal));
     return true;
   }

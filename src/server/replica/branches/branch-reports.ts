@@ -4,7 +4,6 @@
  */
 
 import * as z from 'zod';
-import { HearsayError } from '../../../base/errors.js';
 import type { MemberId, Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import { orElse } from '../../../base/or-else.js';
@@ -70,15 +69,9 @@ export class BranchReports implements DriverPart {
   }
 
   onMessage(link: LinkId, message: MessageOf<'branch-report' | 'branch-news'>): void {
-    const { state, links } = this.#context;
-    const peer = state.peerByLink.get(link);
-    if (peer?.memberId == null) return;
-    const isFromBranch = peer.branch !== undefined || state.membership.isBranch(peer.memberId);
-    if (isFromBranch !== (message.kind === 'branch-report')) {
-      const sender = isFromBranch ? 'a branch' : 'a voting member';
-      links.reject(link, new HearsayError('INVALID', `${sender} may not send ${message.kind}`));
-    } else if (message.kind === 'branch-report') this.#onReport(peer.memberId, message.health);
-    else for (const news of message.branches) this.#onNews(news);
+    const sender = this.#context.state.peerByLink.get(link)?.memberId ?? null;
+    if (message.kind === 'branch-news') for (const news of message.branches) this.#onNews(news);
+    else if (sender !== null) this.#onReport(sender, message.health);
   }
 
   /** A member's clock may be behind, but the newest report must win. */
