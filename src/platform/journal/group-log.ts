@@ -90,7 +90,8 @@ export class GroupLog {
 // also covers the key, which detects a value under the wrong key.
 
 const CHECKSUM_BYTES = 4;
-const HEADER_BYTES = CHECKSUM_BYTES + 8;
+export const NUMBER_AT = CHECKSUM_BYTES;
+export const HEADER_BYTES = NUMBER_AT + 8;
 const KEY_BYTES = 9;
 
 /** Keys of one kind begin with the same byte: `group` = the log, `later` = groups after damage. */
@@ -124,7 +125,7 @@ export function groupNumber(key: Buffer): number {
 
 export function encodeGroup(number: number, bytes: Uint8Array): Buffer {
   const value = Buffer.allocUnsafe(HEADER_BYTES + bytes.length);
-  writeUint64(value, number - 1, CHECKSUM_BYTES);
+  writeUint64(value, number - 1, NUMBER_AT);
   value.set(bytes, HEADER_BYTES);
   value.writeUInt32BE(checksum(number, value), 0);
   return value;
@@ -134,7 +135,7 @@ export function encodeGroup(number: number, bytes: Uint8Array): Buffer {
 export function decodeGroup(number: number, value: Buffer): Uint8Array | null {
   if (value.length < HEADER_BYTES) return null;
   if (value.readUInt32BE(0) !== checksum(number, value)) return null;
-  if (value.readBigUInt64BE(CHECKSUM_BYTES) !== BigInt(number - 1)) return null;
+  if (value.readBigUInt64BE(NUMBER_AT) !== BigInt(number - 1)) return null;
   return value.subarray(HEADER_BYTES);
 }
 

@@ -1,6 +1,6 @@
 /**
  * Opens the update log and verifies every group. If a group is missing or corrupt, a new database replaces the
- * damaged one. It holds the earlier groups, the readable later groups as evidence, and a damage note. The note
+ * damaged one. It holds the groups before the first loss, the readable later groups, and a damage note. The note
  * stays until the next append, so a crash cannot hide the damage. The original files are kept.
  */
 
@@ -24,6 +24,7 @@ import {
   type OpenedGroups,
   TRIMMED_KEY,
 } from './group-log.js';
+import { type ScannedFiles, scanFiles } from './file-scan.js';
 import { entriesOf, isDamaged, type Level, openLevel } from './level-database.js';
 import { findTableDamage } from './table-check.js';
 
@@ -80,13 +81,8 @@ async function openOnce(paths: GroupPaths, init: GroupLogInit): Promise<OpenedGr
         ? `${wrong}`
         : `${wrong ?? 'no group is known to be lost'}; damaged files of LevelDB: ${unopenable}`;
     const movedTo = await freshFolder(paths.folder);
-    const newNote = {
-      firstGroup: lastGroup + 1,
-      reason,
-      groupsLost: wrong !== null,
-      movedTo: basename(movedTo),
-    };
-    await rebuild(level, paths, { trimmed, note: newNote, expected });
+    const remains = { level, scanned: await scanFiles(paths.opening), trimmed, expected };
+    await rebuild(remains, paths, { reason, movedTo: basename(movedTo) }, note);
     await level.close();
     await replaceGroups(paths, movedTo);
     return null;
@@ -163,26 +159,44 @@ async function verify(
     : { lastGroup, wrong: null };
 }
 
-/** Builds a new database from the intact groups of the damaged one. */
+/** What is left of a damaged database. */
+interface Remains {
+  readonly level: Level;
+  readonly scanned: ScannedFiles;
+  readonly trimmed: number;
+  /** So many groups are known to have been written. */
+  readonly expected: number;
+}
+
+/** Builds a new database from all intact groups. `earlier` is the note of damage that no append has cleared yet. */
 async function rebuild(
-  damaged: Level,
+  { level: damaged, scanned, expected, ...remains }: Remains,
   paths: GroupPaths,
-  { trimmed, note, expected }: { trimmed: number; note: DamageNote; expected: number },
+  cause: Pick<DamageNote, 'reason' | 'movedTo'>,
+  earlier: DamageNote | null,
 ): Promise<void> {
   await rm(paths.rebuilt, { recursive: true, force: true });
   const level = await openLevel(paths.rebuilt, true);
   try {
-    const last = note.firstGroup - 1;
-    for await (const { number, bytes } of salvage(damaged, 'group', trimmed + 1, last)) {
-      await level.put(groupKey('group', number), encodeGroup(number, bytes));
-    }
+    const trimmed = Math.max(remains.trimmed, scanned.trimmed);
     if (trimmed > 0) await level.put(TRIMMED_KEY, encodeTrimmed(trimmed));
-    for (const kind of ['group', 'later'] as const) {
-      const end = Math.max(expected, await lastNumber(damaged, kind));
-      for await (const { number, bytes } of salvage(damaged, kind, note.firstGroup, end)) {
-        await level.put(groupKey('later', number), encodeGroup(number, bytes));
-      }
+    let lastGroup = Math.max(expected, trimmed, earlier?.lastGroup ?? 0);
+    for (const kind of ['group', 'later'] as const)
+      lastGroup = Math.max(lastGroup, await lastNumber(damaged, kind));
+    for (const number of scanned.mayBeStale ? [] : scanned.groups.keys())
+      lastGroup = Math.max(lastGroup, number);
+    let firstGroup = trimmed + 1;
+    for (let number = firstGroup; number <= lastGroup; number++) {
+      const found = scanned.groups.get(number) ?? null;
+      const trusted =
+        (await readGroup(damaged, 'group', number)) ?? (scanned.mayBeStale ? null : found);
+      const bytes = trusted ?? (await readGroup(damaged, 'later', number)) ?? found;
+      const kind = trusted !== null && number === firstGroup ? 'group' : 'later';
+      if (kind === 'group') firstGroup++;
+      if (bytes !== null) await level.put(groupKey(kind, number), encodeGroup(number, bytes));
     }
+    const groupsLost = firstGroup <= lastGroup || earlier?.groupsLost === true;
+    const note = { ...cause, firstGroup, lastGroup, groupsLost };
     await level.put(DAMAGE_KEY, encodeNote(note), { sync: true });
   } finally {
     await level.close();

@@ -229,6 +229,7 @@ export class MemoryDisk {
   damageGroup(number: number): void {
     assert(number > this.trimmed && number <= this.lastGroup, `no group ${number}`);
     assert(this.#pending.size === 0, 'a process writes to this disk');
+    const lastGroup = Math.max(this.lastGroup, this.damage?.lastGroup ?? 0);
     const removed = this.groups.splice(number - this.trimmed - 1);
     const readable = removed.map((bytes, index) => ({ number: number + index, bytes })).slice(1);
     for (const numbers of [this.snapshots, this.#tornSnapshots]) {
@@ -238,6 +239,7 @@ export class MemoryDisk {
     }
     this.damage = {
       firstGroup: number,
+      lastGroup,
       reason: `group ${number} has a wrong checksum`,
       groupsLost: true,
       movedTo: 'nowhere',

@@ -21,12 +21,14 @@ export interface StoredSnapshot {
 /** Damage that was found at opening. The groups from `firstGroup` on were set aside and count as lost. */
 export interface JournalDamage {
   readonly firstGroup: number;
+  /** The last group that is known to have been written. Earlier releases do not store it. */
+  readonly lastGroup?: number;
   readonly reason: string;
-  /** Groups are missing; false when only files around them were damaged. */
+  /** Groups are missing; false if all of them could be saved. */
   readonly groupsLost: boolean;
   /** Folder that now holds what was there. */
   readonly movedTo: string;
-  /** Later groups that could still be read: evidence of what this replica once held. */
+  /** The later groups that could still be read, in order. */
   readonly readable: readonly JournalGroup[];
 }
 

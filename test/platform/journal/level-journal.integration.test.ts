@@ -26,5 +26,7 @@ async function flipValue(groups: string, number: number): Promise<void> {
   if (value === undefined) throw new Error(`no group ${number}`);
   value[value.length - 1] = (value.at(-1) ?? 0) ^ 1;
   await level.put(groupKey('group', number), value, { sync: true });
+  // Otherwise a scan of the files would find the earlier value.
+  await level.compactRange(groupKey('group', 0), groupKey('later', 0));
   await level.close();
 }
