@@ -117,9 +117,17 @@ export class FatalError extends Error {
   /** Service code ran out of memory or stack. A replica that can interrupt such code continues (rule A25). */
   readonly isExhaustion: boolean;
 
-  constructor(message: string, options: { cause?: unknown; isExhaustion?: boolean } = {}) {
+  /** Set if a file is damaged. No restart helps, but the replica can rejoin (rule L3). */
+  readonly damage: Damage | null;
+
+  constructor(
+    message: string,
+    options: { cause?: unknown; isExhaustion?: boolean; damage?: Damage } = {},
+  ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.isExhaustion = options.isExhaustion ?? false;
+    this.damage =
+      options.damage ?? (options.cause instanceof FatalError ? options.cause.damage : null);
   }
 
   /** Also matches errors from another copy of this package. */
@@ -127,6 +135,16 @@ export class FatalError extends Error {
     return isError(value) && value.name === 'FatalError';
   }
 }
+
+export interface Damage {
+  /** Names the damaged part, without a remedy. */
+  readonly what: string;
+  /** The key, if only that value of the journal's metadata is damaged. */
+  readonly key?: string;
+}
+
+export const damaged = (damage: Damage, remedy: string): FatalError =>
+  new FatalError(`${damage.what}; ${remedy}`, { damage });
 
 /** Returns the message of any thrown value. */
 export const thrownText = (thrown: unknown): string =>

@@ -4,6 +4,8 @@
  * origin `rm-1.x7k2m9qp~3fa8b1c0` (member id + one start), session `k3X9q0M2v7c-5f0E9b1c`, update id `session:n`.
  */
 
+import { digestOf } from './digest.js';
+
 declare const brand: unique symbol;
 type Branded<Name extends string> = string & { readonly [brand]: Name };
 
@@ -80,9 +82,27 @@ export function memberOf(origin: Origin): MemberId | null {
   return tilde < 0 ? null : (origin.slice(0, tilde) as MemberId);
 }
 
-/** The id of a cluster that begins with a backup of another one: `old.x7`, and `old.b8` after the next time. */
-export const clusterIdAfter = (earlier: string, nonce: string): string =>
-  `${firstClusterOf(earlier)}.${nonce}`;
+/**
+ * The id of a cluster that begins with a backup of another one: `old.x7`, and `old.b8` after the next time. Each further
+ * part marks a cluster whose branches refill the new cluster (rule L6).
+ */
+export const clusterIdAfter = (
+  earlier: string,
+  nonce: string,
+  marks: readonly string[] = [],
+): string => [firstClusterOf(earlier), nonce, ...marks].join('.');
+
+/** Distinguishes a cluster from the clusters that continue it, and from those that it continues. */
+export const markOfCluster = (clusterId: string): string =>
+  digestOf(clusterId).slice(0, MARK_LENGTH);
+
+const MARK_LENGTH = 6;
+
+export const marksIn = (clusterId: string): string[] => clusterId.split('.').slice(2);
+
+/** Whether the branches of `earlier` are to hand their updates to `clusterId`. */
+export const isRefilledFrom = (clusterId: string, earlier: string): boolean =>
+  isContinued(clusterId, earlier) && marksIn(clusterId).includes(markOfCluster(earlier));
 
 /** Whether one of two clusters began with a backup of the other one, or both with one of a third. */
 export const isContinued = (one: string, other: string): boolean =>

@@ -104,6 +104,10 @@ export const LIMITS = {
   branchPages: 100,
   /** Default size of the change feed's history. Beyond: the oldest is dropped. */
   historyBytes: 1024 * 1024 * 1024,
+  /** Default duration of a branch's history, which refills a restored office (rule L6). Beyond: the oldest is dropped. */
+  branchHistoryMs: 8 * 24 * 3_600_000,
+  /** Least wait of a refilled cluster for branches that opened after its backup (rule L6). Beyond: their old updates are unsettled or lost. */
+  refillMs: 35 * 24 * 3_600_000,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
   resultsBytes: 64 * 1024 * 1024,
   /** Disk space reserved for the write-ahead log, at most a quarter of the disk. Beyond: TOO_LARGE. */

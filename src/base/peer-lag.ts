@@ -17,8 +17,10 @@ export interface BranchHealth {
   readonly disk: 'ok' | 'low' | 'full';
   /** How far its clock is ahead of the members' time; 0 within 10 s. */
   readonly clockAheadMs: number;
-  /** Updates that damage to its disk has made unreadable. */
+  /** Updates that damage to its disk has made unreadable, in the last 30 days. */
   readonly lostUpdates: number;
+  /** Set for 30 days after a refill that its history could supply only from this time on. */
+  readonly historyFromMs?: number | undefined;
   readonly unsettledUpdates: number;
   readonly failedUpdates: number;
 }

@@ -231,6 +231,10 @@ export interface MemberStatus extends ProcessVersions {
   readonly awaited?: readonly string[];
   /** The branches whose release keeps the cluster from a higher version, which all members can run. */
   readonly clusterVersionHeldBy?: readonly string[];
+  /** Updates that the replica could not save when it last rejoined. Updates that shared a record count as one. */
+  readonly lostUpdates?: number;
+  /** After `hearsay restore --refill`: how long the cluster still takes the updates of the earlier cluster's branches. */
+  readonly refillsForMs?: number;
   /** Updates that returned too late to merge, and wait here for `hearsay unsettled`. */
   readonly unsettledUpdates?: number;
   /** The replica is retired, and serves its site alone until its next identity has caught up. */

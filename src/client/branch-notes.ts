@@ -40,6 +40,14 @@ const CONCERNS: readonly Concern[] = [
       'if a branch has lost updates, read its log, check its disk, and keep its data directory',
   },
   {
+    describe: ({ health }) =>
+      health?.historyFromMs === undefined
+        ? null
+        : `has refilled only the updates since ${new Date(health.historyFromMs).toISOString()}`,
+    remedy:
+      'if all branches have refilled only later updates, the updates between the backup and the earliest of those times are missing',
+  },
+  {
     describe: ({ health }) => counted('has', health?.unsettledUpdates, 'unsettled update'),
     remedy: '"hearsay unsettled" lists and resubmits the unsettled updates of connected branches',
   },

@@ -94,9 +94,9 @@ export class SessionDriver {
       onTrouble: (why) => (this.#trouble = why),
       onRejected: (error) => this.#readiness?.end(error),
       onGiveUp: (why) => void this.close(why),
-      onClusterChanged: (why, isRestored) => {
+      onClusterChanged: (why, isRestored, isRefilled) => {
         const nowMs = loop.nowMs();
-        if (isRestored) return loop.handle({ kind: 'cluster-restored', why, nowMs });
+        if (isRestored) return loop.handle({ kind: 'cluster-restored', why, isRefilled, nowMs });
         loop.handle({ kind: 'cluster-changed', session: newSessionId(random, user), why, nowMs });
       },
     });

@@ -36,7 +36,7 @@ interface LinkInit extends Omit<ConnectionHandlers, 'objectionTo' | 'mayMove'>, 
   readonly objectionTo?: ConnectionHandlers['objectionTo'];
   readonly mayMove: (isOverdue: boolean, hasQuestions: boolean) => boolean;
   /** Another cluster, or a restored one, has replaced the owner's cluster. */
-  readonly onClusterChanged?: (why: string, isRestored: boolean) => void;
+  readonly onClusterChanged?: (why: string, isRestored: boolean, isRefilled: boolean) => void;
 }
 
 export class Link {

@@ -31,8 +31,11 @@ export const absenceNotes = (
   ...[...new Set(members.flatMap(({ awaited = [] }) => awaited))].map((name) =>
     [...members, ...branches].some((replica) => replica.name === name)
       ? `${name} has returned, and its updates are being merged`
-      : awaitedNote(name),
+      : members.some(({ refillsForMs }) => refillsForMs !== undefined)
+        ? `${name} has yet to refill the restored cluster; to give up its updates, run: hearsay retire ${name} --force`
+        : awaitedNote(name),
   ),
+  ...refillNotes(members),
   ...members.flatMap(({ name, standsIn }) =>
     standsIn === true
       ? `${name} was retired in its absence, and serves its site alone until it has rejoined; its log shows the progress`
@@ -46,6 +49,14 @@ export const absenceNotes = (
 
 export const awaitedNote = (name: string): string =>
   `${name} was retired in its absence, and the cluster keeps its tombstones until ${name} returns with its updates; to give those updates up, run: hearsay retire ${name} --force`;
+
+function refillNotes(members: readonly MemberOrBranch[]): string[] {
+  const forMs = Math.max(0, ...members.map(({ refillsForMs = 0 }) => refillsForMs));
+  if (forMs === 0) return [];
+  return [
+    `the cluster keeps its tombstones for ${span(forMs)} or more, for branches that opened after its backup; if there are none, run: hearsay retire other-branches --force`,
+  ];
+}
 
 function originNotes(members: readonly MemberOrBranch[]): string[] {
   const count = Math.max(0, ...members.map(({ valueTS }) => Object.keys(valueTS ?? {}).length));

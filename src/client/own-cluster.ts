@@ -4,7 +4,7 @@
  * cluster while that can be found. A cluster restored from a backup knows the session's updates up to that backup.
  */
 
-import { isContinued } from '../base/ids.js';
+import { isContinued, isRefilledFrom } from '../base/ids.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
 import type { ClusterIdentity } from '../wire/messages.js';
 
@@ -27,11 +27,13 @@ export class OwnCluster {
   #lostAtMs = 0;
   /** The addresses at which another cluster has answered since the connection was lost. */
   readonly #strangers = new Set<string>();
-  readonly #onChanged: (why: string, isRestored: boolean) => void;
+  readonly #onChanged: (why: string, isRestored: boolean, isRefilled: boolean) => void;
   #changes = 0;
 
   /** `onChanged` is called when another cluster, or a restored one, replaces the session's cluster. */
-  constructor(onChanged: (why: string, isRestored: boolean) => void = () => {}) {
+  constructor(
+    onChanged: (why: string, isRestored: boolean, isRefilled: boolean) => void = () => {},
+  ) {
     this.#onChanged = onChanged;
   }
 
@@ -71,10 +73,12 @@ export class OwnCluster {
     this.#changes++;
     if (!hasPast) return null;
     const isRestored = isContinued(own, clusterId);
+    const isRefilled = isRefilledFrom(clusterId, own);
+    const fate = isRefilled ? 'its branches refill it' : 'later updates are lost';
     const whatFollows = isRestored
-      ? 'the new cluster was restored from a backup, and later updates are lost'
+      ? `the new cluster was restored from a backup, and ${fate}`
       : 'the client starts a new session, without that data';
-    this.#onChanged(`${words} any more: ${whatFollows}`, isRestored);
+    this.#onChanged(`${words} any more: ${whatFollows}`, isRestored, isRefilled);
     return null;
   }
 }

@@ -172,6 +172,7 @@ export function onClusterChanged(turn: Turn, session: SessionId, why: string): v
   );
   beginAnew(state, session);
   if (!isTold) state.notice = { code: 'UNAVAILABLE', message, definite: true };
+  state.isNoticeForQuery = false;
 }
 
 /**
@@ -179,8 +180,9 @@ export function onClusterChanged(turn: Turn, session: SessionId, why: string): v
  * resent unchanged and take effect once. The session drops its dependencies, which may be lost. The program gets
  * one error.
  */
-export function onClusterRestored(turn: Turn, why: string): void {
+export function onClusterRestored(turn: Turn, why: string, isRefilled = false): void {
   const { state } = turn;
+  state.isNoticeForQuery = isRefilled;
   const error = {
     code: 'UNAVAILABLE',
     message: `${why}; this request was not sent, try again`,

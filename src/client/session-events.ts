@@ -85,7 +85,7 @@ export type SessionEvent = {
   /** Another cluster has replaced the session's cluster, so a new session starts. */
   | { readonly kind: 'cluster-changed'; readonly session: SessionId; readonly why: string }
   /** The session's cluster was restored from a backup. */
-  | { readonly kind: 'cluster-restored'; readonly why: string }
+  | { readonly kind: 'cluster-restored'; readonly why: string; readonly isRefilled?: boolean }
   | { readonly kind: 'heard' }
   | { readonly kind: 'message'; readonly message: SessionMessage }
   /** The list of front ends has changed. */

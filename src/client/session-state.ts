@@ -114,6 +114,8 @@ export interface SessionState extends SessionInit, Past {
   bytesUnderWay: number;
   /** An error for the next request, which is not sent; null: none. */
   notice: SessionError | null;
+  /** Updates pass the notice. A refilled cluster has the session's causal updates, and a till must keep selling. */
+  isNoticeForQuery: boolean;
   lastHeardMs: number;
   wakeAtMs: number;
 }
@@ -147,6 +149,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     queueDueMs: Number.POSITIVE_INFINITY,
     bytesUnderWay: 0,
     notice: null,
+    isNoticeForQuery: false,
     lastHeardMs: 0,
     wakeAtMs: Number.POSITIVE_INFINITY,
   };

@@ -71,7 +71,7 @@ export function stepSession(state: SessionState, event: SessionEvent): SessionEf
       onClusterChanged(turn, event.session, event.why);
       break;
     case 'cluster-restored':
-      onClusterRestored(turn, event.why);
+      onClusterRestored(turn, event.why, event.isRefilled);
       break;
     case 'heard':
       state.lastHeardMs = event.nowMs;
@@ -130,7 +130,7 @@ function onConnected(
 function onCall(turn: Turn, call: SessionCall, wallMs: number): void {
   const { state, nowMs } = turn;
   const { notice } = state;
-  if (notice !== null) {
+  if (notice !== null && (call.kind === 'query' || !state.isNoticeForQuery)) {
     state.notice = null;
     turn.effects.push({ kind: 'failed', call: call.call, error: notice });
     return;

@@ -55,7 +55,7 @@ import {
   tendMembership,
 } from './members/advance.js';
 import { onClaimGranted, onClaimRefused } from './members/fence.js';
-import { noteFetched, onRetired } from './members/ending.js';
+import { noteFetched, onRetired, startOver } from './members/ending.js';
 import { followLog } from './members/follow-log.js';
 import { askToLeave, onLeave } from './members/leave.js';
 import { onChangeMembers } from './members/operators.js';
@@ -142,7 +142,9 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       state.branches.outdated = event.reason;
       return heartbeatAll(turn);
     case 'resubmit':
-      return resubmit(turn, event.records, event.hasMore);
+      return resubmit(turn, event);
+    case 'misfit':
+      return startOver(turn, event.reason, event.message);
     case 'clock':
       onOwnClock(turn, event.wallMs);
       summariseBranches(state);

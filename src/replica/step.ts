@@ -83,6 +83,7 @@ export function startReplica(
   state.antiEntropyLength = state.log.length;
   const { valueTimestamp, forced } = recovered.snapshot;
   state.compaction.savedLength = state.log.firstUncovered(valueTimestamp);
+  state.compaction.rememberedFromMs = state.forced.log.floorMs;
   state.forced.savedUpTo = forced?.executed ?? 0;
   if (recovered.hasForgotten && state.forced.log.mayVote) writeLog(turn, { mayVote: false });
   if (recovered.hasForgotten) haltWhereAlone(turn);

@@ -274,7 +274,7 @@ export const REPLICA_FLAGS = {
   ),
   keepHistoryMs: flag(
     '--keep-history DURATION',
-    'keep executed updates this long for "hearsay changes", such as 7d (default: keep none)',
+    'keep executed updates this long for "hearsay changes", such as 7d (default: none; a branch keeps 8d for a restore)',
     keepingTime,
   ),
   historyBytes: flag(

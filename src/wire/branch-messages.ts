@@ -13,6 +13,7 @@ const health: z.ZodType<BranchHealth> = z.object({
   disk: z.enum(['ok', 'low', 'full']),
   clockAheadMs: z.int(),
   lostUpdates: count,
+  historyFromMs: count.max(8.64e15).optional(),
   unsettledUpdates: count,
   failedUpdates: count,
 });

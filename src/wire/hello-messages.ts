@@ -130,6 +130,15 @@ const frontend = z.object({
   isAtBranch: z.boolean().optional(),
 });
 
+const boot = z.object({ number: whole, nonce: text });
+
+const witness = z.object({
+  starts: z.array(z.object({ member: memberId, boot })).max(64),
+  /** The last committed entry of the forced log, and the view that first ordered it. */
+  commit: whole,
+  born: z.object({ n: whole, owner: memberId.nullable() }),
+});
+
 const replica = z.object({
   role: z.literal('replica'),
   protocol: versions,
@@ -151,7 +160,7 @@ const replica = z.object({
   /** The recovery that began this generation. Empty in generation 0 (rules F). */
   plan: text,
   /** This start of the process, and the count of promises on its disk (rules E). */
-  boot: z.object({ number: whole, nonce: text }),
+  boot,
   promises: whole,
   /** The cluster versions that the sender can run (rules I). */
   versions,
@@ -159,6 +168,10 @@ const replica = z.object({
   joins: z.enum(['add', 'replace']).nullable(),
   /** Set by a branch. A `successor` will resubmit the updates of its previous identity (rule K7). */
   branch: z.enum(['plain', 'successor']).optional(),
+  /** From a member: no replica has forgotten a stamp from this time on because of the sender (rule L2). */
+  rememberedFromMs: whole.optional(),
+  /** From a branch: what it has seen of the members. That exposes an office which runs on an older copy (rule L5). */
+  witness: witness.optional(),
   signature: signature.optional(),
   known: knownSignatures.optional(),
   /** How the sender's machine rounds (rule A35). */
@@ -189,6 +202,7 @@ type HelloOf<Body> = Readonly<{ kind: 'hello' } & Body>;
 
 export type ClusterIdentity = Readonly<z.output<typeof cluster>>;
 export type KnownSignatures = Readonly<z.output<typeof knownSignatures>>;
+export type Witness = Readonly<z.output<typeof witness>>;
 export type ClientHello = HelloOf<z.output<typeof client>>;
 export type FrontendHello = HelloOf<z.output<typeof frontend>>;
 export type JoinerHello = HelloOf<z.output<typeof joiner>>;

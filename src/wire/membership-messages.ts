@@ -189,6 +189,8 @@ export interface UnsettledUpdate {
   readonly user: string;
   /** The original write time, ms since 1970. */
   readonly timeMs: number;
+  /** A forced update that a restore has lost. It can only be discarded (rule L6). */
+  readonly isForced?: boolean | undefined;
 }
 
 export interface UnsettledPage {

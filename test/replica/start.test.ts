@@ -55,11 +55,11 @@ describe('a replica that restarts', () => {
     expect(sent(replica.peer(2), 'gossip').records.map(shown)).to.deep.equal(['rm-1:1']);
   });
 
-  it('halts once every member has reported that it lacks the damaged records', () => {
+  it('rejoins once every member has reported that it lacks the damaged records', () => {
     const replica = new TestReplica({ start: 2, recovered: { mustRecover: ts({ 'rm-3': 4 }) } });
-    expect(effectsOf(replica.peer(2, ts({ 'rm-3': 3 })), 'halt')).to.deep.equal([]);
-    const [halt] = effectsOf(replica.peer(3, ts({ 'rm-3': 2 })), 'halt');
-    expect(halt?.message).to.include('no member has rm-3:4');
+    expect(effectsOf(replica.peer(2, ts({ 'rm-3': 3 })), 'end')).to.deep.equal([]);
+    const [end] = effectsOf(replica.peer(3, ts({ 'rm-3': 2 })), 'end');
+    expect(end?.message).to.include('no member has rm-3:4');
   });
 
   it('reports the repair once the damaged records are durable again', () => {

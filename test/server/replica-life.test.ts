@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
-import { RESUBMIT } from '../../src/server/replica/succession/resubmission.js';
+import { RESUBMIT } from '../../src/server/replica/succession/stored-updates.js';
 import { STARTED } from '../../src/platform/observe/trace.js';
 import type { Residence } from '../../src/platform/ports/replica-place.js';
 import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';

@@ -42,6 +42,7 @@ describe('meetings of a replica whose members are lost', () => {
         cluster: foundedCluster(kv, 'c', 0),
         initialHash: 'h',
         listed: [],
+        starts: [],
         address: () => 'rm-1:7200',
         signatures: () => ({}),
       },

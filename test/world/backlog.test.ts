@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import type { Client } from '../../src/client/api.js';
 import { lagNotes } from '../../src/client/lag-notes.js';
 import { kv } from '../../src/services/kv/kv.js';
+import { decodeGroup } from '../../src/wire/journal-group.js';
 import { between, cut, expectRest } from './crowd.js';
 import { RawFrontend, sessionNumber, timestampOf } from './raw-frontend.js';
 import { World } from './world.js';
@@ -168,11 +169,15 @@ describe('the backlog (A38)', function () {
       await world.until(remote.retire('rm-3'));
       const host = world.replica('rm-3');
       const { memberId } = host;
-      const held = (): number =>
-        host.memberId === memberId ? 0 : (host.driver?.figures.logRecords ?? 0);
+      const logged = (): number =>
+        (host.disks[1]?.groups ?? [])
+          .flatMap((bytes) => decodeGroup(bytes).records)
+          .filter(({ origin }) => origin.startsWith('rm-3') && !origin.startsWith(`${memberId}`))
+          .length;
       world.network.mendAll();
-      await world.until(world.becomes('the first parts', 30_000, () => held() > LOG_LIMIT));
-      expect(held()).to.be.below(4 * LOG_LIMIT);
+      await world.until(world.becomes('the first parts', 30_000, () => logged() > 0));
+      expect(logged()).to.be.below(4 * LOG_LIMIT);
+      expect(host.memberId).to.equal(memberId);
       await restart('rm-3');
       await expectMerged({ retired: 1 });
     });

@@ -144,7 +144,8 @@ export class LevelJournal implements Journal {
     const path = this.#metaPath(key);
     const content = await readCheckedFile(path, `metadata ${key}`);
     if (content.kind !== 'damaged') return content.kind === 'whole' ? wholeOf(content.bytes) : null;
-    throw new FatalError(`${path} is damaged (${content.reason}): ${MOVE_AWAY}`);
+    const what = `${path} is damaged (${content.reason})`;
+    throw new FatalError(`${what}: ${MOVE_AWAY}`, { damage: { what, key } });
   }
 
   async writeMeta(key: string, value: Uint8Array | null): Promise<void> {

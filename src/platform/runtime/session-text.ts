@@ -7,6 +7,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { isSessionId, parseOrigin, type SessionId } from '../../base/ids.js';
 import { indexOrEnd } from '../../base/index-or-end.js';
+import { isRefilledFrom } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { learn, type Past } from '../../timestamp/past.js';
 import { show } from '../../base/phrases.js';
@@ -53,14 +54,17 @@ export function readSeen(clusterId: string, texts: string): Seen {
         'this front end has not reached a replica yet: retry with the same Hearsay-Timestamp';
       throw new HearsayError('UNAVAILABLE', message, { definite: true });
     }
-    if (cluster !== clusterId) {
+    const isEarlier = cluster !== clusterId;
+    if (isEarlier && !isRefilledFrom(clusterId, cluster)) {
       const message =
         `Hearsay-Timestamp belongs to cluster ${cluster}, but this front end serves ${clusterId}: leave it out to ` +
         'start a new session';
       throw new HearsayError('INVALID', message);
     }
     const prev = readTimestamp(first, text);
-    learn(seen, prev, second === undefined ? undefined : readTimestamp(second, text));
+    // A branch moves to a refilled cluster with all its updates, but their records have new names there (rule L6).
+    if (!isEarlier)
+      learn(seen, prev, second === undefined ? undefined : readTimestamp(second, text));
     seen.stamp = laterStamp(seen.stamp, readStamp(stamp) ?? refuse(text));
     seen.slot ??= Number(slot);
   }

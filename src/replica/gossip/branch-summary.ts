@@ -12,7 +12,7 @@ import type { GossipState } from './state.js';
 
 /** Publishes the waiting summary once the disk covers its reports, and computes the next summary. */
 export function summariseBranches(state: GossipState): void {
-  const { branches, membership, log, forced, durableLength, self } = state;
+  const { branches, compaction, membership, log, forced, durableLength, self } = state;
   if (self.branch !== undefined) return;
   const { next } = branches;
   if (next !== null && (durableLength < next.length || forced.durable.commit < next.commit)) return;
@@ -24,6 +24,8 @@ export function summariseBranches(state: GossipState): void {
     summaries.length === 0
       ? null
       : { summary: leastOf(state, summaries), length: log.length, commit: forced.log.commit };
+  const { floorMs = 0 } = branches.next?.summary ?? {};
+  compaction.rememberedFromMs = Math.max(compaction.rememberedFromMs, floorMs);
 }
 
 function summaryOf({ peers, branches, value }: GossipState, { name, id }: Member): BranchSummary {

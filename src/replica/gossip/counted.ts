@@ -4,45 +4,44 @@
  * acknowledged updates. Until they are back, a quorum that includes this replica could miss them.
  */
 
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { isListed, isMemberIn } from './label.js';
 import type { GossipState } from './state.js';
-import { describeRanges, type Turn } from './turn.js';
+import type { Turn } from './turn.js';
 
 const isFirstStart = ({ membership, self }: GossipState): boolean =>
   !membership.isForming && self.boot.number === 1;
 
-export function updateCounted(turn: Turn): void {
-  const { state } = turn;
-  if (state.counted && state.mustRecover === null) return;
+/** All that the other members first reported, or null until each has reported. */
+function firstReports(state: GossipState): VectorTimestamp | null {
+  if (!isListed(state)) return null;
   let told = VectorTimestamp.zero;
-  if (!isListed(state)) return;
   for (const { name } of state.membership.configuration.members) {
     // A new identity has no earlier acknowledgements to forget.
     if (name === state.self.name || isFirstStart(state)) continue;
     const heard = isMemberIn(state, state.membership.configuration, name)
       ? (state.peers.get(name)?.firstHeard ?? null)
       : null;
-    if (heard === null) return;
+    if (heard === null) return null;
     told = told.merge(heard);
   }
   // Origins closed since then have left the timestamps, because every member holds their records.
-  told = state.membership.normalise(told).timestamp;
-  const lost = state.mustRecover;
-  if (lost !== null) {
-    if (lost.leq(state.durable)) {
-      state.mustRecover = null;
-      turn.effects.push({ kind: 'repaired' });
-    } else if (!lost.leq(told.merge(state.durable.value()))) {
-      const nowhere = lost.missingFrom(told.merge(state.durable.value()));
-      turn.effects.push({
-        kind: 'halt',
-        message:
-          `the journal of ${state.self.name} was damaged, and no member has ${describeRanges(nowhere)}, ` +
-          'which it held; move its data directory away to accept the loss: it then rejoins with the data of the other members',
-      });
-      return;
-    }
+  return state.membership.normalise(told).timestamp;
+}
+
+/** The records that a damaged journal has lost, and that no member has. */
+export function lostForGood(state: GossipState): readonly MissingRange[] {
+  const told = state.mustRecover && firstReports(state);
+  return (told && state.mustRecover?.missingFrom(told.merge(state.durable.value()))) ?? [];
+}
+
+export function updateCounted({ state, effects }: Turn): void {
+  if (state.counted && state.mustRecover === null) return;
+  const told = firstReports(state);
+  if (told === null || lostForGood(state).length > 0) return;
+  if (state.mustRecover?.leq(state.durable) === true) {
+    state.mustRecover = null;
+    effects.push({ kind: 'repaired' });
   }
   // The forced log must be complete too, which it is once the replica may vote.
   if (state.forced.durable.mayVote && told.leq(state.durable)) state.counted = true;

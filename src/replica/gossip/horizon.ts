@@ -156,6 +156,7 @@ export function forgetOld(turn: Turn): void {
   const beforeMs = floorMs - MARGIN_MS;
   if (beforeMs < compaction.horizonMs + STEP_MS) return;
   compaction.horizonMs = beforeMs;
+  compaction.rememberedFromMs = Math.max(compaction.rememberedFromMs, floorMs);
   executed.forgetBefore(beforeMs);
   state.stores.forgetIdle(beforeMs);
   turn.effects.push({ kind: 'forget', beforeMs });

@@ -1,25 +1,43 @@
 /** Resubmits the updates that only an earlier identity held. They keep their ids, so each executes once (rule D7). */
 
 import { trace } from '../../base/followed-requests.js';
+import type { Origin } from '../../base/ids.js';
 import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
+import type { ReplicaEvent } from '../interface/events.js';
 import { resumeRequest } from './resume.js';
+import type { GossipState } from './state.js';
 import { appendOwn } from './store.js';
 import type { Turn } from './turn.js';
 import { allWaiting } from './waiting.js';
 
-export function resubmit(turn: Turn, inherited: readonly LogRecord[], hasMore = false): void {
+/** Whether this replica has an update of an earlier identity, or will get the original record from its peers. */
+export function isInCluster(
+  state: GossipState,
+  origin: Origin,
+  seq: number,
+  body: UpdateBody,
+): boolean {
+  const { received, executed, log, membership } = state;
+  if (seq <= Math.max(received.get(origin), membership.finalOf(origin) ?? 0)) return true;
+  return executed.has(body.session, body.n) || log.holding(body).length > 0;
+}
+
+export function resubmit(
+  turn: Turn,
+  { records, hasMore, isRemembered }: Extract<ReplicaEvent, { kind: 'resubmit' }>,
+): void {
   const { state } = turn;
-  const { received, executed, log, membership, self } = state;
+  const { received, log, membership, self } = state;
   const tooOld: UpdateBody[] = [];
   // Each update gets a record of its own, because the new cluster may hold or reject some updates of a group.
-  const updates = inherited.flatMap(({ origin, seq, body: all }) =>
+  const updates = records.flatMap(({ origin, seq, body: all }) =>
     updatesIn(all).map((body) => ({ origin, seq, body })),
   );
   for (const { origin, seq, body } of updates) {
-    if (seq <= received.get(origin)) continue;
-    if (executed.has(body.session, body.n) || log.holding(body).length > 0) continue;
+    if (isInCluster(state, origin, seq, body)) continue;
     // The members have kept all sessions and tombstones that an awaited record can meet (rule D10).
-    if (body.stamp.physicalMs < state.forced.log.floorMs && !membership.awaits(origin, seq)) {
+    const isOld = isRemembered !== true && body.stamp.physicalMs < state.forced.log.floorMs;
+    if (isOld && !membership.awaits(origin, seq)) {
       tooOld.push(body);
       continue;
     }
@@ -38,7 +56,7 @@ export function resubmit(turn: Turn, inherited: readonly LogRecord[], hasMore = 
     }));
   }
   if (tooOld.length > 0) turn.effects.push({ kind: 'unsettled', bodies: tooOld });
-  if (hasMore) return;
+  if (hasMore === true) return;
   state.compaction.resubmittedLength = log.length;
   for (const waiting of allWaiting(turn)) resumeRequest(turn, waiting);
 }

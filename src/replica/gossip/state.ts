@@ -226,6 +226,8 @@ export class CompactionState {
   lookedAtMs = Number.NEGATIVE_INFINITY;
   /** Sessions and tombstones below this stamp are forgotten, ms. */
   horizonMs = 0;
+  /** Neither this replica nor a branch that it has informed has forgotten a stamp from this time on (rule L2). */
+  rememberedFromMs = 0;
   /** When to check this replica's floor again. */
   nextFloorMs = Number.NEGATIVE_INFINITY;
   /** The log's length after the resubmission (rule D7); infinite until then, and 0 with nothing to resubmit. */

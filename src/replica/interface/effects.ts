@@ -14,7 +14,7 @@ import type {
   ReplicaToReplica,
   Trace,
 } from '../../wire/messages.js';
-import type { LinkId, Offer } from './events.js';
+import type { LinkId, Offer, Misfit } from './events.js';
 
 /** An answer without its value; all of it is from one instant. */
 export type AnswerBasis = Omit<Answer, 'kind' | 'requestId' | 'outcome'>;
@@ -72,18 +72,18 @@ export type ReplicaEffect =
   /** Save resubmitted updates that are too old to execute, for an operator. */
   | { readonly kind: 'unsettled'; readonly bodies: readonly UpdateBody[] }
   /**
-   * Ends this identity. After `retired`, `rolled-back`, `void` or `behind`, the process rejoins as a new member and
-   * resubmits the updates that only it holds. After `removed`, which an operator requested, the process may exit.
+   * Ends this identity. The process rejoins as a new member, and resubmits the updates that only it holds. After
+   * `removed`, which an operator requested, the process may exit instead.
    */
   | {
       readonly kind: 'end';
-      readonly reason: 'retired' | 'rolled-back' | 'void' | 'behind' | 'removed';
+      readonly reason: Misfit | 'removed';
       readonly message: string;
       /** The final count of each own origin. No other replica got the records above it. */
       readonly finals: readonly Final[];
     }
-  /** This identity is retired. It meets no peers, and serves until the next identity can (rule D12). */
-  | { readonly kind: 'stand-in'; readonly message: string }
+  /** This identity is over. It meets no peers, and serves until the next identity can (rule D12). */
+  | { readonly kind: 'stand-in'; readonly reason: Misfit; readonly message: string }
   /** Close a connection after its queued messages are sent. `message` is the reason. */
   | { readonly kind: 'hang-up'; readonly link: LinkId; readonly message: string }
   /** This replica cannot go on (exit status 4). */

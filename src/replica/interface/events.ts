@@ -17,6 +17,9 @@ import type {
 } from '../../wire/messages.js';
 import type { BranchKind } from './identity.js';
 
+/** Why a replica's data do not fit its cluster. */
+export type Misfit = 'retired' | 'rolled-back' | 'void' | 'behind' | 'damaged' | 'restored';
+
 /** The kinds that the driver answers itself, or turns into other events. */
 export const DRIVER_KINDS = [
   'update',
@@ -171,8 +174,12 @@ export type ReplicaEvent = {
       readonly kind: 'resubmit';
       readonly records: readonly LogRecord[];
       readonly hasMore?: boolean;
+      /** The driver has proved that no replica has forgotten the time of these updates (rule L2). */
+      readonly isRemembered?: boolean;
       readonly wallMs: number;
     }
+  /** The driver has found that the data do not fit the cluster (rule L1). */
+  | { readonly kind: 'misfit'; readonly reason: Misfit; readonly message: string }
   /** This replica is to leave and be rebuilt from `donor` (rule C6). Repeated until it has left. */
   | { readonly kind: 'rebuild'; readonly donor: MemberId }
   /** The service of this branch cannot execute a record of the cluster (rule K8). */

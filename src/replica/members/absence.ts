@@ -6,6 +6,8 @@
 import { type MemberId, nameOf } from '../../base/ids.js';
 import { clusterSupports } from '../../compat/capabilities.js';
 import { type Absence, copiesIn, replicasIn, SESSIONS_CONTINUE } from '../../log/membership.js';
+import { OTHER_BRANCHES } from '../../log/refill.js';
+import { provenTime } from '../gossip/clocks.js';
 import { promisedFloor } from '../gossip/horizon.js';
 import { handOver } from '../order/handover.js';
 import { heldByMembers, type MembersState, type MembersTurn } from './state.js';
@@ -25,13 +27,18 @@ export function nextAbsences(turn: MembersTurn): readonly Absence[] | null {
   const { absent = [] } = state.membership.configuration;
   const next = afterReports(state).flatMap((absence) => {
     const { id, untilMs } = absence;
-    if (isGivenUp(state, id) || hasReturned(turn, id)) return [];
+    const isOver =
+      id === OTHER_BRANCHES ? absent.length === 1 && isPast(turn, untilMs) : hasReturned(turn, id);
+    if (isOver || isGivenUp(state, id)) return [];
     const isNamed = state.proposals.operators.some(({ name }) => name === nameOf(id));
     return isNamed && untilMs !== SESSIONS_CONTINUE ? { id, untilMs: SESSIONS_CONTINUE } : absence;
   });
   const isSame = next.length === absent.length && next.every((each) => absent.includes(each));
   return isSame ? null : next;
 }
+
+const isPast = ({ state, nowMs }: MembersTurn, timeMs: number): boolean =>
+  provenTime(state, nowMs) >= timeMs;
 
 /** Corrects the last retirement, if its member fell silent or reported only after the primary had ordered it. */
 function afterReports(state: MembersState): readonly Absence[] {

@@ -7,7 +7,13 @@ import { isBranch } from '../gossip/roles.js';
 import { updateCounted } from '../gossip/counted.js';
 import { activateWhenReported, dropWhenHeld } from './activate.js';
 import { grantStarts, notePromises, updateFence } from './fence.js';
-import { beginAnewWhenBehind, endWhereVoid, haltWhenOutdated, leave } from './ending.js';
+import {
+  beginAnewWhenBehind,
+  endIfIrreparable,
+  endWhereVoid,
+  haltWhenOutdated,
+  leave,
+} from './ending.js';
 import { formWhenReady } from './forming.js';
 import { answerOperators } from './operators.js';
 import { propose } from './propose.js';
@@ -27,6 +33,7 @@ export const membersAwaitRecords = ({ membership, forced, self }: MembersState):
  */
 export function raiseLabel(turn: MembersTurn): void {
   const { state } = turn;
+  endIfIrreparable(turn);
   if (state.membership.isForming) {
     if (state.counted && !state.label.isStartGranted)
       state.label = { ...state.label, isStartGranted: true };

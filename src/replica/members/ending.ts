@@ -11,9 +11,12 @@ import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
 import { isBranch } from '../gossip/roles.js';
 import { awaitsRoom } from '../gossip/compaction.js';
+import { lostForGood } from '../gossip/counted.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { awaitsTransfer } from '../gossip/transfers.js';
 import { isListed } from '../gossip/label.js';
+import { describeRanges } from '../gossip/turn.js';
+import type { Misfit } from '../interface/events.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';
 import type { OrderPeer } from '../order/state.js';
@@ -26,7 +29,7 @@ const ownOrigins = ({ received, self }: MembersState): Origin[] =>
   );
 
 /** Returns how many records of each own origin a peer is known to hold. */
-export const finalsKnownTo = (state: MembersState): Final[] =>
+const finalsKnownTo = (state: MembersState): Final[] =>
   ownOrigins(state).map((origin) => ({
     origin,
     final: Math.max(0, ...[...state.peers.values()].map((peer) => peer.timestamp.get(origin))),
@@ -115,16 +118,19 @@ export function endWhereVoid(turn: MembersTurn): void {
   }
 }
 
-/** Ends this identity. A branch may be the only replica of its site, so it serves until its successor can (rule K7). */
-function startOver(
+/** Ends this identity. A branch may be the only replica of its site, so it serves until its successor can (rule L1). */
+export function startOver(
   turn: MembersTurn,
-  reason: 'void' | 'behind',
+  reason: Misfit,
   message: string,
-  finals: readonly Final[],
+  finals: readonly Final[] = finalsKnownTo(turn.state),
 ): void {
-  const { state } = turn;
-  if (state.ending.standsIn !== null) return;
-  if (isBranch(state) && state.ending.mayStandIn) standIn(turn, finals, message);
+  const { ending, self } = turn.state;
+  if (ending.standsIn !== null) return;
+  // A learner without updates of its own has nothing to serve or to save.
+  const isLearner = !isBranch(turn.state) && (reason === 'void' || reason === 'behind');
+  if (self.branch !== undefined && ending.mayStandIn && !isLearner)
+    standIn(turn, reason, finals, message);
   else turn.effects.push({ kind: 'end', reason, message, finals });
 }
 
@@ -146,16 +152,21 @@ export function onRetired(
   const message = `${self.name} was retired in epoch ${epoch} while it was away; it rejoins as a new member, and resubmits the updates that only it holds`;
   // After a recovery, the end of this identity also has to save its lost forced updates (rules F).
   const isOutdated = finals.some(({ origin }) => origin === membership.order);
-  if (isAwaited === true && ending.mayStandIn && isListed(state) && !isOutdated)
-    standIn(turn, finals, message);
+  const mayServe = (isAwaited === true && isListed(state)) || isBranch(state);
+  if (mayServe && ending.mayStandIn && !isOutdated) standIn(turn, 'retired', finals, message);
   else turn.effects.push({ kind: 'end', reason: 'retired', message, finals });
 }
 
 /** Continues as if cut off from all peers, so that no void record spreads (rule D12). */
-function standIn({ state, effects }: MembersTurn, finals: readonly Final[], message: string): void {
-  state.ending.standsIn = { finals, isNeeded: hasServedAlone(state, finals) };
+function standIn(
+  { state, effects }: MembersTurn,
+  reason: Misfit,
+  finals: readonly Final[],
+  message: string,
+): void {
+  state.ending.standsIn = { isNeeded: hasServedAlone(state, finals) };
   state.telling.told = null;
-  effects.push({ kind: 'stand-in', message });
+  effects.push({ kind: 'stand-in', reason, message });
   for (const link of state.peerByLink.keys())
     effects.push({ kind: 'hang-up', link, message: 'this identity is retired' });
 }
@@ -207,7 +218,7 @@ export function beginAnewWhenBehind(turn: MembersTurn): void {
   const ofListed = isBranch(state) ? 'was away too long' : 'runs on an older copy of its disk';
   const what = isLearner ? 'took its snapshot too long ago' : ofListed;
   const message = `${self.name} ${what}: the records it lacks were compacted; it rejoins as a new member`;
-  startOver(turn, 'behind', message, finalsKnownTo(state));
+  startOver(turn, 'behind', message);
 }
 
 /**
@@ -243,13 +254,30 @@ const areAllConnected = ({ membership, peers, self }: MembersState): boolean =>
   });
 
 /** Whether a connected peer hears a primary, which may be a member unknown here. */
-const hearsOfPrimary = ({ peers }: MembersState): boolean =>
+export const hearsOfPrimary = ({ peers }: MembersState): boolean =>
   [...peers.values()].some(({ link, standing }) => link !== null && standing?.primary != null);
 
 /** A learner that makes no progress for this long cannot catch up, ms. */
 const BEHIND_MS = 5000;
 const MEMBER_BEHIND_MS = 10_000;
 const FETCH_FOR_MS = 1000;
+
+/** Ends a member whose damaged journal had records that no peer can supply. Its next identity resubmits them (rule L3). */
+export function endIfIrreparable(turn: MembersTurn): void {
+  const { membership, self } = turn.state;
+  const missing = lostForGood(turn.state);
+  if (missing.length === 0) return;
+  const cause = `the journal of ${self.name} was damaged, and no member has ${describeRanges(missing)}, which it held`;
+  if (!membership.isForming)
+    return startOver(
+      turn,
+      'damaged',
+      `${cause}; it rejoins, and resubmits the updates that it can read`,
+    );
+  const remedy =
+    'move its data directory away to accept the loss: it then rejoins with the data of the other members';
+  turn.effects.push({ kind: 'halt', message: `${cause}; ${remedy}` });
+}
 
 /** Halts a process that cannot run the cluster's version. Skipping entries would make its state diverge. */
 export function haltWhenOutdated({ state, effects }: MembersTurn): void {

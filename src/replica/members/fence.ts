@@ -14,7 +14,7 @@ import { send, wakeBy } from '../gossip/turn.js';
 import { isQuorum } from '../order/quorum.js';
 import { RECENT_MS } from '../order/timing.js';
 import { writeLog } from '../order/write-log.js';
-import { finalsKnownTo } from './ending.js';
+import { startOver } from './ending.js';
 import { rejoin } from './forming.js';
 import type { MemberPeer, MembersState, MembersTurn } from './state.js';
 
@@ -186,8 +186,10 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
   const { self, fences } = state;
   const { reason, detail } = message;
   if (state.membership.isForming && reason !== 'duplicate') return rejoin(turn);
+  // A branch cannot tell whether it is the original or the copy, and its clients need it in either case (rule L4).
+  if (self.branch !== undefined && reason === 'duplicate') return;
   // A disk that has forgotten something ends the identity, also one that has been claimed.
-  if (state.label.isStartGranted && reason !== 'rolled-back') {
+  if (state.label.isStartGranted && reason !== 'rolled-back' && self.branch === undefined) {
     // The peer has not yet noticed that the previous process ended, but a majority has.
     if (reason === 'duplicate') return;
     const words = `another process runs as ${self.memberId} (${detail}): this one stops; run one process per data directory, and never run a copy`;
@@ -200,9 +202,8 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
     const words = `${detail}; a copy of a data directory cannot run beside the original: give this one an empty --data and another --name`;
     return void turn.effects.push({ kind: 'halt', message: words });
   }
-  const finals = finalsKnownTo(state);
   const words = `the data directory of ${self.name} is an older copy (${detail}); this replica rejoins as a new member, and resubmits the updates that only it holds`;
-  turn.effects.push({ kind: 'end', reason: 'rolled-back', message: words, finals });
+  startOver(turn, 'rolled-back', words);
 }
 
 /** Within this time peers notice a dead process. If they still hear it, it runs beside this process. */

@@ -22,6 +22,7 @@ import {
   SESSIONS_CONTINUE,
   SESSIONS_WAIT,
 } from '../../log/membership.js';
+import { isRefilling } from '../../log/refill.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import { absentLaggard } from '../gossip/compaction.js';
 import { fetchMissing } from '../gossip/fetch.js';
@@ -36,6 +37,9 @@ import type { MemberPeer, MembersState, MembersTurn } from './state.js';
 
 /** The least interval between two closings of origins, ms. No request waits for them. */
 const CLOSE_EVERY_MS = 10_000;
+
+/** A slow or stuck branch delays the next branch's refill this long at most, ms. */
+const TURN_MS = 300_000;
 
 /** A learner this near to the end of the forced log has caught up with it. */
 const NEAR_ENTRIES = 100;
@@ -215,7 +219,7 @@ function withBranch(
 ): Configuration | null {
   const { state } = turn;
   const { branches = [], version } = state.membership.configuration;
-  if (!clusterSupports(version, 'branches')) return null;
+  if (!clusterSupports(version, 'branches') || (isSuccessor && isOthersTurn(turn))) return null;
   if (replaced === null)
     return branches.length < LIMITS.branches
       ? successor(state, { branches: [...branches, id] })
@@ -226,6 +230,15 @@ function withBranch(
     leaving: [replaced],
     ...(isSuccessor && { absent: absencesWith(state, { id: replaced, untilMs: SESSIONS_WAIT }) }),
   });
+}
+
+/** Branches hold the same records, so they refill a restored cluster one after another (rule L6). */
+function isOthersTurn({ state, nowMs }: MembersTurn): boolean {
+  const { membership, peerByLink, activation } = state;
+  if (!isRefilling(membership) || nowMs - activation.committedAtMs >= TURN_MS) return false;
+  return [...peerByLink.values()].some(
+    ({ branch, memberId }) => branch === 'successor' && membership.isBranch(memberId),
+  );
 }
 
 /** Whether a learner answers, and has reached the primary's logs of a moment ago. */

@@ -1,7 +1,7 @@
 /** The state of the members layer, with one part for each of its jobs. It extends the state of the lower layers. */
 
 import type { MemberId, Name } from '../../base/ids.js';
-import type { Final, Membership } from '../../log/membership.js';
+import type { Membership } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Boot, RecoverHalted } from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
@@ -117,8 +117,8 @@ export class Ending {
   hasLeft = false;
   /** Whether the process can run its next identity beside this identity (rule D12). */
   mayStandIn = false;
-  /** Set while this identity is retired and serves on. `isNeeded`: it has served clients during its absence. */
-  standsIn: { readonly finals: readonly Final[]; readonly isNeeded: boolean } | null = null;
+  /** Set while this identity is over and serves on. `isNeeded`: it has served clients during its absence. */
+  standsIn: { readonly isNeeded: boolean } | null = null;
   /** How far this identity has caught up, and when it last made progress. */
   progress = '';
   progressAtMs = Number.POSITIVE_INFINITY;

@@ -1,7 +1,7 @@
 /**
  * A front end's view of its cluster: the cluster's identity, the links to replicas, and the other front ends. The
  * core gets one link per replica, and further links stand by. A front end changes its cluster only if a lone founder
- * gave that cluster up (rule C1).
+ * gave that cluster up (rule C1), or with its own branch.
  */
 
 import { assert } from '../../base/assert.js';
@@ -246,6 +246,7 @@ export class FrontendCluster {
       !isOwnBranch(state, hello) &&
       this.#identity.clusterId === UNKNOWN_CLUSTER;
     if (isStray) return new HearsayError('UNAVAILABLE', 'the branch has yet to name its cluster');
+    if (isOwnBranch(state, hello)) this.#followBranch(hello);
     if (!isAtBranch(state) && this.#isSupersededBy(hello)) this.#leaveCluster(hello);
     if (this.#choice?.isOpen === true) {
       this.#isGreeted = true;
@@ -313,6 +314,17 @@ export class FrontendCluster {
     if (cluster.service !== service.name || others.length > 0) return false;
     if (only === undefined || only.name === name) return true;
     return listsAmongOthers(hello, only.name) && !this.#isSeen;
+  }
+
+  /** A branch moves to a restored cluster that it has refilled (rule L6). */
+  #followBranch({ cluster: { clusterId } }: ReplicaHello): void {
+    if ([UNKNOWN_CLUSTER, clusterId].includes(this.#identity.clusterId)) return;
+    const { links, handle } = this.#init;
+    for (const link of [...this.#replicas.keys()])
+      links.close(link, { kind: 'normal', message: 'the branch has changed its cluster' });
+    this.#identity = { ...this.#identity, clusterId, generation: 0 };
+    handle({ kind: 'cluster-left', nowMs: this.#nowMs() });
+    this.#finder.follow([]);
   }
 
   #leaveCluster({ name, cluster }: ReplicaHello): void {

@@ -16,6 +16,7 @@ import type { RecoveredReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
 import { Rebuilder } from './succession/rebuild.js';
 import { Resubmission } from './succession/resubmission.js';
+import { StrandedRecords } from './succession/stranded-records.js';
 import { UnsettledUpdates } from './succession/unsettled.js';
 import { ChangeFeed, type RecoveredHistory } from './history/feed.js';
 import { ReplicaMeetings } from './meetings.js';
@@ -76,6 +77,7 @@ export function assemble(
       zone: init.zone,
       arithmetic: components.arithmetic?.own,
       address,
+      starts: init.starts ?? [],
       signatures: () => rollout.peers.introduction,
     },
     seeds,
@@ -164,6 +166,7 @@ export function assemble(
     notices,
     rebuilder,
     unsettled,
+    new StrandedRecords(context, backlog.segments),
     rejections,
     new OwnReport(context, { reserve: disk.reserve, unsettled }),
     branchReports,
@@ -177,7 +180,16 @@ export function assemble(
   ];
   return {
     ...context,
-    ...{ parts, partByKind: partsByKind(parts), address, troubles, updates, rollout, math },
+    ...{
+      context,
+      parts,
+      partByKind: partsByKind(parts),
+      address,
+      troubles,
+      updates,
+      rollout,
+      math,
+    },
     ...{ admission, work, meetings, disk, feed, status, comparison, notices, wholeTables },
     ...{ branchGuard, rebuilder, rejections, resubmission, unsettled, eventLog },
     ...{ branchReports, branchQuestions },

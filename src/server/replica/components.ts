@@ -19,7 +19,7 @@ import type { Watchdog } from '../../platform/ports/watchdog.js';
 import { isBranch } from '../../replica/gossip/roles.js';
 import { isMember } from '../../replica/gossip/label.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
-import type { ReplicaEvent } from '../../replica/interface/events.js';
+import type { Misfit, ReplicaEvent } from '../../replica/interface/events.js';
 import type {
   ReplicaIdentity,
   ReplicaState,
@@ -36,6 +36,7 @@ import type { ReplicaFlags } from '../flags.js';
 import type { StateLoading } from './disk/recovery.js';
 import type { ReplicaMeter } from './meter.js';
 import type { ServiceState } from './state/service-state.js';
+import type { LastReturn } from './succession/last-return.js';
 
 export interface ReplicaComponents {
   readonly scheduler: Scheduler;
@@ -74,6 +75,12 @@ export interface ReplicaCluster {
   readonly seeds: AddressSource;
   /** The founders in `--members`, or empty. */
   readonly listed: readonly MemberAddress[];
+}
+
+/** Why an identity does not fit its cluster. */
+export interface Cause {
+  readonly reason: Misfit;
+  readonly message: string;
 }
 
 /** An identity is over. */
@@ -119,11 +126,17 @@ export interface ReplicaInit extends ReplicaSettings {
   /** The stored updates that were too old to resubmit (rule D13). */
   readonly unsettled?: readonly UpdateBody[];
   readonly saveUnsettled?: (updates: readonly UpdateBody[]) => Promise<void>;
-  /** The previous identity still accepts updates, which this identity will resubmit after its next start (rule D12). */
+  /** The previous identity still accepts updates, which this identity logs before it takes over (rule D12). */
   readonly hasStandIn?: boolean;
-  /** Called when this identity is retired and serves on. Without this callback the identity ends at once. */
-  readonly onStandIn?: ((others: readonly MemberAddress[]) => void) | undefined;
-  /** A replica of another cluster came, and was refused. */
+  /** An earlier start, or the damage at this start, has ended this identity (rule L1). */
+  readonly misfit?: Cause | null;
+  /** The latest starts of this directory, this start included (rule L5). @default none */
+  readonly starts?: readonly Boot[];
+  /** How the previous identity ended. @default null */
+  readonly lastReturn?: LastReturn | null;
+  /** Called when this identity is over and serves on. Without this callback the identity ends at once. */
+  readonly onStandIn?: ((cause: Cause, others: readonly MemberAddress[]) => void) | undefined;
+  /** A replica of another cluster came, and was refused, or has answered at an address of this branch. */
   readonly onStranger?: (hello: Hello) => void;
   /** Called after a fatal error has stopped the replica. */
   readonly onHalt: (error: FatalError) => void;

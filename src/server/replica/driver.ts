@@ -3,16 +3,15 @@
  * All input of one turn of the event loop shares one transaction, one group commit and one frame for each connection.
  */
 
-import { assert } from '../../base/assert.js';
 import { FatalError, type HearsayError, thrownText } from '../../base/errors.js';
 import { STARTED } from '../../platform/observe/trace.js';
-import type { Journal } from '../../platform/ports/journal.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Listener } from '../../platform/ports/transport.js';
 import { withDroppedOrigins } from '../../replica/gossip/branches.js';
 import { isBranch } from '../../replica/gossip/roles.js';
 import { isListed } from '../../replica/gossip/label.js';
 import { isBusy } from '../../replica/load.js';
+import { hearsOfPrimary } from '../../replica/members/ending.js';
 import { lostMajority } from '../../replica/members/lost-majority.js';
 import type { ReplicaState } from '../../replica/state.js';
 import { startReplica, step } from '../../replica/step.js';
@@ -29,10 +28,14 @@ import { readBranchReports } from './branches/branch-reports.js';
 import { type EndEffect, followMembers, perform, reviewRollout } from './effects.js';
 import { recoverReplica } from './disk/recovery.js';
 import { identityEnd, inheritance, type Stored } from './succession/own-updates.js';
-import { writeUpdates } from './succession/resubmission.js';
+import { HandIn, type Testator } from './succession/hand-in.js';
+import type { Predecessor } from './succession/heritage.js';
+import { type LastReturn, writeLastReturn } from './succession/last-return.js';
+import { partsOf, SALVAGED } from './succession/stored-updates.js';
 import { type Written, writtenToFounder } from './succession/second-cluster.js';
-import { recoverHistory } from './history/feed.js';
+import { historyMsOf, recoverHistory } from './history/feed.js';
 import {
+  type Cause,
   expectRole,
   identityOf,
   isAlone,
@@ -69,6 +72,7 @@ export class ReplicaDriver {
       database,
       isAlone(init.cluster),
       components.loading,
+      init.branch === true,
     );
     components.service.bringForward(database);
     await database.recovery?.prepare();
@@ -84,7 +88,7 @@ export class ReplicaDriver {
       mayStandIn: init.onStandIn !== undefined,
       reports: new Map(backlog.sightings.map(({ id, covered }) => [id, covered])),
     };
-    const keepsHistory = components.history !== undefined && init.keepHistoryMs !== undefined;
+    const keepsHistory = components.history !== undefined && historyMsOf(init) !== undefined;
     const tuning = keepsHistory ? { ...init.tuning, keepsHistory } : init.tuning;
     const { state, effects } = startReplica(identity, tuning, found, nowMs, random);
     expectRole(state);
@@ -102,6 +106,10 @@ export class ReplicaDriver {
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();
     if (standings.isNew && components.watchdog !== undefined) await standings.save();
+    if (init.misfit != null && !driver.#loop.isStopped) {
+      driver.endAsMisfit(init.misfit);
+      await driver.#replica.resubmission.showSalvaged();
+    }
     if (!driver.#loop.isStopped) await driver.#open();
     return driver;
   }
@@ -198,13 +206,40 @@ export class ReplicaDriver {
     return this.isMember && this.#replica.state.membership.isActivated;
   }
 
-  /** Ends an identity that has served since its retirement, and stores its updates with its successor (rule D12). */
-  async handOverTo(successor: Journal): Promise<void> {
-    const { state } = this.#replica;
-    const { standsIn } = state.ending;
-    assert(standsIn !== null, 'the identity stands in');
-    const end = { reason: 'retired', finals: standsIn.finals } as const;
-    await this.kill(() => writeUpdates(successor, inheritance(state, end, this.#stored)));
+  /** Whether this replica reaches a member that hears a primary. */
+  get hearsPrimary(): boolean {
+    return hearsOfPrimary(this.#replica.state);
+  }
+
+  /** Ends this identity for a reason that only its life can see. A branch serves on. */
+  endAsMisfit(cause: Cause): void {
+    this.#loop.handle({ kind: 'misfit', ...cause, nowMs: this.#loop.nowMs() });
+  }
+
+  /** Gives a successor access to the records of this identity, which stands in (rule L2). */
+  get asPredecessor(): Predecessor {
+    const { state, journal, feed } = this.#replica;
+    return {
+      journal,
+      history: () => feed.records(),
+      unshared: () => inheritance(state, { reason: 'retired', finals: [] }, this.#stored),
+      held: () => state.received.value(),
+      historyGap: (counts) => feed.gapAfter(counts),
+      stop: () => this.#stop('this replica switches to its new identity'),
+      close: () => this.#release(),
+    };
+  }
+
+  /** Begins to log the updates of the identity that this successor replaces. */
+  handIn(from: Testator): HandIn {
+    const { disk, meetings } = this.#replica;
+    return new HandIn(this.#replica.context, disk.writer, from, (link) =>
+      meetings.rememberedAt(link),
+    );
+  }
+
+  noteReturn(last: LastReturn): Promise<void> {
+    return writeLastReturn(this.#replica.journal, last);
   }
 
   /** Describes what a membership change or this start waits for; null if nothing. */
@@ -372,7 +407,8 @@ export class ReplicaDriver {
   }
 
   #flush(): void {
-    const { service, feed, disk, links, updates } = this.#replica;
+    const { service, feed, disk, links, updates, meetings } = this.#replica;
+    meetings.recheckBranches();
     service.commit();
     feed.history?.catchUp();
     disk.flush(updates.executed);
@@ -398,9 +434,10 @@ export class ReplicaDriver {
   }
 
   get #stored(): Stored {
-    const { resubmission, disk } = this.#replica;
+    const { resubmission, disk, journal } = this.#replica;
     return {
       inherited: () => resubmission.pending(),
+      salvaged: () => partsOf(journal, SALVAGED),
       backlog: () => disk.backlog.segments.contents(),
     };
   }

@@ -7,6 +7,7 @@ import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { Assembly } from './assembly.js';
 import { MUST_RECOVER } from './disk/recovery.js';
 import { othersOf } from './succession/own-updates.js';
+import { deleteUpdates, SALVAGED } from './succession/stored-updates.js';
 import type { Work } from './work/work-queue.js';
 
 export type EndEffect = Extract<ReplicaEffect, { kind: 'end' }>;
@@ -73,7 +74,7 @@ export function perform(
       case 'stand-in':
         replica.sink.say('warn', effect.message);
         replica.meetings.stop();
-        replica.init.onStandIn?.(othersOf(replica.state));
+        replica.init.onStandIn?.(effect, othersOf(replica.state));
         break;
       case 'end':
         onEnd(effect);
@@ -107,7 +108,9 @@ function probe({ meetings, loop }: Assembly, peer: Name): void {
 
 function onRepaired({ sink, journal, onWriteFailure }: Assembly): void {
   sink.say('info', 'all records of the damaged journal are restored');
-  journal.writeMeta(MUST_RECOVER, null).catch(onWriteFailure);
+  deleteUpdates(journal, SALVAGED)
+    .then(() => journal.writeMeta(MUST_RECOVER, null))
+    .catch(onWriteFailure);
 }
 
 /** Follows a possible membership change. */

@@ -12,7 +12,7 @@ import { areBothForming } from '../../replica/members/fence.js';
 import { isDispensable } from '../../replica/members/ending.js';
 import { retirement } from '../../replica/members/tell.js';
 import type { ReplicaState } from '../../replica/state.js';
-import type { Retired } from '../../wire/membership-messages.js';
+import type { Boot, Retired } from '../../wire/membership-messages.js';
 import type {
   ClusterIdentity,
   FrontendHello,
@@ -23,6 +23,7 @@ import type {
 } from '../../wire/messages.js';
 import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
 import { clusterMismatch, isForming, serviceMismatch } from '../shared/handshake.js';
+import { refusalOfWitness, witnessOf } from './succession/older-office.js';
 
 /** What a replica needs to write its hello and to check the hellos of peers. */
 export interface ReplicaIntroduction {
@@ -35,6 +36,8 @@ export interface ReplicaIntroduction {
   readonly arithmetic?: string | undefined;
   /** The founders in `--members`, or empty. */
   readonly listed: readonly MemberAddress[];
+  /** The latest starts of this directory (rule L5). */
+  readonly starts: readonly Boot[];
   /** The advertised address. */
   readonly address: () => string;
   /** The signatures of this replica's service and of its peers' services. */
@@ -46,6 +49,7 @@ export interface ReplicaIntroduction {
 export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
   const { state, cluster, initialHash, listed, address, zone, arithmetic } = introduction;
   const { name, memberId, origin, boot, versions, joins, branch } = state.self;
+  const witness = branch === undefined ? undefined : witnessOf(state);
   return {
     kind: 'hello',
     role: 'replica',
@@ -60,7 +64,9 @@ export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
     members: state.membership.isForming ? listed : membersOf(state),
     promises: state.forced.durable.promises,
     joins: isListed(state) ? null : joins,
-    ...(branch === undefined ? {} : { branch }),
+    ...(branch === undefined
+      ? { rememberedFromMs: Math.floor(state.compaction.rememberedFromMs) }
+      : { branch, ...(witness && { witness }) }),
     replicaTimestamp: state.durable.value(),
     ...introduction.signatures(),
   };
@@ -114,6 +120,8 @@ export function refusalOf(
         `by ${membership.plan} at ${self.name}; move the data directories of one side away, and let it join the other, which loses the updates that only that side holds`,
     );
   }
+  const olderCopy = refusalOfWitness(own.state, own.starts, hello);
+  if (olderCopy !== null) return olderCopy;
   const areForming = areBothForming(own.state, hello.cluster);
   const stranger = areForming ? refusalOfName(own, hello) : refusalOfRival(own.state, hello);
   if (stranger !== null) return stranger;

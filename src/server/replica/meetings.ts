@@ -15,7 +15,7 @@ import type { Peer } from '../../replica/gossip/state.js';
 import { AddressBook, type AddressSource } from '../../platform/runtime/address-book.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
-import type { Hello, MemberAddress } from '../../wire/messages.js';
+import type { Hello, MemberAddress, ReplicaHello } from '../../wire/messages.js';
 import { anonymous, askAll } from '../shared/ask.js';
 import { Dialled } from '../shared/dialled.js';
 import {
@@ -25,6 +25,7 @@ import {
   type ReplicaIntroduction,
   retirementOf,
 } from './handshake.js';
+import { isAhead, refusalOfWitness } from './succession/older-office.js';
 
 /**
  * A member counts as lost after this long, which is the second call of `follow`. It may have moved, or lost its disk:
@@ -48,7 +49,7 @@ export interface ReplicaMeetingsInit {
   /** Replicas to ask for the addresses of lost members. */
   readonly seeds: AddressSource;
   readonly onLinkUp: (link: LinkId, counterpart: Counterpart) => void;
-  /** Receives the rejected hello of a replica of another cluster. */
+  /** Receives the hello of a replica of another cluster. */
   readonly onStranger?: ((hello: Hello) => void) | undefined;
 }
 
@@ -64,6 +65,10 @@ export class ReplicaMeetings {
   readonly #askAgainAtMs = new Map<string, number>();
   /** At a branch, the seed at which each member has answered. */
   readonly #seedOf = new Map<Name, string>();
+  /** What the hellos of the connected members say about their horizons (rule L2). */
+  readonly #remembered = new Map<LinkId, number | undefined>();
+  /** The hellos of branches that name an entry which is not committed here yet. */
+  readonly #ahead = new Map<LinkId, ReplicaHello>();
   #isAsking = false;
   readonly #seeds: AddressBook;
 
@@ -178,11 +183,15 @@ export class ReplicaMeetings {
     this.#seeds.refresh();
     if (scheduler.monotonicMs() < (this.#askAgainAtMs.get(seed) ?? 0)) return;
     this.#isAsking = true;
-    const { hellos } = await askAll(anonymous(this.#init, this.#clusterId), [seed]);
+    const { self, peers } = introduction.state;
+    // A restored cluster may have taken the place of a branch's own cluster (rule L6).
+    const wanted = self.branch === undefined ? this.#clusterId : null;
+    const answers = await askAll(anonymous(this.#init, wanted), [seed]);
     this.#isAsking = false;
+    const hellos = answers.hellos.filter(({ cluster }) => cluster.clusterId === this.#clusterId);
+    for (const hello of answers.hellos) if (!hellos.includes(hello)) this.#init.onStranger?.(hello);
     for (const [name, address] of this.#seedOf) if (address === seed) this.#seedOf.delete(name);
     const atMs = scheduler.monotonicMs();
-    const { self, peers } = introduction.state;
     for (const { name, address } of hellos.flatMap((hello) => [...hello.members, hello])) {
       if (name !== self.name) this.#found.set(name, { address, atMs });
     }
@@ -226,6 +235,10 @@ export class ReplicaMeetings {
         return null;
       }
     }
+    if (hello.role === 'replica') {
+      this.#remembered.set(link, hello.rememberedFromMs);
+      if (isAhead(state, hello)) this.#ahead.set(link, hello);
+    }
     const before = hello.role === 'replica' ? state.peers.get(hello.name)?.link : undefined;
     this.#init.onLinkUp(link, counterpartOf(hello));
     // Keep the old link if the core rejected the new one, which may come from a copied data directory.
@@ -235,6 +248,25 @@ export class ReplicaMeetings {
       links.reject(before, new HearsayError('UNAVAILABLE', message));
     }
     return null;
+  }
+
+  onLinkDown(link: LinkId): void {
+    this.#remembered.delete(link);
+    this.#ahead.delete(link);
+  }
+
+  /** Checks the branches that were ahead in the forced log, before this turn can send them another history (rule L5). */
+  recheckBranches(): void {
+    for (const [link, hello] of this.#ahead) {
+      const { state, starts } = this.#introduction;
+      const refusal = refusalOfWitness(state, starts, hello);
+      if (refusal !== null) this.#init.links.reject(link, refusal);
+      if (refusal !== null || !isAhead(state, hello)) this.#ahead.delete(link);
+    }
+  }
+
+  rememberedAt(link: LinkId): number | undefined {
+    return this.#remembered.get(link);
   }
 
   get #clusterId(): string {

@@ -4,14 +4,23 @@ import { nameOf } from '../../base/ids.js';
 import type { BranchReport, PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import { branchesIn } from '../../log/membership.js';
+import { absentReplicas, OTHER_BRANCHES } from '../../log/refill.js';
 import { isBranchPeer } from '../../replica/gossip/roles.js';
-import { clockAheadMs, clockDoubtedMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
+import {
+  clockAheadMs,
+  clockDoubtedMs,
+  stampsAheadMs,
+  trustedTime,
+} from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
 import { isListed, toldEpoch } from '../../replica/gossip/label.js';
 import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Assembly } from './assembly.js';
+import { recentReturn } from './succession/last-return.js';
+
+const DAY_MS = 24 * 3_600_000;
 
 /** Describes what a membership change or this start waits for; null if nothing. */
 export const obstacleOf = ({ state, rejections, work, feed }: Assembly): string | null =>
@@ -67,13 +76,25 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     epoch: toldEpoch(state),
     isMember: isListed(state),
     members: state.membership.configuration.members,
-    awaited: (state.membership.absent ?? []).map(({ id }) => nameOf(id)),
+    awaited: absentReplicas(state.membership).map(({ id }) => nameOf(id)),
+    ...refillReport(state, loop.nowMs()),
     unsettledUpdates: replica.unsettled.count,
+    lostUpdates: recentReturn(replica)?.lost ?? 0,
     standsIn: state.ending.standsIn !== null,
     clusterVersion: state.membership.configuration.version,
     clusterVersionHeldBy: rollout.peers.holdingBack,
     waitsFor: obstacleOf(replica),
     view: viewOf(state),
+  };
+}
+
+/** The least time for which a restored cluster still waits for branches. An awaited replica prolongs that time. */
+function refillReport(state: ReplicaState, nowMs: number): { refillsForMs?: number } {
+  const others = state.membership.absent?.find(({ id }) => id === OTHER_BRANCHES);
+  if (others === undefined) return {};
+  const isProlonged = absentReplicas(state.membership).length > 0;
+  return {
+    refillsForMs: Math.max(isProlonged ? DAY_MS : 0, others.untilMs - trustedTime(state, nowMs)),
   };
 }
 
@@ -134,7 +155,7 @@ export function replicaFigures(replica: Assembly) {
     updatesExecuted: updates.executed,
     failedUpdates: service.failedCount,
     unsettledUpdates: replica.unsettled.count,
-    awaitedReplicas: state.membership.absent?.length ?? 0,
+    awaitedReplicas: absentReplicas(state.membership).length,
     timestampEntries: state.received.value().size,
     applyErrors: service.failures,
     slowOperations: work.operations.slow,

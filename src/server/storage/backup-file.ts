@@ -45,6 +45,10 @@ export interface BackupHeader {
   readonly guarantee: 'causal' | 'fresh';
   /** Absent replicas, whose unmerged updates are missing (rule D10). Omitted if there are none. */
   readonly awaited?: readonly string[];
+  /** The names of the branches. Omitted if there are none. */
+  readonly branches?: readonly string[];
+  /** The cluster still waited for the branches of an earlier cluster (rule L6). */
+  readonly isRefilling?: boolean;
   /** Bytes of the snapshot. */
   readonly bytes: number;
 }

@@ -23,6 +23,8 @@ const LABEL = 'initial state';
 const FORMAT = 1;
 /** Marks a state restored from a backup. Older releases must reject it, since they would drop `restored`. */
 const RESTORED_FORMAT = 2;
+/** Marks a restored state that branches refill. An older release would found a cluster that no branch joins. */
+const REFILLED_FORMAT = 3;
 const LINE_FEED = 0x0a;
 
 export interface InitialState {
@@ -48,6 +50,8 @@ export interface Restored {
   readonly takenAt: string;
   /** A snapshot without its database: which updates were executed, and their results. */
   readonly past: Uint8Array;
+  /** The marks of the clusters whose branches refill the new cluster (rule L6). @default none */
+  readonly refills?: readonly string[];
 }
 
 type Header = Omit<InitialState, 'database' | 'restored' | 'verify'> & {
@@ -66,7 +70,12 @@ export async function writeInitialState(directory: string, state: InitialState):
   await verify?.();
   const { past = new Uint8Array(0), ...told } = restored ?? {};
   const header = {
-    format: restored === undefined ? FORMAT : RESTORED_FORMAT,
+    format:
+      restored === undefined
+        ? FORMAT
+        : restored.refills === undefined
+          ? RESTORED_FORMAT
+          : REFILLED_FORMAT,
     ...rest,
     ...(restored === undefined ? {} : { restored: { ...told, pastBytes: past.length } }),
   };
@@ -114,8 +123,8 @@ function decodeInitialState(bytes: ByteSource): InitialState {
   const headerEnd = beginning.indexOf(LINE_FEED);
   const text = new TextDecoder().decode(beginning.subarray(0, headerEnd));
   const { format, restored, ...rest } = JSON.parse(text) as Header;
-  if (format !== FORMAT && format !== RESTORED_FORMAT) {
-    throw new Error(`its format is ${format}, not ${FORMAT} or ${RESTORED_FORMAT}`);
+  if (![FORMAT, RESTORED_FORMAT, REFILLED_FORMAT].includes(format)) {
+    throw new Error(`its format is ${format}, not ${FORMAT} to ${REFILLED_FORMAT}`);
   }
   const after = rangeOf(bytes, headerEnd + 1);
   if (restored === undefined) return { ...rest, database: after };

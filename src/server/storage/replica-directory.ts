@@ -11,6 +11,7 @@ import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.js';
 import type { Spool } from '../../base/byte-source.js';
 import { FatalError } from '../../base/errors.js';
+import { jsonIn } from '../../base/or-else.js';
 import { keyOf, type UpdateBody } from '../../log/record.js';
 import type {
   Beginning,
@@ -158,6 +159,8 @@ function freshName(path: string): string {
 
 const IDENTITY_FILE = 'hearsay.json';
 const JOURNAL_FOLDER = 'journal';
+/** Without its identity, a directory could not say which records are its own, or which cluster awaits them. */
+const IDENTITY_COPY = join(JOURNAL_FOLDER, 'identity.json');
 const HISTORY_FOLDER = 'history';
 const BACKLOG_FOLDER = 'backlog';
 const UNSETTLED_FILE = 'unsettled.json';
@@ -189,6 +192,7 @@ interface IdentityFile
 export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDirectory> {
   try {
     await makeDirectory(init.path);
+    await repairIdentity(init.path);
     await checkContents(init.path);
   } catch (cause) {
     if (cause instanceof FatalError) throw cause;
@@ -204,6 +208,7 @@ export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDi
     if (identity === null && journal.lastGroup > 0) {
       throw new FatalError(`${init.path} holds an update log, but its ${IDENTITY_FILE} is missing`);
     }
+    if (identity !== null) await copyIdentity(init.path);
     return new DataDirectory(init, journal, identity);
   } catch (error) {
     await journal.close();
@@ -239,6 +244,7 @@ export class DataDirectory {
     for (const [key, value] of metadata) await this.journal.writeMeta(key, value);
     const createdAt = new Date().toISOString();
     await writeIdentity(path, { format: FORMAT, service, name, createdAt, ...identity });
+    await copyIdentity(path);
     this.#identity = identity;
   }
 
@@ -267,7 +273,7 @@ export async function readIdentity({
   name,
 }: DataDirectoryInit): Promise<Identity | null> {
   const file = join(path, IDENTITY_FILE);
-  const text = await attempt(`read ${file}`, () => readFile(file, 'utf8').catch(ifMissing(null)));
+  const text = await attempt(`read ${file}`, () => textOf(file));
   if (text === null) return null;
   const found = parseIdentity(file, text);
   for (const [what, is, wanted] of [
@@ -289,6 +295,38 @@ async function writeIdentity(path: string, identity: IdentityFile): Promise<void
   await attempt(`write ${IDENTITY_FILE} to ${path}`, () =>
     writeFileAtomically(join(path, IDENTITY_FILE), [Buffer.from(`${text}\n`)]),
   );
+}
+
+const textOf = (file: string): Promise<string | null> =>
+  readFile(file, 'utf8').catch(ifMissing(null));
+
+async function copyIdentity(path: string): Promise<void> {
+  await attempt(`copy ${IDENTITY_FILE} in ${path}`, async () => {
+    const text = await textOf(join(path, IDENTITY_FILE));
+    if (text !== null && text !== (await textOf(join(path, IDENTITY_COPY))))
+      await writeFileAtomically(join(path, IDENTITY_COPY), [Buffer.from(text)]);
+  });
+}
+
+/** Replaces a missing or damaged identity with its intact copy. */
+async function repairIdentity(path: string): Promise<void> {
+  const text = await textOf(join(path, IDENTITY_FILE));
+  if (isIntact(text) || hasOtherFormat(text)) return;
+  const copy = await textOf(join(path, IDENTITY_COPY));
+  if (copy !== null && isIntact(copy))
+    await writeFileAtomically(join(path, IDENTITY_FILE), [Buffer.from(copy)]);
+}
+
+/** A later format may have another checksum. If only the format's number breaks the checksum, that number is damaged. */
+function hasOtherFormat(text: string | null): boolean {
+  const found = Object(jsonIn(text ?? '')) as { format?: unknown };
+  if (typeof found.format !== 'number' || found.format === FORMAT) return false;
+  return !isIntact(JSON.stringify({ ...found, format: FORMAT }));
+}
+
+function isIntact(text: string | null): boolean {
+  const { checksum, ...identity } = Object(jsonIn(text ?? '')) as { checksum?: unknown };
+  return checksum === checksumOf(identity);
 }
 
 function parseIdentity(file: string, text: string): IdentityFile {

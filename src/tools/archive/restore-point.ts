@@ -11,6 +11,7 @@ import { numberOf } from '../../log/record.js';
 import { packSnapshot } from '../../server/replica/disk/snapshot.js';
 import { Replay } from '../../server/replica/state/replay.js';
 import type { Service } from '../../engine/contract/define.js';
+import { TimestampBuilder } from '../../timestamp/vector-timestamp.js';
 import { services } from '../../services/registry.js';
 import { isFolder } from './archive-folder.js';
 import { writeFileAtomically } from '../../platform/files/atomic-file.js';
@@ -40,6 +41,8 @@ export const POINT_FLAGS = {
 export interface WantedPoint extends Values<typeof POINT_FLAGS> {
   /** The value of `--service`. */
   readonly service?: string | undefined;
+  /** Branches will refill the restored cluster. @default false */
+  readonly refill?: boolean;
 }
 
 export interface RestorePoint extends Backup {
@@ -66,7 +69,7 @@ export async function loadRestorePoint(
   const archive = await openArchive(source, transfer);
   if (untilMs !== null) expectCovered(archive, untilMs);
   const service = await serviceFor(archive, wanted.service);
-  return replayArchive(archive, service, untilMs, leftOut, transfer);
+  return replayArchive(archive, service, untilMs, wanted, transfer);
 }
 
 function expectLeftOutFile(file: string, until: string | undefined): void {
@@ -105,15 +108,17 @@ async function replayArchive(
   archive: Archive,
   service: Service,
   untilMs: number | null,
-  leftOutFile: string | undefined,
+  { leftOut: leftOutFile, refill = false }: WantedPoint,
   transfer: DiskTransfer,
 ): Promise<RestorePoint> {
   const report = new ReplayReport();
-  const replay = await openReplay(archive, service, report, transfer);
+  const replay = await openReplay(archive, service, refill, report, transfer);
   const cut = new RestoreCut(untilMs ?? Number.POSITIVE_INFINITY);
   const leftOut = transfer.newSpool();
+  const position = new TimestampBuilder(archive.base.state.valueTimestamp);
   for await (const { records } of batchesOf(archive, transfer, 'replaying')) {
     const choices = records.flatMap((record) => cut.choose(record));
+    for (const { origin, seq } of refill ? records : []) position.advance(origin, seq);
     for (const choice of choices) report.note(choice);
     if (leftOutFile !== undefined) listLeftOut(choices, leftOut);
     await replay.execute(choices.filter(({ reason }) => reason === null));
@@ -122,7 +127,7 @@ async function replayArchive(
     await writing(leftOutFile, () => writeFileAtomically(leftOutFile, [leftOut]));
   const { state, image } = replay.snapshot();
   transfer.onEnd(() => image.close());
-  const snapshot = packSnapshot(state, image);
+  const snapshot = packSnapshot({ ...state, valueTimestamp: position.value() }, image);
   const { header, hash } = archive.backup;
   const { schemaHash } = service;
   const warnings = report.replayed === 0 ? [] : await mathWarnings(archive, service);
@@ -150,6 +155,7 @@ async function mathWarnings(
 async function openReplay(
   { base }: Archive,
   service: Service,
+  keepsSessions: boolean,
   report: ReplayReport,
   transfer: DiskTransfer,
 ): Promise<Replay> {
@@ -159,7 +165,7 @@ async function openReplay(
   transfer.onEnd(() => database.close());
   transfer.onEnd(shieldProcess());
   return Replay.open({
-    ...{ service, database, state: base.state },
+    ...{ service, database, state: base.state, keepsSessions },
     watchdog: threadWatchdog(),
     onDifference: (body, how) => report.noteDifference(body, how),
   });

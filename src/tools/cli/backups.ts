@@ -85,6 +85,7 @@ export async function takeBackup(
         const header = {
           ...{ service, schemaHash, clusterId, replica: donor, takenAt, guarantee },
           ...(awaited.size === 0 ? {} : { awaited: [...awaited] }),
+          ...refillFieldsOf(status),
           bytes: snapshot.length,
         };
         return { header, snapshot };
@@ -103,6 +104,16 @@ export async function takeBackup(
     await pause(scheduler, AGAIN_MS);
   }
 }
+
+function refillFieldsOf(status: ClusterStatus): Pick<BackupHeader, 'branches' | 'isRefilling'> {
+  const branches = (status.branches ?? []).map(({ name }) => name);
+  const answered = replicasOf(status).filter(({ valueTS }) => valueTS !== null);
+  // The status precedes the snapshot, so a refill that is about to end does not count.
+  const isRefilling = answered.every(({ refillsForMs = 0 }) => refillsForMs > REFILL_MARGIN_MS);
+  return { ...(branches.length > 0 && { branches }), ...(isRefilling && { isRefilling }) };
+}
+
+const REFILL_MARGIN_MS = 3_600_000;
 
 /** A fresh query asks no branch, so its guarantee does not show what the snapshot may lack (rule K4). */
 function warnOfAbsentBranches(

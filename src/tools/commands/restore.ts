@@ -10,9 +10,9 @@ import { HearsayError } from '../../base/errors.js';
 import { clusterIdAfter } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
 import type { Random } from '../../base/random.js';
-import { argument, flag, group } from '../../platform/flags/options.js';
+import { argument, flag, group, toggle } from '../../platform/flags/options.js';
 import { serviceName } from '../../server/flags.js';
-import { pastOf } from '../../server/replica/disk/restored-past.js';
+import { branchesOfBackup, restoredFrom } from '../archive/refill.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import { hasIdentity } from '../../server/storage/replica-directory.js';
 import { services } from '../../services/registry.js';
@@ -43,6 +43,10 @@ export const restoreCommand = command({
       'the file to restore, the folder of an archive, or - for standard input',
     ).required(),
     data: flag('--data DIR', 'folder to restore into (default: the folder of "hearsay up")'),
+    refill: toggle(
+      '--refill',
+      "let the cluster's branches hand in the updates that the backup lacks",
+    ),
     point: group(
       {
         ...POINT_FLAGS,
@@ -56,20 +60,24 @@ export const restoreCommand = command({
     ),
   },
 
-  async run({ file, data: wanted, point }, surroundings) {
+  async run({ file, data: wanted, refill, point }, surroundings) {
     const { stdout, random } = surroundings;
+    if (refill && point.until !== undefined) {
+      const cause = '--refill would bring back the updates that --until leaves out';
+      throw new HearsayError('INVALID', `${cause}: give only one of the two`);
+    }
     // A replay can take long, so a used folder fails first.
     if (wanted !== undefined && isFolder(wanted)) expectNoCluster(resolve(wanted));
-    const { data, service, takenAt, report } = await transferring(
+    const { data, service, takenAt, report, branches } = await transferring(
       wanted ?? null,
       surroundings,
       async (transfer) => {
-        const backup = await loadRestorePoint(file, point, surroundings, transfer);
+        const backup = await loadRestorePoint(file, { ...point, refill }, surroundings, transfer);
         const say = (line: string): void => transfer.warn(printable(line));
         const folder =
           wanted === undefined ? await defaultData(backup.header.service, say) : resolve(wanted);
-        await restore(backup, folder, random, transfer);
-        return { ...backup.header, data: folder, report: backup.report };
+        const names = await restore(backup, folder, refill, random, transfer);
+        return { ...backup.header, branches: names, data: folder, report: backup.report };
       },
     );
     const where = wanted === undefined ? '' : ` --data ${wanted}`;
@@ -77,26 +85,46 @@ export const restoreCommand = command({
     const next = `start it with as many replicas as you like: hearsay up 1 3 --service ${chosen}${where}`;
     stdout.write(`${printable(`${data} begins with ${service} as of ${takenAt}; ${next}`)}\n`);
     if (report !== undefined) stdout.write(`${report}\n`);
+    if (refill || branches.length > 0)
+      stdout.write(`${describeBranches(branches, takenAt, refill)}\n`);
     return 0;
   },
 });
 
+function describeBranches(branches: readonly string[], takenAt: string, refill: boolean): string {
+  const names = branches.length === 0 ? 'the branches' : `the branches ${branches.join(', ')}`;
+  if (refill)
+    return `${names} will hand in their updates; start the cluster at an address in their --join, and watch "hearsay status"`;
+  return (
+    `${names} hold the updates after ${takenAt}, of all sites, and will not connect to this cluster; ` +
+    'to get those updates, repeat this command with --refill before you start the cluster'
+  );
+}
+
+/** Returns the names of the backup's branches. */
 async function restore(
   { header, snapshot, hash }: Backup,
   data: string,
+  refill: boolean,
   random: Random,
   transfer: Transfer,
-): Promise<void> {
-  const { service, schemaHash, clusterId, takenAt } = header;
+): Promise<readonly string[]> {
+  const { service, schemaHash, clusterId } = header;
   const { state, database: image } = decodeSnapshot(snapshot);
+  if (refill && state.membership === null)
+    throw new HearsayError('INVALID', 'this cluster never had branches: leave out --refill');
   const database = withProgress(image, transfer.progressOf('writing'));
   const unlock = await lockDataFolder(data);
   try {
     const stateHash = hash.slice(0, STATE_HASH);
     await expectFree(data, stateHash);
-    const restored = { clusterId, takenAt, past: pastOf(state) };
+    const restored = restoredFrom(header, state, refill);
     await writeInitialState(data, { service, schemaHash, stateHash, database, restored });
-    await nameCluster(data, clusterIdAfter(clusterId, random.nonce(CLUSTER_NONCE)));
+    await nameCluster(
+      data,
+      clusterIdAfter(clusterId, random.nonce(CLUSTER_NONCE), restored.refills),
+    );
+    return branchesOfBackup(header, state);
   } finally {
     await unlock();
   }

@@ -1,16 +1,8 @@
 import { isName } from '../../base/ids.js';
-import {
-  flag,
-  forbid,
-  type Option,
-  usageError,
-  type Values,
-} from '../../platform/flags/options.js';
+import { flag, forbid, type Option, usageError } from '../../platform/flags/options.js';
 import { address } from '../../platform/flags/values.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, SERVE_FLAGS, serviceSettings } from '../../server/flags.js';
-import type { RunInit } from '../../server/process/replica.js';
-import type { FrontendOptions, ReplicaOptions, Running } from '../../server/shared/options.js';
-import { frontendName, startBoth } from '../../server/process/both-servers.js';
+import { frontendName } from '../../server/process/both-servers.js';
 import { command } from '../cli/command.js';
 import { runUnlessRetired } from '../cli/stay-retired.js';
 import { checkReplicaFlags, replicaOptions } from './replica.js';
@@ -25,8 +17,6 @@ const SEEDS_USE_TLS: Option<boolean> = {
     ['--join', '--discover'].some((name) => String(given.get(name)).includes('wss://')),
   write: () => [],
 };
-
-type ServeOptions = ReplicaOptions & FrontendOptions & Values<typeof SERVE_FLAGS>;
 
 export const serveCommand = command({
   about: 'runs one replica and one front end in one process',
@@ -73,6 +63,7 @@ export const serveCommand = command({
   async run(flags, surroundings) {
     const given = { ...flags, listen: flags.listen ?? BRANCH_LISTEN };
     const options = { ...given, ...(await replicaOptions(given, surroundings)) };
+    const { runBoth } = await import('../../server/process/serve.js');
     return runUnlessRetired(
       (onRemoved) => runBoth(options, { onHalt: surroundings.die, onRemoved }),
       options,
@@ -80,29 +71,3 @@ export const serveCommand = command({
     );
   },
 });
-
-async function runBoth(options: ServeOptions, init: RunInit): Promise<Running> {
-  const { runFrontend } = await import('../../server/process/frontend.js');
-  const { runReplica } = await import('../../server/process/replica.js');
-  const { replica, frontend, close, kill } = await startBoth({
-    ...options,
-    soon: (run) => setImmediate(run),
-    startFrontend: (wrapTransport, ownReplica) =>
-      runFrontend({
-        ...options,
-        name: frontendName(options.name),
-        listen: options.clientListen,
-        advertise: options.clientAdvertise,
-        join: [...new Set([ownReplica.address, ...options.join])],
-        ownReplica,
-        wrapTransport,
-      }),
-    startReplica: (wrapTransport) => runReplica({ ...options, wrapTransport }, init),
-  });
-  return {
-    address: frontend.address,
-    isReady: () => replica.isReady() && frontend.isReady(),
-    close,
-    kill,
-  };
-}

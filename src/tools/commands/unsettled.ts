@@ -46,7 +46,13 @@ export const unsettledCommand = command({
         if (json) return printableJson(listing);
         return listing.updates.map(describe).join('\n\n') || 'no unsettled updates';
       }
-      const chosen = listing.updates.filter((update) => update.id === (id ?? update.id));
+      const named = listing.updates.filter((update) => update.id === (id ?? update.id));
+      const chosen = named.filter(({ isForced }) => action === 'discard' || isForced !== true);
+      if (chosen.length < named.length) {
+        const why = `${named.length - chosen.length} forced updates cannot be resubmitted: repeat them through your application, and discard them here`;
+        if (id !== undefined) throw new HearsayError('INVALID', why);
+        surroundings.stderr.write(`warning: ${why}\n`);
+      }
       if (id !== undefined && chosen.length === 0)
         throw new HearsayError('INVALID', `${id} is not in the list of "hearsay unsettled"`);
       await settleUpdates(client, action, chosen);
@@ -55,9 +61,10 @@ export const unsettledCommand = command({
     }),
 });
 
-function describe({ id, operation, args, user, timeMs, replicas }: HeldUpdate): string {
+function describe(update: HeldUpdate): string {
+  const { id, operation, args, user, timeMs, replicas, isForced } = update;
   const lines = [
-    id,
+    isForced === true ? `${id} (forced, and lost in a restore)` : id,
     `  update  ${operation} ${shortened(JSON.stringify(args), SHOWN_LENGTH)}`,
     `  sent    ${new Date(timeMs).toISOString()}${user === '' ? '' : ` by ${user}`}`,
     `  kept at ${replicas.join(', ')}`,

@@ -1,7 +1,8 @@
 /** The entries of a history, and the encoding that segments and batches share. */
 
 import { HearsayError } from '../../base/errors.js';
-import type { TravellingRecord } from '../../log/record.js';
+import { isReservedOrigin } from '../../base/ids.js';
+import { isAlias, type LogRecord, type TravellingRecord } from '../../log/record.js';
 import {
   anything,
   type Field,
@@ -57,6 +58,14 @@ export const overlaps = (one: StampRange, other: StampRange): boolean =>
 
 export const hasExecutions = ({ executions }: HistoryEntry): boolean =>
   executions.some((execution) => execution !== null);
+
+/** Omits second records, and forced updates that were refused and so had no effect. */
+export const recordsIn = (entries: readonly HistoryEntry[]): LogRecord[] =>
+  entries.flatMap(({ record, executions }) =>
+    isAlias(record) || (isReservedOrigin(record.origin) && executions[0]?.error !== undefined)
+      ? []
+      : [record],
+  );
 
 const writtenKey = fields<WrittenKey>({ table: text(), key: anything as Field<WrittenKey['key']> });
 

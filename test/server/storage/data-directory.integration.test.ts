@@ -111,7 +111,10 @@ describe('a data directory', () => {
       .to.include(wrong[0])
       .and.include(path);
     expect(await fatalMessage(open({ name: 'rm-2' }))).to.include(wrong[1]);
-    writeFileSync(file(), readFileSync(file(), 'utf8').replace('"format": 1', '"format": 2'));
+    writeFileSync(
+      file(),
+      readFileSync(file(), 'utf8').replace('"format": 1', '"format": 2, "more": 1'),
+    );
     expect(await fatalMessage(open())).to.include('format 2');
   });
 
@@ -124,7 +127,7 @@ describe('a data directory', () => {
     expect(readdirSync(path)).to.deep.equal(['thesis.txt']);
   });
 
-  it('refuses a damaged identity: no flipped bit passes', async () => {
+  it('repairs a damaged identity from its copy, and refuses it without one', async () => {
     await makeOne();
     const whole = readFileSync(file());
     for (let at = 0; at < whole.length; at++) {
@@ -136,12 +139,9 @@ describe('a data directory', () => {
         (error: Error) => error.name,
       );
       await closeAll();
-      // White space may change without a change of meaning.
-      expect(outcome, `byte ${at}`).to.satisfy(
-        (found: unknown) =>
-          found === 'FatalError' || JSON.stringify(found) === JSON.stringify(IDENTITY),
-      );
+      expect(outcome, `byte ${at}`).to.deep.equal(IDENTITY);
     }
+    rmSync(join(path, 'journal', 'identity.json'));
     writeFileSync(file(), whole.subarray(0, 20));
     expect(await fatalMessage(open())).to.include('hearsay.json is damaged');
   });
@@ -151,6 +151,10 @@ describe('a data directory', () => {
     await (await open()).journal.append(bytesOf('one'));
     await closeAll();
     rmSync(file());
+    expect((await open()).identity).to.deep.equal(IDENTITY);
+    await closeAll();
+    rmSync(file());
+    rmSync(join(path, 'journal', 'identity.json'));
     expect(await fatalMessage(open())).to.include('hearsay.json is missing');
     expect(existsSync(file())).to.equal(false);
   });

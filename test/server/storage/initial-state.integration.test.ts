@@ -60,8 +60,8 @@ describe('the initial state of a data directory', () => {
     expect(await fatalMessage(read())).to.include('has no hearsay file header');
     await writeCheckedFile(file(), 'snapshot 1', bytesOf('{"format":1}\n'));
     expect(await fatalMessage(read())).to.include('checksum');
-    await writeCheckedFile(file(), 'initial state', bytesOf('{"format":3}\n'));
-    expect(await fatalMessage(read())).to.include('format is 3');
+    await writeCheckedFile(file(), 'initial state', bytesOf('{"format":4}\n'));
+    expect(await fatalMessage(read())).to.include('format is 4');
   });
 
   it('says why it cannot be written', async () => {

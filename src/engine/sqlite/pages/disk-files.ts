@@ -8,6 +8,7 @@ import { closeSync, constants, fdatasyncSync, ftruncateSync, openSync } from 'no
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { wholeOf } from '../../../base/byte-source.js';
+import { damaged } from '../../../base/errors.js';
 import { readCheckedFile, writeCheckedFile } from '../../../platform/files/atomic-file.js';
 import { readAt, writeAt } from '../../../platform/files/file-bytes.js';
 import { PAGE_BYTES } from './page-file.js';
@@ -70,7 +71,7 @@ export class DiskFiles {
     const sums = readAt(this.#sums, first * SUM_BYTES, count * SUM_BYTES);
     if (bytes.length === count * PAGE_BYTES && sumsOf(first, bytes).equals(sums)) return bytes;
     const which = count === 1 ? `page ${first}` : `one of pages ${first} to ${first + count - 1}`;
-    throw new Error(`${which} is damaged; ${REPLACE}`);
+    throw damaged({ what: `${which} is damaged` }, REPLACE);
   }
 
   /** Saves all or nothing. `savedCount` is the number of pages at the previous checkpoint. */
@@ -125,7 +126,7 @@ export class DiskFiles {
     const content = await readCheckedFile(join(this.#place.folder, CHECKPOINT), CHECKPOINT);
     if (content.kind === 'absent') return null;
     if (content.kind === 'damaged') {
-      throw new Error(`the checkpoint is damaged (${content.reason}); ${REPLACE}`);
+      throw damaged({ what: `the checkpoint is damaged (${content.reason})` }, REPLACE);
     }
     const whole = wholeOf(content.bytes);
     const headAt = whole.indexOf(LINE_FEED) + 1;

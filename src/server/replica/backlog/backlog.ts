@@ -109,7 +109,10 @@ export class Backlog {
       this.#init.requestSnapshot();
     const damaged = all.find(({ isDamaged }) => isDamaged);
     if (damaged !== undefined && !this.#hasLoggedDamage) {
-      const remedy = 'another member must supply its updates; see hearsay status';
+      const remedy =
+        state.self.branch === undefined
+          ? 'another member must supply its updates; see hearsay status'
+          : 'if the members lack its updates, this branch rejoins and hands them in from its history';
       sink.say('error', `segment ${damaged.number} of the backlog is damaged: ${remedy}`);
     }
     this.#hasLoggedDamage = damaged !== undefined;

@@ -28,7 +28,10 @@ const update = z.object({
 });
 
 const PAGES = {
-  unsettled: z.object({ updates: z.array(update), next: z.int().min(0).nullable() }),
+  unsettled: z.object({
+    updates: z.array(update.extend({ isForced: z.boolean().optional() })),
+    next: z.int().min(0).nullable(),
+  }),
   'get-failed-updates': z.object({
     updates: z.array(update.extend({ error: z.string() })),
     next: text.nullable(),

@@ -7,6 +7,7 @@ import { CLOCK_WRONG_MS, clockAheadMs } from '../../../replica/gossip/clocks.js'
 import type { ReplicaContext } from '../components.js';
 import type { DiskReserve } from '../disk/disk-reserve.js';
 import type { DriverPart } from '../parts.js';
+import { recentReturn } from '../succession/last-return.js';
 import type { UnsettledUpdates } from '../succession/unsettled.js';
 
 /** The least pause between two reports on one link. */
@@ -47,13 +48,14 @@ export class OwnReport implements DriverPart {
   }
 
   get #health(): BranchHealth {
-    const { state, service } = this.#context;
+    const { service } = this.#context;
     const { reserve, unsettled } = this.#sources;
-    const lost = state.mustRecover?.missingFrom(state.durable.value()) ?? [];
+    const { lost = 0, historyFromMs = null } = recentReturn(this.#context) ?? {};
     return {
       disk: reserve.reading?.level ?? 'ok',
       clockAheadMs: this.#clockAheadMs,
-      lostUpdates: lost.reduce((sum, { from, to }) => sum + to - from + 1, 0),
+      lostUpdates: lost,
+      ...(historyFromMs !== null && { historyFromMs }),
       unsettledUpdates: unsettled.count,
       failedUpdates: service.failedCount,
     };

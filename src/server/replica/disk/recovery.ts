@@ -7,7 +7,7 @@ import { isError } from '../../../base/any-realm.js';
 import { InvariantError } from '../../../base/assert.js';
 import { type OnProgress, wholeOf, withProgress } from '../../../base/byte-source.js';
 import { describeBytes } from '../../../base/bytes.js';
-import { FatalError, HearsayError } from '../../../base/errors.js';
+import { damaged, FatalError, HearsayError } from '../../../base/errors.js';
 import { isOrigin } from '../../../base/ids.js';
 import { ForcedLog, type ForcedTransition, NO_FORCED, orderedIn } from '../../../log/forced-log.js';
 import type { TravellingRecord } from '../../../log/record.js';
@@ -65,6 +65,7 @@ interface Stores extends StateLoading {
   readonly journal: Journal;
   readonly database: StateDatabase;
   readonly isOnlyMember: boolean;
+  readonly isBranch: boolean;
 }
 
 /**
@@ -76,10 +77,11 @@ export async function recoverReplica(
   database: StateDatabase,
   isOnlyMember: boolean,
   loading: StateLoading = { former: null, onProgress: () => {} },
+  isBranch = false,
 ): Promise<RecoveredReplica> {
   if (isOnlyMember) refuseDamage(journal);
   try {
-    return await readAll({ journal, database, isOnlyMember, ...loading });
+    return await readAll({ journal, database, isOnlyMember, isBranch, ...loading });
   } catch (cause) {
     if (cause instanceof InvariantError) throw contradiction(cause);
     // The system's errors have codes, ours do not.
@@ -93,14 +95,18 @@ export async function recoverReplica(
 /** All checksums hold, yet the contents do not fit together. A restart would fail in the same way. */
 function contradiction(cause: InvariantError): FatalError {
   const remedy = `report this, and ${MOVE_AWAY}`;
-  return new FatalError(`the data directory contradicts itself (${cause.message}); ${remedy}`, {
-    cause,
-  });
+  const what = `the data directory contradicts itself (${cause.message})`;
+  return new FatalError(`${what}; ${remedy}`, { cause, damage: { what } });
 }
 
 /** Describes the damage to a journal. */
-export function describeDamage({ firstGroup, reason, movedTo }: JournalDamage): string {
+export function describeDamage(damage: JournalDamage, isBranch: boolean): string {
+  const { firstGroup, reason, movedTo, groupsLost } = damage;
+  if (!groupsLost)
+    return `the journal was damaged (${reason}), and all its groups are saved; the damaged files are in ${movedTo}`;
   const what = `the journal is damaged from group ${firstGroup} on (${reason})`;
+  if (isBranch)
+    return `${what}; the damaged files are in ${movedTo}, and the readable updates are saved`;
   return `${what}; that part was moved to ${movedTo} and is fetched again from the other members`;
 }
 
@@ -159,11 +165,10 @@ async function readGroups(journal: Journal, from: JournalPlace): Promise<Content
 function expectPlace(number: number, place: JournalPlace, expected: JournalPlace): void {
   const { records, transitions } = expected;
   if (place.records === records && place.transitions === transitions) return;
-  throw new FatalError(
+  const what =
     `group ${number} of the journal says that ${place.records} records and ${place.transitions} transitions ` +
-      `come before it, and there are ${records} and ${transitions}; put the data directory back from a ` +
-      `copy, or ${MOVE_AWAY}`,
-  );
+    `come before it, and there are ${records} and ${transitions}`;
+  throw damaged({ what }, `put the data directory back from a copy, or ${MOVE_AWAY}`);
 }
 
 /** The timestamp of everything durable: the snapshot plus these records. */
@@ -216,7 +221,8 @@ async function chooseSnapshot(
     if (!isTooOld && isCovered(state, transitions, content)) return { found, place, content };
     // An older snapshot would replace these pages, which hold the only copy of the updates that the journal lost.
     const members = state.membership?.configuration.members;
-    const hasNoPeer = members === undefined ? stores.isOnlyMember : members.length === 1;
+    const hasNoPeer =
+      !stores.isBranch && (members === undefined ? stores.isOnlyMember : members.length === 1);
     if (found.source !== 'journal' && hasNoPeer) refuseDamage(journal);
     if (isTooOld) continue;
     if (found.source === 'former') throw outdatedDirectory(former?.where);
@@ -230,7 +236,7 @@ async function chooseSnapshot(
       `the state of this replica is in ${keptIn}: give --state again, or name a PostgreSQL with --previous-state`,
     );
   }
-  throw new FatalError(`the data directory has no intact snapshot; ${MOVE_AWAY}`);
+  throw damaged({ what: 'the data directory has no intact snapshot' }, MOVE_AWAY);
 }
 
 const outdatedDirectory = (where: string | undefined): FatalError =>

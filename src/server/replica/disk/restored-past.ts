@@ -1,17 +1,22 @@
 /**
  * The history that a restored cluster inherits with the state. The executed updates and their results keep a retry
  * from running twice. The greatest stamp keeps time from going back. Vector timestamps are dropped, because the
- * initial state covers all that they named.
+ * initial state covers all that they named. Only a cluster that its branches refill keeps their counts (rule L6).
  */
 
 import { NO_FORCED } from '../../../log/forced-log.js';
+import type { KeptMembership } from '../../../log/membership.js';
+import { refilled } from '../../../log/refill.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../replica/state.js';
 import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeSnapshot, encodeSnapshot } from './snapshot.js';
 
 /** Encodes the history for the initial state of the new cluster. */
-export function pastOf({ executed, latest, results, stores, forced }: SnapshotState): Uint8Array {
+export function pastOf(
+  { executed, latest, results, stores, forced }: SnapshotState,
+  refill: KeptMembership | null = null,
+): Uint8Array {
   const sessions = results.sessions.map(
     ([session, last, intervals, kept]) =>
       [
@@ -25,6 +30,7 @@ export function pastOf({ executed, latest, results, stores, forced }: SnapshotSt
     ...EMPTY_SNAPSHOT,
     ...{ executed, latest, results: { latest: results.latest, sessions } },
     ...(stores && { stores }),
+    membership: refill,
     forced: {
       ...{ ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT },
       // Updates below the floor are forgotten, and must not be executed again (rule A32).
@@ -35,12 +41,14 @@ export function pastOf({ executed, latest, results, stores, forced }: SnapshotSt
 }
 
 /** The first state of a cluster, with the past of the earlier one. */
-export function withPast(begun: SnapshotState, past: Uint8Array): SnapshotState {
-  const { executed, latest, results, stores, forced } = decodeSnapshot(past).state;
+export function withPast(begun: SnapshotState, past: Uint8Array, wallMs: number): SnapshotState {
+  const { executed, latest, results, stores, forced, membership } = decodeSnapshot(past).state;
   const floorMs = forced?.floorMs ?? 0;
   return {
     ...{ ...begun, executed, latest, results },
     ...(stores && { stores }),
+    ...(membership &&
+      begun.membership && { membership: refilled(begun.membership, membership, wallMs) }),
     forced: begun.forced === null ? null : { ...begun.forced, floorMs },
   };
 }

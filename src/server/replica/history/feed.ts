@@ -1,7 +1,12 @@
 /** Connects a replica's history to its driver, its front ends and its peers (rule A30). */
 
 import { HearsayError } from '../../../base/errors.js';
+import type { Origin } from '../../../base/ids.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { LogRecord } from '../../../log/record.js';
+import { causalPart } from '../../../timestamp/vector-timestamp.js';
 import { isBranch } from '../../../replica/gossip/roles.js';
+import { recordsIn } from '../../../wire/history/entry.js';
 import { positionOfSnapshot } from '../../../wire/history/cursor.js';
 import { encodeBatch } from '../../../wire/history/batch.js';
 import { Positions } from '../../../wire/history/position.js';
@@ -22,14 +27,19 @@ const KINDS = ['get-changes', 'get-segment', 'segment'] as const;
 
 export type RecoveredHistory = Omit<HistoryInit, 'onShortened'> | null;
 
+/** A branch with a disk always keeps a history, because a restored office may need it (rule L6). */
+export const historyMsOf = ({ keepHistoryMs, branch, tuning }: ReplicaInit): number | undefined =>
+  keepHistoryMs ?? (branch === true && tuning.keepsBacklog ? LIMITS.branchHistoryMs : undefined);
+
 /** Opens the stored history. If the replica keeps none, removes what an earlier start has kept. */
 export async function recoverHistory(
   { history: store }: ReplicaComponents,
-  { keepHistoryMs: keepMs }: ReplicaInit,
+  init: ReplicaInit,
   { membership }: ReplicaState,
   state: SnapshotState,
 ): Promise<RecoveredHistory> {
   if (store === undefined) return null;
+  const keepMs = historyMsOf(init);
   const snapshot = positionOfSnapshot(state);
   const positions = new Positions(membership.dropped);
   const recovered = await recoverSegments(store, positions, keepMs === undefined ? null : snapshot);
@@ -38,8 +48,9 @@ export async function recoverHistory(
 
 export class ChangeFeed implements DriverPart {
   readonly kinds = KINDS;
-  /** Null without `--keep-history`. */
   readonly history: History | null;
+  /** The history, if `--keep-history` offers it to clients and peers. */
+  readonly #offered: History | null;
   readonly #copier: HistoryCopier | null;
   readonly #context: ReplicaContext;
 
@@ -47,13 +58,14 @@ export class ChangeFeed implements DriverPart {
     this.#context = context;
     const onShortened = (): void => this.#copier?.restart();
     this.history = recovered && new History(context, { ...recovered, onShortened });
-    this.#copier = this.history && new HistoryCopier(context, this.history);
+    this.#offered = context.init.keepHistoryMs === undefined ? null : this.history;
+    this.#copier = this.#offered && new HistoryCopier(context, this.#offered);
   }
 
   /** The field `history` of this replica's status. */
   get report(): { sinceMs: number; bytes: number; isCopying: boolean } | null {
-    if (this.history === null) return null;
-    const { oldest, closed } = this.history;
+    if (this.#offered === null) return null;
+    const { oldest, closed } = this.#offered;
     return {
       sinceMs: oldest.openedMs,
       bytes: closed.bytes,
@@ -64,6 +76,29 @@ export class ChangeFeed implements DriverPart {
   /** A new replica is not ready before it has the history. Its peers may be replaced next. */
   get waitsFor(): string | null {
     return this.#copier?.isCopying === true ? 'the older history of its peers' : null;
+  }
+
+  /** Yields the records of the intact segments, oldest first. */
+  async *records(): AsyncGenerator<readonly LogRecord[]> {
+    for (const segment of this.history?.segments ?? []) {
+      yield recordsIn(
+        await segment.load().catch((error: unknown) => {
+          if (error instanceof HearsayError) return [];
+          throw error;
+        }),
+      );
+    }
+  }
+
+  /** Returns the time at which the history begins, unless these counts cover all that precedes the history. */
+  gapAfter(counts: ReadonlyMap<Origin, number>): number | null {
+    if (this.history === null) return null;
+    const { before, openedMs } = this.history.oldest;
+    const dropped = [...this.#context.state.membership.dropped].slice(0, before.dropped);
+    const isCovered = [...dropped, ...causalPart(before.counts)].every(
+      ([origin, count]) => count <= (counts.get(origin) ?? 0),
+    );
+    return isCovered ? null : openedMs;
   }
 
   onPeerUp(): void {
@@ -98,7 +133,7 @@ export class ChangeFeed implements DriverPart {
   }
 
   async #batchFor(link: LinkId, request: GetChanges) {
-    const { history } = this;
+    const history = this.#offered;
     const { init, state, links } = this.#context;
     const { name } = init;
     if (history === null) throw new HearsayError('REFUSED', `${name} keeps no history`);
@@ -122,9 +157,9 @@ export class ChangeFeed implements DriverPart {
 
   async #sendSegment(link: LinkId, request: GetSegment): Promise<void> {
     const found =
-      this.history === null
+      this.#offered === null
         ? 'none'
-        : await segmentFor(this.#context, this.history, request).catch((error: unknown) => {
+        : await segmentFor(this.#context, this.#offered, request).catch((error: unknown) => {
             if (!(error instanceof HearsayError)) throw error;
             return error.retriable ? ('later' as const) : ('none' as const);
           });

@@ -144,8 +144,11 @@ export class History {
     return Math.floor(this.#context.scheduler.wallMs());
   }
 
+  /** A branch without a link cannot know whether its office has been restored, and needs the history (rule L6). */
   #isExpired({ closedMs }: SegmentHead): boolean {
-    return this.#wallMs - closedMs > this.#keepMs;
+    const { self, peerByLink } = this.#context.state;
+    const isCutOff = self.branch !== undefined && peerByLink.size === 0;
+    return !isCutOff && this.#wallMs - closedMs > this.#keepMs;
   }
 
   #head(): SegmentHead {

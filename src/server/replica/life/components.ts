@@ -38,7 +38,11 @@ export interface BeginningState {
   readonly database: ByteSource;
   /** Rejects if `database` is damaged. */
   readonly verify?: () => Promise<void>;
-  readonly restored?: { readonly clusterId: string; readonly past: Uint8Array };
+  readonly restored?: {
+    readonly clusterId: string;
+    readonly past: Uint8Array;
+    readonly refills?: readonly string[];
+  };
 }
 
 /** A backup that `hearsay restore` has stored in `--data`. */

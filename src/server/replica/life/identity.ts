@@ -1,6 +1,6 @@
 /** The identity in a data directory: created by founding or joining, then checked and counted at each start. */
 
-import { FatalError, HearsayError } from '../../../base/errors.js';
+import { damaged, FatalError, HearsayError } from '../../../base/errors.js';
 import { clusterIdAfter, memberIdOf } from '../../../base/ids.js';
 import type { Random } from '../../../base/random.js';
 import { NO_FORCED } from '../../../log/forced-log.js';
@@ -14,9 +14,9 @@ import type { Boot } from '../../../wire/membership-messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
 import { withPast } from '../disk/restored-past.js';
 import { packSnapshot } from '../disk/snapshot.js';
-import type { LifeComponents, LifeInit } from './components.js';
+import type { BeginningState, LifeComponents, LifeInit } from './components.js';
 import type { Joined } from './join.js';
-import { encodeUpdates, RESUBMIT } from '../succession/resubmission.js';
+import { encodeUpdates, RESUBMIT } from '../succession/stored-updates.js';
 
 /** Characters of an identity's nonce: 36^8, so that no two are ever the same by chance. */
 const MEMBER_NONCE = 8;
@@ -28,6 +28,7 @@ interface Founder {
   readonly place: ReplicaPlace;
   readonly random: Random;
   readonly address: string;
+  readonly wallMs: number;
   /** The cluster to found; undefined: a new one; null: the members are given. */
   readonly clusterId: string | null | undefined;
 }
@@ -35,16 +36,16 @@ interface Founder {
 /** Makes an identity that begins with the initial state. */
 export async function makeFirstIdentity(
   { name, versions, initial }: Pick<LifeInit, 'name' | 'versions' | 'initial'>,
-  { place, random, address, clusterId: wanted }: Founder,
+  { place, random, address, wallMs, clusterId: wanted }: Founder,
 ): Promise<Residence> {
   const { stateHash, database, restored, verify } = await initial();
   await verify?.();
   if (wanted === null && restored !== undefined) throw new FatalError(NEEDS_ONE_FOUNDER);
-  const clusterId = wanted === undefined ? newClusterId(random, restored?.clusterId) : wanted;
+  const clusterId = wanted === undefined ? newClusterId(random, restored) : wanted;
   const nonce = random.nonce(MEMBER_NONCE);
   const founder = { name, id: memberIdOf(name, nonce), address };
   const begun = clusterId === null ? EMPTY_SNAPSHOT : foundedState(founder, versions[1]);
-  const state = restored === undefined ? begun : withPast(begun, restored.past);
+  const state = restored === undefined ? begun : withPast(begun, restored.past, wallMs);
   return place.begin({
     identity: { nonce, initialHash: stateHash, clusterId, generation: 0 },
     snapshot: packSnapshot(state, database),
@@ -69,9 +70,11 @@ export function makeJoinedIdentity(
 }
 
 /** The id of a restored cluster derives from the old id, so that clients recognise it. */
-function newClusterId(random: Random, earlier: string | undefined): string {
+function newClusterId(random: Random, restored: BeginningState['restored']): string {
   const nonce = random.nonce(CLUSTER_NONCE);
-  return earlier === undefined ? nonce : clusterIdAfter(earlier, nonce);
+  return restored === undefined
+    ? nonce
+    : clusterIdAfter(restored.clusterId, nonce, restored.refills);
 }
 
 const NEEDS_ONE_FOUNDER =
@@ -119,11 +122,27 @@ export async function nextBoot(journal: Journal, random: Random): Promise<Boot> 
   const bytes = await journal.readMeta(BOOT);
   const last = bytes === null ? 0 : unpack(bytes);
   if (typeof last !== 'number' || !Number.isSafeInteger(last)) {
-    throw new FatalError(
-      'the data directory has lost count of its starts; move it away, which loses the updates that only this replica holds',
+    throw damaged(
+      { what: 'the data directory has lost count of its starts', key: BOOT },
+      'move it away, which loses the updates that only this replica holds',
     );
   }
   const number = last + 1;
   await journal.writeMeta(BOOT, pack(number));
   return { number, nonce: random.nonce(START_NONCE) };
+}
+
+const STARTS = 'starts';
+const STARTS_KEPT = 1000;
+
+/** Adds a start to the latest starts, durably. A branch that has seen another start exposes a copy (rule L5). */
+export async function noteStart(journal: Journal, boot: Boot): Promise<readonly Boot[]> {
+  // Without the list, a copy is only detected later.
+  const bytes = await journal.readMeta(STARTS).catch(() => null);
+  const earlier = bytes === null ? [] : (unpack(bytes) as Boot[]);
+  const starts = [...earlier.filter(({ number }) => number < boot.number), boot].slice(
+    -STARTS_KEPT,
+  );
+  await journal.writeMeta(STARTS, pack(starts));
+  return starts;
 }

@@ -5,23 +5,30 @@
  * - Without data, it founds a cluster or joins one (`#startEmpty`; join.ts lists the steps of a join).
  * - When its identity ends, it archives the data and joins again. The new identity resubmits the updates that only
  *   the old one had (`#renew`; rules D7, E).
- * - If it was retired in its absence, it serves on while a second life catches up (`#catchUpBeside`; rule D12).
+ * - If its site needs it, it serves on while a second life catches up. So does a replica with damaged files, if it can
+ *   (`#findWayBack`, way-back.ts; rules D12, L).
  * - If it has founded a second cluster by mistake, it gives that cluster up (`#onStranger`; rule C1).
  */
 
 import { assert } from '../../../base/assert.js';
 import { type OnProgress, withProgress } from '../../../base/byte-source.js';
-import { fatal, FatalError, HearsayError, thrownText } from '../../../base/errors.js';
-import { memberIdOf, type Name, originOf } from '../../../base/ids.js';
+import {
+  type Damage,
+  damaged,
+  fatal,
+  FatalError,
+  HearsayError,
+  thrownText,
+} from '../../../base/errors.js';
+import { isContinued, memberIdOf, type Name, originOf } from '../../../base/ids.js';
 import { expectFoundable, objectionToFounding } from '../../../engine/contract/founding.js';
 import type { LogRecord } from '../../../log/record.js';
 import type { FormerState } from '../../../platform/ports/database.js';
 import type { Identity, Residence } from '../../../platform/ports/replica-place.js';
 import { AddressBook } from '../../../platform/runtime/address-book.js';
-import { pause } from '../../../platform/runtime/retry.js';
 import type { Hello } from '../../../wire/messages.js';
-import { anonymous, type Asker } from '../../shared/ask.js';
-import { givenClusterId } from '../../shared/handshake.js';
+import { anonymous, askAll, type Asker } from '../../shared/ask.js';
+import { givenClusterId, isForming } from '../../shared/handshake.js';
 import {
   clusterMissing,
   type FirstCluster,
@@ -30,14 +37,31 @@ import {
   Lookout,
 } from '../../shared/which-cluster.js';
 import { describeDamage } from '../disk/recovery.js';
-import type { IdentityEnd, ReplicaCluster } from '../components.js';
+import type { Cause, IdentityEnd, ReplicaCluster } from '../components.js';
 import { ReplicaDriver } from '../driver.js';
 import type { LifeComponents, LifeInit, RestoredBackup, WantedCluster } from './components.js';
 import { FrontDoor } from './front-door.js';
-import { expectSuitable, makeFirstIdentity, makeJoinedIdentity, nextBoot } from './identity.js';
+import {
+  expectSuitable,
+  makeFirstIdentity,
+  makeJoinedIdentity,
+  nextBoot,
+  noteStart,
+} from './identity.js';
 import { Joiner, type JoinInit } from './join.js';
 import { readDonor } from '../succession/rebuild.js';
-import { readUpdates } from '../succession/resubmission.js';
+import { type Predecessor, predecessorInFiles } from '../succession/heritage.js';
+import { readLastReturn } from '../succession/last-return.js';
+import {
+  type MisfitNote,
+  newNote,
+  noteDamagedValue,
+  readNote,
+  withStart,
+  writeNote,
+} from '../succession/misfit-note.js';
+import { salvage } from '../succession/salvage.js';
+import { hasUpdates, RESUBMIT } from '../succession/stored-updates.js';
 import {
   describeFirstCluster,
   giveUpSecond,
@@ -45,11 +69,14 @@ import {
 } from '../succession/second-cluster.js';
 import {
   describeJoinWithBackup,
+  describeNoRefill,
   describeOldCluster,
+  describeRefill,
   describeRestored,
   withRestoreRemedy,
 } from './restored-start.js';
 import { SnapshotDownload } from './snapshot-download.js';
+import { asksForRefill, WayBack } from './way-back.js';
 
 export type { LifeComponents, LifeInit, WantedCluster } from './components.js';
 
@@ -66,16 +93,14 @@ type JoinWish = Partial<
 /** Time between two log lines about a long copy of the state. */
 const PROGRESS_MS = 3000;
 
-const ESTABLISHED_POLL_MS = 100;
-
 export class ReplicaLife {
   readonly #components: LifeComponents;
   readonly #init: LifeInit;
   readonly #door: FrontDoor;
   #driver: ReplicaDriver | null = null;
   #joiner: Joiner | null = null;
-  /** The life of the next identity, while this identity stands in. */
-  #successor: ReplicaLife | null = null;
+  /** Set while a successor joins beside this identity. */
+  #wayBack: WayBack | null = null;
   /** Set if this life is such a successor. */
   readonly #returning: JoinWish | null;
   /** Set while a founder looks for an existing cluster. */
@@ -152,7 +177,13 @@ export class ReplicaLife {
   /** Describes what keeps the replica from serving as a member, or is null. */
   get waitsFor(): string | null {
     if (this.#driver === null)
-      return this.#joiner?.waitsFor ?? this.#lookout?.waitsFor ?? this.#copying ?? 'its data';
+      return (
+        this.#joiner?.waitsFor ??
+        this.#lookout?.waitsFor ??
+        this.#copying ??
+        this.#wayBack?.waitsFor ??
+        'its data'
+      );
     if (this.#driver.isBranch) return this.#driver.waitsFor;
     if (!this.#driver.isMember && !this.#driver.isRejected) {
       const role = this.#init.branch === true ? 'a branch' : 'a member';
@@ -181,20 +212,29 @@ export class ReplicaLife {
 
   /** Ends at once, as a crash would. */
   async kill(): Promise<void> {
-    await this.#finish((driver) => driver.kill());
+    await this.#finish((driver) => driver.kill(), true);
   }
 
-  async #finish(end: (driver: ReplicaDriver) => Promise<void>): Promise<void> {
+  async #finish(end: (driver: ReplicaDriver) => Promise<void>, isKill = false): Promise<void> {
     this.#isOver = true;
     this.#joiner?.stop();
     this.#lookout?.stop();
-    const successor = this.#successor;
-    await Promise.all([this.#driver && end(this.#driver), successor && successor.#finish(end)]);
+    const wayBack = this.#wayBack?.stop((successor) =>
+      isKill ? successor.kill() : successor.close(),
+    );
+    await Promise.all([this.#driver && end(this.#driver), wayBack]);
     await this.#door.close();
     await this.#components.place.release();
   }
 
   async #resume(residence: Residence): Promise<void> {
+    if (
+      this.#returning !== null &&
+      this.#returning.clusterId !== this.#clusterOf(residence.identity).clusterId
+    ) {
+      await residence.journal.close();
+      return void this.#join(this.#returning);
+    }
     await expectSuitable(
       this.#init,
       residence.identity,
@@ -286,6 +326,7 @@ export class ReplicaLife {
   async #onStranger(hello: Hello, residence: Residence): Promise<void> {
     const { cluster, name } = this.#init;
     const driver = this.#driver;
+    if (this.#init.branch === true) return this.#onOtherOffice(hello, residence.identity);
     // The launcher that drew the id of this cluster knows that it is the right one.
     if (driver === null || cluster.listed.length > 0 || cluster.clusterId !== null) return;
     const first = clusterMissing(name, this.#components.service.name, hello);
@@ -311,8 +352,20 @@ export class ReplicaLife {
     }
   }
 
+  /** Handles another cluster at an address of this branch. */
+  #onOtherOffice(hello: Hello, identity: Identity): void {
+    const driver = this.#driver;
+    if (hello.role !== 'replica' || driver === null || this.#returning !== null) return;
+    const own = { ...identity, clusterId: this.#clusterOf(identity).clusterId };
+    if (driver.hearsPrimary || !isContinued(own.clusterId, hello.cluster.clusterId)) return;
+    if (asksForRefill(hello, own))
+      return driver.endAsMisfit({ reason: 'restored', message: describeRefill(hello) });
+    if (!this.#hasReportedOldCluster) this.#components.sink.say('error', describeNoRefill(hello));
+    this.#hasReportedOldCluster = true;
+  }
+
   #makeFirst(clusterId: string | null | undefined): Promise<Residence> {
-    const { place, random } = this.#components;
+    const { place, random, scheduler } = this.#components;
     const initial: LifeInit['initial'] = async () => {
       const state = await this.#init.initial();
       return {
@@ -322,7 +375,7 @@ export class ReplicaLife {
     };
     return makeFirstIdentity(
       { ...this.#init, initial },
-      { place, random, clusterId, address: this.#ownAddress },
+      { place, random, clusterId, address: this.#ownAddress, wallMs: scheduler.wallMs() },
     );
   }
 
@@ -338,12 +391,57 @@ export class ReplicaLife {
     return names.length === 0 ? null : givenClusterId(this.#components.service.name, names);
   }
 
-  /** Closes the journal if the driver does not start, so that the next process can open it. */
+  /** Closes the journal if no identity uses it, so that the next process can open it. */
   async #serve(residence: Residence): Promise<void> {
+    const { journal } = residence;
     try {
       await this.#startDriver(residence);
+    } catch (error) {
+      const damage = error instanceof FatalError ? error.damage : null;
+      if (damage === null || !(await this.#mayRejoin(residence.identity))) throw error;
+      await this.#onDamage(residence, damage);
     } finally {
-      if (this.#driver === null) await residence.journal.close();
+      if (this.#driver === null && this.#wayBack === null) await journal.close();
+    }
+  }
+
+  /** Whether another replica has the state. A member's disk may be the only one, and then an operator must decide. */
+  async #mayRejoin(identity: Identity): Promise<boolean> {
+    const { name, branch } = this.#init;
+    if (branch === true || this.#returning !== null) return true;
+    const asker = anonymous(this.#components, this.#clusterOf(identity).clusterId);
+    const { hellos } = await askAll(asker, this.#addressBook([]).addresses());
+    return hellos.some((hello) => hello.name !== name && !isForming(hello));
+  }
+
+  /** Handles damage that keeps an identity from serving as it is (rule L3). */
+  async #onDamage(residence: Residence, { what, key }: Damage): Promise<void> {
+    const { journal } = residence;
+    this.#components.sink.say('error', `${what}; this replica rejoins with a new identity`);
+    if (this.#returning !== null) {
+      // All its updates are copies of the predecessor's.
+      await journal.close();
+      return void this.#join(this.#returning);
+    }
+    if (key !== undefined) await noteDamagedValue(journal, key, what);
+    if (key !== undefined && this.#init.branch === true) return this.#serve(residence);
+    const note = (await readNote(journal)) ?? newNote('damaged', what);
+    void this.#findWayBack(residence.identity, predecessorInFiles(residence), note, []);
+  }
+
+  /** A state on disk shows its damage only when a page is read. */
+  async #onDriverHalt(error: FatalError): Promise<void> {
+    const [driver, { place }] = [this.#driver, this.#components];
+    const { damage } = error;
+    if (damage === null || driver === null || this.#init.branch !== true) return this.#halt(error);
+    this.#driver = null;
+    try {
+      await this.#wayBack?.stop((successor) => successor.kill());
+      await driver.kill();
+      const residence = this.#isOver ? null : await place.open();
+      if (residence !== null) await this.#onDamage(residence, damage);
+    } catch (cause) {
+      this.#halt(fatal(cause));
     }
   }
 
@@ -353,12 +451,27 @@ export class ReplicaLife {
     const { random, openDatabase, openFormerState, place, sink } = this.#components;
     const { name, onHttp: _, ...rest } = this.#init;
     const { identity, journal } = residence;
-    if (journal.damage !== null) sink.say('error', describeDamage(journal.damage));
-    const boot = await nextBoot(journal, random);
     const memberId = memberIdOf(name, identity.nonce);
     const hasStandIn = this.#returning !== null;
-    // After an interrupted switch the stored updates are incomplete, because the stand-in has served again.
-    const resubmits = !hasStandIn && (await readUpdates(journal)).length > 0;
+    const isBranch = this.#init.branch === true;
+    if (journal.damage !== null) {
+      const what = describeDamage(journal.damage, isBranch);
+      if (hasStandIn) throw damaged({ what }, 'join again');
+      sink.say('error', what);
+      await salvage(residence, memberId, isBranch);
+    }
+    const boot = await nextBoot(journal, random);
+    const starts = isBranch ? [] : await noteStart(journal, boot);
+    const origin = originOf(memberId, boot.nonce);
+    const found = await readNote(journal);
+    const misfit = found && withStart(found, origin);
+    if (misfit !== found && misfit !== null) await writeNote(journal, misfit);
+    const lastReturn = await readLastReturn(journal);
+    /** The driver may end its identity before its start has returned. */
+    let whenStarted: (() => void)[] | null = [];
+    const afterStart = (run: () => void): void =>
+      void (whenStarted === null ? run() : whenStarted.push(run));
+    const resubmits = !hasStandIn && (await hasUpdates(journal, RESUBMIT));
     const unsettled = await place.unsettled().catch((error: unknown) => {
       sink.say('error', `${thrownText(error)}; repair the file, and restart`);
       return [];
@@ -383,7 +496,7 @@ export class ReplicaLife {
         },
         {
           ...{ ...rest, name, memberId, boot },
-          origin: originOf(memberId, boot.nonce),
+          ...{ origin, starts, misfit, lastReturn },
           cluster: this.#clusterOf(identity),
           initialHash: identity.initialHash,
           advertise: this.#ownAddress,
@@ -395,9 +508,10 @@ export class ReplicaLife {
           onStandIn:
             hasStandIn || rebuildsFrom !== null
               ? undefined
-              : (others) => void this.#catchUpBeside(identity, others),
-          onHalt: (error) => this.#halt(error),
-          onEnd: (end, donor) => void this.#renew(identity, end, donor),
+              : (cause, others) =>
+                  afterStart(() => void this.#standIn(residence, misfit, cause, others)),
+          onHalt: (error) => afterStart(() => void this.#onDriverHalt(error)),
+          onEnd: (end, donor) => afterStart(() => void this.#renew(identity, end, donor)),
           // Deferred, because this may kill the driver, which is still handling the hello.
           onStranger: (hello) =>
             this.#components.scheduler.soon(() => void this.#onStranger(hello, residence)),
@@ -412,6 +526,9 @@ export class ReplicaLife {
     }
     // The process was stopped while the driver started.
     if (this.#isOver) await this.#driver.kill();
+    const deferred = whenStarted;
+    whenStarted = null;
+    for (const run of deferred) run();
   }
 
   #clusterOf({ clusterId: stored, generation }: Identity): ReplicaCluster {
@@ -462,58 +579,72 @@ export class ReplicaLife {
     };
   }
 
-  /** Runs the next identity until it is a member, and then ends the retired identity. A restart continues both. */
-  async #catchUpBeside(old: Identity, others: IdentityEnd['others']): Promise<void> {
-    const { meter: _, place, ...components } = this.#components;
-    const { scheduler, sink } = components;
-    const onHalt = (error: FatalError | HearsayError): void => {
-      void this.#driver?.kill();
-      this.#halt(error);
-    };
+  /** A branch notes its end durably. Its disk may look healthy at the next start, and a peer may not notice either. */
+  async #standIn(
+    { identity, journal }: Residence,
+    stored: MisfitNote | null,
+    { reason, message }: Cause,
+    others: IdentityEnd['others'],
+  ): Promise<void> {
+    const driver = this.#driver;
+    const note = stored ?? newNote(reason, message);
     try {
-      const successor = await ReplicaLife.start(
-        { ...components, place: place.successor(), transport: this.#door.transport('successor') },
-        { ...this.#init, onOpen: () => {}, onHalt },
-        this.#wishAfter(old, others),
-      );
-      if (this.#isOver) return await successor.kill();
-      this.#successor = successor;
-      let logAtMs = scheduler.monotonicMs() + PROGRESS_MS;
-      while (!this.#isOver && successor.driver?.isEstablished !== true) {
-        await pause(scheduler, ESTABLISHED_POLL_MS);
-        if (scheduler.monotonicMs() < logAtMs) continue;
-        logAtMs = scheduler.monotonicMs() + 10 * PROGRESS_MS;
-        sink.say('info', `serves alone while it waits for ${successor.waitsFor ?? 'its peers'}`);
-      }
-      if (!this.#isOver) await successor.close();
-      if (!this.#isOver) await this.#switchOver();
+      if (stored === null && this.#init.branch === true) await writeNote(journal, note);
     } catch (error) {
-      onHalt(fatal(error));
+      await driver?.kill();
+      return this.#halt(fatal(error));
+    }
+    if (driver !== null && driver === this.#driver)
+      await this.#findWayBack(identity, driver.asPredecessor, note, others);
+  }
+
+  /** Runs a successor until it has the predecessor's updates, and then serves with it. */
+  async #findWayBack(
+    old: Identity,
+    predecessor: Predecessor,
+    note: MisfitNote,
+    others: IdentityEnd['others'],
+  ): Promise<void> {
+    if (this.#isOver) return;
+    const { meter: _, place, ...components } = this.#components;
+    const isBranch = this.#init.branch === true;
+    const wish = { ...this.#wishAfter(old, others), isPatient: isBranch };
+    const wayBack = new WayBack({
+      ...{ ...components, place, predecessor, note },
+      memberId: memberIdOf(this.#init.name, old.nonce),
+      cluster: { initialHash: old.initialHash, clusterId: this.#clusterOf(old).clusterId },
+      office: isBranch ? this.#addressBook(wish.addresses ?? []) : null,
+      startSuccessor: (cluster, onHalt) =>
+        ReplicaLife.start(
+          { ...components, place: place.successor(), transport: this.#door.transport('successor') },
+          { ...this.#init, onOpen: () => {}, onHalt },
+          { ...wish, ...cluster },
+        ),
+      onSwitch: () => void (this.#driver = null),
+    });
+    this.#wayBack = wayBack;
+    try {
+      const outcome = await wayBack.run();
+      if (outcome === 'stopped' || this.#isOver) return;
+      this.#wayBack = null;
+      const residence = await (outcome === 'complete' ? place.promote() : place.open());
+      if (residence !== null) await this.#serve(residence);
+    } catch (error) {
+      void this.#driver?.kill();
+      this.#halt(fatal(error));
     }
   }
 
-  /** Hands the stand-in's updates to the successor, and only then archives the stand-in. */
-  async #switchOver(): Promise<void> {
-    const { place, sink } = this.#components;
-    this.#successor = null;
-    const next = await place.successor().open();
-    assert(next !== null, 'the successor has an identity');
-    try {
-      const standIn = this.#driver;
-      if (this.#isOver || standIn === null) return;
-      this.#driver = null;
-      sink.say('info', 'switches to its new identity, which has caught up');
-      await standIn.handOverTo(next.journal);
-    } finally {
-      await next.journal.close();
-    }
-    if (!this.#isOver) await this.#serve(await place.promote());
+  /** The seeds, the other founders, and further addresses. */
+  #addressBook(addresses: readonly string[]): AddressBook {
+    const { name, cluster } = this.#init;
+    const listed = cluster.listed.filter((each) => each.name !== name).map((each) => each.address);
+    return new AddressBook(cluster.seeds, [...listed, ...addresses]);
   }
 
   async #join({ addresses = [], takeOver = [], ...wish }: JoinWish): Promise<void> {
     const { name, cluster } = this.#init;
-    const listed = cluster.listed.filter((each) => each.name !== name).map((each) => each.address);
-    const seeds = new AddressBook(cluster.seeds, [...listed, ...addresses]);
+    const seeds = this.#addressBook(addresses);
     const download = new SnapshotDownload(() => this.#components.place.newSpool());
     const restored = this.#restored;
     this.#restored = null;
@@ -577,7 +708,7 @@ export class ReplicaLife {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#joiner?.stop();
-    void this.#successor?.kill();
+    void this.#wayBack?.stop((successor) => successor.kill());
     void this.#door.close();
     this.#init.onHalt(error);
   }

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import { isOtherInitialState } from '../../../compat/wording.js';
+import type { ReplicaHello } from '../../../wire/messages.js';
 import type { FirstCluster } from '../../shared/which-cluster.js';
 import type { RestoredBackup } from './components.js';
 
@@ -26,3 +27,10 @@ export function withRestoreRemedy(error: unknown, restored: RestoredBackup | nul
     `To join that cluster instead, delete ${restored.file}`;
   return new HearsayError('INVALID', message, { cause: error });
 }
+
+export const describeRefill = ({ name, cluster }: ReplicaHello): string =>
+  `${name} was restored as cluster ${cluster.clusterId}; this branch serves on, rejoins, and hands in the updates that the backup lacks`;
+
+export const describeNoRefill = ({ name, cluster }: ReplicaHello): string =>
+  `${name} was restored as cluster ${cluster.clusterId}, which does not ask for the updates of this branch; ` +
+  'they stay here until the backup is restored again with "hearsay restore --refill"';

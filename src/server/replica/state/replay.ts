@@ -39,6 +39,8 @@ export interface ReplayInit {
   /** The backup's state, in pages. */
   readonly database: StateDatabase;
   readonly state: SnapshotState;
+  /** Branches may hand in a second record of any replayed update (rule L6). @default false */
+  readonly keepsSessions?: boolean;
   readonly watchdog: Watchdog | undefined;
   /** Called for an update whose outcome differs from its outcome in the cluster. */
   readonly onDifference: (body: UpdateBody, how: string) => void;
@@ -101,10 +103,10 @@ export class Replay {
       database.commit();
       if (kept.isDue) await kept.freeze()(NO_DATABASE);
     }
-    this.#forgetOldSessions();
+    if (this.#init.keepsSessions !== true) this.#forgetOldSessions();
   }
 
-  /** Returns the state so far. Its vector timestamp is still the backup's, which a restored cluster ignores. */
+  /** Returns the state so far. Its vector timestamp is still the backup's. */
   snapshot(): { readonly state: SnapshotState; readonly image: HeldBytes } {
     const { state } = this.#init;
     return {

@@ -22,6 +22,8 @@ type End = Pick<Extract<ReplicaEffect, { kind: 'end' }>, 'reason' | 'finals'>;
 export interface Stored {
   /** An earlier identity's updates that this identity has not resubmitted. */
   readonly inherited: () => AsyncIterable<readonly LogRecord[]>;
+  /** This identity's records from behind the damage in its journal (rule L3). */
+  readonly salvaged: () => AsyncIterable<readonly LogRecord[]>;
   readonly backlog: () => AsyncIterable<BacklogContents>;
 }
 
@@ -33,6 +35,7 @@ export async function identityEnd(
 ): Promise<IdentityEnd> {
   const parts: (readonly LogRecord[])[] = [];
   for await (const part of inheritance(state, { reason, finals }, stored)) parts.push(part);
+  for await (const part of stored.salvaged()) parts.push(part);
   const lost = await lostForcedUpdates(state, finals, stored);
   return { reason, message, records: parts.flat(), lost, others: othersOf(state) };
 }

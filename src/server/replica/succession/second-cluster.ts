@@ -15,7 +15,7 @@ import { pack, unpack } from '../../../wire/msgpack.js';
 import type { Asker } from '../../shared/ask.js';
 import { type FirstCluster, isMissed } from '../../shared/which-cluster.js';
 import { unsharedUpdates } from './own-updates.js';
-import { encodeUpdates, readUpdates, RESUBMIT } from './resubmission.js';
+import { encodeUpdates, readUpdates, RESUBMIT } from './stored-updates.js';
 
 /** All that clients wrote to a cluster whose founder is its only member. */
 export interface Written {
@@ -102,7 +102,7 @@ export async function resolveSecondCluster(
   if (bytes === null) return null;
   const first = unpack(bytes) as FirstCluster;
   if (replaces) {
-    const takeOver = await readUpdates(journal);
+    const takeOver = await readUpdates(journal, RESUBMIT);
     await journal.close();
     return { first, takeOver };
   }

@@ -90,10 +90,16 @@ export class UnsettledUpdates implements DriverPart {
       if (bytes > PAGE_BYTES) break;
       bytes += weightOf(update);
       const { operation, args, user, stamp } = update;
-      updates.push({ id: numberOf(update), operation, args, user, timeMs: stamp.physicalMs });
+      const listed = { id: numberOf(update), operation, args, user, timeMs: stamp.physicalMs };
+      updates.push(this.#isForced(update) ? { ...listed, isForced: true } : listed);
     }
     const next = from + updates.length;
     return { updates, next: next < this.count ? next : null };
+  }
+
+  #isForced({ operation }: UpdateBody): boolean {
+    const { operations } = this.#context.service.engine.service;
+    return operations.some(({ name, ordering }) => name === operation && ordering === 'forced');
   }
 
   /** Logs the updates under their old ids, so that a repeated request has no second effect. */

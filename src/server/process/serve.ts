@@ -1,0 +1,33 @@
+/** Runs a replica and its front end in one process, out of the real adapters. */
+
+import type { FrontendOptions, ReplicaOptions, Running } from '../shared/options.js';
+import { frontendName, startBoth } from './both-servers.js';
+import { runFrontend } from './frontend.js';
+import { type RunInit, runReplica } from './replica.js';
+
+type ServeOptions = ReplicaOptions &
+  FrontendOptions & { readonly clientListen: string; readonly clientAdvertise: string | null };
+
+export async function runBoth(options: ServeOptions, init: RunInit): Promise<Running> {
+  const { replica, frontend, close, kill } = await startBoth({
+    ...options,
+    soon: (run) => setImmediate(run),
+    startFrontend: (wrapTransport, ownReplica) =>
+      runFrontend({
+        ...options,
+        name: frontendName(options.name),
+        listen: options.clientListen,
+        advertise: options.clientAdvertise,
+        join: [...new Set([ownReplica.address, ...options.join])],
+        ownReplica,
+        wrapTransport,
+      }),
+    startReplica: (wrapTransport) => runReplica({ ...options, wrapTransport }, init),
+  });
+  return {
+    address: frontend.address,
+    isReady: () => replica.isReady() && frontend.isReady(),
+    close,
+    kill,
+  };
+}

@@ -1,0 +1,261 @@
+/**
+ * The way back of a replica whose data do not fit its cluster (rules L). A successor joins beside the predecessor,
+ * logs its updates, and then takes its place. The predecessor's files are complete until then, so a restart only
+ * repeats these steps.
+ */
+
+import { fatal, type FatalError, type HearsayError } from '../../../base/errors.js';
+import { isContinued, isRefilledFrom, marksIn, type MemberId } from '../../../base/ids.js';
+import { span } from '../../../base/phrases.js';
+import type { Identity, ReplicaPlace } from '../../../platform/ports/replica-place.js';
+import type { AddressSource } from '../../../platform/runtime/address-book.js';
+import { meteredPauseMs, pause } from '../../../platform/runtime/retry.js';
+import type { ReplicaHello } from '../../../wire/messages.js';
+import { anonymous, askAll } from '../../shared/ask.js';
+import type { ReplicaDriver } from '../driver.js';
+import { type HandIn, Interrupted } from '../succession/hand-in.js';
+import { Heritage, type Predecessor } from '../succession/heritage.js';
+import type { MisfitNote } from '../succession/misfit-note.js';
+import type { LifeComponents } from './components.js';
+
+const POLL_MS = 100;
+const FIRST_LOG_MS = 3000;
+const LOG_EVERY_MS = 30_000;
+/** While a successor makes no progress, its cluster may be replaced by a restored one. */
+const LOOK_EVERY_MS = 30_000;
+const LOOK_PAUSE_MS = 1000;
+/** After its successor has failed, a branch serves on for this long before the next attempt. */
+const RETRY_MS = 60_000;
+
+export type ClusterName = Pick<Identity, 'initialHash'> & { readonly clusterId: string };
+
+/** Whether the branches of `own` are to hand their updates to the sender's cluster (rule L6). */
+export function asksForRefill(
+  { cluster: { clusterId }, initialHash }: ReplicaHello,
+  own: ClusterName,
+): boolean {
+  if (clusterId === own.clusterId) return false;
+  // A second restore of one backup replaces the first.
+  const isSecondTry = initialHash === own.initialHash && isContinued(clusterId, own.clusterId);
+  return isRefilledFrom(clusterId, own.clusterId) || (isSecondTry && marksIn(clusterId).length > 0);
+}
+
+export interface Successor {
+  readonly driver: ReplicaDriver | null;
+  readonly waitsFor: string | null;
+  close(): Promise<void>;
+  kill(): Promise<void>;
+}
+
+export interface WayBackInit
+  extends Pick<LifeComponents, 'scheduler' | 'sink' | 'transport' | 'service'> {
+  readonly place: ReplicaPlace;
+  readonly predecessor: Predecessor;
+  readonly memberId: MemberId;
+  readonly cluster: ClusterName;
+  readonly note: MisfitNote;
+  /** The addresses at which a branch looks for its cluster. Null for a member, which never changes its cluster. */
+  readonly office: AddressSource | null;
+  readonly startSuccessor: (
+    cluster: ClusterName,
+    onHalt: (error: FatalError | HearsayError) => void,
+  ) => Promise<Successor>;
+  /** Called before the predecessor stops serving. */
+  readonly onSwitch: () => void;
+}
+
+export class WayBack {
+  readonly #init: WayBackInit;
+  #successor: Successor | null = null;
+  #handIn: HandIn | null = null;
+  #failure: FatalError | HearsayError | null = null;
+  #hasSwitched = false;
+  #isStopped = false;
+
+  constructor(init: WayBackInit) {
+    this.#init = init;
+  }
+
+  get waitsFor(): string {
+    if (this.#handIn !== null)
+      return `the members to take its updates (${this.#handIn.logged} so far)`;
+    return this.#failure?.message ?? this.#successor?.waitsFor ?? 'its cluster';
+  }
+
+  /**
+   * Resolves with `complete` if the successor can take over, and with `again` if the predecessor has to start again.
+   * In either case both are closed. Rejects with FatalError or HearsayError.
+   */
+  async run(): Promise<'complete' | 'again' | 'stopped'> {
+    const { scheduler, sink, office, predecessor } = this.#init;
+    void this.#logProgress();
+    while (!this.#isStopped) {
+      try {
+        await this.#attempt(await this.#findCluster());
+        return 'complete';
+      } catch (error) {
+        await this.#successor?.kill();
+        [this.#successor, this.#handIn] = [null, null];
+        if (!(error instanceof Interrupted) && !this.#isStopped) throw error;
+      } finally {
+        if (this.#hasSwitched) await predecessor.close();
+      }
+      if (this.#hasSwitched || this.#isStopped) break;
+      if (this.#failure === null) continue;
+      if (office === null) throw this.#failure;
+      sink.say(
+        'error',
+        `cannot rejoin, and tries again in ${span(RETRY_MS)}: ${this.#failure.message}`,
+      );
+      await pause(scheduler, RETRY_MS);
+      this.#failure = null;
+    }
+    return this.#isStopped ? 'stopped' : 'again';
+  }
+
+  async stop(end: (successor: Successor) => Promise<void>): Promise<void> {
+    this.#isStopped = true;
+    if (this.#successor !== null) await end(this.#successor);
+  }
+
+  async #attempt(cluster: ClusterName): Promise<void> {
+    const { predecessor, memberId, note, sink, onSwitch } = this.#init;
+    const onHalt = (error: FatalError | HearsayError): void => void (this.#failure = error);
+    const successor = await this.#init.startSuccessor(cluster, onHalt).catch((error: unknown) => {
+      onHalt(fatal(error));
+      throw new Interrupted();
+    });
+    this.#successor = successor;
+    const driver = await this.#established(successor, cluster);
+    const handIn = driver.handIn({ memberId, note, clusterId: this.#init.cluster.clusterId });
+    const heritage = new Heritage(predecessor, memberId, note);
+    this.#handIn = handIn;
+    await this.#unlessReplaced(cluster, async () => {
+      for await (const records of heritage.history()) {
+        // Within one cluster, the members have had the records of all other sites.
+        const wanted = records.filter(({ origin }) => handIn.isRefill || heritage.isOwn(origin));
+        await handIn.offer(wanted, 'history');
+      }
+      for await (const records of heritage.unshared()) await handIn.offer(records, 'unshared');
+      await handIn.shared();
+    });
+    this.#expectRunning();
+    sink.say('info', 'switches to its new identity, which has caught up');
+    this.#hasSwitched = true;
+    onSwitch();
+    predecessor.stop();
+    for await (const records of heritage.unshared()) await handIn.offer(records, 'last');
+    await this.#report(driver, handIn, heritage);
+    await successor.close();
+    this.#expectRunning();
+  }
+
+  async #report(driver: ReplicaDriver, handIn: HandIn, heritage: Heritage): Promise<void> {
+    const { place, sink, predecessor, scheduler } = this.#init;
+    const [tooOld, forced] = [handIn.unsettled, [...handIn.lostForced.values()]];
+    if (forced.length > 0) await place.keep('lost-forced', forced);
+    if (tooOld.length + forced.length > 0)
+      await place.saveUnsettled([...(await place.unsettled()), ...tooOld, ...forced]);
+    const lost = heritage.countLost(handIn.finalOf) + handIn.unprovable;
+    const historyFromMs = handIn.isRefill ? predecessor.historyGap(handIn.dropped) : null;
+    const atMs = Math.floor(scheduler.wallMs());
+    await driver.noteReturn({ atMs, lost, historyFromMs });
+    sink.say('info', `${handIn.logged} updates of the previous identity have been taken over`);
+    const listed = '"hearsay unsettled" lists';
+    if (tooOld.length > 0)
+      sink.say(
+        'error',
+        `${tooOld.length} updates are too old to be executed: ${listed} and resubmits them`,
+      );
+    if (forced.length > 0)
+      sink.say(
+        'error',
+        `${forced.length} forced updates are not in the backup, and cannot run again: ${listed} them`,
+      );
+    if (lost > 0)
+      sink.say(
+        'error',
+        `up to ${lost} updates are lost, because their records are unreadable or too old; the archived directory has the files`,
+      );
+    if (historyFromMs !== null)
+      sink.say(
+        'warn',
+        `its history begins ${span(atMs - historyFromMs)} ago, after the backup: only another branch can supply the updates in between`,
+      );
+  }
+
+  /** Waits until the successor is listed in a configuration that is in force. */
+  async #established(successor: Successor, cluster: ClusterName): Promise<ReplicaDriver> {
+    return this.#unlessReplaced(cluster, async () => {
+      for (;;) {
+        this.#expectRunning();
+        if (this.#successor !== successor) throw new Interrupted();
+        if (successor.driver?.isEstablished === true) return successor.driver;
+        await pause(this.#init.scheduler, POLL_MS);
+      }
+    });
+  }
+
+  /** Runs a step that waits for the cluster. Kills the successor if another cluster takes that cluster's place. */
+  async #unlessReplaced<Result>(
+    cluster: ClusterName,
+    step: () => Promise<Result>,
+  ): Promise<Result> {
+    const watch = { isOn: this.#init.office !== null };
+    void (async () => {
+      for (;;) {
+        await pause(this.#init.scheduler, LOOK_EVERY_MS);
+        if (!watch.isOn || this.#isStopped) return;
+        const found = this.#successor?.driver?.hearsPrimary === true ? null : await this.#look();
+        if (!watch.isOn || found === null || found.clusterId === cluster.clusterId) continue;
+        const successor = this.#successor;
+        await successor?.kill();
+        if (this.#successor === successor) this.#successor = null;
+        return;
+      }
+    })();
+    try {
+      return await step();
+    } finally {
+      watch.isOn = false;
+    }
+  }
+
+  #expectRunning(): void {
+    if (this.#isStopped || this.#failure !== null) throw new Interrupted();
+  }
+
+  async #findCluster(): Promise<ClusterName> {
+    const { scheduler, office, cluster } = this.#init;
+    if (office === null) return cluster;
+    const sinceMs = scheduler.monotonicMs();
+    for (;;) {
+      const found = await this.#look();
+      this.#expectRunning();
+      if (found !== null) return found;
+      office.refresh();
+      await pause(scheduler, LOOK_PAUSE_MS + meteredPauseMs(scheduler.monotonicMs() - sinceMs));
+    }
+  }
+
+  /** Returns a restored cluster that asks for this branch's updates, else its own cluster, or null if neither answers. */
+  async #look(): Promise<ClusterName | null> {
+    const { office, cluster: own } = this.#init;
+    const { hellos } = await askAll(anonymous(this.#init, null), office?.addresses() ?? []);
+    const hello =
+      hellos.find((each) => asksForRefill(each, own)) ??
+      hellos.find(({ cluster }) => cluster.clusterId === own.clusterId);
+    if (hello === undefined) return null;
+    return { clusterId: hello.cluster.clusterId, initialHash: hello.initialHash };
+  }
+
+  async #logProgress(): Promise<void> {
+    const { scheduler, sink, predecessor } = this.#init;
+    for (let waitMs = FIRST_LOG_MS; ; waitMs = LOG_EVERY_MS) {
+      await pause(scheduler, waitMs);
+      if (this.#isStopped || this.#hasSwitched) return;
+      const doing = predecessor.held() === null ? 'serves no clients' : 'serves alone';
+      sink.say('info', `${doing} while it waits for ${this.waitsFor}`);
+    }
+  }
+}

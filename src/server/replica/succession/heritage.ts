@@ -1,0 +1,136 @@
+/** Reads the records that an identity leaves to its successor: from its running driver, or from its files (rule L2). */
+
+import { type MemberId, memberOf, type Origin } from '../../../base/ids.js';
+import { Intervals } from '../../../log/executed-table.js';
+import { isAlias, keyOf, type LogRecord, updatesIn } from '../../../log/record.js';
+import type { Journal } from '../../../platform/ports/journal.js';
+import type { Residence } from '../../../platform/ports/replica-place.js';
+import type { SegmentStore } from '../../../platform/ports/segment-store.js';
+import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { decodeContents } from '../../../wire/backlog.js';
+import { type HistoryEntry, recordsIn } from '../../../wire/history/entry.js';
+import { decodeSegment } from '../../../wire/history/segment.js';
+import { decodeGroup } from '../../../wire/journal-group.js';
+import type { MisfitNote } from './misfit-note.js';
+import { partsOf, RESUBMIT, SALVAGED } from './stored-updates.js';
+
+type Parts = AsyncIterable<readonly LogRecord[]>;
+
+/** An identity that is over. */
+export interface Predecessor {
+  readonly journal: Journal;
+  /** The executed records, oldest first. Forced updates have a reserved origin. */
+  history(): Parts;
+  /** The records that the members may never have had. */
+  unshared(): Parts;
+  /** All records that the identity holds, or null if it does not run. */
+  held(): VectorTimestamp | null;
+  /** Returns the time at which the history begins, if it lacks earlier records than these. */
+  historyGap(counts: ReadonlyMap<Origin, number>): number | null;
+  /** Stops serving. The records stay readable until `close`. */
+  stop(): void;
+  close(): Promise<void>;
+}
+
+async function* intactSegments(store: SegmentStore): AsyncGenerator<Uint8Array> {
+  for (const { number } of await store.list()) {
+    const content = await store.read(number);
+    if (content !== null) yield content;
+  }
+}
+
+export async function* storedHistory(store: SegmentStore): AsyncGenerator<readonly HistoryEntry[]> {
+  for await (const content of intactSegments(store)) yield decodeSegment(content).entries;
+}
+
+/** An identity that cannot start, because its state is damaged. */
+export const predecessorInFiles = ({ journal, history, backlog }: Residence): Predecessor => ({
+  journal,
+  async *history() {
+    for await (const entries of storedHistory(history)) yield recordsIn(entries);
+  },
+  async *unshared() {
+    yield* partsOf(journal, RESUBMIT);
+    for await (const content of intactSegments(backlog)) yield decodeContents(content).records;
+    for await (const { bytes } of journal.groups())
+      yield decodeGroup(bytes).records.flatMap((record) => (isAlias(record) ? [] : [record]));
+  },
+  held: () => null,
+  historyGap: () => null,
+  stop() {},
+  close: () => journal.close(),
+});
+
+/** Yields a predecessor's records in an order in which they can execute, and counts those that are missing. */
+export class Heritage {
+  readonly #predecessor: Predecessor;
+  readonly #memberId: MemberId;
+  readonly #note: MisfitNote;
+  readonly #read = new Map<Origin, Intervals>();
+  /** The first record of each salvaged update. Only that record shows whether the members have had the update. */
+  readonly #originals = new Map<string, Pick<LogRecord, 'origin' | 'seq'>>();
+
+  constructor(predecessor: Predecessor, memberId: MemberId, note: MisfitNote) {
+    this.#predecessor = predecessor;
+    this.#memberId = memberId;
+    this.#note = note;
+  }
+
+  isOwn = (origin: Origin): boolean => memberOf(origin) === this.#memberId;
+
+  async *history(): Parts {
+    for await (const part of this.#salvaged()) {
+      for (const { origin, seq, body } of part)
+        for (const key of updatesIn(body).map(keyOf))
+          if (!this.#originals.has(key)) this.#originals.set(key, { origin, seq });
+    }
+    for await (const part of this.#predecessor.history()) yield this.#take(part);
+  }
+
+  /** Call `history` first. */
+  async *unshared(): Parts {
+    for await (const part of this.#predecessor.unshared()) yield this.#take(part);
+    for await (const part of this.#salvaged()) yield this.#take(part);
+  }
+
+  /** Counts the own records that were not readable, and that the cluster lacks. `finalOf` says what it has. */
+  countLost(finalOf: (origin: Origin) => number): number {
+    const counts = new Map([...this.#read].map(([origin, { last }]) => [origin, last]));
+    for (const [origin, count] of [...this.#note.counts, ...(this.#predecessor.held() ?? [])])
+      if (this.isOwn(origin)) counts.set(origin, Math.max(count, counts.get(origin) ?? 0));
+    let lost = 0;
+    for (const [origin, count] of counts) {
+      const read = this.#read.get(origin);
+      for (let seq = finalOf(origin) + 1; seq <= count; seq++) if (read?.has(seq) !== true) lost++;
+    }
+    for (const [after, writes] of this.#note.unreadable) {
+      if (after === null) lost += writes;
+      else {
+        const before = this.#note.counts.findLast(([origin]) => origin === after)?.[1] ?? 0;
+        const known = Math.max(counts.get(after) ?? 0, finalOf(after));
+        lost += Math.max(0, writes - (known - before));
+      }
+    }
+    return lost;
+  }
+
+  #salvaged(): Parts {
+    return partsOf(this.#predecessor.journal, SALVAGED);
+  }
+
+  #take(records: readonly LogRecord[]): readonly LogRecord[] {
+    for (const { origin, seq } of records) {
+      if (!this.isOwn(origin)) continue;
+      const read = this.#read.get(origin) ?? new Intervals();
+      this.#read.set(origin, read);
+      read.add(seq);
+    }
+    if (this.#originals.size === 0) return records;
+    return records.flatMap((record) =>
+      updatesIn(record.body).map((body) => ({
+        ...{ ...record, body },
+        ...this.#originals.get(keyOf(body)),
+      })),
+    );
+  }
+}

@@ -1,0 +1,53 @@
+/** Stores that an identity is over, so that no later start of that identity meets a peer (rule L1). */
+
+import type { Origin } from '../../../base/ids.js';
+import type { Journal } from '../../../platform/ports/journal.js';
+import type { Misfit } from '../../../replica/interface/events.js';
+import { pack, unpack } from '../../../wire/msgpack.js';
+import { substituteFor } from './stored-updates.js';
+
+const KEY = 'misfit';
+
+/** The journal stores these field names. */
+export interface MisfitNote {
+  readonly reason: Misfit;
+  readonly message: string;
+  /** The starts that ran on a disk which had lost data. Their stamps may lie below the identity's floor (rule L2). */
+  readonly doubted: readonly Origin[] | 'all';
+  /** The last record of each own origin that damaged files have shown. */
+  readonly counts: readonly (readonly [Origin, number])[];
+  /** Unreadable writes that follow the last readable record of an origin. Each may have held a further record. */
+  readonly unreadable: readonly (readonly [after: Origin | null, writes: number])[];
+}
+
+export const newNote = (reason: Misfit, message: string): MisfitNote => ({
+  ...{ reason, message, counts: [], unreadable: [] },
+  doubted: reason === 'rolled-back' ? 'all' : [],
+});
+
+export async function readNote(journal: Journal): Promise<MisfitNote | null> {
+  const bytes = await journal.readMeta(KEY);
+  return bytes === null ? null : (unpack(bytes) as MisfitNote);
+}
+
+export const writeNote = (journal: Journal, note: MisfitNote): Promise<void> =>
+  journal.writeMeta(KEY, pack(note));
+
+/** Replaces a damaged value of the metadata, and notes the damage. A damaged note may have doubted any start. */
+export async function noteDamagedValue(journal: Journal, key: string, what: string): Promise<void> {
+  const known = key === KEY ? null : await readNote(journal);
+  const note = known ?? newNote('damaged', what);
+  await writeNote(journal, key === KEY ? { ...note, doubted: 'all' } : note);
+  if (key !== KEY) await journal.writeMeta(key, substituteFor(key));
+}
+
+/** Adds a start, if the journal has lost records. With them, it may have lost a floor that it had reported. */
+export function withStart(note: MisfitNote, origin: Origin): MisfitNote {
+  const { doubted, unreadable } = note;
+  return doubted === 'all' || unreadable.length === 0
+    ? note
+    : { ...note, doubted: [...doubted, origin] };
+}
+
+export const isDoubted = ({ doubted }: MisfitNote, origin: Origin): boolean =>
+  doubted === 'all' || doubted.includes(origin);
