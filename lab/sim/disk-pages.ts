@@ -15,6 +15,8 @@ export function copyPages(from: MemoryDisk, to: MemoryDisk): void {
   pagesByDisk.set(to, { ...(pagesByDisk.get(from) ?? noPages()) });
 }
 
+export const losePages = (disk: MemoryDisk): void => void pagesByDisk.delete(disk);
+
 export const openPages = (disk: MemoryDisk, edition?: Edition): Promise<StateDatabase> =>
   openPagedDatabase(storeOn(disk), LIMITS, undefined, { edition });
 

@@ -30,7 +30,7 @@ import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
 import type { Restored } from '../../src/server/storage/initial-state.js';
 import { MemoryPlace, type MemoryResidence } from '../../src/server/storage/memory-place.js';
 import type { LogAudit } from './audit/log-audit.js';
-import { copyPages, openFormerPages, openPages } from './disk-pages.js';
+import { copyPages, losePages, openFormerPages, openPages } from './disk-pages.js';
 import { newFrontend } from './frontend-host.js';
 import { Host, type Surroundings } from './host.js';
 import type { Service } from '../../src/engine/contract/define.js';
@@ -104,11 +104,13 @@ export class ReplicaHost extends Host {
   readonly #place: AuditedPlace;
   #process: Process | null = null;
   #starts = 0;
+  #initialState: Pick<ReplicaHostInit, 'initialState' | 'restored'>;
   #actionsLeft: number | null = null;
 
   constructor(surroundings: Surroundings, init: ReplicaHostInit) {
     super(surroundings, init.machine);
     this.#init = init;
+    this.#initialState = init;
     this.replica = init.name;
     this.isBranch = init.isBranch;
     this.#random = surroundings.random.child(`host-${init.machine}`);
@@ -154,6 +156,13 @@ export class ReplicaHost extends Host {
   /** Includes the disk of the next identity, while the present one stands in. */
   get disks(): MemoryDisk[] {
     return this.#place.disks;
+  }
+
+  /** The snapshots on its disk, or the backup from which it is about to found a cluster. */
+  get storedStates(): Uint8Array[] {
+    const { initialState } = this.#initialState;
+    if (this.disk !== null) return [...this.disk.snapshots.values()];
+    return initialState === null ? [] : [initialState];
   }
 
   /** While set, all reading fails with it. */
@@ -259,6 +268,11 @@ export class ReplicaHost extends Host {
         ...(snapshotEvery === undefined ? {} : { snapshotEvery }),
         ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
         initial: () => this.#initial(),
+        restored: async () => {
+          const { restored } = this.#initialState;
+          if (restored === undefined || this.#initialState === this.#init) return null;
+          return { stateHash: restored.takenAt, takenAt: restored.takenAt, file: 'memory' };
+        },
         expectsInitial: false,
         onHalt: (error) => {
           if (!process.isAlive) return;
@@ -330,6 +344,19 @@ export class ReplicaHost extends Host {
     this.#place.lose();
   }
 
+  /** The next start founds a cluster from a backup. */
+  foundFrom(backup: Pick<ReplicaHostInit, 'initialState' | 'restored'>): void {
+    this.#initialState = backup;
+    this.foundsNext = 'told';
+  }
+
+  /** No snapshot can be read any more; the replica does not run. */
+  damageSnapshots(): void {
+    assert(!this.isUp, `${this.name} still runs`);
+    this.disk?.snapshots.clear();
+    if (this.disk !== null) losePages(this.disk);
+  }
+
   /** A group of the journal cannot be read any more; the replica does not run. */
   damageGroup(number: number): void {
     assert(!this.isUp, `${this.name} still runs`);
@@ -382,9 +409,13 @@ export class ReplicaHost extends Host {
   }
 
   async #initial(): Promise<{ stateHash: string; database: Uint8Array; restored?: Restored }> {
-    const { initialState, restored } = this.#init;
+    const { initialState, restored } = this.#initialState;
     if (initialState !== null)
-      return { stateHash: 'simulated', database: initialState, ...(restored && { restored }) };
+      return {
+        stateHash: restored?.takenAt ?? 'simulated',
+        database: initialState,
+        ...(restored && { restored }),
+      };
     const initial = await this.#init.openDatabase(undefined, this.service.edition);
     this.service.createTables(initial);
     const database = initial.export();

@@ -239,7 +239,12 @@ export class World {
 
   /** A machine with a copy of another one's disk, under the same name; it does not run yet. */
   clone(original: ReplicaHost, disk: MemoryResidence): ReplicaHost {
-    const host = this.#newMachine(`copy-${this.#nextReplica}` as Name, original.name);
+    const host = this.#newMachine(
+      `copy-${this.#nextReplica}` as Name,
+      original.name,
+      original.isBranch,
+    );
+    this.#nextReplica += Number(original.isBranch);
     host.putBack(disk);
     this.clones.push(host);
     return host;
@@ -251,6 +256,19 @@ export class World {
       const index = hosts.indexOf(host);
       if (index >= 0) hosts.splice(index, 1);
     }
+  }
+
+  /** Empties the disks of all members, which must be off. Their next start founds a cluster from the backup. */
+  restore(backup: Required<Pick<WorldInit, 'initialState' | 'restored'>>): void {
+    for (const host of this.replicas) host.loseDisk();
+    this.replicas[0]?.foundFrom(backup);
+    this.#clusters.clear();
+    this.#audit.restart();
+  }
+
+  /** All members are about to run on older copies. A restore resumes the audits. */
+  suspendAudits(): void {
+    this.#audit.isSuspended = true;
   }
 
   /** The operator is about to declare these replicas lost with `--force`. */

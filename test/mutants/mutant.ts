@@ -65,6 +65,7 @@ export type Rule =
   | 'E'
   | `M${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8}`
   | 'F'
+  | `L${1 | 2 | 3 | 4 | 5 | 6}`
   | `K${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13}`;
 
 /** Puts something else in the place of what a file exports. */

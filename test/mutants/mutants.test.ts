@@ -10,6 +10,7 @@ const NEEDED: readonly Rule[] = [
   ...(['A1', 'A2', 'A5', 'A8', 'A9', 'A10', 'A13', 'A14', 'B6', 'B10', 'D'] as const),
   ...(['A17', 'A18', 'A19', 'A24', 'A25', 'A26'] as const),
   ...(['K1', 'K2', 'K3', 'K4', 'K5', 'K6', 'K7', 'K8'] as const),
+  ...(['L1', 'L2', 'L3', 'L4', 'L5', 'L6'] as const),
 ];
 
 const compiled = (file: string): string =>

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { MemoryDevice } from '../../lab/sim/memory-log.js';
-import { type Backup, backUp } from '../../lab/sim/offline/restore.js';
+import { type Backup, backUp } from '../../lab/sim/restore.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { DAY_MS, Scene, type Step, type Tab } from './scene.js';
 import { shopOf } from './shop.js';

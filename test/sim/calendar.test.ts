@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { Calendar } from '../../lab/sim/calendar/calendar.js';
+import { MISHAPS, Mishaps } from '../../lab/sim/calendar/mishaps.js';
 import { shopService } from '../../lab/sim/calendar/shop-service.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { CLUSTER_VERSIONS, RELEASES } from '../../src/compat/capabilities.js';
@@ -73,6 +74,28 @@ describe('sites that restart every night', function () {
     expect(origins.at(-1), origins.join()).to.be.at.most(2 * length);
     expect(logRecords.at(-1), logRecords.join()).to.be.at.most(8 * length);
     expect(await calendar.audit()).to.deep.equal([]);
+  });
+
+  it('count every sale once that a disk can still read, through damage, copies and restores', async () => {
+    const calendar = await chain(SEED % 2 === 0 ? 1 : 3, { branches: BRANCHES, snapshotEvery: 20 });
+    const mishaps = new Mishaps(world, calendar);
+    const isSeason = DAYS >= 60;
+    const turn = MISHAPS.map((_, index) => MISHAPS[(index + SEED) % MISHAPS.length] ?? 'restore');
+    for (const mishap of turn) {
+      // This branch misses the restore, and in a season it returns a month later.
+      if (mishap === 'restore') mishaps.closed = ['br-1'];
+      await mishaps.strike(mishap);
+      for (let left = isSeason && mishap === 'restore' ? 30 : 0; left > 0; left--)
+        await mishaps.day();
+      mishaps.closed = [];
+      if (mishap === 'restore') await calendar.play({ endsAtRest: true, afternoonMs: 60_000 });
+    }
+    for (let index = 0; calendar.days < DAYS; index++)
+      await mishaps.strike(turn[index % turn.length] ?? 'restore');
+    expect(await calendar.audit()).to.deep.equal([]);
+    const { days, waived, settled } = calendar;
+    if (isSeason)
+      console.log(`${days} days: ${waived.size} sales unreadable, ${settled.size} settled`);
   });
 
   it('shorten their timestamps after an upgrade, although they are never all connected', async () => {

@@ -21,15 +21,32 @@ interface Watched {
 }
 
 export class LogAudit {
-  readonly book = new InvariantBook();
+  book = new InvariantBook();
+  /** A whole office runs on older copies, so the book's invariants cannot hold. */
+  isSuspended = false;
   /** What was wrong, in words, each once. */
   readonly troubles = new Set<string>();
-  readonly #watched = new WeakMap<MemoryDisk, Watched>();
+  #watched = new WeakMap<MemoryDisk, Watched>();
   /** Every disk that an identity has had, including copies. */
   readonly #disks = new Map<MemberId, Watched[]>();
+  /** The identities of the clusters before a restore. */
+  readonly #former = new Set<MemberId>();
 
   /** The acknowledged updates that a cut lacks because of `acceptLoss`. */
   readonly declaredLost = new Set<string>();
+
+  /** Begins the book of a restored cluster. The disks of the earlier cluster no longer count. */
+  restart(): void {
+    this.book = new InvariantBook();
+    this.isSuspended = false;
+    this.#watched = new WeakMap();
+    for (const member of this.#disks.keys()) this.#former.add(member);
+  }
+
+  /** Whether the book applies to an identity. */
+  covers(member: MemberId): boolean {
+    return !this.isSuspended && !this.#former.has(member);
+  }
 
   /** Starts to audit a new disk. */
   watch(disk: MemoryDisk, member: MemberId): void {
@@ -96,6 +113,7 @@ export class LogAudit {
     if (known === undefined) this.#disks.set(watched.member, [watched]);
     else known.push(watched);
     disk.onGroup = (bytes) => {
+      if (this.isSuspended || !this.#watched.has(disk)) return;
       watched.groups.push(bytes);
       const trouble = watched.audit.take(bytes);
       if (trouble !== null) this.troubles.add(trouble);

@@ -78,7 +78,7 @@ export class WireAudit {
           if (message.kind === 'prepare') this.#noteUnheard(message.entries, self?.member, reports);
           if (this.#disks.book.membership?.seals.all.length) this.#features.add('seals');
           const epoch = epochOf(message);
-          if (self === null || epoch === 0) continue;
+          if (self === null || epoch === 0 || !this.#disks.covers(self.member)) continue;
           const { member } = self;
           const acknowledged =
             message.kind === 'acknowledged'

@@ -10,6 +10,7 @@ import type { ClientHost } from '../client-host.js';
 import { converge, shrinks } from '../liveness.js';
 import type { ReplicaHost } from '../replica-host.js';
 import type { World } from '../world.js';
+import { readableSales, salesIn } from './readable-sales.js';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -26,6 +27,16 @@ export interface Day {
   readonly cutOff?: readonly string[];
   /** @default 2,000 */
   readonly afternoonMs?: number;
+  /** The afternoon ends once every open site has rejoined, and an operator has settled its updates. */
+  readonly endsAtRest?: boolean;
+  /** Changes disks while all sites are off. */
+  readonly atNight?: () => void;
+  /** Sites whose tills start new sessions, because the disk has lost what they have seen. */
+  readonly newTills?: readonly string[];
+  /** Sites that cannot serve in the morning. Their new tills sell in the evening. */
+  readonly lateTills?: readonly string[];
+  /** Sites whose damage may keep them from selling. */
+  readonly mayFail?: readonly string[];
 }
 
 export class Calendar {
@@ -33,6 +44,10 @@ export class Calendar {
   readonly origins: number[] = [];
   /** The most records in any replica's log, for each evening. */
   readonly logRecords: number[] = [];
+  /** The sales that no disk could read after a mishap, and that no member had. */
+  readonly waived = new Set<string>();
+  /** The sales that an operator had to resubmit. */
+  readonly settled = new Set<string>();
   readonly #world: World;
   readonly #random: Random;
   readonly #tills = new Map<ReplicaHost, ClientHost>();
@@ -46,10 +61,21 @@ export class Calendar {
     this.#random = world.random.child('calendar');
   }
 
+  get days(): number {
+    return this.#day;
+  }
+
   /** Plays a night and the next day. Rejects if an open site refuses a sale. */
-  async play({ closed = [], cutOff = [], afternoonMs = 2000 }: Day = {}): Promise<void> {
+  async play(day: Day = {}): Promise<void> {
+    const { closed = [], cutOff = [], afternoonMs = 2000, lateTills = [], mayFail = [] } = day;
     const world = this.#world;
     await this.#night();
+    if (day.atNight !== undefined) this.#strike(day.atNight);
+    for (const [site, till] of this.#tills) {
+      if (![...(day.newTills ?? []), ...lateTills].includes(site.name)) continue;
+      till.vanish();
+      this.#tills.delete(site);
+    }
     const names = world.sites.map(({ name }) => name);
     for (const [from, to] of between(cutOff, names)) {
       if (from !== to) world.network.cut(from, to, { breakAfterMs: 0 });
@@ -60,10 +86,17 @@ export class Calendar {
       await world.run(this.#random.below(200));
     }
     await world.run(MORNING_MS);
-    await world.until(Promise.all(open.map((site) => this.#sell(site))));
-    const office = open.find(({ name }) => !cutOff.includes(name));
+    const late = open.filter(({ name }) => lateTills.includes(name));
+    const early = open.filter(
+      (site) => !late.includes(site) && (site.isMember || !mayFail.includes(site.name)),
+    );
+    await world.until(Promise.all(early.map((site) => this.#sell(site))));
+    const office = early.find(({ name }) => !cutOff.includes(name));
     if (office !== undefined) await world.until(this.#withdraw(office));
-    await world.run(afternoonMs);
+    if (day.endsAtRest === true) await this.#rest(open, afternoonMs);
+    else await world.run(afternoonMs);
+    await world.until(Promise.all(late.map((site) => this.#sell(site))));
+    if (late.length > 0) await world.run(1000);
     this.origins.push(Math.max(...open.map(originsAt)));
     this.logRecords.push(Math.max(...open.map(({ driver }) => driver?.figures.logRecords ?? 0)));
   }
@@ -79,6 +112,7 @@ export class Calendar {
       const sales = database?.all<{ id: string; runs: number }>('SELECT id, runs FROM sales');
       const runs = new Map(sales?.map((sale) => [sale.id, sale.runs]));
       for (const id of this.#sales) {
+        if (this.waived.has(id) && runs.get(id) === undefined) continue;
         if (runs.get(id) !== 1) troubles.push(`${name} counts ${id} ${runs.get(id) ?? 0} times`);
       }
       for (const { id } of database?.all<{ id: string }>('SELECT id FROM offers') ?? []) {
@@ -86,6 +120,56 @@ export class Calendar {
       }
     }
     return troubles;
+  }
+
+  /** Waives the sales that a mishap has destroyed. */
+  #strike(mishap: () => void): void {
+    const { sites, replicas } = this.#world;
+    mishap();
+    const kept = new Set([
+      ...sites.flatMap(({ disks }) => disks.flatMap(readableSales)),
+      ...replicas.flatMap((member) => salesIn(member.storedStates)),
+    ]);
+    for (const id of this.#sales) if (!kept.has(id)) this.waived.add(id);
+  }
+
+  /** Waits until no open site stands in, and settles the updates that were too old. */
+  async #rest(open: readonly ReplicaHost[], withinMs: number): Promise<void> {
+    const world = this.#world;
+    const clusterOf = ({ driver }: ReplicaHost): unknown => driver?.report(false)['members'];
+    const isBack = (site: ReplicaHost): boolean =>
+      site.isMember &&
+      site.driver?.report(false)['standsIn'] === false &&
+      site.driver.isStartGranted &&
+      JSON.stringify(clusterOf(site)) === JSON.stringify(open[0] && clusterOf(open[0]));
+    for (let leftMs = withinMs; !open.every(isBack); leftMs -= 1000) {
+      const late = open.filter((site) => !isBack(site)).map(({ name }) => name);
+      if (leftMs <= 0) throw new Error(`${late.join(', ')} did not rejoin on day ${this.#day}`);
+      await world.run(1000);
+    }
+    await world.run(2000);
+    for (const site of open) {
+      if (site.driver?.report(false)['unsettledUpdates'] !== 0)
+        await world.until(this.#settle(site));
+    }
+  }
+
+  /** A new stamp would let an old offer outlive its withdrawal, so the operator resubmits only sales. */
+  async #settle(site: ReplicaHost): Promise<void> {
+    const host = this.#world.newClient([site.name]);
+    this.#confine(host, site);
+    await host.client.ready();
+    const { updates } = await host.client.unsettledAt(site.name, {
+      action: 'list',
+      ids: [],
+      from: 0,
+    });
+    for (const { id, operation, args } of updates) {
+      const action = operation === 'offer' ? 'discard' : 'resubmit';
+      await host.client.unsettledAt(site.name, { action, ids: [id], from: 0 });
+      if (operation === 'sell') this.settled.add(String(args['id']));
+    }
+    host.vanish();
   }
 
   /** Some sites shut down in order, and some lose power. The tills sleep, and keep their sessions. */
@@ -105,12 +189,16 @@ export class Calendar {
 
   async #sell(site: ReplicaHost): Promise<void> {
     const { client } = this.#tillOf(site);
-    const id = `the sale of ${site.name} on day ${this.#day}`;
+    const id = `the sale of ${site.name} on day ${this.#day}.`;
     try {
       await client.update('sell', { id });
       this.#sales.push(id);
       await client.update('offer', { id: `offer ${this.#day}` });
-      const { value } = await client.query('sale', { id });
+      const ask = () => client.query('sale', { id });
+      const { value } = await ask().catch((error: unknown) => {
+        if (String(error).includes('its branches refill it')) return ask();
+        throw error;
+      });
       if (JSON.stringify(value) !== '[{"runs":1}]')
         throw new Error('its till does not see it once');
     } catch (cause) {

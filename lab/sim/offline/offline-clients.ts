@@ -12,7 +12,7 @@ import type { World } from '../world.js';
 import { Couriers } from './couriers.js';
 import { Device } from './device.js';
 import { KEY_PREFIX, type Ledger, type MarkUpdate } from './ledger.js';
-import { backUp } from './restore.js';
+import { backUp } from '../restore.js';
 import type { Tab } from './tab.js';
 import { checkExecutions, judgeLedger, type Verdict } from './verdict.js';
 

@@ -13,7 +13,7 @@ import type { Exemption } from '../../check/exemptions.js';
 import { converge } from '../liveness.js';
 import { lossesById } from '../losses.js';
 import { MemoryLogs } from '../memory-logs.js';
-import { backUp } from '../offline/restore.js';
+import { backUp } from '../restore.js';
 import type { Verdict } from '../offline/verdict.js';
 import type { World } from '../world.js';
 import { type Act, METHODS, roomIn, SECRET_ROOM } from './rooms-service.js';

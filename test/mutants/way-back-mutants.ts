@@ -1,0 +1,115 @@
+/** Bugs in the way back of a branch (rules L). */
+
+import type * as ids from '../../src/base/ids.js';
+import type * as refill from '../../src/log/refill.js';
+import type * as fence from '../../src/replica/members/fence.js';
+import type * as heritage from '../../src/server/replica/succession/heritage.js';
+import type * as note from '../../src/server/replica/succession/misfit-note.js';
+import type * as office from '../../src/server/replica/succession/older-office.js';
+import type * as stored from '../../src/server/replica/succession/stored-updates.js';
+import type { Mutant } from './mutant.js';
+import { wrap } from './wrappers.js';
+
+const file = 'test/world/way-back.test.ts';
+const FOLDER = 'src/server/replica/succession';
+
+export const WAY_BACK_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'damaged-branch-forgets-its-end',
+    rule: 'L1',
+    about: 'a damaged branch goes on under its identity',
+    wrappers: [wrap<typeof note>(`${FOLDER}/misfit-note.ts`, { writeNote: () => async () => {} })],
+    test: { file, title: 'serves the sales behind the damage' },
+  },
+  {
+    id: 'old-image-is-trusted',
+    rule: 'L2',
+    about: 'the updates of an old image keep their stamps at any age',
+    wrappers: [wrap<typeof note>(`${FOLDER}/misfit-note.ts`, { isDoubted: () => () => false })],
+    test: { file, title: 'instead of bringing back a removed row' },
+  },
+  {
+    id: 'salvaged-copy-is-handed-in',
+    rule: 'L2',
+    about: 'the local copy of a salvaged update hides that the members have had the update',
+    wrappers: [
+      wrap<typeof stored>(
+        `${FOLDER}/stored-updates.ts`,
+        { partsOf: () => async function* () {} },
+        `${FOLDER}/heritage.ts`,
+      ),
+    ],
+    test: { file, title: 'repeats nothing that the office has forgotten' },
+  },
+  {
+    id: 'nothing-is-salvaged',
+    rule: 'L3',
+    about: 'the records behind the damage are given up',
+    wrappers: [
+      wrap<typeof stored>(`${FOLDER}/stored-updates.ts`, { appendUpdates: () => async () => {} }),
+    ],
+    test: { file, title: 'saves the only copies of a voting member' },
+  },
+  {
+    id: 'files-are-not-read',
+    rule: 'L3',
+    about: 'a branch without a snapshot rejoins without its updates',
+    wrappers: [
+      wrap<typeof heritage>(`${FOLDER}/heritage.ts`, {
+        predecessorInFiles: (real) => (residence) => ({
+          ...real(residence),
+          async *history() {},
+          async *unshared() {},
+        }),
+      }),
+    ],
+    test: { file, title: 'if no snapshot is left' },
+  },
+  {
+    id: 'clone-stops-original',
+    rule: 'L4',
+    about: 'a branch exits when a clone has taken its name',
+    wrappers: [
+      wrap<typeof fence>('src/replica/members/fence.ts', {
+        onClaimRefused:
+          () =>
+          (turn, { detail }) =>
+            void turn.effects.push({ kind: 'halt', message: detail }),
+      }),
+    ],
+    test: { file, title: 'while a clone has its name' },
+  },
+  {
+    id: 'older-office-is-accepted',
+    rule: 'L5',
+    about: 'a member on an older copy accepts a branch that knows more',
+    wrappers: [
+      wrap<typeof office>(`${FOLDER}/older-office.ts`, { refusalOfWitness: () => () => null }),
+    ],
+    test: { file, title: 'has forgotten an entry' },
+  },
+  {
+    id: 'refill-ignores-position',
+    rule: 'L6',
+    about: 'a branch hands in records that the backup has, and has forgotten',
+    wrappers: [
+      wrap<typeof refill>('src/log/refill.ts', {
+        membershipAfter: (real) => (backup) => ({ ...real(backup), dropped: [] }),
+      }),
+    ],
+    test: { file, title: 'also those that a backup has forgotten' },
+  },
+  {
+    id: 'every-restore-is-refilled',
+    rule: 'L6',
+    about: 'branches join a restored cluster that has not asked for them',
+    wrappers: [
+      wrap<typeof ids>(
+        'src/base/ids.ts',
+        { isRefilledFrom: () => () => true },
+        'src/server/replica/life/way-back.ts',
+      ),
+    ],
+    test: { file, title: 'attracts no branch without the option' },
+  },
+];

@@ -1,0 +1,402 @@
+/** Branches whose data no longer fit: damage, copies and a restored office (rules L). */
+
+import { expect } from 'chai';
+import { shopService } from '../../lab/sim/calendar/shop-service.js';
+import type { ReplicaHost } from '../../lab/sim/replica-host.js';
+import { type Backup, backUp } from '../../lab/sim/restore.js';
+import type { WorldInit } from '../../lab/sim/world.js';
+import type { BackupClient, Client } from '../../src/client/api.js';
+import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
+import { decodeGroup } from '../../src/wire/journal-group.js';
+import { BranchScene, VISIT } from './branch-scene.js';
+import type { World } from './world.js';
+
+const DAY_MS = 24 * 3_600_000;
+
+let scene: BranchScene;
+let world: World;
+let shop: ReplicaHost;
+
+async function start(init: Partial<WorldInit> = {}): Promise<void> {
+  scene = new BranchScene({ replicas: 1, snapshotEvery: 10, ...init });
+  ({ world } = scene);
+  await world.start();
+  shop = world.replica('br-1');
+}
+
+async function atSite<Result>(site: string, use: (client: Client) => Promise<Result>) {
+  const client = await scene.clientAt(site);
+  const result = await world.until(use(client));
+  await world.until(client.close());
+  return result;
+}
+
+const sell = (site: string, times: number): Promise<void> =>
+  atSite(site, async (client) => {
+    for (let left = times; left > 0; left--) await client.update('add', VISIT);
+  });
+
+const said = (text: string): string[] => world.said.filter((line) => line.includes(text));
+
+const unsettledAt = (site: string) =>
+  atSite(site, (client) =>
+    (client as BackupClient).unsettledAt(site, { action: 'list', ids: [], from: 0 }),
+  );
+
+const imageOf = (host: ReplicaHost): MemoryResidence => host.copyDisk() ?? expect.fail('no disk');
+
+async function startAll(but: readonly string[] = []): Promise<void> {
+  for (const host of world.sites)
+    if (!host.isUp && !but.includes(host.name)) await world.until(host.start());
+}
+
+/** Pauses all sites for some days, which costs no CPU, and then lets their floors and horizons follow. */
+async function passDays(days: number): Promise<void> {
+  const running = world.sites.filter(({ isUp }) => isUp);
+  for (const host of running) host.freeze();
+  await world.run(days * DAY_MS);
+  for (const host of running) host.thaw();
+  await world.run(150_000);
+}
+
+/** Damages the group of a branch's or member's own sale, counted from its last sale. */
+function damageSale(host: ReplicaHost, fromEnd: number): void {
+  const { groups = [], trimmed = 0 } = host.disk ?? {};
+  const numbers = groups.flatMap((bytes, index) =>
+    decodeGroup(bytes).records.some(({ origin }) => origin.startsWith(host.name))
+      ? [trimmed + index + 1]
+      : [],
+  );
+  host.damageGroup(numbers.at(-fromEnd) ?? 0);
+}
+
+const takeBackup = (refill = true): Promise<Backup> =>
+  world.until(backUp(world, { refill, at: ['rm-1'] }));
+
+async function restore(backup: Backup, closed: readonly string[] = []): Promise<void> {
+  for (const host of world.replicas) await world.until(host.crash());
+  world.restore(backup);
+  await startAll(closed);
+}
+
+async function untilBack(host: ReplicaHost): Promise<void> {
+  const old = host.memberId;
+  const isBack = () =>
+    host.memberId !== old && host.isMember && host.frontend?.reachableReplicas === 1;
+  await scene.await(`the next identity of ${host.name}`, 60_000, isBack);
+}
+
+describe('the way back', function () {
+  this.timeout(120_000);
+  afterEach(() => world.close());
+
+  describe('of a damaged replica', () => {
+    it('serves the sales behind the damage, hands them in, and reports the unreadable sale', async () => {
+      await start({ snapshotEvery: 1000 });
+      await sell('br-1', 3);
+      await scene.cutOff('br-1');
+      await sell('br-1', 8);
+      await world.until(shop.crash());
+      damageSale(shop, 6);
+      await startAll();
+      await sell('br-1', 2);
+      expect(await scene.visitsAt('br-1')).to.equal(12);
+      await scene.restart('br-1');
+      await sell('br-1', 1);
+      await scene.expectVisits(13);
+      expect(said('up to 1 updates are lost')).to.have.length(1);
+    });
+
+    it('loses nothing, and repeats nothing that the office has forgotten, if the damaged sale was sent', async () => {
+      await start({ snapshotEvery: 1000 });
+      await sell('br-1', 8);
+      await passDays(3);
+      await world.until(shop.crash());
+      damageSale(shop, 6);
+      await startAll();
+      await scene.expectVisits(8);
+      expect(said('are lost')).to.deep.equal([]);
+      expect((await unsettledAt('br-1')).updates).to.deep.equal([]);
+    });
+
+    it('hands in week-old sales from its files, if no snapshot is left', async () => {
+      await start();
+      await scene.cutOff('br-1');
+      await sell('br-1', 25);
+      await passDays(3);
+      await world.until(shop.crash());
+      shop.damageSnapshots();
+      await startAll();
+      expect(shop.readiness?.waitsFor).to.equal('its cluster');
+      await scene.expectVisits(25);
+    });
+
+    it('rejoins if its backlog has lost a segment, which would block all later sales', async () => {
+      await start({ tuning: { logLimit: 40 } });
+      await scene.cutOff('br-1');
+      await sell('br-1', 90);
+      await world.until(shop.shutDown());
+      const [oldest = 0] = shop.disk?.backlog.keys() ?? [];
+      expect(shop.disk?.backlog.delete(oldest)).to.equal(true);
+      await startAll();
+      await scene.expectVisits(90);
+    });
+
+    it('saves the only copies of a voting member', async () => {
+      await start({ replicas: 3, branches: 1, snapshotEvery: 1000 });
+      const member = world.replica('rm-3');
+      await scene.cutOff('rm-3', ['rm-1', 'rm-2', 'br-1']);
+      await sell('rm-3', 8);
+      await world.until(member.crash());
+      damageSale(member, 6);
+      await scene.expectVisits(7);
+      expect(said('no member has')).to.have.length(1);
+    });
+
+    it('survives a kill at each of its steps', async () => {
+      await start({ branches: 1, snapshotEvery: 1000 });
+      let sales = 0;
+      for (let actions = 1, isDone = false; !isDone; actions += 1 + (actions >> 3)) {
+        await scene.cutOff('br-1');
+        await sell('br-1', 3);
+        sales += 2;
+        await world.until(shop.crash());
+        damageSale(shop, 2);
+        scene.reconnect('br-1');
+        const old = shop.memberId;
+        const starting = shop.start();
+        shop.crashAfter(actions);
+        await world.until(starting);
+        await scene.await('the kill or the end', 60_000, () => !shop.isUp || shop.memberId !== old);
+        isDone = shop.isUp;
+        await world.until(shop.crash());
+        await scene.expectVisits(sales);
+      }
+      expect(sales).to.be.above(20);
+    });
+  });
+
+  describe('of a copied branch', () => {
+    it('takes the sales of an old image, however long it has sold without a link', async () => {
+      await start();
+      const image = imageOf(shop);
+      await sell('br-1', 20);
+      await world.run(45_000);
+      await world.until(shop.crash());
+      shop.putBack(image);
+      await scene.cutOff('br-1');
+      await startAll();
+      await sell('br-1', 2);
+      await passDays(3);
+      await scene.expectVisits(22);
+    });
+
+    it('lists an update of an old image instead of bringing back a removed row', async () => {
+      await start({ service: shopService(1) });
+      const image = imageOf(shop);
+      await world.until(shop.crash());
+      await scene.cutOff('br-1');
+      await startAll();
+      await atSite('br-1', (client) => client.update('offer', { id: 'a' }));
+      const forked = imageOf(shop);
+      await world.until(shop.crash());
+      shop.putBack(image);
+      scene.reconnect('br-1');
+      await startAll();
+      await atSite('rm-1', (client) => client.update('withdraw', { id: 'a' }));
+      await passDays(3);
+      await world.until(shop.crash());
+      shop.putBack(forked);
+      await startAll();
+      await untilBack(shop);
+      expect((await unsettledAt('br-1')).updates).to.have.length(1);
+      expect(world.replica('rm-1').database?.all('SELECT id FROM offers')).to.deep.equal([]);
+    });
+
+    it('costs the real shop no sale, while a clone has its name', async () => {
+      await start();
+      await sell('br-1', 3);
+      const clone = world.clone(shop, imageOf(shop));
+      await scene.cutOff('br-1');
+      await world.until(clone.start());
+      await world.run(5000);
+      await sell('br-1', 3);
+      scene.reconnect('br-1');
+      await world.run(40_000);
+      await sell('br-1', 3);
+      await world.until(clone.crash());
+      world.forget(clone);
+      await scene.expectVisits(9);
+    });
+  });
+
+  describe('to an office on an older copy', () => {
+    const putOfficeBack = async (images: readonly MemoryResidence[]): Promise<void> => {
+      for (const host of world.sites) await world.until(host.crash());
+      world.suspendAudits();
+      for (const [index, image] of images.entries()) world.replicas[index]?.putBack(image);
+      await startAll(['br-1', 'br-2']);
+    };
+
+    const changes: Record<string, () => Promise<unknown>> = {
+      'an entry': () => atSite('br-1', (client) => client.update('put', { key: 'a', value: 1 })),
+      'a record': () => sell('rm-1', 1),
+      'a start': () => scene.restart('rm-1'),
+    };
+    for (const [what, change] of Object.entries(changes)) {
+      it(`is refused if the office has forgotten ${what}, until a restore merges all sales`, async () => {
+        await start();
+        const images = world.replicas.map(imageOf);
+        await change();
+        await sell('br-1', 3);
+        await world.run(5000);
+        await putOfficeBack(images);
+        for (const value of [2, 3, 4])
+          await atSite('rm-1', (client) => client.update('put', { key: 'a', value }));
+        await startAll();
+        await world.run(5000);
+        expect(said('rm-1 runs on an older copy of its disk: br-1 has seen')).to.not.be.empty;
+        await sell('br-1', 2);
+        expect(await scene.visitsAt('rm-1')).to.equal(0);
+        await restore(await takeBackup());
+        await scene.expectVisits(what === 'a record' ? 6 : 5);
+      });
+    }
+
+    it('is refused if three members have returned to one moment', async () => {
+      await start({ replicas: 3 });
+      const images = world.replicas.map(imageOf);
+      await changes['an entry']?.();
+      await putOfficeBack(images);
+      await world.run(5000);
+      await startAll();
+      await world.run(10_000);
+      for (const { name } of world.replicas)
+        expect(said(`${name} runs on an older copy of its disk`), name).to.not.be.empty;
+    });
+  });
+
+  describe('to a restored office', () => {
+    it('refills it once with the sales of all sites, also those that a backup has forgotten', async () => {
+      await start({ replicas: 3, branches: 3 });
+      await sell('br-1', 10);
+      await passDays(3);
+      const backup = await takeBackup();
+      for (const site of ['rm-2', 'br-1', 'br-2']) await sell(site, 15);
+      await passDays(2);
+      await scene.cutOff('br-3');
+      await sell('br-3', 5);
+      const till = await scene.clientAt('br-2');
+      await restore(backup);
+      await scene.visit(till, 2);
+      await scene.expectVisits(62);
+      await scene.visit(till);
+      await scene.expectVisits(63);
+      const counts = said('updates of the previous identity').map((line) =>
+        Number(/: (\d+)/.exec(line)?.[1]),
+      );
+      expect(counts.reduce((sum, count) => sum + count)).to.equal(52);
+      expect(scene.report('rm-1')['awaited']).to.deep.equal([]);
+    });
+
+    it('keeps the write times, so that no removed row returns', async () => {
+      await start({ service: shopService(1) });
+      const backup = await takeBackup();
+      await atSite('br-1', (client) => client.update('offer', { id: 'a' }));
+      await atSite('br-1', (client) => client.update('offer', { id: 'b' }));
+      await restore(backup, []);
+      await scene.cutOff('br-1');
+      await scene.cutOff('br-2');
+      await atSite('rm-1', (client) => client.update('withdraw', { id: 'a' }));
+      await passDays(3);
+      world.network.mendAll();
+      await untilBack(shop);
+      await world.run(5000);
+      expect(world.replica('rm-1').database?.all('SELECT id FROM offers')).to.deep.equal([
+        { id: 'b' },
+      ]);
+    });
+
+    it('waits for a branch that opened after the backup, and is cut off for longer than its history', async () => {
+      await start({ branches: 1 });
+      const backup = await takeBackup();
+      const late = world.addBranch();
+      await world.until(late.start());
+      await scene.await('the new branch', 10_000, () => late.isMember);
+      await world.until(shop.shutDown());
+      await sell('br-2', 25);
+      await world.run(45_000);
+      await scene.cutOff('br-2');
+      await restore(backup);
+      await passDays(10);
+      expect(await scene.visitsAt('rm-1')).to.equal(0);
+      await scene.expectVisits(25);
+    });
+
+    it('ends its wait after five weeks, and then repeats nothing from an image of the earlier cluster', async () => {
+      await start({ branches: 1 });
+      const backup = await takeBackup();
+      await sell('br-1', 25);
+      await world.run(45_000);
+      const image = imageOf(shop);
+      await restore(backup);
+      await scene.expectVisits(25);
+      await passDays(37);
+      expect(scene.report('rm-1')).to.not.have.property('refillsForMs');
+      await world.until(shop.crash());
+      shop.putBack(image);
+      await scene.expectVisits(25);
+    });
+
+    it('lists the forced updates that cannot run again', async () => {
+      await start({ branches: 1 });
+      await atSite('br-1', (client) => client.update('put', { key: 'old', value: 1 }));
+      const backup = await takeBackup();
+      await atSite('br-1', (client) => client.update('put', { key: 'new', value: 1 }));
+      await restore(backup);
+      await untilBack(shop);
+      const { updates } = await unsettledAt('br-1');
+      expect(updates.map(({ args, isForced }) => [args['key'], isForced])).to.deep.equal([
+        ['new', true],
+      ]);
+    });
+
+    it('attracts no branch without the option, and all of them at a second try', async () => {
+      await start();
+      const [plain, refilled] = [await takeBackup(false), await takeBackup()];
+      await sell('br-1', 3);
+      await restore(plain);
+      await world.run(20_000);
+      expect(await scene.visitsAt('rm-1')).to.equal(0);
+      expect(said('which does not ask for the updates of this branch')).to.have.length(2);
+      await restore(refilled);
+      await scene.expectVisits(3);
+      await sell('br-2', 2);
+      await restore(refilled);
+      await scene.expectVisits(5);
+    });
+
+    it('takes a branch that has missed two restores', async () => {
+      await start();
+      const first = await takeBackup();
+      await scene.cutOff('br-2');
+      await sell('br-2', 4);
+      await sell('br-1', 3);
+      await restore(first);
+      await untilBack(shop);
+      await restore(await takeBackup());
+      await passDays(2);
+      await scene.expectVisits(7);
+    });
+
+    it('reports a history that does not reach the backup', async () => {
+      await start({ branches: 1 });
+      const backup = await takeBackup();
+      await sell('br-1', 25);
+      await passDays(10);
+      await restore(backup);
+      await untilBack(shop);
+      expect(said('after the backup: only another branch can supply')).to.have.length(1);
+    });
+  });
+});
