@@ -143,6 +143,27 @@ const lostDisk = branchFault('lost disk of a branch', async (scene, branch) => {
   return true;
 });
 
+/** The branch may hold the only copy of its last records (rule L3). */
+const damagedDisk = branchFault('damaged disk of a branch', async (scene, branch) => {
+  const { world, random } = scene;
+  const cutting = random.chance(2, 3) && cutOff(scene, branch, drawMs(random, 1000, 6000));
+  await world.pause(drawMs(random, 100, 3000));
+  await branch.stop();
+  const { groups = [], trimmed = 0 } = branch.disk ?? {};
+  if (groups.length === 0 || random.chance(1, 3)) {
+    scene.note(`the snapshots of ${branch.name} are damaged`);
+    branch.damageSnapshots();
+  } else {
+    const group = trimmed + 1 + random.below(groups.length);
+    scene.note(`group ${group} in the journal of ${branch.name} is damaged`);
+    scene.takeBranchLoss(branch);
+    branch.damageGroup(group);
+  }
+  await scene.bringUp(branch);
+  await cutting;
+  return true;
+});
+
 async function open(scene: SimulatedScene): Promise<boolean> {
   const { world } = scene;
   if (world.branches.length >= BRANCHES_MOST) return false;
@@ -228,6 +249,7 @@ export const BRANCH_FAULTS: readonly FaultKind[] = [
   lostRelay,
   mutedBranch,
   oldDisk,
+  damagedDisk,
   lostDisk,
   { name: 'branch joins', replicasAtLeast: 1, strike: open },
   leaves,

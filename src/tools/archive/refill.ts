@@ -11,10 +11,12 @@ import {
 } from '../../base/ids.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { membershipAfter } from '../../log/refill.js';
-import type { SnapshotState } from '../../replica/state.js';
+import type { DecodedSnapshot } from '../../server/replica/disk/snapshot.js';
 import type { BackupHeader } from '../../server/storage/backup-file.js';
 import type { Restored } from '../../server/storage/initial-state.js';
 import { pastOf } from '../../server/replica/disk/restored-past.js';
+
+type SnapshotState = DecodedSnapshot['state'];
 
 /** Keeps a cluster's id within the 64 characters of a `Hearsay-Timestamp`. */
 const MARKS_MOST = 3;
