@@ -73,6 +73,8 @@ describe("a store whose updates have died with a branch's disk", function () {
         async (scene) => {
           const { world } = scene;
           expect(await scene.item()).to.include({ sold: 4 });
+          const bodies = tab.sentUpdates.map(({ n, stamp }) => JSON.stringify([n, stamp]));
+          expect(new Set(bodies).size, 'one stamp for each id').to.equal(4);
           await world.replica('br-1').shutDown();
           if (oldDisk !== null) world.replica('br-1').putBack(oldDisk);
           await replace(scene);

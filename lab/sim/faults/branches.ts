@@ -14,7 +14,8 @@ const CHANGE_PATIENCE_MS = 15_000;
 /** Long enough for the members to seal and drop an origin. */
 const NIGHT_MS = 14_000;
 const BRANCHES_MOST = 5;
-const YEAR_MS = 365 * 86_400_000;
+const DAY_MS = 86_400_000;
+const YEAR_MS = 365 * DAY_MS;
 
 const branchFault = (
   name: string,
@@ -134,10 +135,16 @@ const oldDisk = branchFault('old disk of a branch', async (scene, branch) => {
 });
 
 const lostDisk = branchFault('lost disk of a branch', async (scene, branch) => {
+  const { world, random } = scene;
+  // After a cut, the disk has the only copy of some updates, which the stores must send again (rule K13).
+  const cutMs = random.pick([0, 1500]);
+  const cutting = cutMs > 0 && cutOff(scene, branch, cutMs + 100);
+  await world.pause(cutMs);
   scene.note(`${branch.name} loses its disk`);
   scene.takeBranchLoss(branch);
   await branch.stop();
   branch.loseDisk();
+  await cutting;
   await scene.bringUp(branch);
   await scene.waitFor(() => branch.isMember, CHANGE_PATIENCE_MS);
   return true;
@@ -192,9 +199,14 @@ const retiredWhileAway = branchFault('branch retired while away', async (scene, 
   return isRetired;
 });
 
+const withWrongClock = new WeakSet<ReplicaHost>();
+
 /** The branch starts with a clock that is years off, with or without its link (rule K10). */
 const deadBattery = branchFault('wrong clock of a branch', async (scene, branch) => {
   const { world, random } = scene;
+  if (withWrongClock.has(branch)) return false;
+  withWrongClock.add(branch);
+  const { memberId } = branch;
   const byMs = random.pick([-8, -8, 1]) * YEAR_MS;
   scene.note(`the clock of ${branch.name} jumps by ${byMs / YEAR_MS} years`);
   const lasting = random.chance(1, 2)
@@ -204,7 +216,13 @@ const deadBattery = branchFault('wrong clock of a branch', async (scene, branch)
   await restart(scene, branch);
   await lasting;
   await world.pause(drawMs(random, 0, 2000));
+  const { clockAheadMs = 0, clockDoubtedMs = byMs } = branch.driver?.figures ?? {};
+  const errorMs = byMs - (clockDoubtedMs || clockAheadMs);
+  // A new identity may have no data from which to continue. Other faults move clocks by hours.
+  if (branch.memberId === memberId && Math.abs(errorMs) > DAY_MS)
+    throw new Error(`K10: ${branch.name} dates updates ${errorMs} ms after the true time`);
   branch.stepClock(-byMs);
+  withWrongClock.delete(branch);
   return true;
 });
 
