@@ -174,7 +174,7 @@ class Run {
       // What there is at the beginning: the checkers know no initial state.
       await this.#readEverything();
       const watches = this.#startWatches();
-      await this.#sufferFaults(await world.client());
+      await this.#sufferFaults(await world.client(world.officeFrontends));
       await world.until(this.#heal());
       await this.#finishWatches(watches);
       await this.#finishRangeWatches();

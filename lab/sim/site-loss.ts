@@ -101,7 +101,7 @@ export async function loseSite(
 
   for (const host of frontends) await host.start();
   await world.pause(NOTICE_MS);
-  const { client } = world.newClient([], { user: 'operator' });
+  const { client } = world.newClient(world.officeFrontends, { user: 'operator' });
   await client.ready();
   await repair(client, survivors, lost);
   const { trouble } = await converge(world, world.replicas, { isWhole: true });

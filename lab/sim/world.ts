@@ -485,6 +485,12 @@ export class World {
     return [...served, ...this.frontends];
   }
 
+  /** The front ends that an operator can use (rule M1). */
+  get officeFrontends(): string[] {
+    const names = this.allFrontends.map(({ name }) => name);
+    return names.filter((name) => this.machines.get(name)?.isBranch !== true);
+  }
+
   protected addressesOf(frontends: readonly string[]): string[] {
     return this.allFrontends
       .filter(({ name }) => frontends.length === 0 || frontends.includes(name))
