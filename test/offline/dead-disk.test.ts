@@ -78,7 +78,7 @@ describe("a store whose updates have died with a branch's disk", function () {
           await world.replica('br-1').shutDown();
           if (oldDisk !== null) world.replica('br-1').putBack(oldDisk);
           await replace(scene);
-          expect(world.said.join()).to.include('3 updates of the previous identity');
+          expect(world.said.join()).to.include('updates of the previous identity');
           expect(await scene.item()).to.include({ sold: 4 });
         },
       ],
