@@ -47,7 +47,7 @@ describe('an office with branches', () => {
     const served = await (await fetch(`${urlOf('rm')}/metrics`)).text();
     const asking = read('deploy/alerts.yml') + read('deploy/grafana-dashboard.json');
     const names = new Set(asking.match(/\bhearsay_branch_\w+/g));
-    expect(names.size).to.equal(5);
+    expect(names.size).to.equal(11);
     for (const name of names) expect(served).to.match(RegExp(`^${name}{.*branch="br-2"`, 'm'));
     expect(served).not.to.include('member="br-');
   });
