@@ -25,7 +25,7 @@ export const rebuild: FaultKind = {
       return false;
     const donor = random.pick(others);
     const { memberId } = host;
-    const { client } = world.newClient();
+    const { client } = world.newClient(world.officeFrontends);
     const saidBefore = world.said.length;
     const isAccepted = (): boolean =>
       world.said.slice(saidBefore).some((line) => line.includes('to be rebuilt from'));
