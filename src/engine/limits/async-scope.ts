@@ -8,17 +8,15 @@ import { realProcess } from '../environment/real-process.js';
 import { intercepted, type Method, replaceMember, undoAll } from '../environment/replace-global.js';
 import { replaceCaptureCallback } from './capture-callback.js';
 
-/** Runs `work`, which returns false if code inside it was stopped. No value of an `AsyncLocalStorage` outlives it. */
-export const inAsyncScope = (work: () => boolean): boolean =>
-  new AsyncResource('HearsayCalls').runInAsyncScope(() => {
-    const hasEnded = work();
-    // An entry that was half removed does not show in `executionAsyncId`, so every stop empties the stack.
-    if (!hasEnded) emptyStack();
-    return hasEnded;
-  });
+/** Runs `work`. No value of an `AsyncLocalStorage` outlives it. After a stop inside it, call `emptyAsyncStack`. */
+export const inAsyncScope = (work: () => void): void =>
+  new AsyncResource('HearsayCalls').runInAsyncScope(work);
 
-/** Node.js empties the stack only after a handled uncaught error, so this reports one that no handler of the program sees. */
-function emptyStack(): void {
+/**
+ * Removes all entries, because a half removed entry does not show in `executionAsyncId`. Node.js empties the stack only
+ * after a handled uncaught error, so this reports an error that no handler of the program sees.
+ */
+export function emptyAsyncStack(): void {
   const stop = new Error('hearsay has stopped service code that exceeded its limit');
   // Async hooks run after the handler. They may wrap the `emit` that they find, or set a capture callback.
   const onHandled = (): void => undo();

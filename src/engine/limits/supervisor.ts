@@ -90,8 +90,8 @@ export class Supervisor {
     return watchdog === undefined ? work() : watchdog.limit(this.#allowance, work);
   }
 
-  /** Runs `batch`, and returns null. If service code overruns, the rest of the batch is abandoned. */
-  run(batch: () => void): Overrun | null {
+  /** Runs `batch`, and returns null. If service code overruns, the rest of the batch is abandoned. See `Watchdog.supervise`. */
+  run(batch: () => void, onEnded?: () => void): Overrun | null {
     const { watchdog, onInterrupted } = this.#init;
     if (watchdog === undefined) {
       batch();
@@ -99,7 +99,7 @@ export class Supervisor {
     }
     let overrun: Overrun | null;
     try {
-      overrun = watchdog.supervise(batch);
+      overrun = watchdog.supervise(batch, onEnded);
     } catch (error) {
       if (!(error instanceof FatalError && error.isExhaustion)) throw error;
       overrun = error;

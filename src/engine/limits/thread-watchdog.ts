@@ -10,7 +10,7 @@ import { runInThisContext } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import type { Allowance, Excess, Watchdog } from '../../platform/ports/watchdog.js';
-import { inAsyncScope } from './async-scope.js';
+import { emptyAsyncStack, inAsyncScope } from './async-scope.js';
 import { shareHeapSizes } from './heap-probe.js';
 import { keepThreadRunning } from './keep-thread.js';
 import { NOTICE_AFTER_MS, shareName } from './long-run-notice.js';
@@ -50,6 +50,7 @@ class ThreadWatchdog implements Watchdog {
   readonly #session = new Session();
   readonly #call = { expression: '' };
   #batch: (() => void) | null = null;
+  #onEnded: (() => void) | undefined;
   /** The inspector would swallow an error. */
   #thrown: { readonly error: unknown } | null = null;
   #isArmed = false;
@@ -95,7 +96,7 @@ class ThreadWatchdog implements Watchdog {
     this.#call.expression = `${entry}()`;
   }
 
-  supervise(batch: () => void): Excess | null {
+  supervise(batch: () => void, onEnded?: () => void): Excess | null {
     if (this.whyOff !== null) {
       batch();
       return null;
@@ -103,13 +104,13 @@ class ThreadWatchdog implements Watchdog {
     const before = new ProcessState();
     signals[IS_INSPECTED] = debuggerUrl() === undefined ? 0 : 1;
     this.#batch = batch;
+    this.#onEnded = onEnded;
     this.#isArmed = true;
-    const hasEnded = inAsyncScope(() => {
-      this.#session.post('Runtime.evaluate', this.#call);
-      // The scope's repair sets a timer, which would wait for another stop.
-      return phaseOf(Atomics.exchange(signals, STATE, this.#run | IDLE)) !== STOPPING;
-    });
+    this.#session.post('Runtime.evaluate', this.#call);
     this.#isArmed = false;
+    // The repair of the stack sets a timer, which would wait for another stop if the phase stayed.
+    const hasEnded = phaseOf(Atomics.exchange(signals, STATE, this.#run | IDLE)) !== STOPPING;
+    if (!hasEnded) emptyAsyncStack();
     const thrown = this.#thrown;
     this.#thrown = null;
     if (thrown !== null) throw thrown.error;
@@ -147,9 +148,13 @@ class ThreadWatchdog implements Watchdog {
 
   #runBatch(): void {
     const batch = this.#batch;
+    const onEnded = this.#onEnded;
     this.#batch = null;
+    if (batch === null) return;
     try {
-      batch?.();
+      inAsyncScope(batch);
+      this.#isArmed = false;
+      onEnded?.();
     } catch (error) {
       this.#thrown = { error };
     }

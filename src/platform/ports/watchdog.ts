@@ -24,8 +24,11 @@ export interface Watchdog {
   /**
    * Runs `batch`, and returns null. If a `limit` inside it is exceeded, the rest of the batch is abandoned, and the
    * result is the excess. No `catch` or `finally` block of the abandoned code runs. A call costs some microseconds.
+   *
+   * If part of that cost follows the batch, `onEnded` runs before that part. Use it only for work that is otherwise done
+   * after the call.
    */
-  supervise(batch: () => void): Excess | null;
+  supervise(batch: () => void, onEnded?: () => void): Excess | null;
   /** Runs `work`, which is the only code that can be stopped. Call it inside `supervise`. It costs nearly nothing. */
   limit<Result>(allowance: Allowance, work: () => Result): Result;
 }

@@ -24,6 +24,8 @@ export interface WebSocketConnectionComponents {
   /** The socket below the WebSocket, which counts bytes and reports errors. */
   readonly socket: Socket;
   readonly remote: string;
+  /** Whether this side has accepted the connection, and so sends without a mask. @default false */
+  readonly isAccepting?: boolean;
   readonly proxyHost?: string | null;
   readonly crossOrigin?: string | null;
   readonly limits: TransportLimits;
@@ -89,7 +91,9 @@ export class WebSocketConnection implements Connection, Pulse {
     const { frameBytes, bufferedBytes } = this.#parts.limits;
     expectFits(frame, frameBytes);
     if (!this.isOpen) return;
-    this.#webSocket.send(frame);
+    if (this.#parts.isAccepting === true && frame.length <= COPIED_BYTES)
+      this.#socket.write(asUnmaskedMessage(frame));
+    else this.#webSocket.send(frame);
     if (this.#webSocket.bufferedAmount > bufferedBytes) {
       const what = `it has left more than ${bufferedBytes} bytes unread`;
       this.#parts.onNuisance('slow-reader', `${this.remote} reads too slowly: ${what}`);
@@ -163,6 +167,23 @@ export class WebSocketConnection implements Connection, Pulse {
     if (this.#verdict === undefined) this.#verdict = verdict;
     this.#webSocket.terminate();
   }
+}
+
+/** ws writes the header and the bytes of an unmasked message as two buffers. Up to this size, one copy is cheaper. */
+const COPIED_BYTES = 4096;
+
+/** The first byte of a binary message in one piece, and the length that announces a length of 16 bits (RFC 6455, 5.2). */
+const [WHOLE_BINARY, LENGTH_FOLLOWS] = [0x82, 126];
+
+function asUnmaskedMessage(frame: Uint8Array): Buffer {
+  const { length } = frame;
+  const headBytes = length < LENGTH_FOLLOWS ? 2 : 4;
+  const message = Buffer.allocUnsafe(headBytes + length);
+  message[0] = WHOLE_BINARY;
+  message[1] = Math.min(length, LENGTH_FOLLOWS);
+  if (headBytes > 2) message.writeUInt16BE(length, 2);
+  message.set(frame, headBytes);
+  return message;
 }
 
 /** RFC 6455's code for a type of data that is not accepted: text, here. */

@@ -315,6 +315,7 @@ export class WebSocketListener implements Listener {
     }
     this.#webSocketServer.handleUpgrade(request, socket, head, (webSocket) => {
       const connection: WebSocketConnection = new WebSocketConnection({
+        isAccepting: true,
         webSocket,
         socket: guest.socket,
         remote: guest.remote,

@@ -399,11 +399,24 @@ export class ReplicaDriver {
     const { admission, work, notices } = this.#replica;
     try {
       admission.flush();
-      work.queue.run();
+      work.queue.run(() => this.#sendEarly());
     } catch (error) {
       this.#loop.fail(error);
     }
     notices.flush();
+  }
+
+  /** Sends the results of this turn's work. A request then need not wait for the watchdog's exit or for housekeeping. */
+  #sendEarly(): void {
+    const { notices, disk, links } = this.#replica;
+    if (this.#loop.isStopped) return;
+    try {
+      notices.flush();
+      disk.writer.flush();
+      links.flush();
+    } catch (error) {
+      this.#loop.fail(error);
+    }
   }
 
   #flush(): void {

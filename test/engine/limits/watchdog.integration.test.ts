@@ -93,6 +93,17 @@ describe('the watchdog of a process', () => {
     expect(stdout).to.equal(`${'time undefined\n'.repeat(9)}bob\n`);
   });
 
+  it('runs what follows a batch outside of its async context, and not after a stop', async () => {
+    const { stdout } = await start(`
+      const { AsyncLocalStorage } = await import('node:async_hooks');
+      const caller = new AsyncLocalStorage();
+      const watchdog = threadWatchdog();
+      const onEnded = () => console.log('ended', caller.getStore());
+      console.log(watchdog.supervise(() => caller.enterWith('ann'), onEnded));
+      console.log(watchdog.supervise(() => watchdog.limit({ operation: 'spin', ms: 20, bytes: 1e9 }, spin), onEnded));`).ended;
+    expect(stdout).to.equal('ended undefined\nnull\ntime\n');
+  });
+
   for (const [handler, script] of [
     ['capture callback', 'process.setUncaughtExceptionCaptureCallback(onError); run();'],
     ['domain', `(await import('node:domain')).create().on('error', onError).run(run);`],

@@ -102,13 +102,13 @@ export class WorkQueue {
     this.#margin = 1;
   }
 
-  /** Runs as much work as possible. Does nothing if it is called from that work. */
-  run(): void {
+  /** Runs as much work as possible. Does nothing if it is called from that work. See `Watchdog.supervise`. */
+  run(onEnded?: () => void): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
     try {
       while (this.#nextWork() !== null) {
-        const overrun = this.#init.supervisor.run(() => this.#runBatch());
+        const overrun = this.#init.supervisor.run(() => this.#runBatch(), onEnded);
         if (overrun !== null) this.#onOverrun(overrun);
       }
     } finally {
