@@ -6,7 +6,7 @@ import { FatalError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Service } from '../../engine/contract/define.js';
 import { restoreRealTime } from '../../engine/environment/timed-service.js';
-import { inAsyncScope } from '../../engine/limits/async-scope.js';
+import { emptyAsyncStack, inAsyncScope } from '../../engine/limits/async-scope.js';
 import { discardSharedModules } from '../../engine/sqlite/sql-engine.js';
 
 const context = createContext({ work: null });
@@ -32,17 +32,19 @@ export function endsWithin(
 ): boolean {
   const options = isLimited ? { timeout: limitMs } : {};
   context['work'] = work;
-  return inAsyncScope(() => {
+  let hasEnded = true;
+  inAsyncScope(() => {
     try {
       script.runInContext(context, { ...options, displayErrors: false });
-      return true;
     } catch (error) {
       if (Reflect.get(Object(error), 'code') !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-      return false;
+      hasEnded = false;
+      emptyAsyncStack();
     } finally {
       context['work'] = null;
     }
   });
+  return hasEnded;
 }
 
 /** Runs a test with a time limit on each call of the service. Rejects with the name of a call that was stopped. */

@@ -100,7 +100,8 @@ describe('the watchdog of a process', () => {
       const watchdog = threadWatchdog();
       const onEnded = () => console.log('ended', caller.getStore());
       console.log(watchdog.supervise(() => caller.enterWith('ann'), onEnded));
-      console.log(watchdog.supervise(() => watchdog.limit({ operation: 'spin', ms: 20, bytes: 1e9 }, spin), onEnded));`).ended;
+      console.log(watchdog.supervise(() => watchdog.limit({ operation: 'spin', ms: 20, bytes: 1e9 }, spin), onEnded));`)
+      .ended;
     expect(stdout).to.equal('ended undefined\nnull\ntime\n');
   });
 

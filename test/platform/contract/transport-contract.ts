@@ -115,6 +115,8 @@ export function transportContract(
       const [client, server] = await connect();
       const sent = Array.from({ length: 300 }, (_, i) => `${i}:${'x'.repeat((i * 37) % 5000)}`);
       sent[7] = '';
+      // The way back has lengths at which the header or the way of writing changes.
+      for (const length of [125, 126, 4096, 4097]) sent.push('x'.repeat(length - 'back '.length));
       for (const [i, text] of sent.entries()) {
         client.connection.send(bytes(text));
         if (i % 20 === 19) await world.settle();
