@@ -80,6 +80,7 @@ export class MemoryConnection implements Connection {
   isBroken = false;
   /** Told when the handshake has come through; set by the dialling side only. */
   onOpen: (connection: MemoryConnection) => void = () => {};
+  quietMs: () => number = () => 0;
   readonly #link: MemoryLink;
   readonly #onEnded: (connection: MemoryConnection) => void;
   #peer: MemoryConnection | null = null;
@@ -154,6 +155,10 @@ export class MemoryConnection implements Connection {
       if (this.#isAccepted) return;
       this.close({ kind: 'overloaded', message: `no hello within ${helloMs} ms` });
     });
+  }
+
+  allowQuiet(quietMs: () => number): void {
+    this.quietMs = quietMs;
   }
 
   /** Nothing came for too long: ends it here, and cuts it for the other side. */

@@ -30,6 +30,9 @@ import {
   SILENT_PEER_WORDS,
 } from '../../src/platform/runtime/network-errors.js';
 
+/** How often a silent connection is asked whether it may still be quiet. */
+const QUIET_ROUND_MS = 500;
+
 export interface MemoryNetworkComponents {
   readonly scheduler: Scheduler;
   /** Draws delays and what befalls frames, and nothing else. */
@@ -160,16 +163,26 @@ export class MemoryNetwork {
     const number = this.#nextCut++;
     this.#cuts.set(name, number);
     if (breakAfterMs === null) return;
-    const crossing = this.#connectionsBetween(from, to);
-    this.#pendingBreaks++;
-    this.scheduler.after(breakAfterMs, () => {
-      this.#pendingBreaks--;
-      const stands = this.#cuts.get(name) === number;
-      for (const connection of crossing) {
-        if (!stands && !connection.hasLost) continue;
-        this.#break(connection, SILENT_PEER_WORDS);
-      }
-    });
+    for (const connection of this.#connectionsBetween(from, to)) {
+      this.#pendingBreaks++;
+      const end = (): void => {
+        this.#pendingBreaks--;
+        if (this.#cuts.get(name) === number || connection.hasLost)
+          this.#break(connection, SILENT_PEER_WORDS);
+      };
+      // An earlier end than pings could cause is a reset, which a quiet connection notices too.
+      if (breakAfterMs < this.limits.deadPeerMs) this.scheduler.after(breakAfterMs, end);
+      else this.#afterSilence(connection, breakAfterMs, end);
+    }
+  }
+
+  /** Waits for as long as the connection may be quiet, and then for the `pingedMs` in which pings get no answer. */
+  #afterSilence(connection: MemoryConnection, pingedMs: number, run: () => void, silentMs = 0): void {
+    if (connection.isEnded || silentMs >= connection.quietMs()) this.scheduler.after(pingedMs, run);
+    else
+      this.scheduler.after(QUIET_ROUND_MS, () =>
+        this.#afterSilence(connection, pingedMs, run, silentMs + QUIET_ROUND_MS),
+      );
   }
 
   /** Whether a cut may still break connections. It can do so after the link is repaired. */
@@ -341,8 +354,9 @@ export class MemoryNetwork {
 
   #resetLater(connection: MemoryConnection): void {
     const isHeard = this.#link.isPassable(connection.peerHost, connection.host);
-    const delayMs = isHeard ? this.#link.weather.drawDelayMs() : this.limits.deadPeerMs;
-    this.scheduler.after(delayMs, () => this.#break(connection, describeLoss('ECONNRESET')));
+    const reset = (): void => this.#break(connection, describeLoss('ECONNRESET'));
+    if (isHeard) this.scheduler.after(this.#link.weather.drawDelayMs(), reset);
+    else this.#afterSilence(connection, this.limits.deadPeerMs, reset);
   }
 
   #break(connection: MemoryConnection, words: string): void {
@@ -359,7 +373,7 @@ export class MemoryNetwork {
     const backlog = this.#backlogs.get(peerHost);
     if (backlog === undefined || !backlog.isFrozen) return;
     const { freezes } = backlog;
-    this.scheduler.after(this.limits.deadPeerMs, () => {
+    this.#afterSilence(connection, this.limits.deadPeerMs, () => {
       const isSilent = backlog.isFrozen && backlog.freezes === freezes;
       if (!isSilent || connection.isEnded || this.#isFrozen(host)) return;
       this.statistics.broken += 1;

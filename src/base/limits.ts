@@ -217,6 +217,10 @@ export const LIMITS = {
   dialMs: 5000,
   /** A peer's silence, despite pings. Beyond: closed. */
   deadPeerMs: 10_000,
+  /** Further silence on an idle link of a branch, or of a client in a crowd. Beyond: pinged. */
+  quietMs: 30_000,
+  /** Clients of a front end that keep their usual pings. From a fifth more on, they are a crowd. Beyond: rarer pings. */
+  pingedClients: 1000,
   /** Wait for the peer's close frame. Beyond: dropped. */
   closeMs: 2000,
   /** The random pause before a redial. Servers pause at most 200 ms in the first 5 s. */

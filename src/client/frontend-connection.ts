@@ -274,6 +274,7 @@ export class FrontendConnection {
   #onMessage(link: LinkId, message: Message): void {
     if (isForClient(message)) {
       if (message.kind === 'token-expiring') void this.#login.refresh();
+      if (message.kind === 'quiet') return this.#allowQuiet(link, message.quietMs);
       if (message.kind === 'frontends') this.#learn(message.frontends);
       this.#handlers.onMessage(message);
       return this.#moveIfIdle();
@@ -282,6 +283,11 @@ export class FrontendConnection {
       kind: 'protocol-error',
       message: `${message.kind} is not for a client`,
     });
+  }
+
+  /** A client that could move at no cost has no open request. */
+  #allowQuiet(link: LinkId, quietMs: number): void {
+    this.#links.allowQuiet(link, () => (this.#handlers.mayMove(false) ? quietMs : 0));
   }
 
   /** Records the front ends that the current front end has announced. */

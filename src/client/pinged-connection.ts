@@ -8,6 +8,7 @@ import { supports } from '../compat/capabilities.js';
 import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
 import type { Connection, Transport } from '../platform/ports/transport.js';
 import { ForwardingConnection } from '../platform/transport/forwarding-connection.js';
+import { Silence } from '../platform/transport/silence.js';
 import { encodeFrames, helloIn } from '../wire/codec.js';
 import type { Message } from '../wire/messages.js';
 
@@ -25,7 +26,7 @@ class PingedConnection extends ForwardingConnection {
   readonly #scheduler: Scheduler;
   #timer: TimerHandle;
   #ping: Message | null = null;
-  #silentRounds = 0;
+  readonly #silence = new Silence(ROUND_MS);
   #unsentBytes = 0;
 
   constructor(inner: Connection, scheduler: Scheduler) {
@@ -33,7 +34,7 @@ class PingedConnection extends ForwardingConnection {
     this.#scheduler = scheduler;
     this.#timer = scheduler.after(ROUND_MS, () => this.#round());
     inner.onFrame = (frame) => {
-      this.#silentRounds = 0;
+      this.#silence.onHeard();
       this.#ping ??= pingFor(frame);
       this.onFrame(frame);
     };
@@ -43,13 +44,19 @@ class PingedConnection extends ForwardingConnection {
     };
   }
 
+  override allowQuiet(quietMs: () => number): void {
+    this.#silence.quietMs = quietMs;
+    super.allowQuiet(quietMs);
+  }
+
   #round(): void {
     // A ping would wait behind a slow upload, whose progress shows that the link lives.
-    if (this.bufferedBytes < this.#unsentBytes) this.#silentRounds = 0;
+    if (this.bufferedBytes < this.#unsentBytes) this.#silence.onHeard();
     this.#unsentBytes = this.bufferedBytes;
-    if (++this.#silentRounds === ROUNDS_TO_DEATH) return this.#abandon();
+    const overdue = this.#silence.onRound();
+    if (overdue === ROUNDS_TO_DEATH) return this.#abandon();
     this.#timer = this.#scheduler.after(ROUND_MS, () => this.#round());
-    if (this.#silentRounds !== ROUNDS_TO_PING || this.#ping === null) return;
+    if (overdue !== ROUNDS_TO_PING || this.#ping === null) return;
     for (const frame of encodeFrames([this.#ping])) this.send(frame);
   }
 

@@ -17,7 +17,7 @@ import type { ReplicaState, ReplicaTurn } from './state.js';
 
 /** The interval between heartbeats while the two ends differ or have changed, and otherwise. */
 const BUSY_MS = 4000;
-const IDLE_MS = 20_000;
+const IDLE_MS = 30_000;
 
 /** Returns what a heartbeat to this peer carries because of branches. */
 export function branchFieldsFor(

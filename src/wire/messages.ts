@@ -283,6 +283,9 @@ export const MESSAGES = {
   /** The connection's token expires soon. Repeats until the client renews the token. */
   'token-expiring': message(109, 'frontend > client', {}, { since: 4 }),
 
+  /** Lets an idle client delay its pings by this time, until the next such message. */
+  quiet: message(175, 'frontend > client', { quietMs: whole() }, { since: 8 }),
+
   /** Replaces the connection's token with another of the same user and role. */
   'renew-token': message(
     110,

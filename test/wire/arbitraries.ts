@@ -239,6 +239,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   'follow-table': of('follow-table', { table: text, on: fc.boolean() }),
   'table-changed': of('table-changed', { table: text, timestamp: fc.option(aTimestamp) }),
   'token-expiring': of('token-expiring', {}),
+  quiet: of('quiet', { quietMs: fc.nat() }),
   'renew-token': of('renew-token', { token: fc.string() }),
   events: of('events', { events: fc.array(anEvent, { maxLength: 4 }) }),
   update: of('update', {

@@ -24,7 +24,7 @@ describe('branches', () => {
     const perBranch = async (branches: number): Promise<number> => {
       const init = { sites: branches + 1, isStar: true, roundTripMs: 40, seconds: 40 };
       const { idleSecond, update, read } = await measureSiteTraffic(init);
-      expect((idleSecond.bytes / branches) * 86_400).to.be.within(1e5, 2e6);
+      expect((idleSecond.bytes / branches) * 86_400).to.be.within(3e4, 2e6);
       expect(read.bytes).to.be.below(update.bytes / 10);
       return update.bytes / branches;
     };

@@ -36,6 +36,11 @@ export interface Connection {
   send(frame: Uint8Array): void;
   /** The peer has said a proper hello: this connection no longer counts as a silent one. */
   accepted(): void;
+  /**
+   * Makes pings rarer. `quietMs` returns how long the peer may be silent before the usual pings begin, and must return 0
+   * while something waits for the peer. Absent if the connection sends no pings.
+   */
+  allowQuiet?(quietMs: () => number): void;
   /** Ends the connection after what was sent; `onClose` follows. */
   close(reason: CloseReason): void;
 }

@@ -71,6 +71,7 @@ interface Link {
   zone: string | null;
   roundTrip: RoundTrip | null;
   deltas: LinkDeltas | null;
+  quietMs: (() => number) | null;
 }
 
 const CLOSE_KINDS: Partial<Record<Rejected['code'], CloseReason['kind']>> = {
@@ -127,6 +128,7 @@ export class Links {
       zone: null,
       roundTrip: null,
       deltas: null,
+      quietMs: null,
     };
     this.#links.set(link.id, link);
     connection.onFrame = (frame) => this.#onFrame(link, frame);
@@ -153,6 +155,14 @@ export class Links {
 
   flowOf(id: LinkId): Flow {
     return this.#links.get(id)?.pacer?.flow ?? UNPACED;
+  }
+
+  /** See `Connection.allowQuiet`. */
+  allowQuiet(id: LinkId, quietMs: () => number): void {
+    const link = this.#links.get(id);
+    if (link === undefined) return;
+    link.quietMs = quietMs;
+    link.connection.allowQuiet?.(quietMs);
   }
 
   /** Sends a ping if one is due. */
@@ -291,7 +301,7 @@ export class Links {
     if (kind === 'pong') return this.#onPong(link, message.serial);
     if (kind === 'send-deltas' && link.deltas !== null) return link.deltas.onRequest(message);
     // A heartbeat has woken this process anyway, so pings need no timer.
-    if (kind === 'heartbeat') this.measure(link.id);
+    if (kind === 'heartbeat' && !isQuietAndMeasured(link)) this.measure(link.id);
     this.#handlers.onMessage(link.id, message, from);
   }
 
@@ -360,6 +370,9 @@ export class Links {
     this.#handlers.onTrouble?.({ level, place: name ?? remote, words, line: `${who}${words}` });
   }
 }
+
+const isQuietAndMeasured = ({ quietMs, roundTrip }: Link): boolean =>
+  quietMs !== null && roundTrip?.isSettled === true && quietMs() > 0;
 
 const unsentBytes = ({ connection, pacer }: Link): number =>
   connection.bufferedBytes + (pacer?.queuedBytes ?? 0);

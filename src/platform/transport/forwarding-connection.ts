@@ -34,6 +34,10 @@ export abstract class ForwardingConnection implements Connection {
     this.inner.accepted();
   }
 
+  allowQuiet(quietMs: () => number): void {
+    this.inner.allowQuiet?.(quietMs);
+  }
+
   close(reason: CloseReason): void {
     this.inner.close(reason);
   }

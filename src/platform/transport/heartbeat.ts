@@ -4,10 +4,14 @@
  * all its peers dead when it resumes.
  */
 
+import { Silence } from './silence.js';
+
 /** A connection, as the heartbeat needs it. */
 export interface Pulse {
   /** Counts all received bytes, including pongs. */
   readonly receivedBytes: number;
+  /** See `Connection.allowQuiet`. */
+  quietMs(): number;
   ping(): void;
   presumeDead(): void;
 }
@@ -21,7 +25,7 @@ export interface HeartbeatInit {
 
 interface Monitor {
   receivedBytes: number;
-  silentRounds: number;
+  readonly silence: Silence;
 }
 
 /** A round pauses after this many pings. Thousands of them, and then their pongs, would delay all requests. */
@@ -40,7 +44,9 @@ export class Heartbeat {
 
   /** Monitors a connection until {@link remove}. */
   add(pulse: Pulse): void {
-    this.#monitors.set(pulse, { receivedBytes: pulse.receivedBytes, silentRounds: 0 });
+    const silence = new Silence(this.#init.roundMs);
+    silence.quietMs = () => pulse.quietMs();
+    this.#monitors.set(pulse, { receivedBytes: pulse.receivedBytes, silence });
     // The sockets keep the process alive, not this timer.
     this.#timer ??= setInterval(() => this.round(), this.#init.roundMs).unref();
   }
@@ -61,11 +67,16 @@ export class Heartbeat {
     let pings = 0;
     for (const [pulse, monitor] of rest) {
       const { receivedBytes } = pulse;
-      monitor.silentRounds = receivedBytes === monitor.receivedBytes ? monitor.silentRounds + 1 : 0;
-      monitor.receivedBytes = receivedBytes;
-      if (monitor.silentRounds >= this.#init.silentRounds) pulse.presumeDead();
-      else if (monitor.silentRounds > 0) pulse.ping();
-      if (monitor.silentRounds > 0 && ++pings === PINGS_AT_ONCE) break;
+      if (receivedBytes !== monitor.receivedBytes) {
+        monitor.receivedBytes = receivedBytes;
+        monitor.silence.onHeard();
+        continue;
+      }
+      const overdue = monitor.silence.onRound();
+      if (overdue === 0) continue;
+      if (overdue >= this.#init.silentRounds) pulse.presumeDead();
+      else pulse.ping();
+      if (++pings === PINGS_AT_ONCE) break;
     }
     this.#isPausing = pings === PINGS_AT_ONCE;
     if (this.#isPausing) setTimeout(() => this.#check(rest), PAUSE_MS).unref();

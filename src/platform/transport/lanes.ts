@@ -69,6 +69,7 @@ export class Lanes {
     const { cable } = init;
     this.#init = init;
     cable.onFrame = (message) => this.#onMessage(message);
+    cable.allowQuiet?.(() => this.#quietMs());
     cable.onClose = (error) => {
       for (const lane of this.#lanes.values()) lane.cut(error);
       this.#lanes.clear();
@@ -132,6 +133,13 @@ export class Lanes {
     this.#init.cable.close({ kind: 'normal', message: 'no lane is left' });
   }
 
+  /** The connection may be quiet only as long as each of its lanes allows. */
+  #quietMs(): number {
+    let leastMs = this.#lanes.size === 0 ? 0 : Number.POSITIVE_INFINITY;
+    for (const lane of this.#lanes.values()) leastMs = Math.min(leastMs, lane.quietMs());
+    return leastMs;
+  }
+
   #add(number: number): Lane {
     const lane = new Lane(this, this.#init.cable, number);
     this.#lanes.set(number, lane);
@@ -191,6 +199,7 @@ export class Lane extends ForwardingConnection {
   onEarly: (bytes: number) => void = () => {};
   /** Runs after `onClose`. */
   onEnded: () => void = () => {};
+  quietMs: () => number = () => 0;
   readonly #lanes: Lanes;
   /** The argument for `onClose` if this side closed first; undefined until then. */
   #verdict: string | null | undefined;
@@ -219,6 +228,10 @@ export class Lane extends ForwardingConnection {
     this.#isAccepted = this.admit();
     if (this.#isAccepted) return;
     this.close(NO_ROOM);
+  }
+
+  override allowQuiet(quietMs: () => number): void {
+    this.quietMs = quietMs;
   }
 
   override close(reason: CloseReason): void {

@@ -40,6 +40,7 @@ export class WebSocketConnection implements Connection, Pulse {
   readonly remote: string;
   onFrame: (frame: Uint8Array) => void = () => {};
   onClose: (error: string | null) => void = () => {};
+  quietMs: () => number = () => 0;
   readonly #parts: WebSocketConnectionComponents;
   readonly #webSocket: WebSocket;
   readonly #socket: Socket;
@@ -104,6 +105,10 @@ export class WebSocketConnection implements Connection, Pulse {
   accepted(): void {
     if (!this.isOpen || this.#parts.admit()) return;
     this.close(NO_ROOM);
+  }
+
+  allowQuiet(quietMs: () => number): void {
+    this.quietMs = quietMs;
   }
 
   close(reason: CloseReason): void {

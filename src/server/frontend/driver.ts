@@ -245,6 +245,7 @@ export class FrontendDriver {
     const clockMs = clusterClockMs(this.#state, this.#loop.nowMs());
     this.#links.send(link, { ...this.#hello(), ...(clockMs === null ? {} : { clockMs }) });
     this.#announce(link, this.#cluster.frontends);
+    this.#parts.crowd.add(link);
     if (hello.stamps !== true) return null;
     this.#cluster.onClient(link);
     this.#loop.handle({ kind: 'client-up', client: link, nowMs: this.#loop.nowMs() });
@@ -259,6 +260,7 @@ export class FrontendDriver {
       this.#parts.changes.questions.failAll('a replica disconnected before it answered', link);
       return this.#parts.operators.onReplicaDown(link);
     }
+    this.#parts.crowd.delete(link);
     this.#parts.moves.set(link, false);
     this.#parts.live.onClientDown(link);
     this.#parts.differences.onClientDown(link);

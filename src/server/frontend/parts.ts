@@ -33,6 +33,7 @@ import { ClientAccess } from './client-access.js';
 import { Callers } from './callers.js';
 import type { AccessWarnings } from './access-warnings.js';
 import { RequestClaims } from './claims.js';
+import { Crowd } from './crowd.js';
 import type { FrontendCluster } from './cluster.js';
 import { FrontendLookups, type FrontendLookupsInit } from './lookups.js';
 import { Differences } from './live/differences.js';
@@ -128,6 +129,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     requests: new RequestCheck(service, init.administrator),
     claims: new RequestClaims(service, init.userClaims),
     clients: new ClientAccess(init.clientRate),
+    crowd: new Crowd(links),
     eventLog: new EventLog({ ...context, host: init.name }),
     lookups: new FrontendLookups({ ...context, send: answer }),
     live: new LiveQueries({ ...context, differences, moves }),

@@ -26,6 +26,7 @@ import {
   retirementOf,
 } from './handshake.js';
 import { isAhead, refusalOfWitness } from './succession/older-office.js';
+import { QuietLinks } from './quiet-links.js';
 
 /**
  * A member counts as lost after this long, which is the second call of `follow`. It may have moved, or lost its disk:
@@ -71,10 +72,12 @@ export class ReplicaMeetings {
   readonly #ahead = new Map<LinkId, ReplicaHello>();
   #isAsking = false;
   readonly #seeds: AddressBook;
+  readonly #quiet: QuietLinks;
 
   constructor(init: ReplicaMeetingsInit) {
     this.#init = init;
     this.#seeds = new AddressBook(init.seeds);
+    this.#quiet = new QuietLinks(init.introduction.state, init.scheduler);
     this.#dialled = new Dialled({
       keepConnected: init.keepConnected,
       links: init.links,
@@ -219,6 +222,7 @@ export class ReplicaMeetings {
     const expected = this.#dialled.keyOf(link);
     const refusal = refusalOf(this.#introduction, hello, expected);
     if (refusal !== null) {
+      if (hello.role !== 'client') this.#quiet.doubt(hello.name);
       const isStranger = hello.role === 'replica' && hello.cluster.clusterId !== this.#clusterId;
       if (isStranger) this.#init.onStranger?.(hello);
       return refusal;
@@ -241,6 +245,7 @@ export class ReplicaMeetings {
     }
     const before = hello.role === 'replica' ? state.peers.get(hello.name)?.link : undefined;
     this.#init.onLinkUp(link, counterpartOf(hello));
+    if (hello.role === 'replica') links.allowQuiet(link, () => this.#quiet.quietMsOf(link));
     // Keep the old link if the core rejected the new one, which may come from a copied data directory.
     if (before != null && state.peers.get(hello.name)?.link === link) {
       // The old link may be dead without notice. If its peer is alive, that peer redials.

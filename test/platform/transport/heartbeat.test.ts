@@ -7,6 +7,7 @@ class FakePulse implements Pulse {
   receivedBytes = 0;
   pings = 0;
   isDead = false;
+  quietMs = (): number => 0;
   readonly #answers: boolean;
 
   constructor(answers: boolean) {
@@ -62,6 +63,34 @@ describe('Heartbeat', () => {
       heartbeat.round();
     }
     expect(pulse.pings).to.equal(0);
+    heartbeat.remove(pulse);
+  });
+
+  it('pings a quiet peer only after its quiet time, and then gives it up as usual', () => {
+    const pulse = new FakePulse(false);
+    pulse.quietMs = () => 10 * 3_600_000;
+    heartbeat.add(pulse);
+    rounds(10);
+    expect(pulse.pings).to.equal(0);
+    rounds(2);
+    expect(pulse).to.include({ pings: 2, isDead: false });
+    rounds(1);
+    expect(pulse.isDead).to.equal(true);
+    heartbeat.remove(pulse);
+  });
+
+  it('probes a quiet peer once something waits for it, also if the wait ends', () => {
+    const pulse = new FakePulse(false);
+    const quiet = (): number => 100 * 3_600_000;
+    pulse.quietMs = quiet;
+    heartbeat.add(pulse);
+    rounds(5);
+    pulse.quietMs = () => 0;
+    rounds(2);
+    expect(pulse).to.include({ pings: 1, isDead: false });
+    pulse.quietMs = quiet;
+    rounds(2);
+    expect(pulse.isDead).to.equal(true);
     heartbeat.remove(pulse);
   });
 

@@ -10,7 +10,7 @@ import {
   joinPieces,
   HEAD_BYTES,
 } from '../../../src/platform/transport/lane-format.js';
-import { LANES_HEADER, LANES_VERSION } from '../../../src/platform/transport/lanes.js';
+import { type Cable, Lanes, LANES_HEADER, LANES_VERSION } from '../../../src/platform/transport/lanes.js';
 import { SharedTransport } from '../../../src/platform/transport/shared.js';
 import type { TransportLimits } from '../../../src/platform/transport/limits.js';
 import { WebSocketTransport } from '../../../src/platform/transport/ws-transport.js';
@@ -40,6 +40,23 @@ transportContract('SharedTransport', async (limits) => {
       await Promise.all(listeners.map((listener) => listener.close()));
     },
   };
+});
+
+describe('the connection under lanes', () => {
+  it('is quiet only as long as each lane allows', () => {
+    let quietMs = (): number => Number.NaN;
+    const cable = {
+      send: () => {},
+      allowQuiet: (given: () => number) => void (quietMs = given),
+    } as unknown as Cable;
+    const lanes = new Lanes({ cable, frameBytes: 100, most: 2, later: (run) => run() });
+    expect(quietMs()).to.equal(0);
+    lanes.open().allowQuiet(() => 500);
+    const second = lanes.open();
+    expect(quietMs()).to.equal(0);
+    second.allowQuiet(() => 900);
+    expect(quietMs()).to.equal(500);
+  });
 });
 
 describe('Lanes', () => {
