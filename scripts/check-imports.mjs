@@ -35,7 +35,7 @@ const MAY_IMPORT = {
   'platform/ports': 'type:base type:timestamp type:log type:wire',
   'platform/runtime': `${FORMATS} platform/ports jsonc-parser nanoid`,
   'platform/observe': `${CORE} platform/ports`,
-  platform: `${FORMATS} node ws jose zod classic-level`,
+  platform: `${FORMATS} node ws https-proxy-agent jose zod classic-level`,
 
   engine: `${FORMATS} platform node zod sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string`,
   // Kysely is optional, so only `hearsay/kysely` may load it.

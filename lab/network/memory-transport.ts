@@ -177,7 +177,12 @@ export class MemoryNetwork {
   }
 
   /** Waits for as long as the connection may be quiet, and then for the `pingedMs` in which pings get no answer. */
-  #afterSilence(connection: MemoryConnection, pingedMs: number, run: () => void, silentMs = 0): void {
+  #afterSilence(
+    connection: MemoryConnection,
+    pingedMs: number,
+    run: () => void,
+    silentMs = 0,
+  ): void {
     if (connection.isEnded || silentMs >= connection.quietMs()) this.scheduler.after(pingedMs, run);
     else
       this.scheduler.after(QUIET_ROUND_MS, () =>

@@ -22,6 +22,8 @@ import {
   duration,
   either,
   listOf,
+  proxyUrl,
+  replicaAddress,
   oneOf,
   onOrOff,
   processName,
@@ -60,7 +62,7 @@ const member: ValueType<Address> = {
 };
 
 const members = listOf(member, ({ name, address }) => [name, address]);
-const addresses = listOf(address, (each) => [each]);
+const addresses = listOf(replicaAddress, (each) => [each]);
 
 const versionRange: ValueType<readonly [number, number]> = {
   parse(typed, label) {
@@ -186,7 +188,11 @@ const IDENTITY = {
 };
 
 const CLUSTER = {
-  join: flag('--join HOST:PORT,…', 'one or more replicas of the cluster', addresses).default([]),
+  join: flag(
+    '--join HOST:PORT,…',
+    'one or more replicas of the cluster; behind a reverse proxy, wss://HOST/PATH',
+    addresses,
+  ).default([]),
   discover: flag(
     '--discover SOURCE',
     'look up the replicas in dns://NAME:PORT or etcd://HOST:PORT/PREFIX',
@@ -423,4 +429,9 @@ export const SERVE_FLAGS = {
     '--branch',
     'only dial out, and have no vote: for a site behind NAT, or one that is often off',
   ),
+  proxy: flag(
+    '--proxy URL',
+    'HTTP proxy through which a branch dials, as http://[USER:PASSWORD@]HOST:PORT',
+    proxyUrl,
+  ).defaultFrom('HEARSAY_PROXY'),
 };

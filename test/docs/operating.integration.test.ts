@@ -218,7 +218,7 @@ describe('the operating pages (left out without one of their programs)', () => {
         const frontends = [await site.localize('10.0.0.1:7100')];
         nginx = await startNginx({ frontends, more: await site.localize(named) });
         site.environment['NODE_EXTRA_CA_CERTS'] = nginx.caFile;
-        second = second.replace('10.0.0.1:7200', `wss://${proxy}`);
+        second = second.replace('10.0.0.1:7200', `wss://${proxy}/office`);
       }
       await site.run(atShop(1, shop) + second);
       await sell();

@@ -14,6 +14,7 @@ import type * as absence from '../../src/replica/members/absence.js';
 import type * as order from '../../src/replica/order/order.js';
 import type * as questions from '../../src/server/replica/branches/branch-questions.js';
 import type * as reports from '../../src/server/replica/branches/branch-reports.js';
+import type * as quiet from '../../src/server/replica/quiet-links.js';
 import type * as rollout from '../../src/server/replica/rollout.js';
 import type { Mutant } from './mutant.js';
 import { aroundReplica, override, pretending, wrap } from './wrappers.js';
@@ -50,6 +51,17 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
       wrap<typeof links>('src/replica/branch-links.ts', { isHeartbeatDue: () => () => true }),
     ],
     test: { file: 'test/world/site-traffic.test.ts', title: 'however many there are' },
+  },
+  {
+    id: 'branch-link-stays-quiet',
+    rule: 'K2',
+    about: 'the link of a branch is not probed while records wait for it',
+    wrappers: [
+      wrap<typeof quiet>('src/server/replica/quiet-links.ts', {
+        QuietLinks: (real) => override(real, { quietMsOf: () => 30_000 }),
+      }),
+    ],
+    test: { file: 'test/world/quiet-links.test.ts', title: 'change a silent relay' },
   },
   {
     id: 'branch-keeps-relay',

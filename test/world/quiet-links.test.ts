@@ -84,7 +84,8 @@ describe('quiet links', function () {
       return hasNoticed;
     }
     expect(await notices()).to.equal(false);
-    const ask = (): void => void page.query('get', { key: 'k' }, { timeoutMs: 20_000 }).catch(() => {});
+    const ask = (): void =>
+      void page.query('get', { key: 'k' }, { timeoutMs: 20_000 }).catch(() => {});
     expect(await notices(ask)).to.equal(true);
     for (const client of crowd.splice(pingedClients - 1)) await world.until(client.close());
     await world.run(1000);

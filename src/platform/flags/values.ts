@@ -6,7 +6,13 @@ import { isName, NAME_FORM } from '../../base/ids.js';
 import { jsonIn } from '../../base/or-else.js';
 import { readPlace } from '../discovery/place.js';
 import { show } from '../../base/phrases.js';
-import { ADDRESS_FORM, formatAddress, parseAddress } from '../transport/address.js';
+import {
+  ADDRESS_FORM,
+  formatAddress,
+  parseAddress,
+  parseDialled,
+  schemeOf,
+} from '../transport/address.js';
 
 export interface ValueType<Value> {
   /** Throws HearsayError INVALID with a message that starts with `label`. */
@@ -126,6 +132,26 @@ export const address = valueType(ADDRESS_FORM, (typed) => {
   const parsed = parseAddress(typed);
   return parsed === null ? undefined : formatAddress(parsed);
 });
+
+/** An `address`, or the URL of a replica behind a reverse proxy. A URL without a port or with a path keeps its scheme. */
+export const replicaAddress = valueType(`${ADDRESS_FORM}, or wss://HOST/PATH`, (typed) => {
+  const parsed = parseDialled(typed);
+  if (parsed === null) return undefined;
+  if (parseAddress(typed) !== null) return formatAddress(parsed);
+  return `${schemeOf(typed, false)}://${formatAddress(parsed)}${parsed.path}`;
+});
+
+/** The URL of an HTTP proxy. The error does not repeat the text, because a mistyped password cannot be found in it. */
+export const proxyUrl: ValueType<string> = {
+  parse(typed, label) {
+    if (/^https?:\/\/[^/?#\\\s]+\/?$/i.test(typed) && URL.canParse(typed)) return typed;
+    const form = 'http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, or the same with https';
+    throw new HearsayError(
+      'INVALID',
+      `${label} must be ${form}; percent-encode / ? # in a password`,
+    );
+  },
+};
 
 /** A DNS name, an etcd prefix or a list of addresses. The text is checked and stays as typed. */
 export const discoverySource: ValueType<string> = {

@@ -18,20 +18,26 @@ interface Outage {
   readonly loggedMs: { warn?: number; info?: number };
 }
 
-/** Logs a TLS failure at once, any other failure once it has lasted, and the end of a logged failure. */
+/**
+ * Logs a TLS failure at once, any other failure once it has lasted, and the end of a logged failure.
+ * At an address that `mayBeInternal`, only a wrong certificate is worth a line.
+ */
 export function reportingDials(
   inner: Transport,
   scheduler: Pick<Scheduler, 'monotonicMs'>,
   sink: Pick<EventSink, 'say'>,
+  mayBeInternal: (address: string) => boolean = () => false,
 ): Transport {
   const outages = new Map<string, Outage>();
   const onFailure = (address: string, error: Error): void => {
+    const code = errorCodeOf(error.cause);
+    if (mayBeInternal(address) && (code === 'EPROTO' || !isTlsTrouble(code))) return;
     const nowMs = scheduler.monotonicMs();
     const outage = outages.get(address) ?? { sinceMs: nowMs, loggedMs: {} };
     outages.set(address, outage);
     const [oldest = ''] = outages.keys();
     if (outages.size > OUTAGES_MAX) outages.delete(oldest);
-    const level = isTlsTrouble(errorCodeOf(error.cause)) ? 'warn' : 'info';
+    const level = isTlsTrouble(code) ? 'warn' : 'info';
     if (level === 'info' && nowMs - outage.sinceMs < GRACE_MS) return;
     if (nowMs - (outage.loggedMs[level] ?? -Infinity) < REPEAT_MS) return;
     outage.loggedMs[level] = nowMs;

@@ -1,7 +1,8 @@
 /** One WebSocket connection with binary frames. `onClose` runs exactly once, with the first reason. */
 
+import type { Agent } from 'node:http';
 import type { Socket } from 'node:net';
-import type { SecureContextOptions } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import { WebSocket } from 'ws';
 import { LIMITS } from '../../base/limits.js';
 import type { CloseReason, Connection } from '../ports/transport.js';
@@ -232,13 +233,21 @@ export function serverOptions(limits: TransportLimits) {
   } as const;
 }
 
+export type DialOptions = ConnectionOptions & { readonly agent?: Agent };
+
 /** Begins to dial; the caller listens for `open` and `error`. */
 export function openWebSocket(
   url: string,
   limits: TransportLimits,
-  tls: SecureContextOptions = {},
+  dial: DialOptions = {},
   headers: Readonly<Record<string, string>> = {},
 ): WebSocket {
-  const options = { ...commonOptions(limits), ...tls, headers, followRedirects: false };
+  const options = {
+    ...commonOptions(limits),
+    // The types of ws give `checkServerIdentity` another result than Node.js does.
+    ...(dial as object),
+    headers,
+    followRedirects: false,
+  };
   return new ExplainingWebSocket(url, options);
 }

@@ -14,7 +14,7 @@ import type { WebSocket } from 'ws';
 import { LIMITS } from '../../base/limits.js';
 import { printable } from '../../base/printable.js';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
-import { formatAddress, parseDialled, schemeOf, undialable } from './address.js';
+import { formatAddress, type HostAndPort, parseDialled, schemeOf, undialable } from './address.js';
 import { Heartbeat } from './heartbeat.js';
 import { type TransportLimits, withDefaults } from './limits.js';
 import { describeRejection, dialOptions, type TlsAccess } from './tls.js';
@@ -24,7 +24,7 @@ import {
   describeTimeout,
   errorCodeOf,
 } from '../runtime/network-errors.js';
-import { openWebSocket, WebSocketConnection } from './ws-connection.js';
+import { type DialOptions, openWebSocket, WebSocketConnection } from './ws-connection.js';
 import { WebSocketListener } from './ws-listener.js';
 
 /** Bounds that differ from those of src/base/limits.ts. @default none does */
@@ -36,6 +36,15 @@ export interface Dialled {
   readonly headers: IncomingHttpHeaders;
 }
 
+/** The way of one dial through a proxy. */
+interface Tunnel {
+  readonly options: DialOptions;
+  /** Ends a failed dial, whose `cause` is null after a timeout or an answer. Returns the proxy's fault, if it is one. */
+  fail(cause: Error | null): string | null;
+}
+
+export type OpenTunnel = (target: HostAndPort) => Tunnel;
+
 /** A silent peer counts as dead after 4 to 5 rounds: 8 to 10 s by default. */
 const SILENT_ROUNDS = 4;
 
@@ -43,9 +52,15 @@ export class WebSocketTransport implements Transport {
   readonly limits: TransportLimits;
   readonly #heartbeat: Heartbeat;
   readonly #tls: TlsAccess | null;
+  readonly #openTunnel: OpenTunnel | null;
 
   /** With `tls` everything is encrypted, unless an address says `ws://`. */
-  constructor(init: WebSocketTransportInit = {}, tls: TlsAccess | null = null) {
+  constructor(
+    init: WebSocketTransportInit = {},
+    tls: TlsAccess | null = null,
+    openTunnel: OpenTunnel | null = null,
+  ) {
+    this.#openTunnel = openTunnel;
     this.#tls = tls;
     this.limits = withDefaults(init);
     this.#heartbeat = new Heartbeat({
@@ -72,15 +87,23 @@ export class WebSocketTransport implements Transport {
     return new Promise((resolve, reject) => {
       const url = `${schemeOf(address, this.#tls !== null)}://${remote}${parsed.path}`;
       const tls = this.#tls === null ? {} : dialOptions(this.#tls, parsed.host);
-      const webSocket = openWebSocket(url, this.limits, tls, asked);
+      const tunnel = this.#openTunnel?.(parsed);
+      const webSocket = openWebSocket(url, this.limits, { ...tunnel?.options, ...tls }, asked);
+      // A proxy's fault has no cause, because a refused connection would count as proof that the peer is dead.
+      const rejectIfProxyFailed = (cause: Error | null): void => {
+        const words = tunnel?.fail(cause) ?? null;
+        if (words !== null) reject(new Error(words));
+      };
       let upgrade: { readonly socket: Socket; readonly headers: IncomingHttpHeaders } | null = null;
       let late = false;
       const deadline = setTimeout(() => {
         late = true;
+        rejectIfProxyFailed(null);
         webSocket.terminate();
       }, dialMs);
       const onError = (cause: Error) => {
         clearTimeout(deadline);
+        rejectIfProxyFailed(cause);
         const words = late
           ? describeTimeout(remote, dialMs)
           : describeDialError(remote, errorCodeOf(cause));
@@ -90,7 +113,8 @@ export class WebSocketTransport implements Transport {
       webSocket.on('error', onError);
       webSocket.once('unexpected-response', (_, response) => {
         response.once('readable', () => {
-          reject(this.#refusal(remote, response.statusCode, String(response.read())));
+          rejectIfProxyFailed(null);
+          reject(this.#refusal(remote + parsed.path, response.statusCode, String(response.read())));
           webSocket.terminate();
         });
       });
@@ -118,7 +142,9 @@ export class WebSocketTransport implements Transport {
       return new Error(`${remote} refuses the connection (status 403): ${printable(reason)}`);
     }
     if (status === 502 || status === 504) {
-      return new Error(`the proxy at ${remote} reaches no front end (status ${status})`);
+      return new Error(
+        `the proxy at ${remote} does not reach the server behind it (status ${status})`,
+      );
     }
     return new Error(
       status === 503

@@ -38,6 +38,7 @@ import { reportingDials } from '../../platform/transport/dial-reports.js';
 import { keepConnected } from '../../platform/transport/dialer.js';
 import { DisturbedTransport } from '../../platform/transport/disturbed.js';
 import { connectionLimitsFor, openFilesAllowed } from '../../platform/transport/open-files.js';
+import { tunnelsThrough } from '../../platform/transport/proxy.js';
 import { WebSocketTransport } from '../../platform/transport/ws-transport.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address } from '../flags.js';
@@ -116,12 +117,17 @@ function openNetwork(
   const certificates = tlsFiles?.certificates ?? (() => []);
   const sharedName = dnsNameIn(options.discover ?? '');
   const access = tlsFiles && { identity: tlsFiles.identity, isMutual: guards, sharedName };
-  const webSockets = new WebSocketTransport(connectionLimitsFor(openFilesAllowed()), access);
+  const tunnels = options.branch === true && options.proxy ? tunnelsThrough(options.proxy) : null;
+  const limits = connectionLimitsFor(openFilesAllowed());
+  const webSockets = new WebSocketTransport(limits, access, tunnels);
   const trusted =
     access === null
       ? withTlsOfSeeds(webSockets, options)
       : checkingAuthorities(webSockets, access, scheduler);
-  const inner = disturbable(options, scheduler, reportingDials(trusted, scheduler, sink));
+  const reported = reportingDials(trusted, scheduler, sink, (address) =>
+    mayBeInternal(options, address),
+  );
+  const inner = disturbable(options, scheduler, reported);
   const keys = clusterKey === null ? null : openKeys(clusterKey, onTrouble);
   const keyed = keys && new KeyedTransport({ inner, scheduler, name: nameOf(name), keys, guards });
   const transport = options.wrapTransport?.(keyed ?? inner) ?? keyed ?? inner;
@@ -153,6 +159,14 @@ function withTlsOfSeeds(
     listen: (init) => inner.listen(init),
     dial: (address) => inner.dial(`wss://${withoutScheme(address)}`),
   };
+}
+
+/** A branch behind a proxy also tries the advertised addresses of members, but only those in `--join` need to work. */
+function mayBeInternal(options: ReplicaOptions | FrontendOptions, address: string): boolean {
+  const { branch, seedsUseTls, proxy, join: seeds } = options;
+  const isBehindProxy =
+    seedsUseTls === true || Boolean(proxy) || seeds.some((seed) => seed.includes('/'));
+  return branch === true && isBehindProxy && options.discover === null && !seeds.includes(address);
 }
 
 /** Lets the launcher cut this process's connections, for demonstrations. */

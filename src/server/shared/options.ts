@@ -24,6 +24,8 @@ interface ProcessOptions {
   readonly branch?: boolean;
   /** `--join` or `--discover` names a `wss://` address. @default false */
   readonly seedsUseTls?: boolean;
+  /** The URL of the HTTP proxy through which a branch dials. @default it dials directly */
+  readonly proxy?: string | null;
   /** Adds the route between the two servers of `hearsay serve`. */
   readonly wrapTransport?: (transport: Transport) => Transport;
 }

@@ -48,6 +48,8 @@ export const serveCommand = command({
       'a branch joins the voting members with --join',
     );
 
+    if (given.has('--proxy') && !flags.branch)
+      throw usageError('--proxy needs --branch: voting members dial each other directly');
     if (flags.listen === undefined && !flags.branch)
       throw usageError('serve needs --listen HOST:PORT');
     if (!isName(frontendName(flags.name))) {

@@ -3,7 +3,10 @@ import type { Connection } from '../../../src/platform/ports/transport.js';
 import { reportingDials } from '../../../src/platform/transport/dial-reports.js';
 
 /** Dials once at each second, with that second's error code. Returns the log. */
-async function logOf(outcomes: Readonly<Record<number, string | null>>): Promise<string[]> {
+async function logOf(
+  outcomes: Readonly<Record<number, string | null>>,
+  mayBeInternal = false,
+): Promise<string[]> {
   const lines: string[] = [];
   let second = 0;
   const dial = async (): Promise<Connection> => {
@@ -15,6 +18,7 @@ async function logOf(outcomes: Readonly<Record<number, string | null>>): Promise
     { dial, listen: () => expect.fail() },
     { monotonicMs: () => second * 1000 },
     { say: (level, words) => lines.push(`${second} ${level} ${words}`) },
+    () => mayBeInternal,
   );
   for (second of Object.keys(outcomes).map(Number)) await transport.dial('peer:1').catch(() => {});
   return lines;
@@ -35,6 +39,11 @@ describe('failed dials', () => {
       '65 info cannot connect: ECONNREFUSED',
       '66 info has connected to peer:1',
     ]);
+  });
+
+  it('at an address that may be internal are logged only for a wrong certificate', async () => {
+    const outcomes = { 0: 'EPROTO', 9: refused, 10: 'CERT_HAS_EXPIRED' };
+    expect(await logOf(outcomes, true)).to.deep.equal(['10 warn CERT_HAS_EXPIRED']);
   });
 
   it('are logged at once if a certificate is the cause', async () => {

@@ -10,7 +10,12 @@ import {
   joinPieces,
   HEAD_BYTES,
 } from '../../../src/platform/transport/lane-format.js';
-import { type Cable, Lanes, LANES_HEADER, LANES_VERSION } from '../../../src/platform/transport/lanes.js';
+import {
+  type Cable,
+  Lanes,
+  LANES_HEADER,
+  LANES_VERSION,
+} from '../../../src/platform/transport/lanes.js';
 import { SharedTransport } from '../../../src/platform/transport/shared.js';
 import type { TransportLimits } from '../../../src/platform/transport/limits.js';
 import { WebSocketTransport } from '../../../src/platform/transport/ws-transport.js';
@@ -49,7 +54,7 @@ describe('the connection under lanes', () => {
       send: () => {},
       allowQuiet: (given: () => number) => void (quietMs = given),
     } as unknown as Cable;
-    const lanes = new Lanes({ cable, frameBytes: 100, most: 2, later: (run) => run() });
+    const lanes = new Lanes({ cable, frameBytes: 100, most: 2, later: () => {} });
     expect(quietMs()).to.equal(0);
     lanes.open().allowQuiet(() => 500);
     const second = lanes.open();
