@@ -61,7 +61,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
         QuietLinks: (real) => override(real, { quietMsOf: () => 30_000 }),
       }),
     ],
-    test: { file: 'test/world/quiet-links.test.ts', title: 'change a silent relay' },
+    test: { file: 'test/world/quiet-links.test.ts', title: 'after an update at br-1' },
   },
   {
     id: 'branch-keeps-relay',
