@@ -16,7 +16,7 @@ export const simCommand = command({
       'number of seeds to run, starting at --seed',
       wholeNumber(1, 10_000_000),
     ).default(1),
-    hasKey: toggle('--key', 'give replicas and front ends a cluster key'),
+    hasKey: toggle('--key', 'use a cluster key also in seeds without branches'),
     jobs: flag(
       '--jobs N',
       'number of threads, by default one for each processor',

@@ -313,6 +313,8 @@ export class InvariantBook {
           this.#finals.set(origin, { final, seq });
         }
         return null;
+      case 'credential':
+        return null;
       case 'drop':
         this.counts.dropped += change.origins.length;
         return null;

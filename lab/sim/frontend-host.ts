@@ -1,7 +1,7 @@
 /** A front end's machine. It keeps nothing that outlives the process. */
 
-import type { Name } from '../../src/base/ids.js';
-import { frontendName, type WrapTransport } from '../../src/server/process/both-servers.js';
+import { frontendName, type Name } from '../../src/base/ids.js';
+import type { WrapTransport } from '../../src/server/process/both-servers.js';
 import type { Scheduler } from '../../src/platform/ports/scheduler.js';
 import type { Visitor } from '../../src/platform/ports/visitor.js';
 import { FrontendDriver } from '../../src/server/frontend/driver.js';

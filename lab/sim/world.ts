@@ -36,7 +36,7 @@ import { frontendAddressOf, FrontendHost } from './frontend-host.js';
 import { ClientHost } from './client-host.js';
 import type { Host, SimulatedToken, Surroundings } from './host.js';
 import { addressOf, REPLICA_PORT, ReplicaHost } from './replica-host.js';
-import { withKey } from './keyed.js';
+import { SimulatedKeys } from './keyed.js';
 import { SimulatedDns } from './simulated-dns.js';
 import { VirtualScheduler } from './virtual-scheduler.js';
 import { WorldTime } from './world-time.js';
@@ -76,7 +76,7 @@ export interface WorldInit {
   readonly network?: MemoryNetworkInit;
   /** What the service's lookups may reach. @default nobody who answers */
   readonly outside?: Outside;
-  /** Replicas and front ends have a cluster key. @default false */
+  /** Members and front ends have a cluster key, and each branch has a credential. @default false */
   readonly hasKey?: boolean;
   /** The `--zone` of each server. `network.distanceMs` sets the distances. @default no zones */
   readonly zoneOf?: (host: Name) => string;
@@ -134,6 +134,8 @@ export class World {
   readonly frontends: readonly FrontendHost[];
   readonly clients: ClientHost[] = [];
   readonly dns = new SimulatedDns(REPLICA_PORT, () => this.replicas.map(({ name }) => name));
+  /** Null without `hasKey`. */
+  readonly keys: SimulatedKeys | null;
   hasAcceptedLoss = false;
   /** The service of new machines. */
   service: Service;
@@ -150,6 +152,8 @@ export class World {
   #nextReplica = 1;
   #nextBranch = 1;
   #begun = 0;
+  /** The machine of the operator who enrols branches. No fault strikes it. */
+  #enroller: ClientHost | null = null;
   /** Ids of all that anybody founded or joined. */
   readonly #clusters = new Set<string>();
 
@@ -163,6 +167,7 @@ export class World {
     const random = this.random.child('network');
     this.network = new MemoryNetwork({ scheduler: this.scheduler, random }, init.network);
     this.normalConditions = { ...this.network.conditions };
+    this.keys = init.hasKey === true ? new SimulatedKeys(this) : null;
     const replicas = names('rm', init.replicas);
     const isListed = init.members === 'listed';
     if (isListed) {
@@ -229,6 +234,18 @@ export class World {
     const host = this.#newMachine(`br-${this.#nextBranch++}` as Name, null, true);
     this.branches.push(host);
     this.features.add('branches');
+    this.keys?.issue(host.name);
+    if (this.keys !== null && this.#enroller === null) {
+      const offices = this.allFrontends.filter(
+        ({ name }) => this.machines.get(name)?.isBranch !== true,
+      );
+      this.#enroller = this.#newClientHost(
+        offices.map(({ name }) => name),
+        {},
+        'enroller',
+      );
+      void this.keys.keepEnrolled(this.#enroller.client);
+    }
     return host;
   }
 
@@ -365,9 +382,20 @@ export class World {
     frontends: readonly string[] = [],
     options: ClientOptions = {},
     label = `client-${this.clients.length + 1}`,
+    wrap?: WrapTransport,
+  ): ClientHost {
+    const host = this.#newClientHost(frontends, options, label, wrap);
+    this.clients.push(host);
+    return host;
+  }
+
+  #newClientHost(
+    frontends: readonly string[],
+    options: ClientOptions,
+    label: string,
     wrap: WrapTransport = (transport) => transport,
   ): ClientHost {
-    const host = new ClientHost(this.#surroundings, label as Name, (components) => {
+    return new ClientHost(this.#surroundings, label as Name, (components) => {
       const session = `${label}-${components.random.nonce(12)}` as SessionId;
       const transport = wrap(components.transport);
       return new SessionClient(
@@ -377,8 +405,6 @@ export class World {
         options,
       );
     });
-    this.clients.push(host);
-    return host;
   }
 
   /** Returns another world with its own machines, whose time begins at this world's present. */
@@ -424,6 +450,7 @@ export class World {
   /** Lets go of everything, databases above all: there is room for some hundreds at a time. */
   async close(): Promise<void> {
     for (const host of this.clients) host.vanish();
+    this.#enroller?.vanish();
     for (const host of this.frontends) host.crash();
     for (const host of this.machines.values()) await this.until(host.crash());
   }
@@ -498,10 +525,9 @@ export class World {
   }
 
   #transportOf(host: Name, wrap: WrapTransport = (inner) => inner, name = host): Transport {
-    const { hasKey = false } = this.init;
     const own = this.#withoutDialsToBranches(
       host,
-      hasKey ? withKey(this, host, name) : this.network.transport(host),
+      this.keys?.transport(host, name) ?? this.network.transport(host),
     );
     const transport = this.machines.has(name) ? this.#wire.listenTo(wrap(own)) : wrap(own);
     return this.init.wrapTransport?.(host, transport) ?? transport;

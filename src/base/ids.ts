@@ -64,6 +64,9 @@ export function nameOf(id: Origin | MemberId): Name {
   return (dot < 0 ? id : id.slice(0, dot)) as Name;
 }
 
+/** The name of the front end that shares a replica's process. */
+export const frontendName = (replica: string): string => `${replica}-fe`;
+
 /** For sorting, as people count: `rm-10` after `rm-9`. */
 export function compareNames(one: string, other: string): number {
   const [first, second] = [sortKey(one), sortKey(other)];

@@ -27,6 +27,8 @@ export const LIMITS = {
   downtimeMs: 22 * 3_600_000,
   /** A token. Identity providers add kilobytes of claims. Beyond: rejected. */
   tokenLength: 16 * 1024,
+  /** Age of an identity provider's stored keys (rule M8). Beyond: users wait for the provider. */
+  storedProviderKeysMs: 30 * 86_400_000,
   /** A user's claims as JSON. They travel with each query. Beyond: TOO_LARGE. */
   claimsBytes: 8 * 1024,
   /** An HTTP body. It fits the largest arguments, fully escaped. Beyond: TOO_LARGE. */
@@ -102,6 +104,10 @@ export const LIMITS = {
   branchQuestions: 16,
   /** Pages of unsettled or failed updates that one command reads from a branch. Beyond: a warning. */
   branchPages: 100,
+  /** Valid credentials of branches (rule M3). Beyond: `hearsay enrol` refuses. */
+  credentials: 200,
+  /** Rotations of the cluster key that a closed branch may miss (rule M7). Beyond: the branch needs a new credential. */
+  keySuccessions: 100,
   /** Default size of the change feed's history. Beyond: the oldest is dropped. */
   historyBytes: 1024 * 1024 * 1024,
   /** Default duration of a branch's history, which refills a restored office (rule L6). Beyond: the oldest is dropped. */

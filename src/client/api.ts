@@ -443,6 +443,8 @@ export interface BackupClient extends InspectingClient {
   changeBatches(options?: ChangesOptions): AsyncIterableIterator<ChangeBatch>;
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
   failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
+  /** Enrols the branch `name` with this public key, or with null revokes its credential. */
+  setCredential(name: string, publicKey: string | null): Promise<MembersChange>;
   /** Lists, resubmits or discards unsettled updates at the replica `name`. */
   unsettledAt(
     name: string,

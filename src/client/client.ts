@@ -47,7 +47,7 @@ import type { ClientEvent, ClientListener } from './events.js';
 import type { ClientComponents, FrontendConnection } from './frontend-connection.js';
 import { errorOf, REPLACED } from './link.js';
 import { logIn, type LoginOptions } from './login.js';
-import { type ClusterAccess, rebuildReplica, retireReplica } from './membership.js';
+import { type ClusterAccess, rebuildReplica, retireReplica, setCredential } from './membership.js';
 import { Preparer, readPrepared } from './prepared-updates.js';
 import type { SessionCall, StoredIdentity } from './session-events.js';
 import type { WatchOfQuery } from './watches.js';
@@ -299,6 +299,10 @@ export class SessionClient implements PageClient, BackupClient {
 
   async retire(name: string, options: { readonly force?: boolean } = {}): Promise<MembersChange> {
     return retireReplica(nameOf(name), options.force ?? false, this.#clusterAccess());
+  }
+
+  async setCredential(name: string, publicKey: string | null): Promise<MembersChange> {
+    return setCredential(nameOf(name), publicKey, this.#clusterAccess());
   }
 
   async rebuild(name: string, options: { readonly from: string }): Promise<MembersChange> {

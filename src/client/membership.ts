@@ -1,4 +1,4 @@
-/** Membership changes that take a client more than one request: rebuilding and retiring a replica. */
+/** Membership changes that take a client more than one request: rebuilding, retiring, enrolling and revoking. */
 
 import { HearsayError } from '../base/errors.js';
 import type { Name } from '../base/ids.js';
@@ -132,16 +132,36 @@ const RETIRE_MS = 60_000;
 /** How long to retry without a primary: longer than any view change. */
 const RETIRE_PATIENCE_MS = 30_000;
 
-/** Asks the primary to retire a replica, and retries if the primary changes. */
+/** Asks the primary to retire a replica. */
 export async function retireReplica(
   name: Name,
   force: boolean,
   cluster: ClusterAccess,
 ): Promise<MembersChange> {
-  const { scheduler, ask, mayGoOn } = cluster;
   const change = { kind: 'change-members', action: 'retire', name, force } as const;
-  const make = (requestId: number): ClientToFrontend => ({ ...change, requestId });
   if (!force) await historyHandedOver(name, cluster);
+  const rule = 'retiring a replica needs a majority, even with --force';
+  return askPrimary((requestId) => ({ ...change, requestId }), rule, cluster);
+}
+
+/** Asks the primary to enrol a branch, or with null to revoke its credential. */
+export function setCredential(
+  name: Name,
+  publicKey: string | null,
+  cluster: ClusterAccess,
+): Promise<MembersChange> {
+  const change = { kind: 'set-credential', name, publicKey } as const;
+  const rule = 'enrolling or revoking a branch needs a majority';
+  return askPrimary((requestId) => ({ ...change, requestId }), rule, cluster);
+}
+
+/** Retries if the primary changes. `rule` begins the error if no majority answers. */
+async function askPrimary(
+  make: (requestId: number) => ClientToFrontend,
+  rule: string,
+  cluster: ClusterAccess,
+): Promise<MembersChange> {
+  const { scheduler, ask, mayGoOn } = cluster;
   const untilMs = scheduler.monotonicMs() + RETIRE_PATIENCE_MS;
   for (;;) {
     try {
@@ -150,7 +170,7 @@ export async function retireReplica(
       // The primary may itself be leaving, and go before it answers. The next primary knows the outcome.
       const mayPass = error instanceof HearsayError && error.code === 'UNAVAILABLE' && mayGoOn();
       if (!mayPass) throw error;
-      if (scheduler.monotonicMs() >= untilMs) throw await withMajorityRemedy(error, cluster);
+      if (scheduler.monotonicMs() >= untilMs) throw await withMajorityRemedy(error, rule, cluster);
     }
     await pause(scheduler, POLL_MS);
   }
@@ -159,10 +179,11 @@ export async function retireReplica(
 /** Names the remedies if no majority answers. Otherwise returns `failure`. */
 async function withMajorityRemedy(
   failure: HearsayError,
+  rule: string,
   { status }: ClusterAccess,
 ): Promise<HearsayError> {
   const notes = await status().then(majorityNotes, () => []);
   if (notes.length === 0) return failure;
-  const message = ['retiring a replica needs a majority, even with --force', ...notes].join('; ');
+  const message = [rule, ...notes].join('; ');
   return new HearsayError(failure.code, message, { definite: failure.definite, cause: failure });
 }

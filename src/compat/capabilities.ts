@@ -7,7 +7,7 @@
 export const HEARSAY_VERSION = '0.3.0';
 
 /** The oldest and newest cluster version that this program can run (rules I). */
-export const CLUSTER_VERSIONS = [1, 5] as const;
+export const CLUSTER_VERSIONS = [1, 6] as const;
 
 /** The newest versions of each release. A change that needs a higher version adds the row `next`. */
 export const RELEASES = {
@@ -17,7 +17,7 @@ export const RELEASES = {
   '3ff2e899': { protocol: 5, cluster: 4 },
   '0.2.0': { protocol: 6, cluster: 4 },
   '0.3.0': { protocol: 7, cluster: 5 },
-  next: { protocol: 8, cluster: 5 },
+  next: { protocol: 8, cluster: 6 },
 } as const;
 
 const CAPABILITIES = {
@@ -41,6 +41,7 @@ const CAPABILITIES = {
     checkedBursts: '0.2.0', // A27
     hearsayVersion: '0.2.0',
     pacing: '0.3.0', // A36
+    credentials: 'next', // M3
     unsettledUpdates: '0.3.0', // D13
     inspection: 'next',
     obsoleteUpdates: 'next', // K9
@@ -57,6 +58,7 @@ const CAPABILITIES = {
     backlog: '0.3.0', // A38
     seals: '0.3.0', // D11
     branches: '0.3.0', // K1
+    credentials: 'next', // M3
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 

@@ -54,6 +54,7 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
   if ((kind === 'get-time' || update?.isStored === true) && lacks('storedUpdates'))
     return refuse('send stored updates');
   if (update?.durability === 'two-zones' && lacks('durability')) return refuse('use minZones');
+  if (kind === 'set-credential' && lacks('credentials')) return refuse('enrol or revoke a branch');
   if (kind === 'get-changes' && lacks('history')) return refuse('read changes');
   if (kind === 'get-failed-updates' && lacks('failedUpdates')) return refuse('list failed updates');
   if (kind === 'unsettled' && lacks('unsettledUpdates')) return refuse('list unsettled updates');
@@ -75,6 +76,10 @@ function replicaReply(request: Message, name: Name, lacks: Lacks): Message | nul
   }
   if (kind === 'inspect' && lacks('inspection')) {
     const message = `upgrade the replica ${name} to look inside it`;
+    return { kind: 'declined', requestId: request.requestId, code: 'VERSION', message };
+  }
+  if (kind === 'set-credential' && lacks('credentials')) {
+    const message = `upgrade the replica ${name} to enrol or revoke a branch`;
     return { kind: 'declined', requestId: request.requestId, code: 'VERSION', message };
   }
   const asksForLock = kind === 'snapshot-turn' && request.step === 'ask';

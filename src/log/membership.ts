@@ -49,6 +49,12 @@ export interface Absence {
 export const SESSIONS_WAIT = Number.MAX_SAFE_INTEGER;
 export const SESSIONS_CONTINUE = 0;
 
+/** The public key of a branch's credential, or null once it is revoked (rule M3). */
+export interface Credential {
+  readonly name: Name;
+  readonly publicKey: string | null;
+}
+
 /** A change of the members, as an entry of the forced log. */
 export type MembershipChange =
   | { readonly kind: 'configure'; readonly configuration: Configuration }
@@ -60,6 +66,8 @@ export type MembershipChange =
       /** The final count of each settled origin. Records above it are void. */
       readonly finals: readonly Final[];
     }
+  /** Enrols or revokes a branch. */
+  | ({ readonly kind: 'credential' } & Credential)
   /** Adds seals and confirmations (rule D11). `version` is a cluster version that every member can run. */
   | ({ readonly kind: 'seal'; readonly version: number } & KeptSeals)
   /**
@@ -110,6 +118,8 @@ export interface KeptMembership {
   readonly seals?: KeptSeals;
   /** The entry that has dropped an origin, if a branch may lack the records. Omitted if there are none. */
   readonly droppedAt?: readonly (readonly [Origin, number])[];
+  /** Omitted if there are none. */
+  readonly credentials?: readonly Credential[];
 }
 
 /** A received timestamp, adjusted for closed origins. */
@@ -131,6 +141,7 @@ export class Membership {
   /** Retired identities, each with the cut of its settlement or of the end of its absence. */
   readonly #retired: Map<MemberId, VectorTimestamp>;
   readonly #generations: number[];
+  readonly #credentials: Map<Name, string | null>;
   #plan: string;
   #seals: Seals;
   /** A logged configuration that is not known to be committed. It already counts for quorums (rules C). */
@@ -147,6 +158,7 @@ export class Membership {
     this.#droppedAt = new Map(kept.droppedAt);
     this.#retired = new Map(kept.retired);
     this.#generations = [...kept.generations];
+    this.#credentials = new Map(kept.credentials?.map(({ name, publicKey }) => [name, publicKey]));
     this.#plan = kept.plan;
     this.#seals = kept.seals === undefined ? Seals.none : new Seals(kept.seals);
   }
@@ -213,6 +225,11 @@ export class Membership {
 
   isBranch(id: MemberId | null): boolean {
     return id !== null && this.#configuration.branches?.includes(id) === true;
+  }
+
+  /** The public key of each enrolled branch, and null for each revoked branch. */
+  get credentials(): ReadonlyMap<Name, string | null> {
+    return this.#credentials;
   }
 
   /** Recovery generation: 0 until a majority was lost for good (rules F). */
@@ -345,6 +362,9 @@ export class Membership {
           this.#settled.set(origin, { final, cut: change.cut });
         }
         break;
+      case 'credential':
+        this.#credentials.set(change.name, change.publicKey);
+        break;
       case 'seal':
         this.#seal(change);
         break;
@@ -440,6 +460,9 @@ export class Membership {
       plan: this.#plan,
       ...(this.#seals.all.length > 0 && { seals: this.#seals.kept() }),
       ...(this.#droppedAt.size > 0 && { droppedAt: [...this.#droppedAt] }),
+      ...(this.#credentials.size > 0 && {
+        credentials: [...this.#credentials].map(([name, publicKey]) => ({ name, publicKey })),
+      }),
     };
   }
 }

@@ -54,6 +54,7 @@ import {
   raiseLabel,
   tendMembership,
 } from './members/advance.js';
+import { onSetCredential } from './members/credentials.js';
 import { onClaimGranted, onClaimRefused } from './members/fence.js';
 import { noteFetched, onRetired, startOver } from './members/ending.js';
 import { followLog } from './members/follow-log.js';
@@ -302,6 +303,8 @@ function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
       return cancelWaiting(turn, link, message.requestIds);
     case 'change-members':
       return onChangeMembers(turn, link, message);
+    case 'set-credential':
+      return onSetCredential(turn, link, message);
     case 'recover':
       return message.abort ? abortRecovery(turn, link, message) : onRecover(turn, link, message);
     case 'claim-refused':
@@ -318,7 +321,16 @@ function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
 
 type PeerMessage = Exclude<
   MessageEvent['message'],
-  { kind: 'query' | 'cancel' | 'change-members' | 'recover' | 'claim-refused' | 'retired' }
+  {
+    kind:
+      | 'query'
+      | 'cancel'
+      | 'change-members'
+      | 'set-credential'
+      | 'recover'
+      | 'claim-refused'
+      | 'retired';
+  }
 >;
 
 function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage): void {

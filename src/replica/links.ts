@@ -74,7 +74,8 @@ export function onLinkUp(
   peer.memberId = counterpart.memberId;
   peer.origin = counterpart.origin;
   peer.address = counterpart.address;
-  peer.epoch = counterpart.epoch;
+  peer.hasCredential = counterpart.hasCredential === true;
+  peer.epoch = peer.hasCredential ? 0 : counterpart.epoch;
   peer.boot = counterpart.boot;
   peer.promises = counterpart.promises;
   peer.versions = counterpart.versions;

@@ -212,7 +212,7 @@ const CLUSTER = {
 const SECURITY = {
   clusterKey: flag(
     '--cluster-key FILE',
-    'shared key that replicas and front ends authenticate with',
+    "shared key that replicas and front ends authenticate with, or a branch's credential",
   ).defaultFrom('HEARSAY_CLUSTER_KEY'),
   tokenKey: flag('--token-key FILE', 'require client tokens signed with this key').defaultFrom(
     'HEARSAY_TOKEN_KEY',

@@ -93,6 +93,9 @@ export const memberId: Field<MemberId> = textMatching('a member id', isMemberId)
 export const originText: Field<Origin> = textMatching('an origin', isOrigin);
 export const session: Field<SessionId> = textMatching('a session id', isSessionId);
 export const digest: Field<string> = textMatching('a digest', (raw) => /^[0-9a-f]{32}$/.test(raw));
+export const publicKey: Field<string> = textMatching('a public key', (raw) =>
+  /^[\w-]{43}$/.test(raw),
+);
 export const code: Field<ErrorCode> = oneOf(Object.keys(ERROR_CODES) as ErrorCode[]);
 /** An explanation for people. */
 export const longText: Field<string> = text(16 * LIMITS.stringLength);

@@ -30,6 +30,7 @@ import {
   optional,
   origin,
   outcome,
+  publicKey,
   session,
   since,
   stamp,
@@ -219,6 +220,8 @@ export const SEALS = {
   cut: timestamp,
 };
 
+export const CREDENTIAL = { name, publicKey: nullable(publicKey) };
+
 type ChangeKind = MembershipChange['kind'];
 type ChangeOf<Kind> = Omit<Extract<MembershipChange, { kind: Kind }>, 'kind'>;
 
@@ -237,6 +240,7 @@ const CHANGES: Readonly<Record<ChangeKind, Field<object>>> = {
   activate: fields<ChangeOf<'activate'>>({ epoch: positive, cut: timestamp, finals }),
   seal: fields<ChangeOf<'seal'>>({ version: positive, ...SEALS }),
   drop,
+  credential: fields<ChangeOf<'credential'>>(CREDENTIAL),
   recover: fields<ChangeOf<'recover'>>({
     generation: positive,
     plan: shortText,

@@ -21,7 +21,7 @@ import {
   type ValueOf,
   whole,
 } from './fields.js';
-import { boot, configuration, finals, MOST_PROCESSES } from './log-fields.js';
+import { boot, configuration, CREDENTIAL, finals, MOST_PROCESSES } from './log-fields.js';
 
 const address = fields({ name, address: text() });
 const frontends = list(address, MOST_PROCESSES);
@@ -109,6 +109,9 @@ export const MEMBERSHIP_MESSAGES = {
     force: flag,
   }),
 
+  /** Asks the primary to enrol a branch, or to revoke its credential (rules M3, M6). */
+  'set-credential': message(190, RELAYED_REQUEST, { requestId, ...CREDENTIAL }, { since: 8 }),
+
   /** The change is in force. An impossible change is declined like any other request. */
   'members-changed': message(26, RELAYED_REPLY, { requestId, epoch: whole(1), message: longText }),
 
@@ -177,6 +180,7 @@ export type Recover = Messages['recover'];
 export type RecoverHalt = Messages['recover-halt'];
 export type RecoverHalted = Messages['recover-halted'];
 export type Retired = Messages['retired'];
+export type SetCredential = Messages['set-credential'];
 export type SnapshotPart = Messages['snapshot-part'];
 export type SnapshotTurn = Messages['snapshot-turn'];
 export type UnsettledRequest = Messages['unsettled'];

@@ -30,6 +30,7 @@ import {
 import { type FrameReader, FrameWriter } from './frame.js';
 import {
   configuration,
+  CREDENTIAL,
   entry,
   final,
   forcedOutcome,
@@ -66,18 +67,29 @@ const MEMBERSHIP = {
   generations: list(whole(1)),
   plan: text(),
 };
-const withoutSeals = fields<Omit<KeptMembership, 'seals' | 'droppedAt'>>(MEMBERSHIP);
-const withSeals = fields<KeptMembership>({
+const SEALED_MEMBERSHIP = {
   ...MEMBERSHIP,
   seals: since(7, optional(fields(SEALS))),
   droppedAt: since(7, optional(list(tuple(origin, whole(1))))),
+};
+const withoutSeals =
+  fields<Omit<KeptMembership, 'seals' | 'droppedAt' | 'credentials'>>(MEMBERSHIP);
+const withSeals = fields<Omit<KeptMembership, 'credentials'>>(SEALED_MEMBERSHIP);
+const withCredentials = fields<KeptMembership>({
+  ...SEALED_MEMBERSHIP,
+  credentials: since(8, optional(list(fields(CREDENTIAL)))),
 });
 
-/** Omits empty `seals` and `droppedAt`, because older replicas read snapshots too. */
+/** Omits empty `seals`, `droppedAt` and `credentials`, because older replicas read snapshots too. */
 const membership = nullable<KeptMembership>({
-  encode: (value, to) =>
-    ((value.seals ?? value.droppedAt) === undefined ? withoutSeals : withSeals).encode(value, to),
-  read: (from) => withSeals.read(from),
+  encode(value, to) {
+    if (value.credentials !== undefined) return withCredentials.encode(value, to);
+    return ((value.seals ?? value.droppedAt) === undefined ? withoutSeals : withSeals).encode(
+      value,
+      to,
+    );
+  },
+  read: (from) => withCredentials.read(from),
 });
 
 const forced = nullable(

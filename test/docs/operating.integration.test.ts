@@ -206,7 +206,11 @@ describe('the operating pages (left out without one of their programs)', () => {
 
     it('start the office, one shop directly and one through nginx', async () => {
       await site.run(block('branches', 'key make'));
-      await site.run(block('branches', '--name office'));
+      await site.run(block('deploy', 'HEARSAY_TOKEN='));
+      for (const number of [1, 2]) {
+        await site.run(atShop(number, block('branches', 'hearsay enrol')));
+        await site.shell(`mv shop-${number}.key /etc/hearsay`);
+      }
       const shop = block('branches', '--branch');
       let second = atShop(2, shop);
       const server = block('branches', 'proxy_pass');
@@ -225,7 +229,7 @@ describe('the operating pages (left out without one of their programs)', () => {
       await untilSold(2, 1);
     });
 
-    it('replace one shop, and remove the other', async () => {
+    it('replace and revoke one shop, and remove the other', async () => {
       await site.stop('--name shop-1');
       await site.shell('rm -r /var/lib/hearsay', '10.0.0.2');
       await site.run(atShop(1, block('branches', '--replace')));
@@ -233,6 +237,7 @@ describe('the operating pages (left out without one of their programs)', () => {
       expect(await site.shell(block('branches', 'hearsay retire'))).to.include(
         'the branch shop-2 is retired',
       );
+      expect(await site.shell(block('branches', '--revoke'))).to.include('revoked and retired');
     });
   });
 

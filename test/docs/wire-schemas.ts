@@ -52,6 +52,7 @@ const name = z.string().refine(isName);
 const memberId = z.string().refine(isMemberId);
 const session = z.string().refine(isSessionId);
 const code = z.enum(Object.keys(ERROR_CODES));
+const publicKey = z.string().regex(/^[\w-]{43}$/);
 const digest = z.string().regex(/^[0-9a-f]{32}$/);
 const stamp = tuple(whole.lt(36 ** 9), whole.lt(2 ** 32));
 const args = z.record(z.string(), z.json());
@@ -78,6 +79,7 @@ const change = z.union([
     z.literal('seal'),
     tuple(count, many(tuple(whole, count, count)), many(tuple(memberId, count)), whole),
   ),
+  tuple(z.literal('credential'), tuple(name, publicKey.nullable())),
   tuple(z.literal('drop'), tuple(many(whole))),
   tuple(z.literal('recover'), tuple(count, text, count, configuration, whole, many(final))),
 ]);
@@ -138,6 +140,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   session,
   code,
   digest,
+  'public key': publicKey,
   stamp,
   args,
   ballot,

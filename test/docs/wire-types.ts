@@ -148,6 +148,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
     bad: [['NO_CODE', 'no'], ['UNAVAILABLE'], [['value', 1], 0, 2], null],
   },
   digest: { good: [digest], bad: [digest.toUpperCase().replace('0', 'A'), digest.slice(1), null] },
+  'public key': { good: ['A'.repeat(43)], bad: ['A'.repeat(42), '+'.repeat(43), null] },
   ballot: {
     good: [beforeAll, [1, 'rm-1.x7'], [LARGEST, 'rm-1.x7']],
     bad: [[0, 'rm-1.x7'], [1, null], [1, 'rm-1'], [1], null],

@@ -20,6 +20,7 @@ import {
   anEntry,
   aRecord,
   anOffer,
+  aPublicKeyOrNull,
   aStamp,
   aStanding,
   aTip,
@@ -580,6 +581,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   }),
   rebuild: of('rebuild', { requestId, name, from: name }),
   leave: of('leave', { donor: memberId }),
+  'set-credential': of('set-credential', { requestId, name, publicKey: aPublicKeyOrNull }),
   inspect: of('inspect', { requestId, name }),
   'branch-report': of('branch-report', { health: branchHealth }),
   'branch-news': of('branch-news', {

@@ -27,6 +27,7 @@ export const text = fc.oneof(
 );
 export const name = fc.constantFrom('rm-1', 'fe-1', 'z') as fc.Arbitrary<Name>;
 export const memberId = fc.constantFrom('rm-1.x7', 'rm-2.k2m9') as fc.Arbitrary<MemberId>;
+export const aPublicKeyOrNull = fc.constantFrom(null, 'A'.repeat(43), `${'_-9z'.repeat(10)}abc`);
 export const session = fc
   .string({ unit: fc.constantFrom(...'azAZ09_-'.split('')), minLength: 8, maxLength: 32 })
   .map((id) => id as SessionId);
@@ -144,6 +145,7 @@ const aChange: fc.Arbitrary<MembershipChange> = fc.oneof(
     confirmations: fc.array(fc.record({ member: memberId, seq: positive }), { maxLength: 3 }),
     cut: aTimestamp,
   }),
+  fc.record({ kind: fc.constant('credential' as const), name, publicKey: aPublicKeyOrNull }),
   fc.record({
     kind: fc.constant('drop' as const),
     origins: fc.array(anOrigin, { maxLength: 3 }),

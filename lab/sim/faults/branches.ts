@@ -2,6 +2,7 @@
 
 import type { Origin } from '../../../src/base/ids.js';
 import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
+import type { BranchReport } from '../../../src/base/peer-lag.js';
 import { between } from '../../faults/partitions.js';
 import { drawMs } from '../../faults/scene.js';
 import { converge } from '../liveness.js';
@@ -261,6 +262,44 @@ async function upgradeLast(scene: SimulatedScene, older: ReplicaHost): Promise<s
   return trouble === null ? [] : [`after the upgrade of ${older.name}: ${trouble}`];
 }
 
+/** The branch serves its clients meanwhile, and hands in their updates under its next credential (rule M6). */
+const revoked = branchFault('branch revoked', async (scene, { name, replica }) => {
+  const { world, random } = scene;
+  if (world.keys === null) return false;
+  scene.note(`the credential of ${name} is revoked`);
+  world.keys.revoke(replica);
+  const informed = () =>
+    world.replicas.filter(({ driver }) => driver?.credentials.get(replica) === null);
+  await scene.waitFor(() => informed().length > 0, CHANGE_PATIENCE_MS);
+  const members = informed().map((host) => ({
+    host,
+    driver: host.driver,
+    frozenMs: host.frozenMs,
+  }));
+  await world.pause(drawMs(random, 1500, 4000));
+  for (const { host, driver, frozenMs } of members) {
+    if (host.driver !== driver || host.isFrozen || host.frozenMs !== frozenMs) continue;
+    const { branches = [] } = (driver?.report(false) ?? {}) as {
+      branches?: readonly BranchReport[];
+    };
+    if (branches.some((each) => each.name === replica && each.absentSinceMs === null))
+      throw new Error(`M6: ${host.name} keeps its link to the revoked ${name}`);
+  }
+  scene.note(`${name} is enrolled again`);
+  world.keys.issue(replica);
+  return true;
+});
+
+const keyRotated = branchFault('cluster key rotated', async (scene, branch) => {
+  const { world, random } = scene;
+  if (world.keys === null) return false;
+  const cutting = cutOff(scene, branch, drawMs(random, 2000, 4000));
+  scene.note(`the cluster key is replaced while ${branch.name} is cut off`);
+  world.keys.rotate();
+  await cutting;
+  return true;
+});
+
 export const BRANCH_FAULTS: readonly FaultKind[] = [
   restarts,
   absence,
@@ -274,4 +313,6 @@ export const BRANCH_FAULTS: readonly FaultKind[] = [
   retiredWhileAway,
   newRelease,
   deadBattery,
+  revoked,
+  keyRotated,
 ];

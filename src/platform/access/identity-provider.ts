@@ -2,10 +2,12 @@
 
 import { decodeProtectedHeader, errors, jwtVerify, type JWTVerifyResult } from 'jose';
 import { HearsayError, thrownText } from '../../base/errors.js';
+import type { KeptText } from '../ports/kept-text.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import { type Authorities, downloadKeySet } from './key-set-download.js';
 import { type ExpectedClaims, objectionTo } from './provider-claims.js';
 import { type ProviderKey, ProviderKeys } from './provider-keys.js';
+import { StoredProviderKeys } from './stored-provider-keys.js';
 import {
   type Admitted,
   admittedBy,
@@ -20,6 +22,8 @@ export interface ProviderOptions extends ExpectedClaims {
   readonly jwks: string;
   /** Returns the authorities to trust besides Node's own. */
   readonly ca?: () => Authorities;
+  /** Keeps the keys for the next start. */
+  readonly kept?: KeptText | undefined;
 }
 
 interface Signed {
@@ -48,7 +52,9 @@ export class IdentityProvider implements TokenIssuer {
     this.#options = options;
     this.#scheduler = scheduler;
     const download = () => downloadKeySet(options.jwks, options.ca?.());
-    this.#keys = new ProviderKeys({ download, scheduler, onTrouble });
+    const { kept, jwks } = options;
+    const stored = kept && new StoredProviderKeys({ kept, jwks, scheduler, onTrouble });
+    this.#keys = new ProviderKeys({ download, stored, scheduler, onTrouble });
   }
 
   mayHaveSigned(token: string): boolean {

@@ -4,8 +4,10 @@ import { networkInterfaces } from 'node:os';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { withoutSecretPaths } from '../../base/secrets.js';
 import { formatAddress, isLoopbackHost, parseAddress } from '../transport/address.js';
+import { type BranchCredential, readCredential } from './branch-credential.js';
 import { freshFiles } from './fresh-files.js';
-import { readKeys, type SharedKey } from './shared-keys.js';
+import { type OfficeIdentity, readOfficeIdentity } from './office-keys.js';
+import { isCredential, readKeys, type SharedKey } from './shared-keys.js';
 import { readTokenKeys, type TokenKeys } from './tokens.js';
 
 export interface Exposure {
@@ -69,6 +71,24 @@ export const openKeys = (path: string, onTrouble: OnTrouble): (() => readonly Sh
 /** The same for tokens. */
 export const openTokenKeys = (path: string, onTrouble: OnTrouble): (() => TokenKeys) =>
   open(path, onTrouble, readTokenKeys);
+
+export type ClusterKeyFile =
+  | { readonly credential: () => BranchCredential }
+  | { readonly shared: () => TokenKeys & OfficeIdentity };
+
+/** Opens a `--cluster-key` once, because it may be a pipe. The file keeps the kind that it has now. */
+export function openClusterKey(path: string, onTrouble: OnTrouble): ClusterKeyFile {
+  let isOfBranch: boolean | undefined;
+  const read = open(path, onTrouble, (text) => {
+    isOfBranch ??= isCredential(text);
+    if (isCredential(text) && !isOfBranch) throw new Error('restart to use a credential');
+    if (isOfBranch) return readCredential(text, path);
+    return { ...readTokenKeys(text, path), ...readOfficeIdentity(text, path) };
+  });
+  return 'branch' in read()
+    ? { credential: read as () => BranchCredential }
+    : { shared: read as () => TokenKeys & OfficeIdentity };
+}
 
 /**
  * Whether `text` stops inside a line of the previous text. The first 32 characters of a key would pass as a new key,

@@ -3,17 +3,25 @@
  * messages. A connection ends when its key is removed. The caller of `dial` sees a refusal as a `rejected` message.
  */
 
-import { HearsayError } from '../../base/errors.js';
+import type { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
-import { LIMITS } from '../../base/limits.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
 import { TroubleLog } from '../runtime/trouble-log.js';
 import { parseAddress } from '../transport/address.js';
-import { describeTimeout } from '../runtime/network-errors.js';
-import { decodeFrame, encodeFrames } from '../../wire/codec.js';
 import type { Message } from '../../wire/messages.js';
+import type { BranchDoor } from './branch-door.js';
+import { readBranchOpening } from './branch-proof.js';
 import { CredentialCheck } from './credential-check.js';
+import {
+  exchange,
+  expectNamed,
+  messageIn,
+  refusalIn,
+  refused,
+  rejection,
+  REMEDY,
+} from './key-exchange.js';
 import {
   challengeFrame,
   drawNonce,
@@ -25,6 +33,7 @@ import {
   readOpening,
 } from './proof.js';
 import type { SharedKey } from './shared-keys.js';
+import { unauthorized } from './tokens.js';
 
 export interface KeyedTransportInit {
   readonly inner: Transport;
@@ -35,10 +44,9 @@ export interface KeyedTransportInit {
   readonly keys: () => readonly SharedKey[];
   /** Incoming connections need a key too. False at a front end, because clients have no key. */
   readonly guards: boolean;
+  /** At a voting member, admits the branches that have a credential. */
+  readonly branches?: BranchDoor | undefined;
 }
-
-const REMEDY =
-  'give all replicas and front ends the same --cluster-key FILE (or HEARSAY_CLUSTER_KEY)';
 
 export class KeyedTransport implements Transport {
   readonly #init: KeyedTransportInit;
@@ -65,32 +73,17 @@ export class KeyedTransport implements Transport {
     const { inner, scheduler, name, keys } = this.#init;
     const connection = await inner.dial(address);
     const own = { name, nonce: drawNonce() };
-    return new Promise((resolve, reject) => {
-      const limit = scheduler.after(LIMITS.dialMs, () => {
-        reject(new Error(describeTimeout(address, LIMITS.dialMs)));
-        connection.close({ kind: 'protocol-error', message: 'no answer to the cluster key' });
-      });
-      connection.onClose = (error) => {
-        limit.cancel();
-        reject(new Error(error ?? `${address} closed the connection`));
-      };
-      connection.onFrame = (frame) => {
-        limit.cancel();
-        connection.onFrame = () => {};
-        connection.onClose = () => {};
-        const challenge = readChallenge(frame);
-        const key = keys().find(({ id }) => id === challenge?.keyId);
-        if (challenge !== null && key !== undefined && isChallengeOf(key, own, challenge)) {
-          connection.send(proofFrame(own, challenge, key));
-          resolve(this.#boundTo(key, connection));
-          // By then the owner has set its handlers, and the answer to its hello has not arrived yet.
-          return scheduler.soon(() => expectNamed(connection, challenge.name));
-        }
-        const refusal = challenge === null ? refusalIn(frame) : unproved('the peer');
-        connection.close({ kind: 'normal', message: 'refused' });
-        resolve(new RefusedConnection(connection.remote, refusal, scheduler));
-      };
-      connection.send(openingFrame(own, keys()));
+    const dialling = { connection, address, scheduler };
+    return exchange(dialling, openingFrame(own, keys()), (frame) => {
+      const challenge = readChallenge(frame);
+      if (challenge === null) return refused(dialling, refusalIn(frame));
+      const key = keys().find(({ id }) => id === challenge.keyId);
+      if (key === undefined || !isChallengeOf(key, own, challenge))
+        return refused(dialling, unproved('the peer'));
+      connection.send(proofFrame(own, challenge, key));
+      // By then the owner has set its handlers, and the answer to its hello has not arrived yet.
+      scheduler.soon(() => expectNamed(connection, challenge.name));
+      return this.#boundTo(key, connection);
     });
   }
 
@@ -101,19 +94,29 @@ export class KeyedTransport implements Transport {
   }
 
   #admit(connection: Connection, { onConnection }: ListenInit, troubles: TroubleLog): void {
-    const { name, keys } = this.#init;
+    const { name, keys, branches } = this.#init;
     const own = { name, nonce: drawNonce() };
     const refuse = (error: HearsayError, who: string | null): void => {
       const place = who ?? parseAddress(connection.remote)?.host ?? connection.remote;
       const words = `refused: ${error.message}`;
       const line = `${who === null ? '' : `${who} at `}${connection.remote} ${words}`;
-      troubles.tell({ level: 'warn', place, words, line });
+      troubles.tell({
+        level: error.code === 'UNAVAILABLE' ? 'detail' : 'warn',
+        place,
+        words,
+        line,
+      });
       connection.onFrame = () => {};
       connection.send(rejection(error));
       connection.close({ kind: 'protocol-error', message: error.message });
     };
     connection.onClose = () => {};
     connection.onFrame = (frame) => {
+      const ofBranch = readBranchOpening(frame);
+      if (ofBranch !== null && branches !== undefined)
+        return branches.admit(connection, [ofBranch, own], onConnection, (error) =>
+          refuse(error, ofBranch.name),
+        );
       const opening = readOpening(frame);
       if (opening === null) return refuse(unasked(name, messageIn(frame)), null);
       const key = keys().find(({ id }) => opening.keyIds.includes(id));
@@ -136,54 +139,6 @@ export class KeyedTransport implements Transport {
   }
 }
 
-/** Replaces a connection that failed the proof: delivers the reason, then closes. */
-class RefusedConnection implements Connection {
-  onFrame: (frame: Uint8Array) => void = () => {};
-  onClose: (error: string | null) => void = () => {};
-  readonly remote: string;
-  readonly bufferedBytes = 0;
-  #isClosed = false;
-
-  constructor(remote: string, refusal: HearsayError, scheduler: Scheduler) {
-    this.remote = remote;
-    scheduler.soon(() => {
-      if (!this.#isClosed) this.onFrame(rejection(refusal));
-      this.onClose(null);
-    });
-  }
-
-  send(): void {}
-
-  accepted(): void {}
-
-  close(): void {
-    this.#isClosed = true;
-  }
-}
-
-/** Checks that the next hello has the name used in the proof. Anonymous questions are exempt. */
-function expectNamed(connection: Connection, name: Name): void {
-  const { onFrame } = connection;
-  connection.onFrame = (frame) => {
-    connection.onFrame = onFrame;
-    const hello = messageIn(frame);
-    const isOther = hello?.kind === 'hello' && 'name' in hello && hello.name !== name;
-    if (!isOther || hello.role === 'joiner') return onFrame(frame);
-    const words = `${name} authenticated with the cluster key, but the hello names ${hello.name}`;
-    connection.send(rejection(unauthorized(words)));
-    connection.close({ kind: 'protocol-error', message: words });
-  };
-}
-
-/** Returns the peer's reason for refusing. A peer without a key reads the opening as a broken frame. */
-function refusalIn(frame: Uint8Array): HearsayError {
-  const message = messageIn(frame);
-  if (message?.kind === 'rejected' && message.code !== 'INVALID') {
-    return new HearsayError(message.code, message.message);
-  }
-  return unauthorized(`this process has a cluster key, but the peer has none: ${REMEDY}`);
-}
-
 /** The error for a peer that starts without a key. */
 function unasked(name: Name, message: Message | null): HearsayError {
   const isClient = message?.kind === 'hello' && message.role === 'client';
@@ -194,25 +149,9 @@ function unasked(name: Name, message: Message | null): HearsayError {
   );
 }
 
-function messageIn(frame: Uint8Array): Message | null {
-  try {
-    return decodeFrame(frame)[0] ?? null;
-  } catch (error) {
-    if (error instanceof HearsayError) return null;
-    throw error;
-  }
-}
-
 /** A peer that names a key but cannot prove it is replaying an overheard exchange. */
 const unproved = (who: string): HearsayError =>
   unauthorized(
     `${who} names a cluster key and does not have it, which suggests a replay: identify ` +
       'that peer, and replace the key if it may have leaked',
   );
-
-const unauthorized = (message: string): HearsayError => new HearsayError('UNAUTHORIZED', message);
-
-function rejection({ code, message }: HearsayError): Uint8Array {
-  const [frame] = encodeFrames([{ kind: 'rejected', code, message }]);
-  return frame as Uint8Array;
-}

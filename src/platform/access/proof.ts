@@ -15,8 +15,8 @@ import { isSeal, KEYS_MAX, seal, type SharedKey } from './shared-keys.js';
 
 const VALUES_MAX = 16 + KEYS_MAX;
 
-const name = z.custom<Name>((raw) => typeof raw === 'string' && isName(raw));
-const nonce = z.string().length(43);
+export const name = z.custom<Name>((raw) => typeof raw === 'string' && isName(raw));
+export const nonce = z.string().length(43);
 const keyId = z.string().min(1).max(32);
 
 const opening = z.tuple([z.literal(MARK), name, nonce, z.array(keyId).max(KEYS_MAX)]);
@@ -74,14 +74,18 @@ export function isProofOf(key: SharedKey, frame: Uint8Array, dialled: End, own: 
   return seal !== undefined && isSeal(seal, key, sealed('dialled', dialled, own));
 }
 
-const sealed = (side: 'dialled' | 'answers', dialled: End, answers: End): string[] => [
+export const sealed = (side: 'dialled' | 'answers', dialled: End, answers: End): string[] => [
   ...[MARK, side],
   ...[dialled.name, dialled.nonce, answers.name, answers.nonce],
 ];
 
-function read<Value>(schema: z.ZodType<Value>, frame: Uint8Array): Value | null {
+export function read<Value>(
+  schema: z.ZodType<Value>,
+  frame: Uint8Array,
+  valuesMax = VALUES_MAX,
+): Value | null {
   try {
-    return schema.safeParse(unpackStrictly(frame, VALUES_MAX)).data ?? null;
+    return schema.safeParse(unpackStrictly(frame, valuesMax)).data ?? null;
   } catch (error) {
     if (error instanceof HearsayError) return null;
     throw error;

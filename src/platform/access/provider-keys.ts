@@ -6,6 +6,7 @@
 import { createLocalJWKSet, type JWK, type JWTVerifyGetKey } from 'jose';
 import { thrownText } from '../../base/errors.js';
 import type { Scheduler } from '../ports/scheduler.js';
+import type { StoredProviderKeys } from './stored-provider-keys.js';
 
 export interface ProviderKey {
   /** Identifies the key by its contents, because a provider may reuse a `kid` or give none. */
@@ -19,6 +20,7 @@ export interface ProviderKey {
 
 interface ProviderKeysInit {
   readonly download: () => Promise<readonly JWK[]>;
+  readonly stored?: StoredProviderKeys | undefined;
   readonly scheduler: Scheduler;
   readonly onTrouble: (words: string) => void;
 }
@@ -38,7 +40,9 @@ const NO_KEYS =
 
 export class ProviderKeys {
   readonly #init: ProviderKeysInit;
-  #keys = new Map<string, ProviderKey>();
+  #keys: ReadonlyMap<string, ProviderKey>;
+  /** The wall time at which the keys end. Only keys from the disk do. */
+  #untilMs: number;
   /** Null unless a download is under way. */
   #refreshing: Promise<void> | null = null;
   #triedAtMs = -Infinity;
@@ -47,6 +51,9 @@ export class ProviderKeys {
 
   constructor(init: ProviderKeysInit) {
     this.#init = init;
+    const { keys = [], untilMs = Infinity } = init.stored?.load() ?? {};
+    this.#keys = byFingerprint(keys);
+    this.#untilMs = untilMs;
     // The log then shows a wrong URL before the first user logs in.
     void this.refresh();
   }
@@ -63,12 +70,12 @@ export class ProviderKeys {
 
   has(fingerprint: string): boolean {
     if (this.#ageMs >= FRESH_MS) void this.refresh();
-    return this.#keys.has(fingerprint);
+    return this.#valid.has(fingerprint);
   }
 
   /** Returns the keys with this id. Any key may have signed a token without an id. */
   withId(kid: string | undefined): readonly ProviderKey[] {
-    return [...this.#keys.values()].filter((key) => kid === undefined || key.kid === kid);
+    return [...this.#valid.values()].filter((key) => kid === undefined || key.kid === kid);
   }
 
   /** Downloads the keys. Concurrent callers share one download, and a slow one continues after they stop waiting. */
@@ -85,17 +92,23 @@ export class ProviderKeys {
     return this.#refreshing;
   }
 
+  get #valid(): ReadonlyMap<string, ProviderKey> {
+    return this.#init.scheduler.wallMs() < this.#untilMs ? this.#keys : new Map();
+  }
+
   get #ageMs(): number {
     return this.#init.scheduler.monotonicMs() - this.#triedAtMs;
   }
 
   async #reload(): Promise<void> {
-    const { download, scheduler } = this.#init;
+    const { download, stored, scheduler } = this.#init;
     const pauseMs = PAUSE_MS - this.#ageMs;
     if (pauseMs > 0) await new Promise<void>((resolve) => scheduler.after(pauseMs, resolve));
     try {
-      const keys = (await download()).map(providerKey);
-      this.#keys = new Map(keys.map((key) => [key.fingerprint, key]));
+      const keys = await download();
+      this.#keys = byFingerprint(keys);
+      this.#untilMs = Infinity;
+      stored?.save(keys);
       this.#hasFailed = false;
       this.#report(keys.length === 0 ? NO_KEYS : null);
     } catch (error) {
@@ -109,6 +122,9 @@ export class ProviderKeys {
     this.#reported = trouble;
   }
 }
+
+const byFingerprint = (keys: readonly JWK[]): ReadonlyMap<string, ProviderKey> =>
+  new Map(keys.map(providerKey).map((key) => [key.fingerprint, key]));
 
 function providerKey(jwk: JWK & { readonly issuer?: unknown }): ProviderKey {
   const { kid, use, alg, n, e, x, y, issuer } = jwk;

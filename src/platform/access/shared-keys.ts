@@ -23,8 +23,15 @@ const SECRET_BYTES = 32;
 
 export const drawSecret = (): string => randomBytes(SECRET_BYTES).toString('base64url');
 
+/** Whether the text is the credential of a branch (branch-credential.ts), which holds no shared key. */
+export const isCredential = (text: string): boolean => /^\s*branch /m.test(text);
+
 /** Parses a key file, which errors call `place`. Throws INVALID if there is no key, or a malformed one. */
 export function readKeys(text: string, place: string): readonly SharedKey[] {
+  if (isCredential(text)) {
+    const words = `${place} is the credential of a branch, which signs no token and serves only "hearsay serve --branch"`;
+    throw new HearsayError('INVALID', `${words}: use the key file of the voting members`);
+  }
   const lines = text.split(/\r?\n/).map((line) => line.trim());
   // Beside keys for tokens stand those that were revoked.
   const secrets = [

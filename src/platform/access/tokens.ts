@@ -5,12 +5,21 @@
 
 import { createHash } from 'node:crypto';
 import { unescape } from 'node:querystring';
-import { decodeJwt, errors, type JWTPayload, jwtVerify, type JWTVerifyResult, SignJWT } from 'jose';
+import {
+  base64url,
+  CompactSign,
+  decodeJwt,
+  errors,
+  type JWTPayload,
+  jwtVerify,
+  type JWTVerifyResult,
+} from 'jose';
 import { areClaims, type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { TOKEN_EXPIRED } from '../../compat/wording.js';
 import type { Visitor } from '../ports/visitor.js';
+import { branchSignature, type PublicTokenKey, withBranchSignature } from './branch-tokens.js';
 import { readKeys, type SharedKey } from './shared-keys.js';
 
 export type Role = 'user' | 'admin';
@@ -44,6 +53,8 @@ export interface TokenIssuer {
 export interface TokenKeys {
   readonly provider?: TokenIssuer | undefined;
   readonly keys: readonly SharedKey[];
+  /** At a branch with a credential, the public halves of the office's token keys (rule M5). */
+  readonly office?: readonly PublicTokenKey[];
   readonly revoked: readonly Revocation[];
 }
 
@@ -110,21 +121,25 @@ export function makeToken(
   { user, role, claims, untilMs }: TokenWish,
   id: string,
 ): Promise<string> {
-  return new SignJWT({ role, claims })
-    .setProtectedHeader({ alg: ALGORITHM, kid: key.id })
-    .setSubject(user)
-    .setAudience(AUDIENCE)
-    .setJti(id)
-    .setIssuedAt()
-    .setExpirationTime(Math.floor(untilMs / 1000))
-    .sign(secretOf(key));
+  const times = { iat: Math.floor(Date.now() / 1000), exp: Math.floor(untilMs / 1000) };
+  const payload = bytesOf(
+    JSON.stringify({ role, claims, sub: user, aud: AUDIENCE, jti: id, ...times }),
+  );
+  return new CompactSign(payload)
+    .setProtectedHeader({
+      alg: ALGORITHM,
+      kid: key.id,
+      ...branchSignature(key, base64url.encode(payload)),
+    })
+    .sign(bytesOf(key.secret));
 }
 
 /** Verifies a token and returns its user. Rejects with UNAUTHORIZED and the reason. */
 export async function readToken(
-  { keys, revoked, provider }: TokenKeys,
+  tokenKeys: TokenKeys,
   token: string | undefined,
 ): Promise<Admitted> {
+  const { revoked, provider } = tokenKeys;
   if (token === undefined || token === '') {
     throw unauthorized(
       `a token is needed here (--token, HEARSAY_TOKEN, or the HTTP header "Authorization: Bearer TOKEN"): ${REMEDY}`,
@@ -133,7 +148,11 @@ export async function readToken(
   const text = token.trim();
   const admitted = provider?.mayHaveSigned(text)
     ? await provider.verify(text)
-    : admittedBy(text, await verified(keys, text, provider ? PROVIDER_REMEDY : REMEDY), 'cluster');
+    : admittedBy(
+        text,
+        await verified(tokenKeys, text, provider ? PROVIDER_REMEDY : REMEDY),
+        'cluster',
+      );
   if (revoked.some((each) => isMeant(each, admitted))) {
     throw unauthorized(`this token of ${admitted.user} was revoked: ${REMEDY}`);
   }
@@ -143,12 +162,17 @@ export async function readToken(
 /** Returns why an admitted token has become invalid, or null. */
 export function endOf(
   admitted: Admitted,
-  { keys, revoked, provider }: TokenKeys,
+  { keys, office = [], revoked, provider }: TokenKeys,
   nowMs: number,
 ): HearsayError | null {
   if (nowMs >= admitted.untilMs) return expired();
   const { issuer, keyId } = admitted;
-  if (!(issuer === 'provider' ? provider?.hasKey(keyId) : keys.some(({ id }) => id === keyId))) {
+  const isSigner = ({ id }: { readonly id: string }): boolean => id === keyId;
+  if (
+    !(issuer === 'provider'
+      ? provider?.hasKey(keyId)
+      : keys.some(isSigner) || office.some(isSigner))
+  ) {
     return unauthorized(`the key that signed this token was removed: ${REMEDY}`);
   }
   if (!revoked.some((each) => isMeant(each, admitted))) return null;
@@ -156,24 +180,26 @@ export function endOf(
 }
 
 async function verified(
-  keys: readonly SharedKey[],
+  { keys, office = [] }: TokenKeys,
   token: string,
   remedy: string,
 ): Promise<JWTVerifyResult> {
   const keyOf = ({ kid }: { readonly kid?: string | undefined }): Uint8Array => {
     const key = keys.find(({ id }) => id === kid);
-    if (key !== undefined) return secretOf(key);
+    if (key !== undefined) return bytesOf(key.secret);
     throw unauthorized(
       `this token was signed with a key that this cluster does not accept: ${remedy}`,
     );
   };
   try {
-    const options = {
-      algorithms: [ALGORITHM],
-      audience: AUDIENCE,
-      requiredClaims: ['sub', 'exp', 'jti'],
-    };
-    return await jwtVerify(token, keyOf, options);
+    const options = { audience: AUDIENCE, requiredClaims: ['sub', 'exp', 'jti'] };
+    const ofOffice = withBranchSignature(
+      token,
+      office.filter(({ id }) => !keys.some((key) => key.id === id)),
+    );
+    return await (ofOffice === null
+      ? jwtVerify(token, keyOf, { ...options, algorithms: [ALGORITHM] })
+      : jwtVerify(ofOffice.token, ofOffice.key, { ...options, algorithms: ['EdDSA'] }));
   } catch (error) {
     if (error instanceof errors.JWTExpired) throw expired();
     if (!(error instanceof errors.JOSEError)) throw error;
@@ -233,8 +259,7 @@ export function unverifiedClaims(token: string): Pick<Admitted, 'id' | 'untilMs'
 }
 
 /** jose wants the global Uint8Array. Under Vitest with jsdom, Node's encoder returns that of another realm. */
-const secretOf = ({ secret }: SharedKey): Uint8Array =>
-  new Uint8Array(new TextEncoder().encode(secret));
+const bytesOf = (text: string): Uint8Array => new Uint8Array(new TextEncoder().encode(text));
 
 export const expired = (): HearsayError => unauthorized(`${TOKEN_EXPIRED}: ${REMEDY}`);
 

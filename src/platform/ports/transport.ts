@@ -4,6 +4,7 @@
  */
 
 import type { ErrorCode } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
 import type { RequestSignal } from '../../base/request-signal.js';
 import type { Visitor } from './visitor.js';
 
@@ -19,6 +20,12 @@ export interface CloseReason {
   readonly message: string;
 }
 
+/** The credential that a branch has proved on a connection. */
+export interface ProvedCredential {
+  readonly branch: Name;
+  readonly publicKey: string;
+}
+
 /** One connection. The owner sets the handlers in the same turn in which it gets the connection. */
 export interface Connection {
   /** The address of the other end, for messages. */
@@ -27,6 +34,8 @@ export interface Connection {
   readonly proxyHost?: string | null;
   /** If the peer is a web page that this listener did not serve, the page's origin. */
   readonly crossOrigin?: string | null;
+  /** Set if the peer has only the rights of a branch. */
+  readonly credential?: ProvedCredential | null;
   /** Bytes accepted by `send` that have not left this process. */
   readonly bufferedBytes: number;
   onFrame: (frame: Uint8Array) => void;

@@ -9,7 +9,7 @@ import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { type Capability, supports } from '../../compat/capabilities.js';
 import { translateFor } from '../../compat/older-peers.js';
-import type { CloseReason, Connection } from '../ports/transport.js';
+import type { CloseReason, Connection, ProvedCredential } from '../ports/transport.js';
 import { isDeparture } from './network-errors.js';
 import { decodeFrame, encodeFrames } from '../../wire/codec.js';
 import { isKeyExchange } from '../../wire/key-exchange.js';
@@ -151,6 +151,10 @@ export class Links {
 
   zoneOf(id: LinkId): string | null {
     return this.#links.get(id)?.zone ?? null;
+  }
+
+  credentialOf(id: LinkId): ProvedCredential | null {
+    return this.#links.get(id)?.connection.credential ?? null;
   }
 
   flowOf(id: LinkId): Flow {

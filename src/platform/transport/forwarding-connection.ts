@@ -1,4 +1,4 @@
-import type { CloseReason, Connection } from '../ports/transport.js';
+import type { CloseReason, Connection, ProvedCredential } from '../ports/transport.js';
 
 /** Forwards every call to an inner connection. A subclass sets the inner handlers, and overrides what it changes. */
 export abstract class ForwardingConnection implements Connection {
@@ -20,6 +20,10 @@ export abstract class ForwardingConnection implements Connection {
 
   get proxyHost(): string | null {
     return this.inner.proxyHost ?? null;
+  }
+
+  get credential(): ProvedCredential | null {
+    return this.inner.credential ?? null;
   }
 
   get bufferedBytes(): number {

@@ -87,6 +87,8 @@ export type Counterpart =
       /** The peer is in epoch 1 of a cluster from `--members` (rule C7). */
       readonly isForming?: boolean;
       readonly branch?: BranchKind | undefined;
+      /** The peer has proved a branch's credential (rule M4). */
+      readonly hasCredential?: boolean;
       readonly replicaTimestamp: VectorTimestamp;
     };
 

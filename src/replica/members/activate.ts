@@ -4,7 +4,7 @@
  * cut is its final count.
  */
 
-import { memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
+import { memberOf as memberOfOrigin, nameOf, type Origin } from '../../base/ids.js';
 import {
   branchesIn,
   type Final,
@@ -89,10 +89,13 @@ function finalsOf(state: MembersState, merged: VectorTimestamp, haveAllReported:
   return finals;
 }
 
-/** Whether a connected replica, even a leaving one, still holds all records of a settled origin. */
+/** Whether a connected replica, even a leaving one, can still supply all records of a settled origin. */
 export const isHeldByAnyone = ({ peers }: MembersState, origin: Origin, final: number): boolean =>
   [...peers.values()].some(
-    ({ link, timestamp }) => link !== null && timestamp.get(origin) >= final,
+    ({ name, link, timestamp, hasCredential }) =>
+      link !== null &&
+      timestamp.get(origin) >= final &&
+      (!hasCredential || nameOf(origin) === name),
   );
 
 /**

@@ -6,6 +6,7 @@
 import { isBranch } from '../gossip/roles.js';
 import { updateCounted } from '../gossip/counted.js';
 import { activateWhenReported, dropWhenHeld } from './activate.js';
+import { advanceCredentials } from './credentials.js';
 import { grantStarts, notePromises, updateFence } from './fence.js';
 import {
   beginAnewWhenBehind,
@@ -50,6 +51,7 @@ export function raiseLabel(turn: MembersTurn): void {
 /** Continues the change in progress, or starts the next change. */
 export function advanceMembers(turn: MembersTurn): void {
   const { state } = turn;
+  advanceCredentials(turn);
   if (state.membership.isForming) return formWhenReady(turn);
   report(turn);
   activateWhenReported(turn);

@@ -61,6 +61,7 @@ function onChange(turn: MembersTurn, change: MembershipChange): void {
     case 'recover':
       tellRetired(turn);
       break;
+    case 'credential':
     case 'drop':
       break;
   }
@@ -81,6 +82,8 @@ function wordsOf(change: MembershipChange): string {
       return `epoch ${change.epoch} is in force; settled: ${change.finals.map(({ origin, final }) => `${origin}:${final}`).join(' ') || 'nothing'}`;
     case 'seal':
       return `sealed: ${change.seals.map(({ origin, final }) => `${origin}:${final}`).join(' ') || 'nothing'}; confirmed by: ${change.confirmations.map(({ member }) => member).join(' ') || 'none'}`;
+    case 'credential':
+      return `${change.name} is ${change.publicKey === null ? 'revoked' : 'enrolled'}`;
     case 'drop':
       return `timestamps lose ${change.origins.join(' ')}`;
     case 'recover':

@@ -16,7 +16,7 @@ import { branchWaitsFor, missingOfCut, silentIn, without } from './propose.js';
 import type { MembersTurn, Operator } from './state.js';
 
 /** Less than a client's timeout of one minute, so that the client learns what the change waited for. */
-const OPERATOR_MS = 55_000;
+export const OPERATOR_MS = 55_000;
 
 export function onChangeMembers(turn: MembersTurn, link: LinkId, message: ChangeMembers): void {
   const { state, nowMs } = turn;
@@ -103,9 +103,10 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
 }
 
 export function dropOperatorsOf({ state }: MembersTurn, link: LinkId): void {
-  const { operators } = state.proposals;
-  for (let at = operators.length - 1; at >= 0; at--) {
-    if (operators[at]?.link === link) operators.splice(at, 1);
+  for (const requests of [state.proposals.operators, state.proposals.credentials]) {
+    for (let at = requests.length - 1; at >= 0; at--) {
+      if (requests[at]?.link === link) requests.splice(at, 1);
+    }
   }
 }
 

@@ -3,7 +3,7 @@
 import type { MemberId, Name } from '../../base/ids.js';
 import type { Membership } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Boot, RecoverHalted } from '../../wire/membership-messages.js';
+import type { Boot, RecoverHalted, SetCredential } from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
 import type { Turn } from '../gossip/turn.js';
 import type { BranchKind } from '../interface/identity.js';
@@ -17,6 +17,13 @@ export interface Operator {
   readonly id: MemberId;
   readonly force: boolean;
   /** When the request times out. */
+  readonly deadlineMs: number;
+}
+
+/** An operator who waits for an enrolment or a revocation. */
+export interface CredentialRequest {
+  readonly link: LinkId;
+  readonly message: SetCredential;
   readonly deadlineMs: number;
 }
 
@@ -56,6 +63,7 @@ export class Proposals {
   /** An event may have made the next membership change possible. */
   isDue = true;
   readonly operators: Operator[] = [];
+  readonly credentials: CredentialRequest[] = [];
   /** Members that have asked to leave for a rebuild, each with its donor. */
   readonly rebuilds = new Map<MemberId, MemberId>();
   /** For each absent branch whose successor has resubmitted, a timestamp that covers those records. */
@@ -145,6 +153,8 @@ export class MemberPeer extends OrderPeer {
   joins: 'add' | 'replace' | null = null;
   /** As in the peer's hello. */
   branch: BranchKind | undefined;
+  /** The peer has proved a branch's credential, so it supplies only its own records (rule M4). */
+  hasCredential = false;
   /** The peer's last heartbeat confirmed the seals up to this entry (rule D11). */
   confirmedSeq = 0;
 }

@@ -22,6 +22,7 @@ const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>
   'status-request': null,
   'set-status': 'setting a status',
   'change-members': 'changing the members',
+  'set-credential': 'enrolling or revoking a branch',
   recover: 'a recovery',
   rebuild: 'rebuilding a replica',
   'get-backup': 'a backup',

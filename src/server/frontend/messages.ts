@@ -35,6 +35,7 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
       return parts.operators.onStatusRequest(link, message.requestId, message.hash);
     case 'set-status':
     case 'change-members':
+    case 'set-credential':
     case 'recover':
     case 'get-backup':
     case 'get-failed-updates':

@@ -13,7 +13,7 @@ import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { ABOVE_CORE_IDS, Questions } from '../../platform/runtime/questions.js';
 import type { UnsettledRequest } from '../../wire/membership-messages.js';
 import type { GetFailedUpdates } from '../../wire/failed-updates.js';
-import type { Rebuild } from '../../wire/membership-messages.js';
+import type { Rebuild, SetCredential } from '../../wire/membership-messages.js';
 import type {
   BackupPart,
   ChangeMembers,
@@ -45,6 +45,7 @@ const REPORT_ROUND_TRIPS = 2;
 type RelayedRequest =
   | SetStatus
   | ChangeMembers
+  | SetCredential
   | Recover
   | Rebuild
   | GetBackup
@@ -112,6 +113,7 @@ export class OperatorRequests {
       case 'rebuild':
         return this.#toReplica(link, request);
       case 'change-members':
+      case 'set-credential':
         return this.#changeMembers(link, request);
       case 'recover':
         return this.#recover(link, request);
@@ -224,7 +226,10 @@ export class OperatorRequests {
     links.send(replica, { ...request, requestId: id });
   }
 
-  #toReplica(link: LinkId, request: Exclude<RelayedRequest, ChangeMembers | Recover>): void {
+  #toReplica(
+    link: LinkId,
+    request: Exclude<RelayedRequest, ChangeMembers | SetCredential | Recover>,
+  ): void {
     const { requestId, name } = request;
     const { state, links } = this.#init;
     const replica = state.replicas.get(name);
@@ -239,7 +244,7 @@ export class OperatorRequests {
   }
 
   /** Only the primary can change the members. */
-  #changeMembers(link: LinkId, request: ChangeMembers): void {
+  #changeMembers(link: LinkId, request: ChangeMembers | SetCredential): void {
     const { state, scheduler } = this.#init;
     const target = primaryOf(state, scheduler.monotonicMs())?.link ?? null;
     if (target !== null) return this.#relay(link, target, request);

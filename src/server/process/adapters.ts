@@ -4,16 +4,8 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { checkingAuthorities } from '../../platform/access/credential-check.js';
-import { IdentityProvider } from '../../platform/access/identity-provider.js';
-import {
-  openKeys,
-  openTokenKeys,
-  placeToListen,
-  tokenKeyOf,
-} from '../../platform/access/key-files.js';
-import { KeyedTransport } from '../../platform/access/keyed-transport.js';
+import { placeToListen } from '../../platform/access/key-files.js';
 import { openTls } from '../../platform/access/tls-files.js';
-import { TokenGate } from '../../platform/access/token-gate.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
@@ -43,6 +35,7 @@ import { WebSocketTransport } from '../../platform/transport/ws-transport.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address } from '../flags.js';
 import type { FrontendOptions, ReplicaOptions } from '../shared/options.js';
+import { type AccessInit, openAccess } from './access.js';
 
 /** A process is ready after this time even if peers are missing. */
 const READY_PATIENCE_MS = 3000;
@@ -64,6 +57,7 @@ export function readiness(
 export async function openAdapters(
   options: ReplicaOptions | FrontendOptions,
   role: 'replica' | 'frontend',
+  credentials?: AccessInit['credentials'],
 ) {
   const name = nameOf(options.name);
   const scheduler = new RealScheduler(options.clockOffsetMs);
@@ -71,7 +65,7 @@ export async function openAdapters(
   const sinks = await openSinks(options);
   const sink = sharingBranchEvents(sinks.sink, options);
   const service = withLoggedLeftovers(options.service, sink);
-  const network = openNetwork(options, scheduler, sink, role === 'replica');
+  const network = openNetwork(options, scheduler, sink, role === 'replica', credentials);
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
   const { transport } = network;
   const isMetered = role === 'replica' && options.branch === true;
@@ -108,6 +102,7 @@ function openNetwork(
   scheduler: RealScheduler,
   sink: EventSink,
   guards: boolean,
+  credentials: AccessInit['credentials'],
 ) {
   expectNodeForServers();
   const { name, listen, clusterKey, insecure, tls } = options;
@@ -128,25 +123,9 @@ function openNetwork(
     mayBeInternal(options, address),
   );
   const inner = disturbable(options, scheduler, reported);
-  const keys = clusterKey === null ? null : openKeys(clusterKey, onTrouble);
-  const keyed = keys && new KeyedTransport({ inner, scheduler, name: nameOf(name), keys, guards });
-  const transport = options.wrapTransport?.(keyed ?? inner) ?? keyed ?? inner;
-  const providerOptions =
-    !guards && 'identityProvider' in options ? options.identityProvider : null;
-  const tokenKey = tokenKeyOf(options) ?? (providerOptions && clusterKey);
-  if (tokenKey === null && providerOptions === null)
-    return { listen: place, transport, gate: null, certificates };
-  const ownKeys =
-    tokenKey === null ? () => ({ keys: [], revoked: [] }) : openTokenKeys(tokenKey, onTrouble);
   const ca = () => tlsFiles?.identity().ca;
-  const provider =
-    providerOptions && new IdentityProvider({ ...providerOptions, ca }, scheduler, onTrouble);
-  const tokenKeys = provider === null ? ownKeys : () => ({ ...ownKeys(), provider });
-  const gate = new TokenGate({
-    ...{ inner: transport, scheduler },
-    ...{ keys: tokenKeys, asksConnections: !guards },
-  });
-  return { listen: place, transport: gate, gate, certificates };
+  const init = { inner, scheduler, name: nameOf(name), guards, credentials, ca, onTrouble };
+  return { listen: place, ...openAccess(options, init), certificates };
 }
 
 /** A branch that joins by `wss://` never dials a member without TLS, whatever address that member advertises. */

@@ -3,8 +3,6 @@
 import type { Transport } from '../../platform/ports/transport.js';
 import { LocalRoute } from './local-route.js';
 
-export const frontendName = (replica: string): string => `${replica}-fe`;
-
 interface NamedAddress {
   readonly name: string;
   readonly address: string;

@@ -57,14 +57,14 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
 
   const logLimit = logLimitFrom(options.logLimit);
   const quotaBytes = quotaFrom(options.quotaBytes, (options.state ?? 'memory') === 'memory');
-  const adapters = await openAdapters(options, 'replica');
+  let life: ReplicaLife | null = null;
+  const adapters = await openAdapters(options, 'replica', () => life?.driver?.credentials ?? null);
   const { name, service, sinks, discovery, components, listen, certificates } = adapters;
   const { scheduler } = components;
   for (const warning of [...service.warnings, ...(options.sqlWarnings ?? [])])
     sinks.sink.say('warn', warning);
   const loopDelay = new LoopDelay();
   const meter = metrics ? new ReplicaMeter(scheduler) : null;
-  let life: ReplicaLife | null = null;
   let stopAnnouncing = (): void => {};
   let opened: { readonly waitsFor: string | null } | null = null;
   const waitsFor = (): string | null => (opened === null ? 'its start' : opened.waitsFor);

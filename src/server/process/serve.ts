@@ -1,7 +1,8 @@
 /** Runs a replica and its front end in one process, out of the real adapters. */
 
+import { frontendName } from '../../base/ids.js';
 import type { FrontendOptions, ReplicaOptions, Running } from '../shared/options.js';
-import { frontendName, startBoth } from './both-servers.js';
+import { startBoth } from './both-servers.js';
 import { runFrontend } from './frontend.js';
 import { type RunInit, runReplica } from './replica.js';
 

@@ -1,9 +1,13 @@
-/** The messages that a voting member accepts from a branch (rule M2). A kind that is not listed here is forbidden. */
+/** What a voting member accepts from a branch (rules M2, M4). A kind of message that is not listed here is forbidden. */
 
+import { frontendName, memberOf, type Name, nameOf, type Origin } from '../../base/ids.js';
+import { ZERO_BALLOT } from '../../timestamp/ballot.js';
+import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Hello, Message, MessageKind } from '../../wire/messages.js';
+import { ANONYMOUS } from '../shared/ask.js';
 
-/** Add a kind only if a stolen branch may send it, with any content. */
+/** Add a kind only if a stolen branch may send it with any content, or let `ownPartOf` remove the rest. */
 const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = {
   client: new Set(),
   joiner: new Set(['get-snapshot']),
@@ -49,4 +53,50 @@ export function isOfBranch(hello: Hello): boolean {
   if (hello.role === 'replica') return hello.branch !== undefined;
   if (hello.role === 'frontend') return hello.isAtBranch === true;
   return hello.role === 'joiner' && hello.isBranch === true;
+}
+
+/** Whether a hello introduces the branch that the credential admits, its front end, or a mere question (rule M4). */
+export function isHelloOf(branch: Name, hello: Hello): boolean {
+  if (hello.role === 'client') return false;
+  if (hello.role === 'joiner' && hello.name === ANONYMOUS) return true;
+  if (!isOfBranch(hello)) return false;
+  if (hello.role === 'frontend') return hello.name === frontendName(branch);
+  if (hello.role === 'joiner') return hello.name === branch;
+  const { name, memberId, origin } = hello;
+  return name === branch && nameOf(memberId) === branch && memberOf(origin) === memberId;
+}
+
+/** Removes what a hello says about other replicas (rule M4). */
+export function ownPartOfHello(hello: Hello): Hello {
+  if (hello.role === 'frontend') return { ...hello, operations: [] };
+  return hello.role === 'replica' ? { ...hello, members: [], known: undefined, rememberedFromMs: undefined } : hello;
+}
+
+/** Removes what an allowed message says for other replicas or for the forced log. Returns null if nothing is left (rule M4). */
+export function ownPartOf(branch: Name, message: Message): Message | null {
+  const isOwn = ({ origin }: { readonly origin: Origin }): boolean => nameOf(origin) === branch;
+  switch (message.kind) {
+    case 'gossip': {
+      const { entries: _, ...rest } = message;
+      return { ...rest, epoch: 0, records: message.records.filter(isOwn) };
+    }
+    case 'fetched': {
+      const { compacted: _, ...rest } = message;
+      return { ...rest, epoch: 0, records: message.records.filter(isOwn), entries: [] };
+    }
+    case 'frozen': {
+      const own = [...message.replicaTimestamp].filter(([origin]) => isOwn({ origin }));
+      return { ...message, replicaTimestamp: VectorTimestamp.of(own) };
+    }
+    case 'heartbeat': {
+      const { absentLaggard: _, ...rest } = message;
+      const standing = { ...message.standing, view: ZERO_BALLOT, lnv: ZERO_BALLOT, primary: null };
+      return { ...rest, epoch: 0, standing, isLogOverflowing: false, confirmedSeq: 0 };
+    }
+    case 'overrun':
+      // This report is a verdict, which a member adopts without a vote (rule A26).
+      return message.report === 'failed' ? null : message;
+    default:
+      return message;
+  }
 }

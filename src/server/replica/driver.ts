@@ -3,7 +3,8 @@
  * All input of one turn of the event loop shares one transaction, one group commit and one frame for each connection.
  */
 
-import { FatalError, type HearsayError, thrownText } from '../../base/errors.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
 import { STARTED } from '../../platform/observe/trace.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Listener } from '../../platform/ports/transport.js';
@@ -196,6 +197,11 @@ export class ReplicaDriver {
     return isBranch(this.#replica.state);
   }
 
+  /** The public key of each enrolled branch, and null for each revoked branch. */
+  get credentials(): ReadonlyMap<Name, string | null> {
+    return this.#replica.state.membership.credentials;
+  }
+
   /** Whether a majority has granted this start. A forming cluster needs no grant. */
   get isStartGranted(): boolean {
     return this.#replica.state.label.isStartGranted;
@@ -342,10 +348,12 @@ export class ReplicaDriver {
     this.#clockTimer = scheduler.after(CLOCK_PERIOD_MS, () => this.#eachSecond());
   }
 
-  #onHello(link: LinkId, hello: Hello): HearsayError | null {
-    const { meetings, disk, rollout } = this.#replica;
+  #onHello(link: LinkId, sent: Hello): HearsayError | null {
+    const { branchGuard, meetings, disk, rollout } = this.#replica;
+    const hello = branchGuard.screenHello(link, sent);
+    if (hello instanceof HearsayError) return hello;
     const refusal = meetings.onHello(link, hello);
-    if (refusal === null) this.#replica.branchGuard.onHello(link, hello);
+    if (refusal === null) branchGuard.onHello(link, hello);
     if (refusal === null && hello.role === 'joiner') disk.onJoiner(link, hello.name);
     if (refusal === null) rollout.peers.onHello(link, hello);
     if (refusal === null) this.#replica.math.onHello(link, hello);

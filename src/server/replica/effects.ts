@@ -116,6 +116,7 @@ function onRepaired({ sink, journal, onWriteFailure }: Assembly): void {
 /** Follows a possible membership change. */
 export function followMembers(replica: Assembly): void {
   if (replica.loop.isStopped) return;
+  replica.branchGuard.follow();
   replica.meetings.follow();
   replica.resubmission.submitIfDue();
   reviewRollout(replica);

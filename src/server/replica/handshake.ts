@@ -298,7 +298,10 @@ function isReplaced(
 }
 
 /** Describes the peer to the core. */
-export function counterpartOf(hello: FrontendHello | ReplicaHello): Counterpart {
+export function counterpartOf(
+  hello: FrontendHello | ReplicaHello,
+  hasCredential: boolean,
+): Counterpart {
   const { role, name, address } = hello;
   if (role === 'frontend')
     return {
@@ -316,6 +319,7 @@ export function counterpartOf(hello: FrontendHello | ReplicaHello): Counterpart 
     replicaTimestamp,
     isForming: isForming(hello),
     branch: hello.branch,
+    hasCredential,
   };
 }
 

@@ -244,7 +244,7 @@ export class ReplicaMeetings {
       if (isAhead(state, hello)) this.#ahead.set(link, hello);
     }
     const before = hello.role === 'replica' ? state.peers.get(hello.name)?.link : undefined;
-    this.#init.onLinkUp(link, counterpartOf(hello));
+    this.#init.onLinkUp(link, counterpartOf(hello, links.credentialOf(link) !== null));
     if (hello.role === 'replica') links.allowQuiet(link, () => this.#quiet.quietMsOf(link));
     // Keep the old link if the core rejected the new one, which may come from a copied data directory.
     if (before != null && state.peers.get(hello.name)?.link === link) {

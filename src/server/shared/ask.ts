@@ -17,7 +17,7 @@ import { Pacer } from './pacing/pacer.js';
 const HELLO_MS = 3000;
 
 /** The name for mere questions. With the caller's real name, a replica would report a duplicate. */
-const ANONYMOUS = 'who-is-there' as Name;
+export const ANONYMOUS = 'who-is-there' as Name;
 
 export interface Network {
   readonly transport: Transport;

@@ -1,6 +1,7 @@
 /** What `runReplica` and `runFrontend` take and return. */
 
 import type { Claims } from '../../base/claims.js';
+import type { KeptText } from '../../platform/ports/kept-text.js';
 import type {
   BranchEventChannel,
   ControlProcess,
@@ -26,6 +27,8 @@ interface ProcessOptions {
   readonly seedsUseTls?: boolean;
   /** The URL of the HTTP proxy through which a branch dials. @default it dials directly */
   readonly proxy?: string | null;
+  /** The public keys that `hearsay serve` keeps for a start without a link (rules M5, M8). */
+  readonly keptKeys?: Readonly<Record<'office' | 'provider', KeptText>>;
   /** Adds the route between the two servers of `hearsay serve`. */
   readonly wrapTransport?: (transport: Transport) => Transport;
 }

@@ -6,7 +6,7 @@
 import { resolve } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { printable, printableJson } from '../../base/printable.js';
-import type { BackupClient, Client, ClientOptions, MembersChange } from '../../client/api.js';
+import type { BackupClient, ClientOptions, MembersChange } from '../../client/api.js';
 import { readPlace } from '../../platform/discovery/place.js';
 import { flag, forbid, group, type Option, type Values } from '../../platform/flags/options.js';
 import { listOf, type ValueType, valueType } from '../../platform/flags/values.js';
@@ -289,7 +289,7 @@ export const CHANGE_TIMEOUT_MS = 60_000;
 export const changeMembers = (
   { cluster, json }: Request,
   surroundings: Surroundings,
-  change: (client: Client) => Promise<MembersChange>,
+  change: (client: BackupClient) => Promise<MembersChange>,
 ): Promise<number> =>
   printAnswer(
     { cluster, options: { timeoutMs: CHANGE_TIMEOUT_MS }, json },

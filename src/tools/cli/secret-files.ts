@@ -1,8 +1,8 @@
-/** Reads the key, token and certificate files that commands name. */
+/** Reads and writes the key, token and certificate files that commands name. */
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { secretText } from '../../platform/access/secret-text.js';
-import { HearsayError, thrownText } from '../../base/errors.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { withoutSecretPaths } from '../../base/secrets.js';
 import type { ClientOptions } from '../../client/api.js';
 import { isPipeOrDevice, isStdin, readStdin } from './streams.js';
@@ -22,6 +22,17 @@ export async function readSecretFile(
       'INVALID',
       withoutSecretPaths(`cannot read ${file} (${thrownText(error)}): ${remedy}`, [file]),
     );
+  }
+}
+
+/** Writes a file that only its owner can read. With `remedy`, an existing file is an error. */
+export function writeSecretFile(file: string, text: string, remedy: string | null): void {
+  try {
+    writeFileSync(file, text, { flag: remedy === null ? 'w' : 'wx', mode: 0o600 });
+  } catch (cause) {
+    if (cause instanceof Error && 'code' in cause && cause.code === 'EEXIST')
+      throw new HearsayError('REFUSED', `${file} already exists: ${remedy}`);
+    throw new FatalError(`cannot write ${file}: ${thrownText(cause)}`, { cause });
   }
 }
 

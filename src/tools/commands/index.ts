@@ -11,6 +11,7 @@ export const COMMANDS: Commands = {
   update: async () => (await import('./operation.js')).updateCommand,
   sql: async () => (await import('./sql.js')).sqlCommand,
   status: async () => (await import('./status.js')).statusCommand,
+  enrol: async () => (await import('./enrol.js')).enrolCommand,
   retire: async () => (await import('./retire.js')).retireCommand,
   rebuild: async () => (await import('./rebuild.js')).rebuildCommand,
   recover: async () => (await import('./recover.js')).recoverCommand,

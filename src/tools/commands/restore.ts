@@ -7,7 +7,7 @@ import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { withProgress } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
-import { clusterIdAfter } from '../../base/ids.js';
+import { clusterIdAfter, compareNames } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
 import type { Random } from '../../base/random.js';
 import { argument, flag, group, toggle } from '../../platform/flags/options.js';
@@ -128,7 +128,14 @@ async function restore(
   } finally {
     await unlock();
   }
+  const enrolled =
+    state.membership?.credentials?.filter(({ publicKey }) => publicKey !== null) ?? [];
+  if (enrolled.length > 0) transfer.warn(credentialsWarning(enrolled.map(({ name }) => name)));
 }
+
+const credentialsWarning = (names: readonly string[]): string =>
+  `warning: this backup lacks later revocations and enrolments, and admits the branches ${names.toSorted(compareNames).join(', ')}; ` +
+  'before branches can reach the new cluster, repeat each later "hearsay retire NAME --revoke"';
 
 function expectNoCluster(data: string): void {
   if (hasIdentity(data)) {

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { HearsayError } from '../../base/errors.js';
-import type { ClusterStatus } from '../../client/api.js';
+import type { BackupClient, ClusterStatus, MembersChange } from '../../client/api.js';
 import { awaitedNote } from '../../client/member-notes.js';
 import { printable } from '../../base/printable.js';
 import { argument, toggle } from '../../platform/flags/options.js';
@@ -15,18 +15,23 @@ export const retireCommand = command({
     'A running replica hands over its updates, renames its data folder to NAME.retired-DATE and exits.',
     'The cluster awaits the updates of an unreachable replica, until you give --force.',
     'Retiring a branch needs an answer from every voting member, unless you give --force.',
-    'A branch that was away hands in its updates and rejoins if it returns. To lock it out, also rotate the keys.',
+    'A branch that was away hands in its updates and rejoins if it returns. To lock it out, give --revoke.',
     'Exit status: 0 retired, 2 no such replica, 3 outcome unknown (safe to retry).',
   ],
   options: {
     name: argument('NAME', 'the name of the replica to retire', processName).required(),
     force: toggle('--force', 'give up the updates that only unreachable replicas hold'),
+    revoke: toggle(
+      '--revoke',
+      "first revoke the branch's credential, for a stolen branch; implies --force",
+    ),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
   },
 
-  run({ name, force, cluster, json }, surroundings) {
+  run({ name, force, revoke, cluster, json }, surroundings) {
     return changeMembers({ cluster, json }, surroundings, async (client) => {
+      if (revoke) return revokeBranch(client, name, surroundings);
       const before = await client.status();
       const warning = lastCopyWarning(before, name);
       if (warning !== null) {
@@ -47,6 +52,33 @@ export const retireCommand = command({
     });
   },
 });
+
+/** Revokes first, so that the branch stays out even if its retirement fails (rule M6). */
+async function revokeBranch(
+  client: BackupClient,
+  name: string,
+  { stderr }: Surroundings,
+): Promise<MembersChange> {
+  const revocation = await client.setCredential(name, null);
+  const { members } = await client.status();
+  const away = members.filter(({ id }) => id === null).map((member) => member.name);
+  if (away.length > 0)
+    stderr.write(
+      `warning: ${away.join(', ')} did not answer, and may admit ${name} until back in touch with the other members\n`,
+    );
+  try {
+    const retirement = await client.retire(name, { force: true });
+    return { ...retirement, message: `the branch ${name} is revoked and retired` };
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    // The branch has never joined.
+    if (error.code === 'INVALID') return revocation;
+    const { code, message, definite } = error;
+    throw new HearsayError(code, `${revocation.message}, but the retirement failed: ${message}`, {
+      definite,
+    });
+  }
+}
 
 /** Returns a warning if at most one reachable replica would remain, otherwise null. */
 function lastCopyWarning({ members }: ClusterStatus, name: string): string | null {

@@ -1,8 +1,9 @@
-import { isName } from '../../base/ids.js';
+import { join } from 'node:path';
+import { frontendName, isName } from '../../base/ids.js';
+import { KeptFile } from '../../platform/files/kept-file.js';
 import { flag, forbid, type Option, usageError } from '../../platform/flags/options.js';
 import { address } from '../../platform/flags/values.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, SERVE_FLAGS, serviceSettings } from '../../server/flags.js';
-import { frontendName } from '../../server/process/both-servers.js';
 import { command } from '../cli/command.js';
 import { runUnlessRetired } from '../cli/stay-retired.js';
 import { checkReplicaFlags, replicaOptions } from './replica.js';
@@ -64,7 +65,12 @@ export const serveCommand = command({
 
   async run(flags, surroundings) {
     const given = { ...flags, listen: flags.listen ?? BRANCH_LISTEN };
-    const options = { ...given, ...(await replicaOptions(given, surroundings)) };
+    const kept = (what: string): KeptFile =>
+      new KeptFile(
+        flags.data === null ? null : join(flags.data, `${flags.name}.${what}-keys.json`),
+      );
+    const keptKeys = { office: kept('office'), provider: kept('provider') };
+    const options = { ...given, ...(await replicaOptions(given, surroundings)), keptKeys };
     const { runBoth } = await import('../../server/process/serve.js');
     return runUnlessRetired(
       (onRemoved) => runBoth(options, { onHalt: surroundings.die, onRemoved }),

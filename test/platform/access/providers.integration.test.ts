@@ -17,6 +17,7 @@ import {
 } from '../../../src/platform/access/identity-provider.js';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { readToken } from '../../../src/platform/access/tokens.js';
+import { KeptFile } from '../../../src/platform/files/kept-file.js';
 import { readValues } from '../../../src/platform/flags/options.js';
 import { connect, defineService, type HearsayError } from '../../../src/index.js';
 import { startInProcess } from '../../../src/tools/cluster/in-process.js';
@@ -223,6 +224,37 @@ describe('an identity provider', () => {
     nowMs += 60_000;
     while (provider.hasKey(keyId)) await new Promise(setImmediate);
     expect(await outcome(provider.verify(await sign(usual, { alg: 'ES256' })))).to.equal('done');
+  });
+
+  it('keeps the keys for a start without the provider, for 30 days or until they are withdrawn', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'hearsay-provider-keys-'));
+    const path = join(folder, 'keys.json');
+    const token = await sign({ ...usual, exp: Math.floor(Date.now() / 1000) + 40 * 86_400 });
+    const startAfter = (days: number, route = '/keys'): Promise<string> => {
+      const scheduler = new RealScheduler(days * 86_400_000);
+      scheduler.after = (ms, run) => new RealScheduler().after(ms > 1000 ? ms : 0, run);
+      return outcome(open(route, { kept: new KeptFile(path) }, scheduler).provider.verify(token));
+    };
+    const stored = async (kid: string): Promise<void> => {
+      while (!new KeptFile(path).text.includes(kid)) await new Promise(setImmediate);
+    };
+    try {
+      publish('/keys', jwkOf());
+      await startAfter(0);
+      await stored('"RSA"');
+      for (const route of ['/keys', '/other'])
+        routes.set(route, (answer) => answer.writeHead(503).end());
+      expect(await startAfter(29.9)).to.equal('done');
+      expect(await startAfter(30.1)).to.include('UNAVAILABLE');
+      expect(await startAfter(0, '/other')).to.include('UNAVAILABLE');
+      publish('/keys', jwkOf('ES256'));
+      expect(await startAfter(1)).to.include('fits no key');
+      await stored('"EC"');
+      routes.set('/keys', (answer) => answer.writeHead(503).end());
+      expect(await startAfter(1)).to.include('UNAVAILABLE');
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   it('finishes a slow download after the first login has given up', async () => {

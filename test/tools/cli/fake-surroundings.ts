@@ -114,6 +114,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
       frontends: [],
     }),
     cluster: { clusterId: 'c', service: 'fake', schemaHash: '' },
+    setCredential: () => Promise.reject(new Error('no enrolment was expected')),
     unsettledAt: () => Promise.reject(new Error('no unsettled updates were expected')),
     failedUpdatesAt: () => Promise.reject(new Error('no failed updates were expected')),
     inspect: () => Promise.reject(new Error('no inspection was expected')),

@@ -5,7 +5,7 @@
  */
 
 import { NO_FORCED } from '../../../log/forced-log.js';
-import type { KeptMembership } from '../../../log/membership.js';
+import { founded, type KeptMembership } from '../../../log/membership.js';
 import { refilled } from '../../../log/refill.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../replica/state.js';
 import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
@@ -14,7 +14,7 @@ import { decodeSnapshot, encodeSnapshot } from './snapshot.js';
 
 /** Encodes the history for the initial state of the new cluster. */
 export function pastOf(
-  { executed, latest, results, stores, forced }: SnapshotState,
+  { executed, latest, results, stores, forced, membership }: SnapshotState,
   refill: KeptMembership | null = null,
 ): Uint8Array {
   const sessions = results.sessions.map(
@@ -30,7 +30,7 @@ export function pastOf(
     ...EMPTY_SNAPSHOT,
     ...{ executed, latest, results: { latest: results.latest, sessions } },
     ...(stores && { stores }),
-    membership: refill,
+    membership: withCredentials(refill ?? founded([], 1), membership) ?? refill,
     forced: {
       ...{ ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT },
       // Updates below the floor are forgotten, and must not be executed again (rule A32).
@@ -44,11 +44,22 @@ export function pastOf(
 export function withPast(begun: SnapshotState, past: Uint8Array, wallMs: number): SnapshotState {
   const { executed, latest, results, stores, forced, membership } = decodeSnapshot(past).state;
   const floorMs = forced?.floorMs ?? 0;
+  // Without a refill, the past's membership only carries the credentials.
+  const first =
+    membership?.configuration.absent === undefined || begun.membership === null
+      ? begun.membership
+      : refilled(begun.membership, membership, wallMs);
   return {
     ...{ ...begun, executed, latest, results },
     ...(stores && { stores }),
-    ...(membership &&
-      begun.membership && { membership: refilled(begun.membership, membership, wallMs) }),
+    membership: withCredentials(first, membership) ?? first,
     forced: begun.forced === null ? null : { ...begun.forced, floorMs },
   };
 }
+
+/** Passes enrolments and revocations on (rule M6). Returns null if there are none. */
+const withCredentials = (
+  to: KeptMembership | null,
+  from: KeptMembership | null,
+): KeptMembership | null =>
+  to === null || from?.credentials === undefined ? null : { ...to, credentials: from.credentials };
