@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { z } from 'zod';
 import { thrownText } from '../../base/errors.js';
 import type { KeptText } from '../ports/kept-text.js';
 import { makeDirectory, writeFileAtomically } from './atomic-file.js';
@@ -26,7 +25,7 @@ export class KeptFile implements KeptText {
     }
   }
 
-  read<Value>(schema: z.ZodType<Value>): Value | null {
+  read<Value>(schema: { parse(json: unknown): Value }): Value | null {
     try {
       return schema.parse(JSON.parse(this.text));
     } catch {

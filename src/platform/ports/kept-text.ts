@@ -1,11 +1,9 @@
 /** A small JSON text that outlives a process. It is a cache: a missing or damaged text counts as empty. */
 
-import type { z } from 'zod';
-
 export interface KeptText {
   readonly text: string;
   /** Returns null if the text does not fit the schema. */
-  read<Value>(schema: z.ZodType<Value>): Value | null;
+  read<Value>(schema: { parse(json: unknown): Value }): Value | null;
   /** Takes effect at once, and reaches the disk later. */
   write(value: unknown, onTrouble: (words: string) => void): void;
 }

@@ -69,7 +69,9 @@ export function isHelloOf(branch: Name, hello: Hello): boolean {
 /** Removes what a hello says about other replicas (rule M4). */
 export function ownPartOfHello(hello: Hello): Hello {
   if (hello.role === 'frontend') return { ...hello, operations: [] };
-  return hello.role === 'replica' ? { ...hello, members: [], known: undefined, rememberedFromMs: undefined } : hello;
+  return hello.role === 'replica'
+    ? { ...hello, members: [], known: undefined, rememberedFromMs: undefined }
+    : hello;
 }
 
 /** Removes what an allowed message says for other replicas or for the forced log. Returns null if nothing is left (rule M4). */
