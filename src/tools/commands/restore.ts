@@ -124,9 +124,9 @@ async function restore(
       data,
       clusterIdAfter(clusterId, random.nonce(CLUSTER_NONCE), restored.refills),
     );
-  const enrolled =
-    state.membership?.credentials?.filter(({ publicKey }) => publicKey !== null) ?? [];
-  if (enrolled.length > 0) transfer.warn(credentialsWarning(enrolled.map(({ name }) => name)));
+    const enrolled =
+      state.membership?.credentials?.filter(({ publicKey }) => publicKey !== null) ?? [];
+    if (enrolled.length > 0) transfer.warn(credentialsWarning(enrolled.map(({ name }) => name)));
     return branchesOfBackup(header, state);
   } finally {
     await unlock();
