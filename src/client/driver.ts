@@ -213,6 +213,7 @@ export class SessionDriver {
       case 'backup-part':
       case 'time':
       case 'token-expiring':
+      case 'quiet':
         return;
       default:
         unreachable(message);
