@@ -44,6 +44,7 @@ const CAPABILITIES = {
     credentials: 'next', // M3
     unsettledUpdates: '0.3.0', // D13
     inspection: 'next',
+    refill: 'next', // L6
     obsoleteUpdates: 'next', // K9
     branchReports: 'next', // K11, K12
   },

@@ -38,8 +38,8 @@ import type { MemberPeer, MembersState, MembersTurn } from './state.js';
 /** The least interval between two closings of origins, ms. No request waits for them. */
 const CLOSE_EVERY_MS = 10_000;
 
-/** A slow or stuck branch delays the next branch's refill this long at most, ms. */
-const TURN_MS = 300_000;
+/** How long a branch refills alone. Each record that it supplies prolongs its turn. */
+const TURN = { leastMs: 10_000, recordMs: 2, mostMs: 300_000 };
 
 /** A learner this near to the end of the forced log has caught up with it. */
 const NEAR_ENTRIES = 100;
@@ -232,13 +232,19 @@ function withBranch(
   });
 }
 
-/** Branches hold the same records, so they refill a restored cluster one after another (rule L6). */
+/**
+ * Branches hold the same records, so they refill a restored cluster one after another (rule L6). One further branch may
+ * overtake a slow branch. If all links are thin, more branches would only repeat each other.
+ */
 function isOthersTurn({ state, nowMs }: MembersTurn): boolean {
-  const { membership, peerByLink, activation } = state;
-  if (!isRefilling(membership) || nowMs - activation.committedAtMs >= TURN_MS) return false;
-  return [...peerByLink.values()].some(
+  const { membership, peerByLink, activation, received } = state;
+  const sinceMs = nowMs - activation.committedAtMs;
+  if (!isRefilling(membership) || sinceMs >= TURN.mostMs) return false;
+  const [first, second] = [...peerByLink.values()].filter(
     ({ branch, memberId }) => branch === 'successor' && membership.isBranch(memberId),
   );
+  if (first?.origin == null || second !== undefined) return second !== undefined;
+  return sinceMs < TURN.leastMs + TURN.recordMs * received.get(first.origin);
 }
 
 /** Whether a learner answers, and has reached the primary's logs of a moment ago. */

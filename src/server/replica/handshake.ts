@@ -1,7 +1,7 @@
 /** The hello of a replica, and the hellos that it refuses. */
 
 import { HearsayError } from '../../base/errors.js';
-import type { MemberId, Name } from '../../base/ids.js';
+import { isContinued, isRefilledFrom, type MemberId, type Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { clusterSupports, HEARSAY_VERSION, supports } from '../../compat/capabilities.js';
 import { DUPLICATE_NAME, OTHER_INITIAL_STATE } from '../../compat/wording.js';
@@ -98,7 +98,7 @@ export function refusalOf(
     return new HearsayError('UNAVAILABLE', message);
   }
   if (hello.role === 'joiner') return refusalOfJoiner(own, hello);
-  const mismatch = clusterMismatch(own.cluster, hello.cluster);
+  const mismatch = refusalOfEarlierBranch(own, hello) ?? clusterMismatch(own.cluster, hello.cluster);
   if (mismatch !== null) return mismatch;
   if (hello.role === 'frontend') return refusalOfFrontend(own, hello);
   if (expected !== null && hello.name !== expected) {
@@ -145,6 +145,22 @@ function isRedundantLink({ state, hasDialled }: ReplicaIntroduction, name: Name)
   const isFirst = state.self.name < name;
   const isLinked = (state.peers.get(name)?.link ?? null) !== null;
   return hasDialled(name) && (isFirst || isLinked);
+}
+
+/** Rejects a branch of the cluster whose backup was restored here (rule L6). */
+function refusalOfEarlierBranch(
+  { cluster: { clusterId } }: ReplicaIntroduction,
+  hello: FrontendHello | ReplicaHello,
+): HearsayError | null {
+  const earlier = hello.cluster.clusterId;
+  if (hello.role !== 'replica' || hello.branch === undefined) return null;
+  if (earlier === clusterId || !isContinued(earlier, clusterId)) return null;
+  const holds = `${hello.name} holds updates of cluster ${earlier}, from before the restore`;
+  if (!isRefilledFrom(clusterId, earlier))
+    return refusal(`${holds}; to get them, restore the backup again with --refill`);
+  return supports(hello.protocol[1], 'refill')
+    ? new HearsayError('UNAVAILABLE', `${holds}, and is about to hand them in`)
+    : refusal(`${holds}; upgrade it, so that it hands them in`);
 }
 
 /** An older front end with `--members` counts only answers of epoch 1. */

@@ -15,7 +15,7 @@ import { isDoubted, type MisfitNote } from './misfit-note.js';
 /** One turn of the event loop logs this many updates at most, so that the predecessor's clients get their turns. */
 const UPDATES_A_TURN = 500;
 /** A branch logs this many records ahead of the members at most. Meanwhile, another branch may supply the next ones. */
-const AHEAD = 20_000;
+const AHEAD = 5000;
 /** A branch that lacks more records than this first catches up, because they may be the ones that it would send. */
 const BEHIND = 1000;
 const POLL_MS = 50;
