@@ -111,7 +111,7 @@ export async function failureOf(
   send: (client: Client) => Promise<unknown>,
 ): Promise<HearsayError | null> {
   const options = { user: random.pick(['1', '2']), timeoutMs: random.pick([1500, 6000]) };
-  const host = world.newClient([], options, `job-${random.nonce(4)}`);
+  const host = world.newClient(world.officeFrontends, options, `job-${random.nonce(4)}`);
   try {
     await host.client.ready();
     await send(host.client);

@@ -98,7 +98,8 @@ export function refusalOf(
     return new HearsayError('UNAVAILABLE', message);
   }
   if (hello.role === 'joiner') return refusalOfJoiner(own, hello);
-  const mismatch = refusalOfEarlierBranch(own, hello) ?? clusterMismatch(own.cluster, hello.cluster);
+  const mismatch =
+    refusalOfEarlierBranch(own, hello) ?? clusterMismatch(own.cluster, hello.cluster);
   if (mismatch !== null) return mismatch;
   if (hello.role === 'frontend') return refusalOfFrontend(own, hello);
   if (expected !== null && hello.name !== expected) {

@@ -21,6 +21,7 @@ const LINE_FEED = 0x0a;
 
 const REPLACE =
   "move this replica's directory away and restart with --replace, or restore a backup if it has no peer; both lose the updates that only this replica holds";
+const REJOIN = `restart this replica while another member runs, so that it rejoins with its updates; otherwise ${REPLACE}`;
 
 export interface DiskPlace {
   readonly folder: string;
@@ -71,7 +72,7 @@ export class DiskFiles {
     const sums = readAt(this.#sums, first * SUM_BYTES, count * SUM_BYTES);
     if (bytes.length === count * PAGE_BYTES && sumsOf(first, bytes).equals(sums)) return bytes;
     const which = count === 1 ? `page ${first}` : `one of pages ${first} to ${first + count - 1}`;
-    throw damaged({ what: `${which} is damaged` }, REPLACE);
+    throw damaged({ what: `${which} is damaged` }, REJOIN);
   }
 
   /** Saves all or nothing. `savedCount` is the number of pages at the previous checkpoint. */
@@ -126,7 +127,7 @@ export class DiskFiles {
     const content = await readCheckedFile(join(this.#place.folder, CHECKPOINT), CHECKPOINT);
     if (content.kind === 'absent') return null;
     if (content.kind === 'damaged') {
-      throw damaged({ what: `the checkpoint is damaged (${content.reason})` }, REPLACE);
+      throw damaged({ what: `the checkpoint is damaged (${content.reason})` }, REJOIN);
     }
     const whole = wholeOf(content.bytes);
     const headAt = whole.indexOf(LINE_FEED) + 1;

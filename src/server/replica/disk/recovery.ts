@@ -39,7 +39,7 @@ export const MUST_RECOVER = 'must-recover';
 const KEPT_IN = 'state-kept-in';
 
 const MOVE_AWAY =
-  'move it away to copy the state from other members, which loses the updates that only this replica holds';
+  'restart it while another member runs, so that it rejoins with its updates; or move it away, which loses the updates that only this replica holds';
 
 const PAST_THE_END: JournalPlace = {
   records: Number.POSITIVE_INFINITY,

@@ -12,15 +12,8 @@
 
 import { assert } from '../../../base/assert.js';
 import { type OnProgress, withProgress } from '../../../base/byte-source.js';
-import {
-  type Damage,
-  damaged,
-  fatal,
-  FatalError,
-  HearsayError,
-  thrownText,
-} from '../../../base/errors.js';
-import { isContinued, memberIdOf, type Name, originOf } from '../../../base/ids.js';
+import { type Damage, fatal, FatalError, HearsayError, thrownText } from '../../../base/errors.js';
+import { isContinued, memberIdOf, type Name } from '../../../base/ids.js';
 import { expectFoundable, objectionToFounding } from '../../../engine/contract/founding.js';
 import type { LogRecord } from '../../../log/record.js';
 import type { FormerState } from '../../../platform/ports/database.js';
@@ -36,31 +29,21 @@ import {
   isRestoredBeside,
   Lookout,
 } from '../../shared/which-cluster.js';
-import { describeDamage } from '../disk/recovery.js';
 import type { Cause, IdentityEnd, ReplicaCluster } from '../components.js';
 import { ReplicaDriver } from '../driver.js';
 import type { LifeComponents, LifeInit, RestoredBackup, WantedCluster } from './components.js';
 import { FrontDoor } from './front-door.js';
-import {
-  expectSuitable,
-  makeFirstIdentity,
-  makeJoinedIdentity,
-  nextBoot,
-  noteStart,
-} from './identity.js';
+import { expectSuitable, makeFirstIdentity, makeJoinedIdentity } from './identity.js';
 import { Joiner, type JoinInit } from './join.js';
 import { readDonor } from '../succession/rebuild.js';
 import { type Predecessor, predecessorInFiles } from '../succession/heritage.js';
-import { readLastReturn } from '../succession/last-return.js';
 import {
   type MisfitNote,
   newNote,
   noteDamagedValue,
   readNote,
-  withStart,
   writeNote,
 } from '../succession/misfit-note.js';
-import { salvage } from '../succession/salvage.js';
 import { hasUpdates, RESUBMIT } from '../succession/stored-updates.js';
 import {
   describeFirstCluster,
@@ -76,6 +59,7 @@ import {
   withRestoreRemedy,
 } from './restored-start.js';
 import { SnapshotDownload } from './snapshot-download.js';
+import { beginStart } from './start.js';
 import { asksForRefill, WayBack } from './way-back.js';
 
 export type { LifeComponents, LifeInit, WantedCluster } from './components.js';
@@ -448,25 +432,13 @@ export class ReplicaLife {
   async #startDriver(residence: Residence): Promise<void> {
     // Ended while the data were made.
     if (this.#isOver) return;
-    const { random, openDatabase, openFormerState, place, sink } = this.#components;
+    const { openDatabase, openFormerState, place, sink } = this.#components;
     const { name, onHttp: _, ...rest } = this.#init;
     const { identity, journal } = residence;
     const memberId = memberIdOf(name, identity.nonce);
     const hasStandIn = this.#returning !== null;
-    const isBranch = this.#init.branch === true;
-    if (journal.damage !== null) {
-      const what = describeDamage(journal.damage, isBranch);
-      if (hasStandIn) throw damaged({ what }, 'join again');
-      sink.say('error', what);
-      await salvage(residence, memberId, isBranch);
-    }
-    const boot = await nextBoot(journal, random);
-    const starts = isBranch ? [] : await noteStart(journal, boot);
-    const origin = originOf(memberId, boot.nonce);
-    const found = await readNote(journal);
-    const misfit = found && withStart(found, origin);
-    if (misfit !== found && misfit !== null) await writeNote(journal, misfit);
-    const lastReturn = await readLastReturn(journal);
+    const role = { memberId, isBranch: this.#init.branch === true, isSuccessor: hasStandIn };
+    const start = await beginStart(residence, role, this.#components);
     /** The driver may end its identity before its start has returned. */
     let whenStarted: (() => void)[] | null = [];
     const afterStart = (run: () => void): void =>
@@ -495,8 +467,7 @@ export class ReplicaLife {
           newSpool: () => place.newSpool(),
         },
         {
-          ...{ ...rest, name, memberId, boot },
-          ...{ origin, starts, misfit, lastReturn },
+          ...{ ...rest, name, memberId, ...start },
           cluster: this.#clusterOf(identity),
           initialHash: identity.initialHash,
           advertise: this.#ownAddress,
@@ -509,7 +480,7 @@ export class ReplicaLife {
             hasStandIn || rebuildsFrom !== null
               ? undefined
               : (cause, others) =>
-                  afterStart(() => void this.#standIn(residence, misfit, cause, others)),
+                  afterStart(() => void this.#standIn(residence, start.misfit, cause, others)),
           onHalt: (error) => afterStart(() => void this.#onDriverHalt(error)),
           onEnd: (end, donor) => afterStart(() => void this.#renew(identity, end, donor)),
           // Deferred, because this may kill the driver, which is still handling the hello.

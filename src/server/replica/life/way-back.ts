@@ -9,7 +9,7 @@ import { isContinued, isRefilledFrom, marksIn, type MemberId } from '../../../ba
 import { span } from '../../../base/phrases.js';
 import type { Identity, ReplicaPlace } from '../../../platform/ports/replica-place.js';
 import type { AddressSource } from '../../../platform/runtime/address-book.js';
-import { meteredPauseMs, pause } from '../../../platform/runtime/retry.js';
+import { meteredPauseMs } from '../../../platform/runtime/retry.js';
 import type { ReplicaHello } from '../../../wire/messages.js';
 import { anonymous, askAll } from '../../shared/ask.js';
 import type { ReplicaDriver } from '../driver.js';
@@ -71,6 +71,7 @@ export class WayBack {
   #failure: FatalError | HearsayError | null = null;
   #hasSwitched = false;
   #isStopped = false;
+  readonly #wakers = new Set<() => void>();
 
   constructor(init: WayBackInit) {
     this.#init = init;
@@ -87,7 +88,7 @@ export class WayBack {
    * In either case both are closed. Rejects with FatalError or HearsayError.
    */
   async run(): Promise<'complete' | 'again' | 'stopped'> {
-    const { scheduler, sink, office, predecessor } = this.#init;
+    const { sink, office, predecessor } = this.#init;
     void this.#logProgress();
     while (!this.#isStopped) {
       try {
@@ -107,7 +108,7 @@ export class WayBack {
         'error',
         `cannot rejoin, and tries again in ${span(RETRY_MS)}: ${this.#failure.message}`,
       );
-      await pause(scheduler, RETRY_MS);
+      await this.#pause(RETRY_MS);
       this.#failure = null;
     }
     return this.#isStopped ? 'stopped' : 'again';
@@ -115,7 +116,25 @@ export class WayBack {
 
   async stop(end: (successor: Successor) => Promise<void>): Promise<void> {
     this.#isStopped = true;
+    this.#wakeAll();
     if (this.#successor !== null) await end(this.#successor);
+  }
+
+  /** Ends early at the stop and at the switch, so that no timer keeps the process alive. */
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        this.#wakers.delete(wake);
+        resolve();
+      };
+      const timer = this.#init.scheduler.after(this.#isStopped ? 0 : ms, wake);
+      this.#wakers.add(wake);
+    });
+  }
+
+  #wakeAll(): void {
+    for (const wake of this.#wakers) wake();
   }
 
   async #attempt(cluster: ClusterName): Promise<void> {
@@ -142,6 +161,7 @@ export class WayBack {
     this.#expectRunning();
     sink.say('info', 'switches to its new identity, which has caught up');
     this.#hasSwitched = true;
+    this.#wakeAll();
     onSwitch();
     predecessor.stop();
     for await (const records of heritage.unshared()) await handIn.offer(records, 'last');
@@ -191,7 +211,7 @@ export class WayBack {
         this.#expectRunning();
         if (this.#successor !== successor) throw new Interrupted();
         if (successor.driver?.isEstablished === true) return successor.driver;
-        await pause(this.#init.scheduler, POLL_MS);
+        await this.#pause(POLL_MS);
       }
     });
   }
@@ -204,7 +224,7 @@ export class WayBack {
     const watch = { isOn: this.#init.office !== null };
     void (async () => {
       for (;;) {
-        await pause(this.#init.scheduler, LOOK_EVERY_MS);
+        await this.#pause(LOOK_EVERY_MS);
         if (!watch.isOn || this.#isStopped) return;
         const found = this.#successor?.driver?.hearsPrimary === true ? null : await this.#look();
         if (!watch.isOn || found === null || found.clusterId === cluster.clusterId) continue;
@@ -234,7 +254,7 @@ export class WayBack {
       this.#expectRunning();
       if (found !== null) return found;
       office.refresh();
-      await pause(scheduler, LOOK_PAUSE_MS + meteredPauseMs(scheduler.monotonicMs() - sinceMs));
+      await this.#pause(LOOK_PAUSE_MS + meteredPauseMs(scheduler.monotonicMs() - sinceMs));
     }
   }
 
@@ -250,9 +270,9 @@ export class WayBack {
   }
 
   async #logProgress(): Promise<void> {
-    const { scheduler, sink, predecessor } = this.#init;
+    const { sink, predecessor } = this.#init;
     for (let waitMs = FIRST_LOG_MS; ; waitMs = LOG_EVERY_MS) {
-      await pause(scheduler, waitMs);
+      await this.#pause(waitMs);
       if (this.#isStopped || this.#hasSwitched) return;
       const doing = predecessor.held() === null ? 'serves no clients' : 'serves alone';
       sink.say('info', `${doing} while it waits for ${this.waitsFor}`);

@@ -41,8 +41,7 @@ export function refusalOfWitness(
     unknownStart(state, starts, hello) ?? unknownEntry(state, hello) ?? unknownRecord(state, hello);
   if (proof === null) return null;
   const remedy =
-    'to merge the updates of the branches, take a backup here, and restore it with --refill; ' +
-    `to give them up, restart ${hello.name} with an empty directory and --replace`;
+    'to merge the updates of the branches, take a backup there, and restore it with --refill';
   return new HearsayError(
     'REFUSED',
     `${self.name} runs on an older copy of its disk: ${hello.name} has seen ${proof}; ${remedy}`,
