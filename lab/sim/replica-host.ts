@@ -104,6 +104,9 @@ export class ReplicaHost extends Host {
   readonly #place: AuditedPlace;
   #process: Process | null = null;
   #starts = 0;
+  #usedPages = false;
+  /** Set once its pages are lost. Another `--state` would then look like a mistaken flag, which stops a start. */
+  #hadPages: boolean | null = null;
   #initialState: Pick<ReplicaHostInit, 'initialState' | 'restored'>;
   #actionsLeft: number | null = null;
 
@@ -293,7 +296,9 @@ export class ReplicaHost extends Host {
   #stateStorage(process: Process): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
     const { features } = this.surroundings;
     const { edition } = this.service;
-    const usesPages = this.#init.usesPages();
+    const drawn = this.#init.usesPages();
+    const usesPages = this.#hadPages ?? drawn;
+    this.#usedPages = usesPages;
     // A dead process must not touch the pages of its successor.
     const disk = (place: ReplicaPlace): MemoryDisk =>
       (process.isAlive && place instanceof MemoryPlace ? place.disk : null) ?? new MemoryDisk();
@@ -353,6 +358,7 @@ export class ReplicaHost extends Host {
   /** No snapshot can be read any more; the replica does not run. */
   damageSnapshots(): void {
     assert(!this.isUp, `${this.name} still runs`);
+    this.#hadPages = this.#usedPages;
     this.disk?.snapshots.clear();
     if (this.disk !== null) losePages(this.disk);
   }

@@ -84,3 +84,6 @@ export const clusterSupports = (version: number, capability: ClusterCapability):
 
 export const canRun = ([oldest, newest]: readonly [number, number], version: number): boolean =>
   oldest <= version && version <= newest;
+
+/** Compares two cluster versions, whatever each of them can do. */
+export const isAtLeast = (version: number, other: number): boolean => version >= other;

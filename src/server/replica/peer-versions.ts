@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { type Name, nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import { hearsayVersionOf, supports } from '../../compat/capabilities.js';
+import { hearsayVersionOf, supports, isAtLeast } from '../../compat/capabilities.js';
 import { branchesIn, type Member, replicasIn } from '../../log/membership.js';
 import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
@@ -231,8 +231,10 @@ export class PeerVersions {
   get holdingBack(): Name[] {
     const { membership, self } = this.#state;
     const wanted = this.#commonVersionOf(this.#peers);
-    if (self.branch !== undefined || wanted <= membership.configuration.version) return [];
-    const older = this.#outposts.filter((each) => this.#commonVersionOf([each]) < wanted);
+    if (self.branch !== undefined || isAtLeast(membership.configuration.version, wanted)) return [];
+    const older = this.#outposts.filter(
+      (each) => !isAtLeast(this.#commonVersionOf([each]), wanted),
+    );
     return [...new Set(older.map(({ name }) => name))];
   }
 

@@ -92,9 +92,10 @@ export async function takeBackup(
       }
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      // Only its own front end knows a branch, and the client may have moved to another front end.
-      const hasLeftBranch = error.code === 'INVALID' && donor === status.branch?.name;
-      if (!error.retriable && !hasLeftBranch) throw error;
+      // Only its own front end knows a branch, and that front end reaches no other replica. The client may have moved.
+      const involvesBranch = donor === status.branch?.name || client.isAtBranch === true;
+      const hasMoved = involvesBranch && ['INVALID', 'REFUSED'].includes(error.code);
+      if (!error.retriable && !hasMoved) throw error;
       trouble = error;
     }
     // The next attempt promises a later timestamp, so it must not resume this snapshot.

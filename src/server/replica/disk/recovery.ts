@@ -224,7 +224,8 @@ async function chooseSnapshot(
     const hasNoPeer =
       !stores.isBranch && (members === undefined ? stores.isOnlyMember : members.length === 1);
     if (found.source !== 'journal' && hasNoPeer) refuseDamage(journal);
-    if (isTooOld) continue;
+    // Damage explains why the pages are ahead, and a branch's office has the state (rule L3).
+    if (isTooOld || (stores.isBranch && journal.damage?.groupsLost === true)) continue;
     if (found.source === 'former') throw outdatedDirectory(former?.where);
     if (found.source === 'database' && hasNoPeer) throw outdatedDirectory(database.kept?.where);
   }
