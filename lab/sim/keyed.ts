@@ -3,7 +3,6 @@
 import { createHash } from 'node:crypto';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Name } from '../../src/base/ids.js';
-import type { BackupClient } from '../../src/client/api.js';
 import {
   type BranchCredential,
   credentialText,
@@ -24,6 +23,7 @@ import { KeptFile } from '../../src/platform/files/kept-file.js';
 import type { Scheduler } from '../../src/platform/ports/scheduler.js';
 import type { Transport } from '../../src/platform/ports/transport.js';
 import type { MemoryNetwork } from '../network/memory-transport.js';
+import type { ClientHost } from './client-host.js';
 import type { ReplicaHost } from './replica-host.js';
 
 /** Public keys enter the forced log, so a seed must always get the same secrets. */
@@ -121,18 +121,24 @@ export class SimulatedKeys {
   }
 
   /** Acts as the operator, who also repeats an enrolment that a recovery has lost. */
-  async keepEnrolled(operator: Pick<BackupClient, 'setCredential'>): Promise<never> {
+  async keepEnrolled(newOperator: () => ClientHost): Promise<never> {
     for (;;) {
       for (const [branch, { credential, isRevoked }] of this.#enrolments) {
         const wanted = isRevoked ? null : credential.pair.publicKey;
         const held = this.#parts.replicas.map(({ driver }) => driver?.credentials.get(branch));
         if (held.includes(wanted)) continue;
+        // A lasting client would keep dialling the members while a test pauses them for days.
+        const host = newOperator();
+        const operator = host.client;
         try {
+          await operator.ready();
           if (held.some((key) => typeof key === 'string'))
             await operator.setCredential(branch, null);
           if (wanted !== null) await operator.setCredential(branch, wanted);
         } catch (error) {
           if (!(error instanceof HearsayError)) throw error;
+        } finally {
+          host.vanish();
         }
       }
       await this.#parts.pause(ENROL_EVERY_MS);

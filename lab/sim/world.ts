@@ -235,18 +235,15 @@ export class World {
     this.branches.push(host);
     this.features.add('branches');
     this.keys?.issue(host.name);
-    if (this.keys !== null && this.#enroller === null) {
-      const offices = this.allFrontends.filter(
-        ({ name }) => this.machines.get(name)?.isBranch !== true,
-      );
-      this.#enroller = this.#newClientHost(
-        offices.map(({ name }) => name),
-        {},
-        'enroller',
-      );
-      void this.keys.keepEnrolled(this.#enroller.client);
-    }
+    if (this.#nextBranch === 2) void this.keys?.keepEnrolled(() => this.#newEnroller());
     return host;
+  }
+
+  #newEnroller(): ClientHost {
+    const names = this.allFrontends.map(({ name }) => name);
+    const offices = names.filter((name) => this.machines.get(name)?.isBranch !== true);
+    this.#enroller = this.#newClientHost(offices, {}, 'enroller');
+    return this.#enroller;
   }
 
   /** The members and the branches. */

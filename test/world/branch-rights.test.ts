@@ -138,7 +138,8 @@ describe("a process with a branch's credential", () => {
 
   it('orders nothing, and does not become the primary', async () => {
     const before = standings();
-    await withLink('rm-2', hellos.replica, async (link) => {
+    const primary = before.findIndex(({ role }) => role === 'primary');
+    await withLink(`rm-${primary + 1}`, hellos.replica, async (link) => {
       const heartbeat = link.received.find((each): each is Heartbeat => each.kind === 'heartbeat');
       if (heartbeat === undefined) throw new Error('the member has sent no heartbeat');
       const { standing } = heartbeat;
