@@ -91,6 +91,9 @@ describe('a degraded cluster', function () {
     const command = 'hearsay recover --force --survivors rm-1 --lost rm-2,rm-3';
     const lost = world.replicas.slice(1);
     for (const host of lost) await world.until(host.crash());
+    const isAlone = (): boolean =>
+      world.replica('rm-1').driver?.figures.members.every((each) => !each.isConnected) === true;
+    await world.until(world.becomes('both links to end', 1000, isAlone));
     expect(await status(client)).to.include(command);
     expect(world.replica('rm-1').readiness?.waitsFor).to.equal(null);
     for (const host of lost) host.loseDisk();
