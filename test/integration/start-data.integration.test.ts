@@ -98,8 +98,9 @@ describe('a replica on data that it cannot use', () => {
     expectRefusal(await hearsay(...words(folder, 'rm-1', 'movies')), service);
   });
 
-  it('an identity with a flipped bit', async () => {
+  it('an identity with a flipped bit, and without its copy', async () => {
     copyMade();
+    rmSync(join(folder, 'rm-1', 'journal', 'identity.json'));
     const file = join(folder, 'rm-1', 'hearsay.json');
     const whole = readFileSync(file);
     for (const share of [0, 0.2, 0.4, 0.6, 0.8, 0.97]) {

@@ -22,6 +22,11 @@ const importsOf = (file: string): readonly string[] =>
     ([, path = '']) => new URL(path, compiled(file)).href,
   );
 
+/** Whether a template literal can contain this text, with one word in place of its placeholder. */
+function fitsTemplate(text: string, template: string): boolean {
+  return text.split(' ').some((word) => template.replace(/\$\{\w+\}/, word).includes(text));
+}
+
 describe('mutants', () => {
   it('wrap what the files of the product export', async () => {
     for (const { id, wrappers } of MUTANTS) {
@@ -56,7 +61,11 @@ describe('mutants', () => {
   it('that a directed test finds name one test of its file', () => {
     for (const { id, test } of MUTANTS) {
       if (test === undefined) continue;
-      expect(read(test.file), id).to.include(test.title);
+      const titles = [...read(test.file).matchAll(/\bit\(`([^`]+)`/g)].map(
+        ([, title = '']) => title,
+      );
+      const isTemplated = titles.some((title) => fitsTemplate(test.title, title));
+      if (!isTemplated) expect(read(test.file), id).to.include(test.title);
     }
   });
 });

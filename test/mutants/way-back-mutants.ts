@@ -86,7 +86,7 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof office>(`${FOLDER}/older-office.ts`, { refusalOfWitness: () => () => null }),
     ],
-    test: { file, title: 'has forgotten an entry' },
+    test: { file, title: 'has forgotten entries' },
   },
   {
     id: 'refill-ignores-position',

@@ -239,9 +239,9 @@ describe('the way back', function () {
     };
 
     const changes: Record<string, () => Promise<unknown>> = {
-      'an entry': () => atSite('br-1', (client) => client.update('put', { key: 'a', value: 1 })),
-      'a record': () => sell('rm-1', 1),
-      'a start': () => scene.restart('rm-1'),
+      entries: () => atSite('br-1', (client) => client.update('put', { key: 'a', value: 1 })),
+      records: () => sell('rm-1', 1),
+      starts: () => scene.restart('rm-1'),
     };
     for (const [what, change] of Object.entries(changes)) {
       it(`is refused if the office has forgotten ${what}, until a restore merges all sales`, async () => {
@@ -259,14 +259,14 @@ describe('the way back', function () {
         await sell('br-1', 2);
         expect(await scene.visitsAt('rm-1')).to.equal(0);
         await restore(await takeBackup());
-        await scene.expectVisits(what === 'a record' ? 6 : 5);
+        await scene.expectVisits(what === 'records' ? 6 : 5);
       });
     }
 
     it('is refused if three members have returned to one moment', async () => {
       await start({ replicas: 3 });
       const images = world.replicas.map(imageOf);
-      await changes['an entry']?.();
+      await changes['entries']?.();
       await putOfficeBack(images);
       await world.run(5000);
       await startAll();
