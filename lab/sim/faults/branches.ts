@@ -262,10 +262,15 @@ async function upgradeLast(scene: SimulatedScene, older: ReplicaHost): Promise<s
   return trouble === null ? [] : [`after the upgrade of ${older.name}: ${trouble}`];
 }
 
+/** An overlapping fault would enrol the branch again, while the other fault checks its revocation. */
+const beingRevoked = new WeakSet<ReplicaHost>();
+
 /** The branch serves its clients meanwhile, and hands in their updates under its next credential (rule M6). */
-const revoked = branchFault('branch revoked', async (scene, { name, replica }) => {
+const revoked = branchFault('branch revoked', async (scene, branch) => {
   const { world, random } = scene;
-  if (world.keys === null) return false;
+  const { name, replica } = branch;
+  if (world.keys === null || beingRevoked.has(branch)) return false;
+  beingRevoked.add(branch);
   scene.note(`the credential of ${name} is revoked`);
   world.keys.revoke(replica);
   const informed = () =>
@@ -287,6 +292,7 @@ const revoked = branchFault('branch revoked', async (scene, { name, replica }) =
   }
   scene.note(`${name} is enrolled again`);
   world.keys.issue(replica);
+  beingRevoked.delete(branch);
   return true;
 });
 
