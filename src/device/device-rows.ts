@@ -67,7 +67,10 @@ class TabRows implements DeviceRows {
     return {
       read: () => {
         const held = this.#open.get(name)?.held;
-        return held?.isForeign === true ? { ...remote.read(), progress: null } : local.read(held);
+        const state =
+          held?.isForeign === true ? { ...remote.read(), progress: null } : local.read(held);
+        const isBlank = state.value === undefined && state.error === null;
+        return { ...state, isMissing: isBlank && held?.isStranded === true };
       },
       subscribe: () => (this.#isClosed ? () => {} : this.#subscribe(scope, prefix, remote)),
     };

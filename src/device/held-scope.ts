@@ -95,6 +95,12 @@ export class HeldScope {
     return this.#watch?.hasEnded === true && this.#tasks === 0;
   }
 
+  /** Whether neither the storage nor the cluster can supply further rows at present. */
+  get isStranded(): boolean {
+    const { frontend, trouble } = this.#device.context.link;
+    return this.#tasks === 0 && frontend === null && trouble !== null;
+  }
+
   get progress(): number {
     return this.#copies.progress ?? 0;
   }

@@ -123,6 +123,8 @@ export interface QueryState<Value = unknown> {
   readonly error: HearsayError | null;
   /** While a local query waits for its rows, the share of them that has arrived, from 0 to 1. */
   readonly progress?: number | null;
+  /** A local query has no value, because the device lacks its rows and reaches no front end. Show that, not an empty list. */
+  readonly isMissing?: boolean;
 }
 
 /** A test of `operation` narrows the type of `args`. */

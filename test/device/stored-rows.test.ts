@@ -71,6 +71,25 @@ describe('the rows of a scope', function () {
       },
     ));
 
+  it('are reported as missing only if neither the storage nor a front end has them', () =>
+    RowScene.play(async (rows) => {
+      const first = await rows.open();
+      const online = first.watch('counts');
+      await rows.answered(online);
+      await first.store.close();
+      const { tab, watch } = await rows.open({ isOffline: true });
+      const [stored, other] = [watch('counts'), watch('counts', { ws: 'other' })];
+      await rows.becomes(other, 'missing rows', ({ isMissing }) => isMissing === true);
+      tab.goOnline();
+      await rows.answered(other);
+      expect(changesOf(other.map(({ isMissing }) => isMissing))).to.deep.equal([
+        false,
+        true,
+        false,
+      ]);
+      expect([...online, ...stored].some(({ isMissing }) => isMissing)).to.equal(false);
+    }));
+
   it('reach a tab without a network through the storage', () =>
     RowScene.play(async (rows) => {
       await rows.update('fill', { from: 0, count: 2 });
