@@ -150,6 +150,9 @@ export const LIMITS = {
   /** Rows of one scope, and their values as JSON. Beyond: its local queries fail with TOO_LARGE. */
   scopeRows: 100_000,
   scopeBytes: 64 * 1024 * 1024,
+  /** Scopes that one local query reads, and their rows together. Beyond: as for a scope that is too large. */
+  neededScopes: 64,
+  neededRows: 200_000,
   /** Scopes that a store keeps on the device. Beyond: the scope that was opened longest ago is dropped. */
   storedScopes: 16,
   /** Rows of all scopes whose ids a replica keeps in memory. Beyond: it reads the least used scope again when asked. */

@@ -1,4 +1,4 @@
-/** The built-in query by which a device follows the rows of a scope (rules A40, A41). */
+/** The built-in query by which a device follows the rows of scopes (rules A40, A41, A44, A45). */
 
 import type { OperationDescription } from './operation-description.js';
 
@@ -17,7 +17,10 @@ export const ROWS: OperationDescription = {
 /** The values of a scope's leading key columns, as SQLite stores them. */
 export type ScopePrefix = readonly (string | number)[];
 
-/** A request has these fields, `shape`, which is a digest of the scope's tables, and perhaps `Holdings`. */
+/**
+ * A request has these fields and perhaps `Holdings`, or `scopes` with a list of such objects. Its field `layouts` has the
+ * digest of the page's layout of each scope. Release 0.3.0 knows one scope and, in place of `layouts`, its `shape`.
+ */
 export type ScopeName = {
   readonly scope: string;
   readonly prefix: ScopePrefix;
@@ -37,8 +40,39 @@ export type Holdings = {
   readonly held?: HeldIds;
 };
 
-/** A row: its id, the index of its table in the scope, and its values after the prefix. */
-export type SentRow = readonly [id: string, table: number, ...values: (string | number | null)[]];
+export type RowValue = string | number | null;
+
+/** A row: its id, its table, its key after the prefix, and the other values that differ from their defaults. */
+export type SentRow = readonly [
+  id: string,
+  table: string,
+  key: readonly RowValue[],
+  values: Readonly<Record<string, RowValue>>,
+];
+
+/** A row of release 0.3.0: its id, the index of its table in the scope, and all values after the prefix. */
+export type PositionalRow = readonly [id: string, table: number, ...values: RowValue[]];
+
+export const ROW_FORMS = ['named', 'positional'] as const;
+export type RowForm = (typeof ROW_FORMS)[number];
+
+export type TableLayout = {
+  /** The SQL type of each key column, in the order of the key. */
+  readonly key: Readonly<Record<string, string>>;
+  /** The other columns and the counters, sorted by name. */
+  readonly columns: Readonly<Record<string, readonly [type: string, omitted: RowValue]>>;
+};
+
+/** The tables of a scope in one version of a service. */
+export type ScopeLayout = {
+  readonly version: number;
+  readonly tables: Readonly<Record<string, TableLayout>>;
+  /** A short digest of the name of each merged table, also outside the scope. */
+  readonly merged: readonly string[];
+};
+
+/** By the name of each scope. */
+export type ScopeLayouts = Readonly<Record<string, ScopeLayout>>;
 
 export type RowChanges = {
   /** A list of `SentRow` as JSON. Each row replaces the row with the same key. */
@@ -56,11 +90,20 @@ export type ScopeRows = {
   readonly changes?: RowChanges;
   /** For `held`: the last id that `changes` covers. */
   readonly through?: string;
+  /** The answer has no room for changes of this scope, or the request has asked only for those of other scopes. */
+  readonly isDeferred?: true;
 };
 
+/** Has the replica's layouts that differ from the page's. */
+type WithLayouts = { readonly layouts?: ScopeLayouts };
+
 export type RowsAnswer =
-  | ScopeRows
+  | (ScopeRows & WithLayouts)
+  /** For `scopes`: the rows of each scope in one state. */
+  | ({ readonly kind: 'group'; readonly scopes: readonly ScopeRows[] } & WithLayouts)
+  /** For `scopes`: the indexes of the scopes that the caller may not hold, and the first reason. */
+  | { readonly kind: 'refused'; readonly refused: readonly number[]; readonly message: string }
   /** The replica is still reading the scope. Each request continues that work. */
   | { readonly kind: 'preparing' }
-  /** The replica's service lacks the scope, or gives it other tables. */
+  /** The replica's service lacks a scope, or the request has another `shape`. */
   | { readonly kind: 'foreign' };

@@ -1,7 +1,7 @@
 /** The rows of one scope in one state of the cluster, with predicted writes on top (rules A41, A43). */
 
 import { ID_DIGITS, NO_ROWS, RowSet } from '../base/row-set.js';
-import type { RowChanges, ScopePrefix, SentRow } from '../base/rows-query.js';
+import type { RowChanges, ScopePrefix, PositionalRow } from '../base/rows-query.js';
 import { isSameJson } from '../base/same-values.js';
 import type { Scope, ScopeTable } from '../engine/merged/scope.js';
 import { listOf } from '../engine/merged/table.js';
@@ -13,7 +13,7 @@ import { type Prediction, runWrite } from './prediction.js';
 export interface Step {
   readonly from: string;
   readonly to: string;
-  /** A list of `SentRow` as JSON. */
+  /** A list of `PositionalRow` as JSON. */
   readonly put: string;
   readonly removedKeys: readonly string[];
 }
@@ -188,13 +188,13 @@ export class Copy {
     return removed.flatMap((id) => ids.keyOf(id) ?? []);
   }
 
-  #keyOf(row: SentRow): string {
+  #keyOf(row: PositionalRow): string {
     const { keys } = this.#scope.tables[row[1]] as ScopeTable;
     return JSON.stringify(row.slice(1, keys.length + 2));
   }
 }
 
-const rowsIn = (put: string): SentRow[] => JSON.parse(put) as SentRow[];
+const rowsIn = (put: string): PositionalRow[] => JSON.parse(put) as PositionalRow[];
 
 const lineOf = (key: string, id: string = REMOVED): string => `\n${id}${key}`;
 

@@ -23,6 +23,8 @@ const SQL_TYPES: Readonly<Record<string, string>> = {
 
 export class Column {
   readonly name: string;
+  /** The SQL type. */
+  readonly type: string;
   readonly declaration: string;
   /** Whether every row must give a text, number or boolean for this column. */
   readonly canBeKey: boolean;
@@ -34,7 +36,6 @@ export class Column {
   readonly isChoice: boolean;
   readonly #title: string;
   readonly #schema: z.ZodType;
-  readonly #type: string;
 
   /** Throws InvariantError if SQLite has no type for the schema's values. */
   constructor(table: string, name: string, schema: z.ZodType) {
@@ -52,7 +53,7 @@ export class Column {
       type !== undefined && others.length === 0,
       `${this.#title} must have one type: text, number, boolean, array or object; store a date as a number`,
     );
-    this.#type = type;
+    this.type = type;
     assert(
       ![...schemasIn(schema).keys()].some(generatesValues),
       `the default of ${this.#title} would differ between replicas: write () => Date.now() or () => Math.random(), ` +
@@ -71,7 +72,7 @@ export class Column {
   }
 
   get isText(): boolean {
-    return this.#type === 'TEXT';
+    return this.type === 'TEXT';
   }
 
   /** Validates a value and returns it as SQLite stores it. Throws InvariantError. */
@@ -89,7 +90,7 @@ export class Column {
 
   #stored(value: unknown): SqlValue {
     if (value === null || value === undefined) return null;
-    if (this.#type === JSON_TEXT) return JSON.stringify(value);
+    if (this.type === JSON_TEXT) return JSON.stringify(value);
     // SQLite returns half a surrogate pair changed, so a remembered patch would differ from one that ran at once.
     return typeof value === 'string' ? value.toWellFormed() : Number(value);
   }

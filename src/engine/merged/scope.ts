@@ -6,9 +6,10 @@ import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { alternatives, show } from '../../base/phrases.js';
-import type { ScopePrefix } from '../../base/rows-query.js';
+import type { ScopeLayout, ScopePrefix, TableLayout } from '../../base/rows-query.js';
 import type { Schemas, ScopeDefinition, ServiceInput } from '../contract/contract.js';
 import type { Column } from './column.js';
+import { scopeLayoutOf, tableLayoutOf } from './layout.js';
 import type { MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 
@@ -24,8 +25,9 @@ type Definition = ServiceInput<Schemas, Schemas>;
 export interface ScopeTable {
   readonly table: MergedTable;
   readonly keys: readonly string[];
-  /** The keys, the other columns and the counters, in the order of a sent row. */
+  /** The keys, the other columns and the counters, in their declared order. */
   readonly columns: readonly string[];
+  readonly layout: TableLayout;
 }
 
 export class Scope {
@@ -33,12 +35,14 @@ export class Scope {
   readonly by: readonly string[];
   readonly tables: readonly ScopeTable[];
   readonly queries: readonly string[];
-  /** A replica serves only devices whose scope has the same shape. */
+  readonly layout: ScopeLayout;
+  readonly layoutDigest: string;
+  /** A process of release 0.3.0 exchanges rows only with a peer whose scope has the same shape. */
   readonly shape: string;
   readonly allow: ScopeDefinition['allow'];
   readonly #prefix: readonly Column[];
 
-  constructor(name: string, definition: ScopeDefinition, merged: MergedTables) {
+  constructor(name: string, definition: ScopeDefinition, merged: MergedTables, version: number) {
     const { by, tables, queries } = definition;
     this.name = name;
     this.by = by;
@@ -48,8 +52,11 @@ export class Scope {
       const table = merged.get(each) as MergedTable;
       const keys = table.key.slice(by.length).map((column) => column.name);
       const others = table.columns.map((column) => column.name);
-      return { table, keys, columns: [...keys, ...others, ...table.counters] };
+      const columns = [...keys, ...others, ...table.counters];
+      return { table, keys, columns, layout: tableLayoutOf(table) };
     });
+    this.layout = scopeLayoutOf(version, this.tables, merged);
+    this.layoutDigest = digestOf(JSON.stringify(this.layout));
     this.#prefix = this.tables[0]?.table.key.slice(0, by.length) ?? [];
     const layouts = this.tables.map(({ table }) => [table.name, table.layout]);
     this.shape = digestOf(JSON.stringify([by, layouts]));
@@ -97,7 +104,7 @@ export function scopesOf(definition: Definition, merged: MergedTables): Map<stri
       assert(!local.has(query), `the query ${query} is listed twice in scopes: keep one entry`);
       local.add(query);
     }
-    found.set(name, new Scope(name, scope, merged));
+    found.set(name, new Scope(name, scope, merged, definition.version));
   }
   return found;
 }

@@ -3,12 +3,13 @@
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import { ID_DIGITS } from '../../base/row-set.js';
-import type { ScopePrefix } from '../../base/rows-query.js';
+import type { RowForm, RowValue, ScopePrefix } from '../../base/rows-query.js';
 import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
+import { exactly, valueNamer } from '../merged/layout.js';
 import type { Scope, ScopeTable } from '../merged/scope.js';
 import { listOf } from '../merged/table.js';
 
-/** `key` is the index of the table and the key after the prefix, as JSON. `text` is a `SentRow` as JSON. */
+/** `key` is the index of the table and the key after the prefix, as JSON. `text` is the row in the reader's form, as JSON. */
 export interface ReadRow {
   readonly key: string;
   readonly id: string;
@@ -22,14 +23,17 @@ interface Statements extends ScopeTable {
   readonly one: string;
   readonly first: string;
   readonly next: string;
+  readonly name: ReturnType<typeof valueNamer>;
 }
 
 export class RowReader {
   readonly #db: Reading;
   readonly #prefix: ScopePrefix;
   readonly #tables: readonly Statements[];
+  readonly #form: RowForm;
 
-  constructor(db: StateDatabase, scope: Scope, prefix: ScopePrefix) {
+  constructor(db: StateDatabase, scope: Scope, prefix: ScopePrefix, form: RowForm) {
+    this.#form = form;
     this.#db = db as Reading;
     this.#prefix = prefix;
     this.#tables = scope.tables.map((table) => statementsOf(table, scope.by));
@@ -74,38 +78,38 @@ export class RowReader {
   }
 
   #rowOf(table: number, selected: SqlValue[]): ReadRow {
-    const { keys, table: merged } = this.#tables[table] as Statements;
+    const { keys, table: merged, name } = this.#tables[table] as Statements;
     selected[0] = table;
     if (!selected.every(isJson)) {
       const message = `a row of ${merged.name} has bytes or an infinite number, which no device can hold: correct the row`;
       throw new HearsayError('INVALID', message);
     }
-    const values = JSON.stringify(selected);
+    const values = JSON.stringify(
+      this.#form === 'named'
+        ? [merged.name, selected.slice(1, keys.length + 1), name(selected)]
+        : selected,
+    );
     const id = digestOf(values).slice(0, ID_DIGITS);
     const key = JSON.stringify(selected.slice(0, keys.length + 1));
     return { key, id, text: `["${id}",${values.slice(1)}` };
   }
 }
 
-const isJson = (value: SqlValue): boolean =>
+const isJson = (value: SqlValue): value is RowValue =>
   value === null || typeof value === 'string' || Number.isFinite(value);
 
 function statementsOf(scoped: ScopeTable, by: readonly string[]): Statements {
-  const { table, keys, columns } = scoped;
+  const { table, keys, columns, layout } = scoped;
   const equal = (names: readonly string[]): string =>
     names.map((name) => `"${name}" = ?`).join(' AND ') || '1';
-  // A counter has 64 bits. As text it stays exact, and the device's column converts it back.
-  const exact = (name: string): string =>
-    table.counters.includes(name)
-      ? `iif("${name}" BETWEEN ${Number.MIN_SAFE_INTEGER} AND ${Number.MAX_SAFE_INTEGER}, "${name}", CAST("${name}" AS TEXT))`
-      : `"${name}"`;
   // The first column makes room for the index of the table.
-  const select = `SELECT ${['0', ...columns.map(exact)].join(', ')}`;
+  const select = `SELECT ${['0', ...columns.map((column) => exactly(layout, column))].join(', ')}`;
   const all = `FROM "${table.name}" WHERE ${equal(by)}`;
   const page = `ORDER BY ${listOf([...by, ...keys])} LIMIT ?`;
   return {
     ...scoped,
     all,
+    name: valueNamer(layout, ['', ...columns]),
     one: `${select} ${all} AND ${equal(keys)}`,
     first: `${select} ${all} ${page}`,
     next: `${select} ${all} AND (${listOf(keys)}) > (${keys.map(() => '?').join(', ')}) ${page}`,

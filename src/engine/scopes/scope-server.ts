@@ -1,15 +1,14 @@
 /** Answers the query `!rows` at a replica (rules A40, A41). Only scopes that devices have asked for take memory. */
 
-import { z } from 'zod';
 import { describeBytes } from '../../base/bytes.js';
 import type { Claims } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { show } from '../../base/phrases.js';
-import { CELL_WORDS } from '../../base/row-sketch.js';
 import {
   type Holdings,
-  ROWS,
+  ROW_FORMS,
+  type RowForm,
   type RowsAnswer,
   type ScopePrefix,
   type ScopeRows,
@@ -20,29 +19,11 @@ import type { ServiceScopes } from '../contract/define.js';
 import type { Scope } from '../merged/scope.js';
 import { lackingRows } from './lacking-rows.js';
 import { RowReader } from './row-reader.js';
+import { answerRequest } from './rows-request.js';
 import { ScopeIndex } from './scope-index.js';
 
 /** An index without rows counts as this many rows. */
 const INDEX_WEIGHT = 100;
-
-const REQUEST = z.object({
-  scope: z.string(),
-  prefix: z.array(z.unknown()),
-  shape: z.string(),
-  sketch: z
-    .array(z.uint32())
-    .min(CELL_WORDS)
-    .max(LIMITS.sketchCells * CELL_WORDS)
-    .refine(({ length }) => length % CELL_WORDS === 0)
-    .optional(),
-  held: z
-    .object({
-      after: z.string().regex(/^(?:[\da-f]{16})?$/),
-      through: z.string().regex(/^(?:[\da-f]{16}|g)$/),
-      ids: z.string().regex(/^[\da-f]*$/),
-    })
-    .optional(),
-});
 
 interface Served {
   readonly name: string;
@@ -57,7 +38,7 @@ interface Served {
 export class ScopeServer {
   readonly #scopes: ServiceScopes;
   readonly #db: StateDatabase;
-  /** By the scope's name and prefix. The index that was used last comes last. */
+  /** By the form of the rows, and the scope's name and prefix. The index that was used last comes last. */
   readonly #served = new Map<string, Served>();
   #weight = 0;
   /** Stays true if a request was stopped halfway, which leaves its index in an unknown state. */
@@ -71,24 +52,22 @@ export class ScopeServer {
 
   /** Throws HearsayError: UNAUTHORIZED if the service refuses, and TOO_LARGE for a scope beyond the limits. */
   answer({ args, user }: QueryCall, claims: Claims | undefined): RowsAnswer {
-    const { data: request, error } = REQUEST.safeParse(args);
-    if (request === undefined) {
-      const message = `${ROWS.name} has a malformed ${String(error.issues[0]?.path[0])}; it is for \`hearsay/device\``;
-      throw new HearsayError('INVALID', message);
-    }
-    const scope = this.#scopes.byName.get(request.scope);
-    if (scope === undefined) return { kind: 'foreign' };
-    const prefix = scope.prefixOf(request.prefix);
-    // The right comes first, so that a device with other tables also learns that its right has ended.
-    this.#scopes.admit(this.#db, scope, prefix, user, claims);
-    if (scope.shape !== request.shape) return { kind: 'foreign' };
+    return answerRequest(args, {
+      scopes: this.#scopes.byName,
+      admit: (scope, prefix) => this.#scopes.admit(this.#db, scope, prefix, user, claims),
+      rowsOf: (...request) => this.#rowsOf(...request),
+    });
+  }
+
+  /** Returns null while the index is being prepared. */
+  #rowsOf(scope: Scope, prefix: ScopePrefix, form: RowForm, holdings: Holdings): ScopeRows | null {
     if (this.#isChanging) this.#dropAll();
-    const served = this.#use(scope, prefix);
+    const served = this.#use(scope, prefix, form);
     this.#db.tracking?.addReads(served.ranges);
     this.#isChanging = true;
     const { weight } = served.index;
     try {
-      return this.#unrecorded(() => answerFrom(served, prefix, request as Holdings));
+      return this.#unrecorded(() => answerFrom(served, prefix, holdings));
     } finally {
       // A stop skips this block. An error leaves the index valid, because no row was half noted.
       this.#isChanging = false;
@@ -96,16 +75,16 @@ export class ScopeServer {
     }
   }
 
-  #use(scope: Scope, prefix: ScopePrefix): Served {
-    const name = JSON.stringify([scope.name, ...prefix]);
-    const served = this.#served.get(name) ?? this.#open(name, scope, prefix);
+  #use(scope: Scope, prefix: ScopePrefix, form: RowForm): Served {
+    const name = JSON.stringify([form, scope.name, ...prefix]);
+    const served = this.#served.get(name) ?? this.#open(name, scope, prefix, form);
     this.#served.delete(name);
     this.#served.set(name, served);
     return served;
   }
 
-  #open(name: string, scope: Scope, prefix: ScopePrefix): Served {
-    const reader = new RowReader(this.#db, scope, prefix);
+  #open(name: string, scope: Scope, prefix: ScopePrefix, form: RowForm): Served {
+    const reader = new RowReader(this.#db, scope, prefix, form);
     const count = this.#unrecorded(() => reader.count(LIMITS.scopeRows));
     if (count > LIMITS.scopeRows) throw tooLarge(scope, prefix);
     const ranges = new Set<string>();
@@ -129,7 +108,7 @@ export class ScopeServer {
       if (at < 0) continue;
       const key = [at, ...values.slice(scope.by.length)];
       const isWholeKey = values.length === scope.tables[at]?.table.key.length;
-      for (const { index } of this.#servedUnder(scope, values)) {
+      for (const { index } of ROW_FORMS.flatMap((form) => this.#servedUnder(form, scope, values))) {
         const { weight } = index;
         index.onWrite(key, isWholeKey);
         this.#weight += index.weight - weight;
@@ -138,8 +117,8 @@ export class ScopeServer {
     this.#addWeight(0);
   }
 
-  #servedUnder(scope: Scope, values: ScopePrefix): Served[] {
-    const name = JSON.stringify([scope.name, ...values.slice(0, scope.by.length)]);
+  #servedUnder(form: RowForm, scope: Scope, values: ScopePrefix): Served[] {
+    const name = JSON.stringify([form, scope.name, ...values.slice(0, scope.by.length)]);
     if (values.length < scope.by.length)
       return [...this.#served.values()].filter((each) => each.name.startsWith(name.slice(0, -1)));
     const served = this.#served.get(name);
@@ -165,9 +144,9 @@ export class ScopeServer {
 
 const ignore = (): void => {};
 
-function answerFrom(served: Served, prefix: ScopePrefix, holdings: Holdings): RowsAnswer {
+function answerFrom(served: Served, prefix: ScopePrefix, holdings: Holdings): ScopeRows | null {
   const { scope, index } = served;
-  if (!index.refresh()) return { kind: 'preparing' };
+  if (!index.refresh()) return null;
   if (index.isTooLarge) throw tooLarge(scope, prefix);
   const { digest, size: count } = index.rows;
   const isHead = holdings.sketch === undefined && holdings.held === undefined;

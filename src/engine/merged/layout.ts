@@ -1,0 +1,90 @@
+/** Describes a scope's tables by name, so that two versions of a service can share its rows (rule A44). */
+
+import { digestOf } from '../../base/digest.js';
+import type { RowValue, ScopeLayout, SentRow, TableLayout } from '../../base/rows-query.js';
+import { isSameJson } from '../../base/same-values.js';
+import { COUNTER_TYPE, type MergedTable } from './table.js';
+import type { MergedTables } from './tables.js';
+
+/** A device needs no names of the tables outside its scopes. */
+const markOf = (table: string): string => digestOf(table).slice(0, 8);
+
+export function tableLayoutOf({ key, columns, counters }: MergedTable): TableLayout {
+  const others = [
+    ...columns.map(
+      ({ name, type, constantDefault = null }) =>
+        [name, [type, constantDefault as RowValue]] as const,
+    ),
+    ...counters.map((name) => [name, [COUNTER_TYPE, 0]] as const),
+  ];
+  return {
+    key: Object.fromEntries(key.map(({ name, type }) => [name, type])),
+    columns: Object.fromEntries(others.sort(([one], [other]) => (one < other ? -1 : 1))),
+  };
+}
+
+export const scopeLayoutOf = (
+  version: number,
+  tables: readonly { readonly table: MergedTable; readonly layout: TableLayout }[],
+  merged: MergedTables,
+): ScopeLayout => ({
+  version,
+  tables: Object.fromEntries(tables.map(({ table, layout }) => [table.name, layout])),
+  merged: [...merged.keys()].map(markOf).sort(),
+});
+
+/** Returns the SQL that selects a column. A counter has 64 bits: as text it stays exact, and its column converts it back. */
+export const exactly = ({ columns }: TableLayout, name: string): string =>
+  columns[name]?.[0] === COUNTER_TYPE
+    ? `iif("${name}" BETWEEN ${Number.MIN_SAFE_INTEGER} AND ${Number.MAX_SAFE_INTEGER}, "${name}", CAST("${name}" AS TEXT))`
+    : `"${name}"`;
+
+/**
+ * Returns a function that names the values of a row with the columns `selected`. It omits each default, so a new column
+ * changes no row's id. A migration cannot change a default.
+ */
+export function valueNamer(
+  { columns }: TableLayout,
+  selected: readonly string[],
+): (row: readonly RowValue[]) => SentRow[3] {
+  const fields = Object.entries(columns).map(
+    ([name, [, omitted]]) => [name, selected.indexOf(name), omitted] as const,
+  );
+  return (row) => {
+    const values: Record<string, RowValue> = {};
+    for (const [name, at, omitted] of fields)
+      if (row[at] !== omitted) values[name] = row[at] as RowValue;
+    return values;
+  };
+}
+
+/** Whether a name means something else in the two tables. That needs a drop, and a later version that reuses the name. */
+export const isRedefined = (one: TableLayout, other: TableLayout): boolean =>
+  JSON.stringify(one.key) !== JSON.stringify(other.key) ||
+  Object.entries(one.columns).some(
+    ([name, column]) => !isSameJson(column, other.columns[name] ?? column),
+  );
+
+/**
+ * Returns the page's tables that rows of another layout cannot fill. In rows of an earlier version, a new table is empty and
+ * a new column has its default. But if an old name is gone, the new name may be its replacement.
+ */
+export function unfilledTables(page: ScopeLayout, rows: ScopeLayout): string[] {
+  const hasOrPredates = (
+    wanted: readonly string[],
+    stored: readonly string[],
+    all = wanted,
+  ): boolean =>
+    wanted.every((name) => stored.includes(name)) ||
+    (rows.version < page.version && stored.every((name) => all.includes(name)));
+  return Object.entries(page.tables).flatMap(([name, table]) => {
+    const stored = rows.tables[name];
+    const isFilled =
+      stored === undefined
+        ? !rows.merged.includes(markOf(name)) &&
+          hasOrPredates([markOf(name)], rows.merged, page.merged)
+        : !isRedefined(table, stored) &&
+          hasOrPredates(Object.keys(table.columns), Object.keys(stored.columns));
+    return isFilled ? [] : [name];
+  });
+}

@@ -1,0 +1,146 @@
+/** Judges a request of `!rows`, and composes its answer from the rows of each scope (rules A40, A44, A45). */
+
+import { z } from 'zod';
+import { HearsayError } from '../../base/errors.js';
+import { failureText } from '../../base/failure-text.js';
+import { LIMITS } from '../../base/limits.js';
+import { CELL_WORDS } from '../../base/row-sketch.js';
+import {
+  type Holdings,
+  type RowForm,
+  ROWS,
+  type RowsAnswer,
+  type ScopePrefix,
+  type ScopeRows,
+} from '../../base/rows-query.js';
+import type { Scope } from '../merged/scope.js';
+
+/** After so many characters of changes, the further scopes of an answer wait. One more page still fits into a message. */
+const GROUP_LENGTH = 32 * 1024;
+
+const SCOPE = z.object({
+  scope: z.string(),
+  prefix: z.array(z.unknown()),
+  sketch: z
+    .array(z.uint32())
+    .min(CELL_WORDS)
+    .max(LIMITS.sketchCells * CELL_WORDS)
+    .refine(({ length }) => length % CELL_WORDS === 0)
+    .optional(),
+  held: z
+    .object({
+      after: z.string().regex(/^(?:[\da-f]{16})?$/),
+      through: z.string().regex(/^(?:[\da-f]{16}|g)$/),
+      ids: z.string().regex(/^[\da-f]*$/),
+    })
+    .optional(),
+});
+
+const LAYOUTS = z.record(z.string(), z.string());
+const ONE = SCOPE.extend({ shape: z.string().optional(), layouts: LAYOUTS.optional() });
+const GROUP = z.object({ scopes: z.array(SCOPE), layouts: LAYOUTS });
+
+/** A replica's scopes, as one caller may use them. */
+export interface RowSource {
+  readonly scopes: ReadonlyMap<string, Scope>;
+  /** Throws HearsayError UNAUTHORIZED if the caller may not hold these rows. */
+  admit(scope: Scope, prefix: ScopePrefix): void;
+  /** Returns null while the replica is still reading the scope. */
+  rowsOf(scope: Scope, prefix: ScopePrefix, form: RowForm, holdings: Holdings): ScopeRows | null;
+}
+
+interface Wanted {
+  readonly scope: Scope;
+  readonly prefix: ScopePrefix;
+  readonly holdings: Holdings;
+}
+
+export const answerRequest = (args: object, source: RowSource): RowsAnswer =>
+  'scopes' in args
+    ? answerGroup(parsed(GROUP, args), source)
+    : answerOne(parsed(ONE, args), source);
+
+function parsed<Request>(schema: z.ZodType<Request>, args: object): Request {
+  const { data, error } = schema.safeParse(args);
+  if (data !== undefined) return data;
+  const message = `${ROWS.name} has a malformed ${String(error?.issues[0]?.path[0])}; it is for \`hearsay/device\``;
+  throw new HearsayError('INVALID', message);
+}
+
+function wantedIn(request: z.output<typeof SCOPE>, { scopes }: RowSource): Wanted | undefined {
+  const scope = scopes.get(request.scope);
+  return scope && { scope, prefix: scope.prefixOf(request.prefix), holdings: request as Holdings };
+}
+
+function answerOne(request: z.output<typeof ONE>, source: RowSource): RowsAnswer {
+  const { shape, layouts } = request;
+  const wanted = wantedIn(request, source);
+  if (wanted === undefined) return { kind: 'foreign' };
+  const { scope, prefix, holdings } = wanted;
+  // The right comes first, so that a device with other tables also learns that its right has ended.
+  source.admit(scope, prefix);
+  if (layouts === undefined && shape !== scope.shape) return { kind: 'foreign' };
+  const rows = source.rowsOf(scope, prefix, layouts ? 'named' : 'positional', holdings);
+  if (rows === null) return { kind: 'preparing' };
+  return layouts === undefined ? rows : withLayouts(rows, [wanted], layouts);
+}
+
+function answerGroup({ scopes, layouts }: z.output<typeof GROUP>, source: RowSource): RowsAnswer {
+  if (scopes.length > LIMITS.neededScopes) throw tooLarge(`${LIMITS.neededScopes} scopes`);
+  const all = scopes.map((each) => wantedIn(each, source));
+  const reasons = all.map((each) => each && refusalOf(each, source));
+  const message = reasons.find((reason) => reason !== undefined);
+  const refused = reasons.flatMap((reason, at) => (reason === undefined ? [] : [at]));
+  if (message !== undefined) return { kind: 'refused', refused, message };
+  if (!all.every((each) => each !== undefined)) return { kind: 'foreign' };
+  const rows = rowsOfAll(all, source);
+  if (rows === null) return { kind: 'preparing' };
+  return withLayouts({ kind: 'group', scopes: rows } as const, all, layouts);
+}
+
+function refusalOf({ scope, prefix }: Wanted, source: RowSource): string | undefined {
+  try {
+    source.admit(scope, prefix);
+    return undefined;
+  } catch (error) {
+    if (error instanceof HearsayError && error.code === 'UNAUTHORIZED') return failureText(error);
+    throw error;
+  }
+}
+
+function rowsOfAll(all: readonly Wanted[], source: RowSource): ScopeRows[] | null {
+  const describesRows = ({ holdings }: Wanted): boolean =>
+    holdings.sketch !== undefined || holdings.held !== undefined;
+  const isWatch = !all.some(describesRows);
+  const answers: ScopeRows[] = [];
+  let [length, total] = [0, 0];
+  for (const wanted of all) {
+    const isDeferred = length > GROUP_LENGTH || !(isWatch || describesRows(wanted));
+    const holdings = isDeferred ? {} : wanted.holdings;
+    const rows = source.rowsOf(wanted.scope, wanted.prefix, 'named', holdings);
+    if (rows === null) return null;
+    const { kind, digest, count, changes } = rows;
+    total += count;
+    if (total > LIMITS.neededRows) throw tooLarge(`${LIMITS.neededRows} rows`);
+    if (!isDeferred) length += changes?.put.length ?? 0;
+    answers.push(isDeferred ? { kind, digest, count, isDeferred } : rows);
+  }
+  return answers;
+}
+
+/** Returns the same answer if the page knows all layouts, because a replica sends an identical value only once. */
+function withLayouts<Answer extends RowsAnswer>(
+  answer: Answer,
+  all: readonly Wanted[],
+  known: Readonly<Record<string, string>>,
+): Answer {
+  const others = all.filter(({ scope }) => known[scope.name] !== scope.layoutDigest);
+  const layouts = Object.fromEntries(others.map(({ scope }) => [scope.name, scope.layout]));
+  return others.length === 0 ? answer : { ...answer, layouts };
+}
+
+const tooLarge = (most: string): HearsayError =>
+  new HearsayError(
+    'TOO_LARGE',
+    `a local query needs more than ${most}, which no device may hold together: let its \`needs\` return fewer scopes`,
+  );
