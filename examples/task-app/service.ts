@@ -11,7 +11,7 @@ const { tables, schema, kysely, all, get } = withKysely({
   tables: {
     tasks: {
       key: { id },
-      columns: { title, author: z.string(), addedMs: z.int(), done: z.boolean().default(false) },
+      columns: { title, author: z.string(), added: z.string(), done: z.boolean().default(false) },
     },
     stars: {
       key: { task: id, user: z.string() },
@@ -44,8 +44,7 @@ export const service = defineService({
               join.onRef('stars.task', '=', 'tasks.id').on('stars.user', '=', user),
             )
             .select(['id', 'title', 'author', 'done', 'starred'])
-            .orderBy('addedMs')
-            .orderBy('id'),
+            .orderBy('added'),
         ),
     },
   },
@@ -54,8 +53,9 @@ export const service = defineService({
       about: 'Add a task',
       ordering: 'causal',
       args: z.object({ id, title }),
-      apply: (db, task, { user, timeMs }) =>
-        db.put('tasks', { ...task, author: user, addedMs: timeMs }),
+      // Stamps are unique, and keep the order of a device's updates. Updates that are sent together may share a `timeMs`.
+      apply: (db, task, { user, stamp }) =>
+        db.put('tasks', { ...task, author: user, added: stamp }),
     },
     mark: {
       about: 'Mark a task as done or open',

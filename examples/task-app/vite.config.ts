@@ -1,17 +1,5 @@
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
-
-/** Gives the service worker the list of this build's files. */
-function writeServiceWorker({ dir = 'dist' }) {
-  const files = readdirSync(dir, { recursive: true, encoding: 'utf8' })
-    .filter((name) => statSync(`${dir}/${name}`).isFile())
-    .map((name) => encodeURI(`/${name.replaceAll('\\', '/')}`).replace(/\/index\.html$/, '/'));
-  const constants = `const CACHE = 'build-${Date.now()}', FILES = ${JSON.stringify(files)};\n`;
-  writeFileSync(
-    `${dir}/service-worker.js`,
-    constants + readFileSync('page/service-worker.js', 'utf8'),
-  );
-}
+import { serviceWorker } from './service-worker-plugin.ts';
 
 export default defineConfig({
   root: 'page',
@@ -23,7 +11,7 @@ export default defineConfig({
     // The hooks' "use client" concerns only server components.
     rolldownOptions: { checks: { moduleLevelDirective: false } },
   },
-  plugins: [{ name: 'service-worker', writeBundle: writeServiceWorker }],
+  plugins: [serviceWorker()],
   // `dedupe` and `external` make a linked clone of hearsay act like an installed package.
   resolve: { dedupe: ['react'] },
   test: {

@@ -97,6 +97,13 @@ describe('the application of `hearsay new --app`', () => {
     await page.keyboard.press('Enter');
   }
 
+  const serveBuild = (): Promise<void> =>
+    project.type(`node dev.js --preview --port ${portFor(4173)} &`);
+  const goTo = (path: string): Promise<unknown> => page.goto(new URL(path, page.url()).href);
+  const titles = (): Promise<string[]> => page.locator('label').allTextContents();
+  const storedFiles = (): Promise<string[]> =>
+    page.evaluate(`caches.open('workbox-precache-v2-' + origin + '/')
+      .then((cache) => cache.keys()).then((requests) => requests.map(({ url }) => url))`);
   const logIn = (user: string): Promise<void> => enter('Name', user);
   const allSent = (): Promise<void> => page.getByText('connected, 0 pending').waitFor();
 
@@ -146,6 +153,8 @@ describe('the application of `hearsay new --app`', () => {
   });
 
   it('loads offline after one visit, and sends its edits after the next login', async () => {
+    mkdirSync(project.path('page/public'));
+    project.write('page/public/help.html', 'How to tick a task');
     await start('preview', 4173);
     await visit(4173);
     await page.evaluate('navigator.serviceWorker.ready');
@@ -153,16 +162,17 @@ describe('the application of `hearsay new --app`', () => {
     await page.getByLabel('Milk').waitFor();
     await sendUpdate(page, () => enter('New task', 'Bread'));
     await page.getByLabel('Bread').waitFor();
+    expect(await page.getByText('Reload').count()).to.equal(0);
     await stop();
-    await page.reload();
+    await goTo('/tasks/ann@example.com?open=1');
 
     await page.getByLabel('Milk').click();
     await enter('New task', 'Tea');
     await page.getByText('offline, 2 pending').waitFor();
-    expect(await page.locator('label').allTextContents()).to.deep.equal(['Milk', 'Bread', 'Tea']);
+    expect(await titles()).to.deep.equal(['Milk', 'Bread', 'Tea']);
 
     await page.context().clearCookies();
-    await project.type(`node dev.js --preview --port ${portFor(4173)} &`);
+    await serveBuild();
     await logIn('ann');
     await allSent();
 
@@ -170,6 +180,16 @@ describe('the application of `hearsay new --app`', () => {
     await logIn('bob');
     await page.getByLabel('Tea').waitFor();
     expect(await page.getByLabel('Milk').isChecked()).to.equal(true);
+  });
+
+  it('leaves public files and the login to their servers', async () => {
+    expect((await storedFiles()).join()).not.to.include('help');
+    await goTo('/help');
+    await page.getByText('How to tick a task').waitFor();
+    await goTo('/auth/token');
+    expect(unverifiedClaims(await page.innerText('body'))).not.to.equal(null);
+    await goTo('/');
+    await allSent();
   });
 
   it('ends the session of an offline logout when the network returns', async () => {
@@ -184,23 +204,51 @@ describe('the application of `hearsay new --app`', () => {
     await page.getByLabel('Tea').waitFor();
   });
 
-  it('switches to a new build once its tabs have closed, and deletes the old build', async () => {
-    edit('page/index.html', '<title>tasks', '<title>New list');
-    await project.type('npx vite build');
-    await page.reload();
-    await page.evaluate('navigator.serviceWorker.ready.then((found) => found.update())');
-    const isWaiting = 'navigator.serviceWorker.ready.then(({ waiting }) => waiting && true)';
-    await until('the download', () => page.evaluate<true | null>(isWaiting));
+  it('offers a release with a new column, and sends the edits that the old build has queued', async () => {
     await stop();
-    await page.reload();
-    expect(await page.title()).to.equal('tasks');
+    const steps = ['One', 'Two', 'Three', 'Four', 'Five'];
+    for (const title of steps) await enter('New task', title);
+    await page.getByLabel('Tea').click();
+    await page.getByText('offline, 6 pending').waitFor();
+    const all = ['Milk', 'Bread', 'Tea', ...steps];
+    const oldFiles = await storedFiles();
 
-    await until('the new build', async () => {
-      await page.close();
-      await visit(4173);
-      return (await page.title()) === 'New list' || null;
-    });
-    await page.getByText('offline, 0 pending').waitFor();
-    expect(await page.evaluate('caches.keys()')).to.have.length(1);
+    edit('service.ts', 'version: 1,', "version: 2, migrations: { 2: '' },");
+    edit('service.ts', 'columns: { title,', "columns: { title, note: z.string().default('plain'),");
+    edit('service.ts', "'title as author'", "'note as author'");
+    await project.type('npx vite build');
+    // Without a session, the page gets the new build but cannot send its edits.
+    await page.context().clearCookies();
+    await serveBuild();
+    await page.reload();
+    await page.getByRole('button', { name: 'Reload' }).click();
+    await page.getByText('unauthorized, 6 pending').waitFor();
+
+    await logIn('ann');
+    await allSent();
+    await page.getByText('Log out').click();
+    await logIn('bob');
+    await page.getByLabel('Five').waitFor();
+    expect(await titles()).to.deep.equal(all);
+    expect(await page.getByText('plain').count()).to.equal(all.length);
+    expect(await page.getByLabel('Tea').isChecked()).to.equal(true);
+    expect(await page.getByText('Reload').count()).to.equal(0);
+    expect(await storedFiles())
+      .to.have.length(oldFiles.length)
+      .and.not.to.have.members(oldFiles);
+  });
+
+  it('keeps its build while the host lacks a file of the next build', async () => {
+    edit('page/list.tsx', '>Delete<', '>Discard<');
+    await project.type(
+      'npx vite build --outDir ../next && rm next/assets/*.js && cp -r next/. dist',
+    );
+    const state = await page.evaluate(`navigator.serviceWorker.ready.then(async (registration) => {
+      const { installing } = await registration.update();
+      return new Promise((resolve) => (installing.onstatechange = () => resolve(installing.state)));
+    })`);
+    expect(state).to.equal('redundant');
+    await page.reload();
+    await page.getByText('Delete').first().waitFor();
   });
 });

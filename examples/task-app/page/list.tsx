@@ -24,6 +24,9 @@ export function List() {
   );
 }
 
+/** Unlike `crypto.randomUUID`, this also works over plain HTTP. */
+const newId = () => crypto.getRandomValues(new BigUint64Array(2)).join('-');
+
 export function NewTask() {
   const [title, setTitle] = useState('');
   const add = useUpdate('add');
@@ -31,7 +34,7 @@ export function NewTask() {
     event.preventDefault();
     setTitle('');
     // If the device cannot store the task, the text returns and the status shows the reason.
-    add({ id: crypto.randomUUID(), title }).catch(() => setTitle(title));
+    add({ id: newId(), title }).catch(() => setTitle(title));
   }
   return (
     <form onSubmit={submit}>

@@ -1,6 +1,7 @@
 import { createRoot } from 'react-dom/client';
 import { Account, useUser } from './account.tsx';
 import { List, NewTask } from './list.tsx';
+import { Release } from './release.tsx';
 import { Status } from './status.tsx';
 import { StoreProvider } from './store.ts';
 
@@ -9,6 +10,7 @@ function App() {
   return (
     <StoreProvider user={user}>
       <h1>task-app</h1>
+      <Release />
       <Account />
       {user && (
         <>
@@ -22,4 +24,3 @@ function App() {
 }
 
 createRoot(document.body.appendChild(document.createElement('main'))).render(<App />);
-if (import.meta.env.PROD) void navigator.serviceWorker.register('/service-worker.js');

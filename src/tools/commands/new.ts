@@ -35,9 +35,11 @@ const SERVICE: Template = {
   steps: ['npm install', 'npm test', 'npm run dev'],
 };
 
+const WORKBOX = ['workbox-core', 'workbox-precaching', 'workbox-routing', 'workbox-strategies'];
+
 const APPLICATION: Template = {
   example: 'task-app',
-  packages: ['kysely', 'react', 'react-dom', 'zod'],
+  packages: ['kysely', 'react', 'react-dom', ...WORKBOX, 'zod'],
   tools: ['@types/node', '@types/react', '@types/react-dom', 'typescript', 'vite', 'vitest'],
   scripts: () => ({
     predev: `node -e "process.exit(fs.existsSync('node_modules/vite') ? 0 : 1)" || npm install`,
