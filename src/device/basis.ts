@@ -1,29 +1,23 @@
 /** The answer whose rows a tab shows, and the store's own updates that those rows lack (rules A29, A43). */
 
-import type { ScopePrefix } from '../base/rows-query.js';
-import type { Scope } from '../engine/merged/scope.js';
 import type { QueuedUpdate } from '../offline/api.js';
 import { doneAfter, serialOf } from '../offline/done.js';
 import type { Drafts } from '../offline/drafts.js';
 import type { CachedAnswer, Pending, StoreState } from '../offline/state.js';
 import type { Arguments } from '../wire/arguments.js';
+import type { Group } from './group.js';
 import type { LocalService } from './local-service.js';
 import { type Prediction, writesIn } from './prediction.js';
 
-/** Returns the writes of an update to one scope. */
+/** Returns the writes of an update to one group. */
 export type Predictor = (update: QueuedUpdate, completed: Arguments | undefined) => Prediction;
 
-export function predictorFor(
-  service: LocalService,
-  scope: Scope,
-  prefix: ScopePrefix,
-  user: string,
-): Predictor {
-  const inScope = new WeakMap<Prediction, Prediction>();
+export function predictorFor(service: LocalService, group: Group, user: string): Predictor {
+  const inGroup = new WeakMap<Prediction, Prediction>();
   return (update, completed) => {
     const all = service.predict(update, completed, user);
-    const own = inScope.get(all) ?? writesIn(all, scope, prefix);
-    inScope.set(all, own);
+    const own = inGroup.get(all) ?? writesIn(all, group);
+    inGroup.set(all, own);
     return own;
   };
 }
@@ -33,7 +27,7 @@ export class Basis {
   readonly era: number;
   readonly #predict: Predictor;
   readonly #ahead: ReadonlySet<number>;
-  /** The acknowledged updates that write the scope, and that the answer lacks. The store's list of them is bounded. */
+  /** The acknowledged updates that write the group, and that the answer lacks. The store's list of them is bounded. */
   readonly #done: Prediction[] = [];
   #doneUpTo: number;
   #last: { readonly state: StoreState; readonly mark: string; readonly all: Prediction[] } | null =

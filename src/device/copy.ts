@@ -1,74 +1,63 @@
-/** The rows of one scope in one state of the cluster, with predicted writes on top (rules A41, A43). */
+/** The rows of one group in one state of the cluster, with predicted writes on top (rules A41, A43). */
 
-import { ID_DIGITS, NO_ROWS, RowSet } from '../base/row-set.js';
-import type { RowChanges, ScopePrefix, PositionalRow } from '../base/rows-query.js';
+import { NO_ROWS, RowSet } from '../base/row-set.js';
+import type { RowChanges } from '../base/rows-query.js';
 import { isSameJson } from '../base/same-values.js';
-import type { Scope, ScopeTable } from '../engine/merged/scope.js';
-import { listOf } from '../engine/merged/table.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import { DeviceDatabase } from './device-database.js';
+import { type Group, joinDigests } from './group.js';
 import { type Prediction, runWrite } from './prediction.js';
+import {
+  changesIn,
+  idLine,
+  type Image,
+  keyInGroup,
+  keyOfRow,
+  type PartChanges,
+  readIds,
+  type Step,
+} from './row-changes.js';
+import { RowWriter } from './row-writer.js';
 
-/** Leads from the rows with one digest to the rows with another. */
-export interface Step {
-  readonly from: string;
-  readonly to: string;
-  /** A list of `PositionalRow` as JSON. */
-  readonly put: string;
-  readonly removedKeys: readonly string[];
-}
-
-export interface Image {
-  readonly digest: string;
-  /** An SQLite file. */
-  readonly bytes: Uint8Array;
-  /** One line for each change of a key: the id or `REMOVED`, and then the key. */
-  readonly ids: string;
-}
-
-const REMOVED = '-'.repeat(ID_DIGITS);
+/** A replica's changes of each part. */
+export type GroupChanges = readonly (RowChanges | undefined)[];
 
 export class Copy {
   readonly db: DeviceDatabase;
   /** Counts the changes. */
   version = 0;
   readonly #sqlite: SqlJs;
-  readonly #scope: Scope;
-  readonly #prefix: ScopePrefix;
-  readonly #inserts: readonly string[];
+  readonly #group: Group;
+  readonly #writer: RowWriter;
   /** Stays text until a replica's answer needs the ids, so that an offline start does not parse them. */
-  #ids: RowSet | string;
-  #digest: string;
+  #ids: readonly RowSet[] | string;
+  /** Null if it must be computed from the ids. */
+  #digest: string | null;
   /** The predictions in the open transaction. */
   #predicted: readonly Prediction[] = [];
   readonly #predictedTables = new Set<string>();
   readonly #changedAt = new Map<string, number>();
 
-  constructor(sqlite: SqlJs, scope: Scope, prefix: ScopePrefix, image: Image | null) {
+  /** The image must have the group's schema. */
+  constructor(sqlite: SqlJs, group: Group, image: Image | null) {
     this.#sqlite = sqlite;
-    this.#scope = scope;
-    this.#prefix = prefix;
+    this.#group = group;
     this.#ids = image?.ids ?? '';
     this.#digest = image?.digest ?? NO_ROWS;
-    this.#inserts = scope.tables.map(({ table, columns }) => {
-      const names = [...scope.by, ...columns];
-      return `INSERT OR REPLACE INTO "${table.name}" (${listOf(names)}) VALUES (${names.map(() => '?').join(', ')})`;
-    });
     this.db = new DeviceDatabase(sqlite, image?.bytes ?? null);
-    if (image === null) this.db.exec(schemaOf(scope));
+    if (image === null) this.db.exec(group.schema.sql);
+    this.#writer = new RowWriter(this.db, group);
   }
 
   get digest(): string {
-    return this.#digest;
+    return (this.#digest ??= this.#digestOfIds());
   }
 
-  get ids(): RowSet {
+  /** The ids of each part. */
+  get ids(): readonly RowSet[] {
     if (typeof this.#ids !== 'string') return this.#ids;
-    const ids = new RowSet();
-    for (const line of this.#ids.split('\n').slice(1)) {
-      const id = line.slice(0, ID_DIGITS);
-      ids.set(line.slice(ID_DIGITS), id === REMOVED ? undefined : id);
-    }
+    const ids = this.#group.parts.map(() => new RowSet());
+    readIds(this.#ids, (at, key, id) => ids[at]?.set(key, id));
     return (this.#ids = ids);
   }
 
@@ -81,33 +70,52 @@ export class Copy {
   }
 
   /** Returns the step that a replica's changes would make, and changes nothing. */
-  stepOf({ put, removed }: RowChanges): Step {
-    const { ids } = this;
-    const removedKeys = this.#keysOf(removed);
-    const undo = [
-      ...removedKeys.map((key) => [key, ids.set(key, undefined)] as const),
-      ...rowsIn(put).map((row) => {
-        const key = this.#keyOf(row);
-        return [key, ids.set(key, row[0])] as const;
-      }),
-    ];
-    const to = ids.digest;
-    for (const [key, id] of undo.reverse()) ids.set(key, id);
-    return { from: this.#digest, to, put, removedKeys };
+  stepOf(changes: GroupChanges): Step {
+    const [from, contents] = [this.digest, this.#contentsOf(changes)];
+    const undo = changesIn(contents).flatMap(({ at, rows, removedKeys }) => {
+      const ids = this.ids[at] as RowSet;
+      const set = (key: string, id?: string) => [ids, key, ids.set(key, id)] as const;
+      return [
+        ...removedKeys.map((key) => set(key)),
+        ...rows.map((row) => set(keyOfRow(row), row[0])),
+      ];
+    });
+    const to = this.#digestOfIds();
+    for (const [ids, key, id] of undo.reverse()) ids.set(key, id);
+    return { from, to, ...contents };
   }
 
   /** Applies a replica's changes, and returns their step. */
-  add({ put, removed }: RowChanges): Step {
-    const [from, removedKeys] = [this.#digest, this.#keysOf(removed)];
-    this.#write(put, removedKeys);
-    this.#digest = this.ids.digest;
-    return { from, to: this.#digest, put, removedKeys };
+  add(changes: GroupChanges): Step {
+    const [from, contents] = [this.digest, this.#contentsOf(changes)];
+    this.write(changesIn(contents));
+    return { from, to: this.digest, ...contents };
+  }
+
+  apply(step: Step): void {
+    this.write(changesIn(step));
+    this.#digest = step.to;
   }
 
   /** After an error, the copy is of no further use. */
-  apply({ put, removedKeys, to }: Step): void {
-    this.#write(put, removedKeys);
-    this.#digest = to;
+  write(changes: readonly PartChanges[]): void {
+    this.#undoPredictions();
+    this.version++;
+    this.#digest = null;
+    this.db.exec('BEGIN');
+    for (const { at, rows, removedKeys } of changes) {
+      for (const key of removedKeys) {
+        this.#changedAt.set(this.#writer.remove(at, key), this.version);
+        this.#setId(at, key, undefined);
+      }
+      for (const row of rows) {
+        const key = keyOfRow(row);
+        this.#writer.put(at, key, row);
+        this.#changedAt.set(row[1], this.version);
+        this.#setId(at, key, row[0]);
+      }
+    }
+    this.db.exec('COMMIT');
   }
 
   /** Makes the tables show exactly these predictions. A further prediction costs only its own writes. */
@@ -120,7 +128,7 @@ export class Copy {
     const added = wanted.slice(this.#predicted.length);
     this.#predicted = wanted;
     for (const write of added.flat()) {
-      runWrite(this.db, this.#scope, write);
+      runWrite(this.db, this.#group.schema.tables, write);
       this.#predictedTables.add(write.table);
       this.#changedAt.set(write.table, ++this.version);
     }
@@ -129,16 +137,15 @@ export class Copy {
   /** The image has no predictions, and neither has this copy afterwards. */
   image(): Image {
     this.#undoPredictions();
-    const ids = this.#ids;
-    const lines =
-      typeof ids === 'string'
-        ? ids
-        : Array.from(ids.keys(), (key) => lineOf(key, ids.idOf(key))).join('');
-    return { digest: this.#digest, bytes: this.db.export(), ids: lines };
+    const { digest } = this;
+    const linesOf = (ids: RowSet, at: number): string =>
+      Array.from(ids.keys(), (key) => idLine(at, key, ids.idOf(key))).join('');
+    const ids = typeof this.#ids === 'string' ? this.#ids : this.#ids.map(linesOf).join('');
+    return { digest, bytes: this.db.export(), ids, schema: this.#group.schema.text };
   }
 
   fork(): Copy {
-    return new Copy(this.#sqlite, this.#scope, this.#prefix, this.image());
+    return new Copy(this.#sqlite, this.#group, this.image());
   }
 
   close(): void {
@@ -152,61 +159,22 @@ export class Copy {
     this.#predictedTables.clear();
   }
 
-  #write(put: string, removedKeys: readonly string[]): void {
-    const { db } = this;
-    this.#undoPredictions();
-    this.version++;
-    db.exec('BEGIN');
-    for (const key of removedKeys) {
-      const [at, ...values] = JSON.parse(key) as [number, ...ScopePrefix];
-      this.#changing(at).table.delete(db, [...this.#prefix, ...values]);
-      this.#setId(key, undefined);
-    }
-    for (const row of rowsIn(put)) {
-      const [id, at, ...values] = row;
-      this.#changing(at);
-      db.arrays(this.#inserts[at] as string, [...this.#prefix, ...values]);
-      this.#setId(this.#keyOf(row), id);
-    }
-    db.exec('COMMIT');
+  #digestOfIds(): string {
+    return joinDigests(this.ids.map(({ digest }) => digest));
   }
 
-  #changing(at: number): ScopeTable {
-    const scoped = this.#scope.tables[at] as ScopeTable;
-    this.#changedAt.set(scoped.table.name, this.version);
-    return scoped;
+  #setId(at: number, key: string, id: string | undefined): void {
+    if (typeof this.#ids === 'string') this.#ids += idLine(at, key, id);
+    else this.#ids[at]?.set(key, id);
   }
 
-  #setId(key: string, id: string | undefined): void {
-    if (typeof this.#ids === 'string') this.#ids += lineOf(key, id);
-    else this.#ids.set(key, id);
+  /** A removed id is unknown if another row has replaced its row since the request. */
+  #contentsOf(changes: GroupChanges): Pick<Step, 'put' | 'removedKeys'> {
+    const removedKeys = this.ids.flatMap((ids, at) =>
+      (changes[at]?.removed ?? [])
+        .flatMap((id) => ids.keyOf(id) ?? [])
+        .map((key) => keyInGroup(at, key)),
+    );
+    return { put: `[${changes.map((each) => each?.put ?? '[]').join(',')}]`, removedKeys };
   }
-
-  /** An id is unknown if another row has replaced its row since the request. */
-  #keysOf(removed: readonly string[]): string[] {
-    const { ids } = this;
-    return removed.flatMap((id) => ids.keyOf(id) ?? []);
-  }
-
-  #keyOf(row: PositionalRow): string {
-    const { keys } = this.#scope.tables[row[1]] as ScopeTable;
-    return JSON.stringify(row.slice(1, keys.length + 2));
-  }
-}
-
-const rowsIn = (put: string): PositionalRow[] => JSON.parse(put) as PositionalRow[];
-
-const lineOf = (key: string, id: string = REMOVED): string => `\n${id}${key}`;
-
-/** Each index begins with the scope's columns, so that every plan shows which scope a statement reads (rule A43). */
-function schemaOf({ by, tables }: Scope): string {
-  return tables
-    .flatMap(({ table: { name, layout, indexes } }) => [
-      `CREATE TABLE "${name}" ${layout}`,
-      ...indexes.map(
-        (index, n) =>
-          `CREATE INDEX hearsay_${name}_${n} ON "${name}" (${listOf([...new Set([...by, ...index])])})`,
-      ),
-    ])
-    .join(';\n');
 }

@@ -1,21 +1,20 @@
-/** The rows of one tab. It opens a scope for each local query that has a subscriber, and closes unused scopes. */
+/** The rows of one tab. It opens the group of each local query that has a subscriber, and closes unused groups. */
 
 import { HearsayError } from '../base/errors.js';
-import type { ScopeName } from '../base/rows-query.js';
 import type { Service } from '../engine/contract/define.js';
-import type { Scope } from '../engine/merged/scope.js';
-import type { OnDevice } from '../offline/api.js';
+import type { OnDevice, QueryState } from '../offline/api.js';
 import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
-import { type Device, HeldScope } from './held-scope.js';
+import type { Group } from './group.js';
+import { type Device, FOREIGN, HeldScope } from './held-scope.js';
 import { LocalQuery, withoutAnswer } from './local-query.js';
 import { type LocalCall, LocalService } from './local-service.js';
-import { nameText, RowStorage } from './row-storage.js';
+import { RowStorage } from './row-storage.js';
 import { Visits } from './visits.js';
 
-/** A scope stays in memory for this long after its last query, so that the next screen answers at once. */
+/** A group stays in memory for this long after its last query, so that the next screen answers at once. */
 const LINGER_MS = 60_000;
 
 interface Open {
@@ -34,8 +33,10 @@ class TabRows implements DeviceRows {
   readonly #device: Device;
   readonly #open = new Map<string, Open>();
   readonly #visits: Visits;
-  /** Each subscribes a local query at the cluster while its scope is foreign. */
+  /** Each subscribes a local query at the cluster while the device cannot answer that query. */
   readonly #fallbacks = new Set<() => void>();
+  /** The subscribed queries that have met other tables at the cluster. */
+  readonly #outdated = new Set<LocalQuery>();
   readonly #closing = new Set<Promise<void>>();
   #isFreed = false;
   #isClosed = false;
@@ -48,6 +49,7 @@ class TabRows implements DeviceRows {
   get error(): HearsayError | null {
     const foreign = [...this.#open.values()].find(({ held }) => held.isRead && held.isForeign);
     if (foreign !== undefined) return foreign.held.error ?? FOREIGN;
+    if (this.#outdated.size > 0) return FOREIGN;
     return this.#device.storage.error ?? (this.#isFreed ? FREED : null);
   }
 
@@ -55,24 +57,22 @@ class TabRows implements DeviceRows {
     const { service, context } = this.#device;
     let call: LocalCall | null;
     try {
-      call = service.callOf(operation, args);
+      call = service.callOf(operation, args, context.options.user);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       return { read: () => withoutAnswer(error, null), subscribe: () => () => {} };
     }
     if (call === null) return remote;
-    const { scope, prefix } = call;
-    const name = nameText({ scope: scope.name, prefix });
+    const { group } = call;
     const local = new LocalQuery(service, call, context.options.user);
     return {
       read: () => {
-        const held = this.#open.get(name)?.held;
-        const state =
-          held?.isForeign === true ? { ...remote.read(), progress: null } : local.read(held);
+        const held = this.#open.get(group.name)?.held;
+        const state = stateOf(held, local, remote);
         const isBlank = state.value === undefined && state.error === null;
         return { ...state, isMissing: isBlank && held?.isStranded === true };
       },
-      subscribe: () => (this.#isClosed ? () => {} : this.#subscribe(scope, prefix, remote)),
+      subscribe: () => (this.#isClosed ? () => {} : this.#subscribe(group, local, remote)),
     };
   }
 
@@ -99,8 +99,8 @@ class TabRows implements DeviceRows {
     await this.#device.storage.close();
   }
 
-  #subscribe(scope: Scope, prefix: ScopeName['prefix'], remote: LiveQuery): () => void {
-    const { held, release } = this.#hold(scope, prefix);
+  #subscribe(group: Group, local: LocalQuery, remote: LiveQuery): () => void {
+    const { held, release } = this.#hold(group);
     if (!held.isRead) {
       held.isRead = true;
       held.advance();
@@ -111,24 +111,30 @@ class TabRows implements DeviceRows {
       if (!isWanted) endRemote?.();
       endRemote = isWanted ? (endRemote ?? remote.subscribe()) : null;
     };
-    const follow = (): void => setRemote(held.isForeign);
+    const follow = (): void => {
+      const isUnfilled = local.readsUnfilled(held);
+      setRemote(held.isForeign || isUnfilled);
+      if (isUnfilled && held.isLive) this.#outdated.add(local);
+      else this.#outdated.delete(local);
+    };
     this.#fallbacks.add(follow);
     follow();
     return () => {
       this.#fallbacks.delete(follow);
+      this.#outdated.delete(local);
       setRemote(false);
       release();
     };
   }
 
-  #visit({ scope: name, prefix }: ScopeName): { held: HeldScope; release: () => void } | null {
-    const scope = this.#device.service.scopes.get(name);
-    return scope === undefined ? null : this.#hold(scope, prefix);
+  #visit(name: string): { held: HeldScope; release: () => void } | null {
+    const group = this.#device.service.groupNamed(name);
+    return group && this.#hold(group);
   }
 
-  #hold(scope: Scope, prefix: ScopeName['prefix']): { held: HeldScope; release: () => void } {
-    const open = this.#open.get(nameText({ scope: scope.name, prefix })) ?? {
-      held: new HeldScope(this.#device, scope, prefix),
+  #hold(group: Group): { held: HeldScope; release: () => void } {
+    const open = this.#open.get(group.name) ?? {
+      held: new HeldScope(this.#device, group),
       holders: 0,
       linger: null,
     };
@@ -152,10 +158,17 @@ class TabRows implements DeviceRows {
   }
 }
 
-const FOREIGN = new HearsayError(
-  'VERSION',
-  'the cluster has other tables or scopes than this page, so local queries need the network: reload the page',
-);
+/** Without a network, stored rows go before the cluster's cached answer, because only they show pending updates. */
+function stateOf(held: HeldScope | undefined, local: LocalQuery, remote: LiveQuery): QueryState {
+  const own = local.read(held);
+  const isBlank = own.value === undefined && own.error === null;
+  const isRemote =
+    local.readsUnfilled(held) || (held?.isStranded === true ? isBlank : held?.isForeign);
+  const theirs = isRemote ? remote.read() : null;
+  return theirs === null || (theirs.value === undefined && theirs.error === null)
+    ? own
+    : { ...theirs, progress: null };
+}
 
 const FREED = new HearsayError(
   'TOO_LARGE',

@@ -1,11 +1,10 @@
 /**
- * One scope with one prefix in a tab (rule A42). The store watches `!rows` like any query, and caches only the digest.
+ * One group of scopes in a tab (rules A42, A45). The store watches `!rows` like any query, and caches only the digest.
  * This class makes sure that the rows of each cached digest are at hand, and shows them.
  */
 
 import { HearsayError, thrownText } from '../base/errors.js';
-import { ROWS, type RowsAnswer, type ScopePrefix } from '../base/rows-query.js';
-import type { Scope } from '../engine/merged/scope.js';
+import { ROWS, type RowsAnswer } from '../base/rows-query.js';
 import { keyOf } from '../offline/answers.js';
 import { ownAnswer } from '../offline/context.js';
 import { type CachedAnswer, settledOf } from '../offline/state.js';
@@ -15,16 +14,24 @@ import type { Answered, Failed } from '../wire/messages.js';
 import { Basis, type Predictor, predictorFor } from './basis.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import type { Copy } from './copy.js';
+import type { Group } from './group.js';
+import { type CachedRows, Lenders, type Loan } from './lenders.js';
 import type { LocalService } from './local-service.js';
+import { forgetParts } from './refusals.js';
 import { RowLog } from './row-log.js';
-import { nameText, type RowStorage } from './row-storage.js';
-import { ScopeCopies } from './scope-copies.js';
+import type { RowStorage } from './row-storage.js';
+import { digestIn, ScopeCopies } from './scope-copies.js';
 
 /** A scope's answer is renewed after so many acknowledged updates, long before the store forgets them. */
 export const RENEWAL_UPDATES = 32;
 
 /** The pause before the storage is tried again. */
 const RETRY_MS = 4000;
+
+export const FOREIGN = new HearsayError(
+  'VERSION',
+  'the cluster has other tables or scopes than this page, so local queries need the network: reload the page',
+);
 
 export interface Device extends DeviceHost {
   readonly service: LocalService;
@@ -39,22 +46,27 @@ export interface View {
   readonly isLive: boolean;
 }
 
-const digestIn = (answer: unknown): string | null =>
-  (answer as RowsAnswer | undefined)?.kind === 'rows'
-    ? (answer as { digest: string }).digest
-    : null;
+const rowsIn = (answer: CachedAnswer | undefined): CachedRows | undefined =>
+  answer?.value as CachedRows | undefined;
 
 export class HeldScope {
   readonly name: string;
   /** False while the scope is only checked for its right and its changes, which needs no rows in memory. */
   isRead = false;
+  /** The tables that the shown rows cannot fill, because those rows belong to another version of the service. */
+  unfilled: readonly string[] = [];
   readonly #device: Device;
+  readonly #group: Group;
   readonly #key: string;
   readonly #log: RowLog;
   readonly #copies: ScopeCopies;
   readonly #predict: Predictor;
   readonly #unsubscribe: () => void;
+  /** Stands in until the group has an answer. It never advances, because the group's first answer could then be older. */
+  #loan: Loan | undefined;
   #basis: Basis | null = null;
+  /** The names of the parts that the latest answer has refused. */
+  #refused: readonly string[] = [];
   #tasks = 0;
   #queue: Promise<unknown> = Promise.resolve();
   /** The digest for which the storage was searched last. Another tab may store its rows later. */
@@ -66,28 +78,33 @@ export class HeldScope {
   #failure: HearsayError | null = null;
   #isClosed = false;
 
-  constructor(device: Device, scope: Scope, prefix: ScopePrefix) {
+  constructor(device: Device, group: Group) {
     const { context, watches, cacheVersion: version, service, storage, sqlite } = device;
-    const args = { scope: scope.name, prefix, shape: scope.shape };
-    this.name = nameText(args);
+    const lenders = new Lenders(context, group, (...log) => new RowLog(storage, ...log));
+    this.name = group.name;
     this.#device = device;
-    this.#key = keyOf(ROWS.name, args, version);
-    // A stored image has the indexes of the page that wrote it.
-    const indexes = scope.tables.map(({ table }) => table.indexes);
-    this.#log = new RowLog(storage, this.name, JSON.stringify([scope.shape, indexes]));
-    this.#predict = predictorFor(service, scope, prefix, context.options.user);
+    this.#group = group;
+    // All builds of a page share this answer and its rows (rule A44).
+    this.#key = keyOf(ROWS.name, { group: group.name }, undefined);
+    this.#loan = this.#ownAnswer === undefined ? lenders.loan() : undefined;
+    this.#log = new RowLog(storage, this.name);
+    this.#predict = predictorFor(service, group, context.options.user);
     this.#copies = new ScopeCopies({
-      ...{ scope, prefix, sqlite, log: this.#log, onProgress: context.onChange },
+      ...{ group, lenders, sqlite, log: this.#log, onProgress: context.onChange },
       pause: () => new Promise((resolve) => void context.scheduler.after(0, resolve)),
     });
+    const args = group.request();
     const query = { key: this.#key, operation: ROWS.name, args, version, isKept: true } as const;
     this.#unsubscribe = watches.subscribe(query, (head, ask) => this.#complete(head, ask));
   }
 
-  /** Whether the cluster cannot serve these rows, as after a migration. The scope's queries then go to the cluster. */
+  /** Whether the cluster cannot serve these rows, as if it lacks a scope. The group's queries then go to the cluster. */
   get isForeign(): boolean {
-    const value = this.#answer?.value as RowsAnswer | undefined;
-    return value?.kind === 'foreign' || this.#watch?.error?.code === 'INVALID';
+    return this.#watch?.error?.code === 'INVALID';
+  }
+
+  get isLive(): boolean {
+    return this.#watch?.isLive === true;
   }
 
   /** Whether the cluster has answered, and no work is left. */
@@ -106,26 +123,33 @@ export class HeldScope {
   }
 
   get error(): HearsayError | null {
-    return this.#watch?.error ?? this.#failure;
+    const error = this.#watch?.error ?? this.#failure;
+    return error?.message === FOREIGN.message ? FOREIGN : error;
   }
 
   get #watch(): Watch | undefined {
     return this.#device.watches.get(this.#key);
   }
 
-  get #answer(): CachedAnswer | undefined {
+  get #ownAnswer(): CachedAnswer | undefined {
     return ownAnswer(this.#device.context, this.#key);
+  }
+
+  get #answer(): CachedAnswer | undefined {
+    const loan = this.#loan;
+    const isLent = loan !== undefined && ownAnswer(this.#device.context, loan.key) !== undefined;
+    return this.#ownAnswer ?? (isLent ? loan.answer : undefined);
   }
 
   view(): View | null {
     const { state, drafts } = this.#device.context.journal;
     const [basis, copy] = [this.#basis, this.#copies.shown];
-    const isValid = basis?.era === state.era && digestIn(this.#answer?.value) !== null;
+    const isValid = basis?.era === state.era && this.#answer !== undefined;
     if (!isValid || copy === null || !basis.follow(state)) return null;
     try {
       copy.db.expectSound();
       copy.predict(basis.predictions(state, drafts));
-      return { copy, answer: basis.answer, isLive: this.#watch?.isLive === true };
+      return { copy, answer: basis.answer, isLive: this.isLive };
     } catch (error) {
       // An error must not reach the store, which calls this while it writes updates.
       this.#discardSoon(error);
@@ -137,13 +161,14 @@ export class HeldScope {
   advance(): void {
     if (this.#isClosed) return;
     const { state } = this.#device.context.journal;
-    const answer = this.#answer;
-    const digest = digestIn(answer?.value);
     const code = this.#watch?.error?.code;
-    if (code !== 'UNAUTHORIZED' && code !== 'REFUSED') this.#dropsAtMs = 0;
+    const isRefused = code === 'UNAUTHORIZED' || code === 'REFUSED';
+    if (isRefused || this.#answer !== this.#loan?.answer) this.#loan = undefined;
+    const answer = this.#answer;
+    if (!isRefused) this.#dropsAtMs = 0;
     else if (answer === undefined) this.#drop();
-    if (answer === undefined || digest === null) this.#basis = null;
-    else if (this.#tasks === 0) this.#show(answer, digest);
+    if (answer === undefined) this.#basis = null;
+    else if (this.#tasks === 0) this.#show(answer);
     const settled = settledOf(state);
     const isUsable = this.#basis?.follow(state) ?? true;
     const behind = settled - Math.max(answer?.includes ?? settled, this.#renewedAt);
@@ -161,7 +186,8 @@ export class HeldScope {
     this.#copies.close();
   }
 
-  #show(answer: CachedAnswer, digest: string): void {
+  #show(answer: CachedAnswer): void {
+    const { digest, layouts } = rowsIn(answer) as CachedRows;
     const copies = this.#copies;
     try {
       if (!copies.moveTo(digest)) return this.#load(digest);
@@ -171,10 +197,13 @@ export class HeldScope {
     const { era } = this.#device.context.journal.state;
     // A summary of the store's log makes a new object of the same answer.
     const known = this.#basis?.answer;
-    if (known?.position !== answer.position || known.ahead.length !== answer.ahead.length)
+    if (known?.position !== answer.position || known.ahead.length !== answer.ahead.length) {
       this.#basis = new Basis(answer, era, this.#predict);
+      this.unfilled = this.#group.unfilledBy(layouts);
+    }
     const copy = copies.shown as Copy;
-    if (this.#log.isImageDue(digest)) void this.#run(() => this.#log.summarize(copy));
+    if (this.#loan === undefined && this.#log.isImageDue(digest))
+      void this.#run(() => this.#log.summarize(copy));
   }
 
   #load(digest: string): void {
@@ -191,24 +220,37 @@ export class HeldScope {
 
   readonly #complete: Completion = (head, ask) =>
     this.#run(async (): Promise<Answered | Failed> => {
-      const stored = digestIn(this.#answer?.value);
-      const isKnown = !this.isRead && stored !== null && stored === digestIn(head.value);
-      const needsRows = !isKnown && (head.value as RowsAnswer).kind !== 'foreign';
-      const askUnlessClosed: typeof ask = async (holdings) =>
-        this.#isClosed ? failed('the scope is closed') : ask(holdings);
+      const digest = digestIn(head);
+      const isKnown = !this.isRead && digest !== null && digest === rowsIn(this.#ownAnswer)?.digest;
+      const needsRows =
+        !isKnown && (digest !== null || (head.value as RowsAnswer).kind === 'preparing');
+      const stored = rowsIn(this.#answer)?.digest ?? null;
+      const askUnlessClosed: typeof ask = async (request) =>
+        this.#isClosed ? failed('the scope is closed') : ask(request);
       try {
         const reply = needsRows ? await this.#copies.fetch(head, askUnlessClosed, stored) : head;
         if (reply.kind === 'failed') return reply;
         this.#failure = null;
         // The front end announces only changes of the watched answer.
-        if (digestIn(reply.value) !== digestIn(head.value)) this.#watch?.onAnswerChanged();
-        const digest = digestIn(reply.value);
-        return { ...reply, value: digest === null ? reply.value : { kind: 'rows', digest } };
+        if (digestIn(reply) !== digest) this.#watch?.onAnswerChanged();
+        return this.#toCache(reply);
       } catch (error) {
         await this.#discard(error);
         return failed(this.#failure?.message ?? '');
       }
     });
+
+  /** An answer without rows becomes an error. So the stored rows of a foreign group stay, for a time without a network. */
+  #toCache(reply: Answered): Answered | Failed {
+    const [answer, group] = [reply.value as RowsAnswer, this.#group];
+    const refused = answer.kind === 'refused' ? answer.refused : [];
+    this.#refused = group.partNames.filter((_, at) => refused.includes(at));
+    if (answer.kind === 'refused') return failed(answer.message, 'UNAUTHORIZED');
+    if (answer.kind !== 'rows' && answer.kind !== 'group')
+      return failed(FOREIGN.message, 'INVALID');
+    const layouts = { ...group.layouts, ...answer.layouts };
+    return { ...reply, value: { digest: digestIn(reply) as string, layouts } satisfies CachedRows };
+  }
 
   /** The user may not hold these rows. */
   #drop(): void {
@@ -217,7 +259,11 @@ export class HeldScope {
     this.#dropsAtMs = Infinity;
     void this.#run(async () => {
       this.#copies.close();
-      if (!(await this.#log.drop())) this.#dropsAtMs = scheduler.monotonicMs() + RETRY_MS;
+      const { partNames } = this.#group;
+      const refused = partNames.length === 1 ? partNames : this.#refused;
+      const isDropped = await this.#log.drop();
+      if (!(await forgetParts(this.#device, refused)) || !isDropped)
+        this.#dropsAtMs = scheduler.monotonicMs() + RETRY_MS;
     });
   }
 
@@ -247,10 +293,10 @@ export class HeldScope {
   }
 }
 
-const failed = (message: string): Failed => ({
+const failed = (message: string, code: Failed['code'] = 'UNAVAILABLE'): Failed => ({
   kind: 'failed',
   requestId: 0,
-  code: 'UNAVAILABLE',
+  code,
   message,
   definite: true,
 });

@@ -40,22 +40,35 @@ export class LocalQuery {
 
   read(held: HeldScope | undefined): QueryState {
     const view = held?.view() ?? null;
+    const failure = held?.isForeign === false ? held.error : null;
     if (view === null) {
       this.#last = null;
-      return withoutAnswer(held?.error ?? null, held?.progress ?? 0);
+      return withoutAnswer(failure, held?.progress ?? 0);
     }
     const { copy, answer, isLive } = view;
-    const last = this.#last;
-    const isCurrent = last?.copy === copy && !copy.hasChangedSince(last.version, last.tables);
-    const { value, error, tables } = (this.#last = isCurrent ? last : this.#run(copy));
+    const { value, error, tables } = this.#currentRun(copy);
+    if (this.readsUnfilled(held)) return withoutAnswer(failure, null);
     return {
       value,
       guarantee: error !== null ? null : isLive ? answer.guarantee : 'cached',
       isOptimistic: copy.isPredicted(tables),
       answeredAtMs: answer.answeredAtMs,
-      error: error ?? held?.error ?? null,
+      error: error ?? failure,
       progress: null,
     };
+  }
+
+  /** Whether the query reads a table that the rows cannot fill, so that only the cluster can answer (rule A44). */
+  readsUnfilled(held: HeldScope | undefined): boolean {
+    const view = held !== undefined && held.unfilled.length > 0 ? held.view() : null;
+    const tables = view && this.#currentRun(view.copy).tables;
+    return held?.unfilled.some((table) => tables?.has(table)) === true;
+  }
+
+  #currentRun(copy: Copy): Run {
+    const last = this.#last;
+    const isCurrent = last?.copy === copy && !copy.hasChangedSince(last.version, last.tables);
+    return (this.#last = isCurrent ? last : this.#run(copy));
   }
 
   #run(copy: Copy): Run {

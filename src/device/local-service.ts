@@ -15,12 +15,15 @@ import type {
 import type { Service } from '../engine/contract/define.js';
 import { checkedAnswer, serviceBug } from '../engine/contract/returned-values.js';
 import type { RoundedIntegers } from '../engine/execution/rounded-integers.js';
+import { hasNeeds, isLocal, neededBy, type Part } from '../engine/merged/needs.js';
 import { type Scope, scopesOf } from '../engine/merged/scope.js';
 import { type MergedTables, mergedTablesOf } from '../engine/merged/tables.js';
 import type { QueuedUpdate } from '../offline/api.js';
 import { copyArguments } from '../wire/arguments.js';
+import { GroupSchema } from './group-schema.js';
+import { Group, partNamesIn, scopeNameOf } from './group.js';
 import type { Prediction } from './prediction.js';
-import { type ScopedQuery, type ScopeGuard, storedOf } from './scope-guard.js';
+import type { ScopedQuery, ScopeGuard } from './scope-guard.js';
 import { UpdateTrials } from './update-trials.js';
 
 /** A local query with valid arguments. */
@@ -30,9 +33,11 @@ export interface LocalCall extends ScopedQuery {
 }
 
 export class LocalService {
-  readonly scopes: ReadonlyMap<string, Scope>;
+  readonly #scopes: ReadonlyMap<string, Scope>;
   readonly #definition: ServiceInput<Schemas, Schemas>;
   readonly #tables: MergedTables;
+  /** By the names of a group's scopes. */
+  readonly #schemas = new Map<string, GroupSchema>();
   readonly #checks = new Map<string, ArgumentCheck>();
   readonly #trials = new Map<string, UpdateTrials>();
   /** By the arguments of each update. The id of a draft can still change. */
@@ -45,29 +50,35 @@ export class LocalService {
     this.#definition = definition;
     try {
       this.#tables = mergedTablesOf(definition.tables ?? {}, {});
-      this.scopes = scopesOf(definition, this.#tables);
+      this.#scopes = scopesOf(definition, this.#tables);
     } catch (cause) {
       throw new HearsayError('INVALID', thrownText(cause), { cause });
     }
-    if (this.scopes.size === 0) throw noScopes();
+    if (this.#scopes.size === 0) throw noScopes();
   }
 
-  /** Returns null if the query is not local. Throws HearsayError INVALID for wrong arguments. */
-  callOf(operation: string, given: Arguments): LocalCall | null {
-    const scope = [...this.scopes.values()].find(({ queries }) => queries.includes(operation));
-    if (scope === undefined) return null;
+  /** Returns null if the query is not local. Throws HearsayError INVALID for wrong arguments or needs. */
+  callOf(operation: string, given: Arguments, user: string): LocalCall | null {
+    const service = this.#definition.name;
+    if (!isLocal(this.#definition, this.#scopes, operation)) return null;
     const parse = (): Arguments => this.#parse(operation, copyArguments(given));
     const args = parse();
-    const prefix = scope.prefixOf(scope.by.map((column) => storedOf(args[column])));
+    const group = this.#groupOf(neededBy(this.#definition, this.#scopes, operation, args, user));
     // A default that follows the clock must not move a later run to another scope.
-    const fixed = Object.fromEntries(scope.by.map((column) => [column, args[column]]));
-    return {
-      service: this.#definition.name,
-      operation,
-      scope,
-      prefix,
-      parse: () => ({ ...parse(), ...fixed }),
-    };
+    const columns = group.scopes.flatMap(({ by }) => by).filter((column) => column in args);
+    const fixed = Object.fromEntries(columns.map((column) => [column, args[column]]));
+    return { service, operation, group, parse: () => ({ ...parse(), ...copyArguments(fixed) }) };
+  }
+
+  /** Returns a stored group, or null if this build lacks one of its scopes. */
+  groupNamed(name: string): Group | null {
+    const parts = partNamesIn(name).map((part) => {
+      const { scope, prefix } = scopeNameOf(part);
+      return { scope: this.#scopes.get(scope), prefix };
+    });
+    const isKnown = (part: (typeof parts)[number]): part is Part =>
+      part.scope?.by.length === part.prefix.length;
+    return parts.every(isKnown) ? this.#groupOf(parts) : null;
   }
 
   /** Returns the answer as a client would receive it. Throws HearsayError REFUSED or INVALID. */
@@ -113,6 +124,16 @@ export class LocalService {
     const prediction = trials.predict({ ...update, args }, user);
     this.#predictions.set(args, [id, prediction]);
     return prediction;
+  }
+
+  #groupOf(parts: readonly Part[]): Group {
+    return new Group(parts, (scopes) => {
+      const key = scopes.map(({ name }) => name).join();
+      const others = hasNeeds(this.#definition) ? [...this.#scopes.values()] : [];
+      const schema = this.#schemas.get(key) ?? new GroupSchema(scopes, others);
+      this.#schemas.set(key, schema);
+      return schema;
+    });
   }
 
   #queryOf(operation: string): Query {

@@ -5,11 +5,10 @@
 
 import { assert } from '../base/assert.js';
 import { isRefusal } from '../base/refusal.js';
-import type { ScopePrefix } from '../base/rows-query.js';
-import type { Scope, ScopeTable } from '../engine/merged/scope.js';
 import type { Fields, MergedTable, RowKey } from '../engine/merged/table.js';
 import type { MergedTables } from '../engine/merged/tables.js';
 import type { Database, SqlValue } from '../platform/ports/database.js';
+import type { Group } from './group.js';
 
 export interface Write {
   readonly method: 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'removeAll';
@@ -44,23 +43,24 @@ export function recordWrites(
 }
 
 /**
- * Returns the writes to one scope. They show together, so one uncertain write leaves none. An uncertain counter is only
+ * Returns the writes to one group. They show together, so one uncertain write leaves none. An uncertain counter is only
  * left out: a daily total must not hide its sale, which the user would then enter again.
  */
-export function writesIn(prediction: Prediction, scope: Scope, prefix: ScopePrefix): Prediction {
+export function writesIn(prediction: Prediction, group: Group): Prediction {
   const writes = prediction.filter(
     ({ method, table, key, isUncertain }) =>
       !(isUncertain && (method === 'add' || method === 'ensure')) &&
-      scope.tables.some((each) => each.table.name === table) &&
-      prefix.every((value, at) => at >= key.length || key[at] === value),
+      group
+        .prefixesOf(table)
+        .some((prefix) => prefix.every((value, at) => at >= key.length || key[at] === value)),
   );
   return writes.some(({ isUncertain }) => isUncertain) ? [] : writes;
 }
 
 /** A pending update is later than all writes that the device has seen, so plain writes give the merged result. */
-export function runWrite(db: Database, { tables }: Scope, write: Write): void {
+export function runWrite(db: Database, tables: MergedTables, write: Write): void {
   const { method, key, values } = write;
-  const { table } = tables.find((each) => each.table.name === write.table) as ScopeTable;
+  const table = tables.get(write.table) as MergedTable;
   if (method === 'remove') table.delete(db, key);
   else if (method === 'removeAll') table.deleteBetween(db, key, undefined, undefined);
   else if (method === 'put' || (method === 'ensure' && !table.has(db, key)))

@@ -1,11 +1,11 @@
 /** The stored form of a scope's rows: a line of JSON, and then the bulk (rule A42). */
 
-import type { Image, Step } from './copy.js';
+import type { Image, Step } from './row-changes.js';
 
-/** An entry counts only for its `owner`, which names the format, the scope, the prefix and the shape. */
+/** An entry counts only for its `owner`, which names the format and the group. */
 type Header = { readonly owner: string } & (
   | ({ readonly kind: 'step' } & Omit<Step, 'put'>)
-  | { readonly kind: 'image'; readonly digest: string; readonly idsLength: number }
+  | ({ readonly kind: 'image'; readonly idsLength: number } & Pick<Image, 'digest' | 'schema'>)
   /** Follows each image, and reserves its position before that. */
   | { readonly kind: 'mark' }
 );
@@ -21,8 +21,8 @@ export const entryText = (header: Header, bulk = ''): string =>
 export const stepText = (owner: string, { put, ...step }: Step): string =>
   entryText({ kind: 'step', owner, ...step }, put);
 
-export const imageText = (owner: string, { digest, bytes, ids }: Image): string =>
-  entryText({ kind: 'image', owner, digest, idsLength: ids.length }, ids + toBase64(bytes));
+export const imageText = (owner: string, { bytes, ids, ...image }: Image): string =>
+  entryText({ kind: 'image', owner, ...image, idsLength: ids.length }, ids + toBase64(bytes));
 
 /** Returns null for the empty text that `clear` may leave. */
 export function readEntry(text: string): RowEntry | null {
@@ -33,10 +33,10 @@ export function readEntry(text: string): RowEntry | null {
 
 export function imageIn({ header, bulk }: RowEntry): Image | null {
   if (header.kind !== 'image') return null;
-  const { digest, idsLength } = header;
+  const { digest, schema, idsLength } = header;
   // A slice would keep the whole entry in memory.
   const ids = structuredClone(bulk.slice(0, idsLength));
-  return { digest, ids, bytes: fromBase64(bulk.slice(idsLength)) };
+  return { digest, schema, ids, bytes: fromBase64(bulk.slice(idsLength)) };
 }
 
 /** Recent browsers convert ten times as fast with these methods. */

@@ -6,12 +6,13 @@
 import { digestOf } from '../base/digest.js';
 import { NO_ROWS } from '../base/row-set.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
-import type { Copy, Image, Step } from './copy.js';
+import type { Copy } from './copy.js';
+import type { Image, Step } from './row-changes.js';
 import { entryText, imageIn, imageText, readEntry, stepText } from './row-entries.js';
 import type { RowStorage } from './row-storage.js';
 
-/** Part of each entry's owner. A release that stores another form downloads the rows again. */
-const FORMAT = 1;
+/** Part of each entry's owner, so that a release reads only the entries of its own form. */
+const FORMAT = '2';
 
 /** A new image is due once the steps have this share of its length. A start replays those steps. */
 const STEPS_SHARE = 1 / 16;
@@ -34,13 +35,13 @@ export class RowLog {
   /** By the digest from which they lead, oldest first. */
   #steps = new Map<string, Step[]>();
   #stepsLength = 0;
-  /** The log has rows of an earlier shape or scope, which an image removes. */
+  /** The log has entries of another format or schema, which an image removes. */
   #hasOthers = false;
 
-  constructor(storage: RowStorage, name: string, shape: string) {
+  constructor(storage: RowStorage, name: string, format = FORMAT) {
     this.#storage = storage;
     this.#name = name;
-    this.#owner = digestOf(`${FORMAT} ${shape} ${name}`);
+    this.#owner = digestOf(`${format} ${name}`);
   }
 
   /** Whether a start could rebuild the rows with this digest, as far as this tab has read. */
@@ -82,6 +83,11 @@ export class RowLog {
     await this.#storage.write(this.#name, async (log) => {
       await this.#exchange(log, [stepText(this.#owner, step)]);
     });
+  }
+
+  /** Makes a new image due, because each start would convert the present one. */
+  noteOutdatedImage(): void {
+    this.#hasOthers = true;
   }
 
   /** Whether `summarize` would write an image of the rows with this digest. */

@@ -2,7 +2,6 @@
 
 import { HearsayError, thrownText } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import type { ScopeName } from '../base/rows-query.js';
 import type { DeviceHost, RowLogName } from '../offline/stored-rows.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
 
@@ -15,9 +14,6 @@ const ENTRIES_MAX = 4 * LIMITS.storedScopes;
 type Slots = readonly (readonly [name: string, slot: number])[];
 
 type Entry = { readonly open: string } | { readonly drop: string } | { readonly slots: Slots };
-
-export const nameText = ({ scope, prefix }: ScopeName): string =>
-  JSON.stringify([scope, ...prefix]);
 
 export class RowStorage {
   /** The latest failure, until a write succeeds. */
@@ -36,13 +32,10 @@ export class RowStorage {
     return this.#host.context.scheduler.monotonicMs() >= this.#pausedUntilMs;
   }
 
-  /** Resolves with the stored scopes, or with none if the storage fails. */
-  async names(): Promise<ScopeName[]> {
+  /** Resolves with the names of the stored groups, or with none if the storage fails. */
+  async names(): Promise<string[]> {
     const slots = await this.#attempt(() => this.#slots());
-    return (slots ?? []).map(([name]) => {
-      const [scope, ...prefix] = JSON.parse(name) as [string, ...ScopeName['prefix']];
-      return { scope, prefix };
-    });
+    return (slots ?? []).map(([name]) => name);
   }
 
   /** Keeps a stored scope from being the next to lose its slot. */

@@ -1,25 +1,46 @@
 /**
- * The copies of one scope in a tab (rules A41, A42). The **shown** copy changes only to a digest that the store's log
+ * The copies of one group in a tab (rules A41, A42). The **shown** copy changes only to a digest that the store's log
  * has accepted. Changes that take several answers collect in a **draft**, which no query sees.
  */
 
-import type { Holdings, RowsAnswer, ScopePrefix, ScopeRows } from '../base/rows-query.js';
-import type { Scope } from '../engine/merged/scope.js';
+import { NO_ROWS } from '../base/row-set.js';
+import type { RowsAnswer, ScopeRows } from '../base/rows-query.js';
+import type { Part } from '../engine/merged/needs.js';
+import type { SqlJs } from '../engine/sqlite/sql-js.js';
+import type { Arguments } from '../wire/arguments.js';
 import type { Answered, Failed } from '../wire/messages.js';
 import { CatchUp } from './catch-up.js';
-import type { SqlJs } from '../engine/sqlite/sql-js.js';
-import { Copy, type Step } from './copy.js';
+import { Copy } from './copy.js';
+import { type Group, joinDigests } from './group.js';
+import { canRead, changesInImage } from './image-rows.js';
+import type { Lenders } from './lenders.js';
+import { namedPut } from './positional-rows.js';
+import type { Image, PartChanges, Step } from './row-changes.js';
 import { lengthOf, type RowLog } from './row-log.js';
 
 /** The shown copy takes steps of this length at once. Longer steps would freeze the page. */
 const AT_ONCE_LENGTH = 512 * 1024;
 
-export type Ask = (holdings: Holdings) => Promise<Answered | Failed>;
+/** So many written rows cost about as much. */
+const AT_ONCE_ROWS = 2000;
+
+export type Ask = (request: Arguments) => Promise<Answered | Failed>;
+
+/** Returns the rows of each part, or null if the answer has none. */
+function partsIn(answer: RowsAnswer): readonly ScopeRows[] | null {
+  if (answer.kind === 'rows') return [answer];
+  return answer.kind === 'group' ? answer.scopes : null;
+}
+
+export function digestIn({ value }: Answered): string | null {
+  const parts = partsIn(value as RowsAnswer);
+  return parts && joinDigests(parts.map(({ digest }) => digest));
+}
 
 export interface ScopeCopiesInit {
-  readonly scope: Scope;
-  readonly prefix: ScopePrefix;
+  readonly group: Group;
   readonly log: RowLog;
+  readonly lenders: Lenders;
   readonly sqlite: () => Promise<SqlJs>;
   /** Lets the page handle its events. */
   readonly pause: () => Promise<void>;
@@ -37,12 +58,14 @@ const TOO_BUSY: Failed = {
 /** The caller runs one asynchronous method at a time, and calls `moveTo` only between them. */
 export class ScopeCopies {
   shown: Copy | null = null;
-  /** The share of the scope's rows that the draft has. Null unless a download is under way. */
+  /** The share of the group's rows that the draft has. Null unless a download is under way. */
   progress: number | null = null;
   readonly #init: ScopeCopiesInit;
   #draft: Copy | null = null;
   /** The step that this tab has fetched last. The storage may have failed to keep it. */
   #fetched: Step | null = null;
+  /** The rows have come from lenders, and the group's own log lacks them. */
+  #isLent = false;
 
   constructor(init: ScopeCopiesInit) {
     this.#init = init;
@@ -88,11 +111,12 @@ export class ScopeCopies {
     let reply: Answered | Failed = head;
     while (reply.kind === 'answered') {
       const answer = reply.value as RowsAnswer;
-      if (answer.kind === 'foreign') break;
-      plan.onAnswer(answer);
+      const parts = partsIn(answer);
+      if (parts === null && answer.kind !== 'preparing') break;
+      plan.onAnswer(parts);
       // The replica reads the next page while this tab writes the last.
       const early = plan.isInPass ? this.#askNext(plan, ask) : null;
-      if (answer.kind === 'rows' && (await this.#take(answer, reply === head))) break;
+      if (parts !== null && (await this.#take(parts, reply === head))) break;
       reply = await (early ?? this.#askNext(plan, ask));
     }
     return reply;
@@ -102,6 +126,7 @@ export class ScopeCopies {
     this.shown?.close();
     this.#draft?.close();
     this.shown = this.#draft = this.#fetched = this.progress = null;
+    this.#isLent = false;
   }
 
   get #base(): Copy {
@@ -110,17 +135,26 @@ export class ScopeCopies {
 
   async #askNext(plan: CatchUp, ask: Ask): Promise<Answered | Failed> {
     const holdings = plan.next(this.#base.ids);
-    return holdings === null ? TOO_BUSY : ask(holdings);
+    return holdings === null ? TOO_BUSY : ask(this.#init.group.request(holdings));
   }
 
   /** Returns whether the answer's state is reached. The latest changes of a scope may start from any other state. */
-  async #take({ digest, count, changes }: ScopeRows, isLatest: boolean): Promise<boolean> {
-    const { log, onProgress } = this.#init;
+  async #take(parts: readonly ScopeRows[], isLatest: boolean): Promise<boolean> {
+    const { group, log, onProgress } = this.#init;
+    const digest = joinDigests(parts.map((part) => part.digest));
     if (this.shown?.digest === digest) {
       this.#draft?.close();
       this.#draft = this.progress = null;
     }
-    if (this.#base.digest === digest || changes === undefined) return this.#base.digest === digest;
+    if (this.#isLent) await log.summarize(this.#base);
+    this.#isLent = false;
+    if (this.#base.digest === digest) return true;
+    const changes = parts.map(({ changes: own, digest: wanted }, at) =>
+      own === undefined || this.#base.ids[at]?.digest === wanted
+        ? undefined
+        : { ...own, put: namedPut(own.put, (group.parts[at] as Part).scope) },
+    );
+    if (changes.every((own) => own === undefined)) return false;
     if (this.#draft === null || isLatest) {
       const step = this.#base.stepOf(changes);
       if (step.to !== digest && isLatest) return false;
@@ -132,27 +166,76 @@ export class ScopeCopies {
     }
     const draft = (this.#draft ??= this.#base.fork());
     const step = draft.add(changes);
-    this.progress = Math.min(1, draft.ids.size / Math.max(1, count));
+    const held = draft.ids.reduce((sum, { size }) => sum + size, 0);
+    const count = parts.reduce((sum, part) => sum + part.count, 0);
+    this.progress = Math.min(1, held / Math.max(1, count));
     onProgress();
     await log.append(step);
     return step.to === digest;
   }
 
-  /** Makes a draft from the storage: the rows with this digest, or else as many as an earlier download has left. */
+  /** Makes a draft from the storage: the rows with this digest, or else as many as an earlier download or lenders have. */
   async #rebuild(digest: string | null): Promise<void> {
-    const { scope, prefix, log, sqlite, pause } = this.#init;
-    const [module, image] = await Promise.all([sqlite(), log.readImage()]);
+    const { group, log, lenders, sqlite } = this.#init;
+    const [module, stored] = await Promise.all([sqlite(), log.readImage()]);
+    const image = stored !== null && canRead(group, stored) ? stored : null;
+    const start = image?.digest ?? NO_ROWS;
+    const path = digest === null ? null : log.path(start, digest);
+    const steps = path ?? log.longestPath(start);
+    const isLoan = digest !== null && path === null && lenders.lends(digest);
+    this.#isLent = isLoan || (path === null && image === null && steps.length === 0);
+    if (this.#isLent) return this.#borrow(module, digest);
+    if (stored !== null && stored.schema !== group.schema.text) log.noteOutdatedImage();
+    await this.#replay(await this.#open(module, image), steps);
+  }
+
+  #newDraft(module: SqlJs, image: Image | null): Copy {
     this.#draft?.close();
     this.#draft = null;
-    const draft = (this.#draft = new Copy(module, scope, prefix, image));
+    return (this.#draft = new Copy(module, this.#init.group, image));
+  }
+
+  async #open(module: SqlJs, image: Image | null): Promise<Copy> {
+    const { group } = this.#init;
+    if (image === null || image.schema === group.schema.text) return this.#newDraft(module, image);
+    const moves = new Map(group.parts.map((_, at) => [at, at]));
+    return this.#fill(module, changesInImage(module, image, group, moves));
+  }
+
+  async #borrow(module: SqlJs, digest: string | null): Promise<void> {
+    try {
+      await this.#fill(module, this.#init.lenders.changes(module, digest));
+    } catch {
+      // A lender's damaged rows must not stop this group, which downloads its own.
+      this.#newDraft(module, null);
+    }
+    this.#isLent = this.#draft?.digest !== NO_ROWS;
+  }
+
+  async #fill(
+    module: SqlJs,
+    all: Iterable<PartChanges> | AsyncIterable<PartChanges>,
+  ): Promise<Copy> {
+    const draft = this.#newDraft(module, null);
+    let rows = 0;
+    for await (const changes of all) {
+      draft.write([changes]);
+      rows += changes.rows.length;
+      if (rows < AT_ONCE_ROWS) continue;
+      rows = 0;
+      await this.#init.pause();
+    }
+    return draft;
+  }
+
+  async #replay(draft: Copy, steps: readonly Step[]): Promise<void> {
     let length = 0;
-    const path = digest === null ? null : log.path(draft.digest, digest);
-    for (const step of path ?? log.longestPath(draft.digest)) {
+    for (const step of steps) {
       draft.apply(step);
       length += lengthOf([step]);
       if (length < AT_ONCE_LENGTH) continue;
       length = 0;
-      await pause();
+      await this.#init.pause();
     }
   }
 }

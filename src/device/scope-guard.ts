@@ -1,22 +1,22 @@
-/** The `db` of a local query. Beyond a replica's checks, it rejects each statement that could read a row outside the scope (rule A43). */
+/** The `db` of a local query. Beyond a replica's checks, it rejects each statement that could read a row outside its scopes (rules A43, A45). */
 
 import { thrownText } from '../base/errors.js';
-import type { ScopePrefix } from '../base/rows-query.js';
-import { type Scope, SCOPE_EDITION } from '../engine/merged/scope.js';
+import { SCOPE_EDITION } from '../engine/merged/scope.js';
 import { rowsAsArrays } from '../engine/sql/rows-as-arrays.js';
 import { StatementGuard, STATEMENTS_MAX } from '../engine/sql/statement-guard.js';
 import { type Footprint, footprintOf } from '../engine/sqlite/ranges/footprint.js';
 import { Layouts } from '../engine/sqlite/ranges/layouts.js';
-import type { Access, Source } from '../engine/sqlite/ranges/value-flow.js';
 import type { Database, SqlRow, SqlValue } from '../platform/ports/database.js';
 import type { DeviceDatabase } from './device-database.js';
+import type { GroupSchema } from './group-schema.js';
+import type { Group } from './group.js';
+import { isHeld } from './held-access.js';
 
 /** A query, and the rows on which it runs. */
 export interface ScopedQuery {
   readonly service: string;
   readonly operation: string;
-  readonly scope: Scope;
-  readonly prefix: ScopePrefix;
+  readonly group: Group;
 }
 
 interface Analyses {
@@ -24,17 +24,17 @@ interface Analyses {
   readonly footprints: Map<string, Footprint>;
 }
 
-/** All copies of a scope have the same tables, and so the same plans. */
-const analyses = new WeakMap<Scope, Analyses>();
+/** All copies with one schema have the same plans. */
+const analyses = new WeakMap<GroupSchema, Analyses>();
 
 /** Starts afresh before the guard's limit, which protects a replica's memory, would fail a query. */
-function analysesOf({ service, scope }: ScopedQuery): Analyses {
-  const known = analyses.get(scope);
+function analysesOf({ service, group: { schema } }: ScopedQuery): Analyses {
+  const known = analyses.get(schema);
   if (known !== undefined && known.footprints.size < STATEMENTS_MAX) return known;
-  const tables = new Map(scope.tables.map(({ table }) => [table.name, 'causal'] as const));
+  const tables = new Map(Array.from(schema.tables.keys(), (table) => [table, 'causal'] as const));
   const guard = new StatementGuard(service, tables, new Map(), SCOPE_EDITION);
   const fresh: Analyses = { guard, footprints: new Map() };
-  analyses.set(scope, fresh);
+  analyses.set(schema, fresh);
   return fresh;
 }
 
@@ -77,15 +77,14 @@ export class ScopeGuard implements Database {
 
   /** Checks a statement, and returns the database that runs it. */
   #admit(sql: string, params: readonly SqlValue[]): Required<Database> {
-    const { operation, scope } = this.#query;
+    const { operation } = this.#query;
     const { guard, footprints } = analysesOf(this.#query);
     try {
       guard.checkRead(this.#db, operation, sql, params);
     } catch (error) {
       const [, table] = /^no such table: (\S+),/.exec(thrownText(error)) ?? [];
       if (table === undefined) throw error;
-      const remedy = "add the table to the scope, or take the query out of the scope's `queries`";
-      this.reject(`reads ${table}, which the scope ${scope.name} does not list: ${remedy}`);
+      this.#rejectTable(table);
     }
     const { reader } = this.#db;
     const footprint = footprints.get(sql) ?? footprintOf(reader, new Layouts(reader), sql);
@@ -95,35 +94,27 @@ export class ScopeGuard implements Database {
   }
 
   #expectInScope(footprint: Footprint, sql: string, params: readonly SqlValue[]): void {
-    const { name, by } = this.#query.scope;
+    const { group } = this.#query;
     for (const access of footprint.reads) {
       const table = access.tree.table.name;
       this.tables.add(table);
-      if (this.#isInScope(access, params)) continue;
-      const terms = by.map((column) => `${table}.${column} = ?`).join(' AND ');
+      if (isHeld(group, access, params)) continue;
+      const scope = group.scopes.find(({ layout }) => table in layout.tables);
+      if (scope === undefined) this.#rejectTable(table);
+      const terms = scope.by.map((column) => `${table}.${column} = ?`).join(' AND ');
+      const values = group.parts.length === 1 ? 'own arguments' : 'own arguments or `needs`';
       this.reject(
-        `may read rows of ${table} outside the scope ${name}: add ${terms} with the query's own arguments; in SQL: ${sql}`,
+        `may read rows of ${table} outside the scope ${scope.name}: add ${terms} with the query's ${values}; in SQL: ${sql}`,
       );
     }
   }
 
-  #isInScope({ tree, key, sameRowsAs }: Access, params: readonly SqlValue[]): boolean {
-    if (sameRowsAs !== null) return true;
-    const { by } = this.#query.scope;
-    const isOwn = ({ origin }: Source, at: number): boolean => {
-      // The access that has found the other row is checked too.
-      if (origin.kind === 'column') return origin.column === by[at];
-      if (origin.kind === 'element') return false;
-      const value = origin.kind === 'constant' ? origin.value : params[origin.index];
-      return value === null || storedOf(value) === this.#query.prefix[at];
-    };
-    return by.every(
-      (column, at) =>
-        tree.key[at]?.name === column && key[at]?.every((source) => isOwn(source, at)) === true,
-    );
+  #rejectTable(table: string): never {
+    const names = this.#query.group.scopes.map(({ name }) => name);
+    const which =
+      names.length === 1 ? `the scope ${names[0]} does not list` : 'none of its scopes lists';
+    const remedy =
+      "add the table to the scope, or add a scope with that table to the query's `needs`";
+    this.reject(`reads ${table}, which ${which}: ${remedy}`);
   }
 }
-
-/** SQLite stores a boolean as a number. */
-export const storedOf = (value: unknown): unknown =>
-  typeof value === 'boolean' ? Number(value) : value;

@@ -1,13 +1,11 @@
 /**
- * Checks the stored scopes that no query reads, one at a time (rule A42). So their rows leave the device when a right
+ * Checks the stored groups that no query reads, one at a time (rule A42). So their rows leave the device when a right
  * ends, and stay current for a start without a network.
  */
 
-import type { ScopeName } from '../base/rows-query.js';
 import { isConnected } from '../offline/context.js';
 import { settledOf } from '../offline/state.js';
 import { type Device, type HeldScope, RENEWAL_UPDATES } from './held-scope.js';
-import { nameText } from './row-storage.js';
 
 /** The page's own scopes go first. */
 const DELAY_MS = 2000;
@@ -20,15 +18,15 @@ interface Hold {
 
 export class Visits {
   readonly #device: Device;
-  /** Returns null if the service lacks the scope. */
-  readonly #hold: (name: ScopeName) => Hold | null;
+  /** Returns null if the service lacks a scope of the group. */
+  readonly #hold: (name: string) => Hold | null;
   #round = { connection: 0, settled: 0, atMs: 0 };
-  #names: ScopeName[] = [];
+  #names: string[] = [];
   #visit: Hold | null = null;
   #isListing = false;
   #stop = (): void => {};
 
-  constructor(device: Device, hold: (name: ScopeName) => Hold | null) {
+  constructor(device: Device, hold: (name: string) => Hold | null) {
     this.#device = device;
     this.#hold = hold;
   }
@@ -43,7 +41,7 @@ export class Visits {
     for (let name = this.#names.pop(); name !== undefined; name = this.#names.pop()) {
       this.#visit = this.#hold(name);
       if (this.#visit !== null) return;
-      void storage.drop(nameText(name));
+      void storage.drop(name);
     }
     this.#beginIfDue();
   }

@@ -280,7 +280,8 @@ export class Watch {
     if (mayRetryRequest(code)) this.#askLater();
     else if (code === 'REFUSED' || code === 'UNAUTHORIZED') {
       // The user may not see this answer, offline either.
-      for (const key of keysInAllVersions(journal.state, this.#query))
+      const keys = new Set([...keysInAllVersions(journal.state, this.#query), this.#query.key]);
+      for (const key of [...keys].filter((each) => journal.state.answers.has(each)))
         await journal.appendAnswer({ kind: 'query-refused', key });
       this.#last = null;
       this.#held = null;

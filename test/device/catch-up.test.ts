@@ -6,9 +6,11 @@ import { LIMITS } from '../../src/base/limits.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { RowSet } from '../../src/base/row-set.js';
 import { differenceOf } from '../../src/base/row-sketch.js';
-import { type Holdings, ROWS, type RowsAnswer } from '../../src/base/rows-query.js';
-import { CatchUp } from '../../src/device/catch-up.js';
+import { ROWS, type RowsAnswer, type ScopeRows } from '../../src/base/rows-query.js';
+import { CatchUp, type GroupHoldings } from '../../src/device/catch-up.js';
 import { Copy } from '../../src/device/copy.js';
+import type { Group } from '../../src/device/group.js';
+import { LocalService } from '../../src/device/local-service.js';
 import { recordWrites } from '../../src/device/prediction.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { Engine } from '../../src/engine/engine.js';
@@ -19,6 +21,7 @@ import type { UpdateBody } from '../../src/log/record.js';
 import { sqlite, TRACKER } from './scene.js';
 
 const SCOPE = TRACKER.scopes?.byName.get('workspace') as Scope;
+const GROUP = new LocalService(TRACKER).groupNamed('["workspace","w"]') as Group;
 
 async function newEngine(service = TRACKER): Promise<Engine> {
   const database = await openSqlDatabase({ edition: 2 });
@@ -35,7 +38,7 @@ const bodyOf = (operation: string, args: object, physicalMs = ++updates): Update
   }) as unknown as UpdateBody;
 
 function ask(engine: Engine, more: object = {}, user = 'ann'): RowsAnswer | string {
-  const args = { scope: SCOPE.name, prefix: ['w'], shape: SCOPE.shape, ...more };
+  const args = { ...GROUP.request(), ...more };
   const caller = { claims: '{}' };
   const outcome = engine.read({ operation: ROWS.name, args, user, precondition: null, caller });
   return outcome.kind === 'value' ? (outcome.value as RowsAnswer) : outcome.kind;
@@ -44,12 +47,12 @@ function ask(engine: Engine, more: object = {}, user = 'ann'): RowsAnswer | stri
 /** Asks any of the engines until the copy has the rows of an answer. Returns that engine. */
 function catchUp(copy: Copy, pick: () => Engine): Engine {
   const plan = new CatchUp();
-  for (let holdings: Holdings | null = {}; holdings !== null; holdings = plan.next(copy.ids)) {
+  for (let all: GroupHoldings | null = []; all !== null; all = plan.next(copy.ids)) {
     const engine = pick();
-    const answer = ask(engine, holdings) as RowsAnswer;
-    plan.onAnswer(answer);
+    const answer = ask(engine, all[0]) as RowsAnswer;
+    plan.onAnswer(answer.kind === 'rows' ? [answer] : null);
     if (answer.kind !== 'rows') continue;
-    if (answer.changes !== undefined) copy.add(answer.changes);
+    copy.add([answer.changes]);
     if (copy.digest === answer.digest) return engine;
   }
   return catchUp(copy, pick);
@@ -66,7 +69,7 @@ describe('catching up with a scope', function () {
   it('ends with the rows of a replica, whatever the replicas have executed or undone', async () => {
     const random = new SeededRandom(1);
     const engines = [await newEngine(), await newEngine()];
-    const copy = new Copy(sqlite, SCOPE, ['w'], null);
+    const copy = new Copy(sqlite, GROUP, null);
     const late: UpdateBody[] = [];
     for (let round = 0; round < 80; round++) {
       const id = `i${random.below(60)}`;
@@ -93,7 +96,7 @@ describe('catching up with a scope', function () {
   it('predicts `ensure` only for a missing row', async () => {
     const engine = await newEngine();
     engine.apply(bodyOf('create', { title: 'Old' }));
-    const copy = new Copy(sqlite, SCOPE, ['w'], null);
+    const copy = new Copy(sqlite, GROUP, null);
     catchUp(copy, () => engine);
     const tables = new Map(SCOPE.tables.map(({ table }) => [table.name, table]));
     const ensure = (id: unknown) =>
@@ -117,9 +120,12 @@ describe('catching up with a scope', function () {
   it('computes the same ids and sketches in every release', async () => {
     const engine = await newEngine();
     engine.apply(bodyOf('fill', { from: 0, count: 1 }));
-    const copy = new Copy(sqlite, SCOPE, ['w'], null);
-    catchUp(copy, () => engine);
-    expect([SCOPE.shape, copy.digest, ...copy.ids.sketch(3)]).to.deep.equal([
+    const held = { after: '', through: 'g', ids: '' };
+    const { digest, changes } = ask(engine, { held, layouts: undefined }) as ScopeRows;
+    const positional = new RowSet();
+    for (const [id] of JSON.parse(changes?.put ?? '') as [string][]) positional.set(id, id);
+    expect((ask(engine) as ScopeRows).digest).to.equal('681f51fa8b7295e942028fd43a9b1e79');
+    expect([SCOPE.shape, digest, ...positional.sketch(3)]).to.deep.equal([
       'c131b6d9a667a3721070a4f740166bcc',
       'd6925ce4df908424a0333e32c0d6f46f',
       ...[246461142, 1987617641, 2034866930, 3042558219, 2739738073, 2095363521],

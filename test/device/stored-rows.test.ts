@@ -1,13 +1,10 @@
 /** How rows reach a device, stay there, and leave it (rules A40 to A42), with simulated tabs. */
 
 import { expect } from 'chai';
-import { trackerOf } from '../../lab/device/tracker.js';
-import { MemoryLogs } from '../../lab/sim/memory-logs.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
-import type { Image } from '../../src/device/copy.js';
+import type { Image } from '../../src/device/row-changes.js';
 import { imageIn, imageText, readEntry, type RowEntry } from '../../src/device/row-entries.js';
-import { defineService } from '../../src/engine/contract/define.js';
 import type { QueryState } from '../../src/offline/api.js';
 import type { LogEntry } from '../../src/platform/ports/shared-log.js';
 import { changesOf, DAY_MS } from '../offline/scene.js';
@@ -224,15 +221,5 @@ describe('the rows of a scope', function () {
         true,
         true,
       ]);
-    }));
-
-  it('stay in the cluster for a page with other tables, whose queries go there', () =>
-    RowScene.play(async (rows) => {
-      await rows.update('fill', { from: 0, count: 2 });
-      const init = { logs: new MemoryLogs(), service: trackerOf(defineService, true) };
-      const { store, watch } = await rows.open(init);
-      await rows.agrees(watch('counts'), 'counts');
-      expect(store.status.get().error?.message).to.include('reload the page');
-      expect(init.logs.rowTexts).to.deep.equal([]);
     }));
 });

@@ -114,6 +114,11 @@ interface OperationBase<Args extends z.ZodObject> {
   readonly anonymous?: boolean;
 }
 
+/** The name of a scope, with a value for each column of its `by`. */
+export type NeededScope = Readonly<
+  Record<string, Readonly<Record<string, string | number | boolean | undefined>> | undefined>
+>;
+
 export interface Query<
   Args extends z.ZodObject = z.ZodObject,
   Value extends Returned = Json,
@@ -126,6 +131,11 @@ export interface Query<
    * still judges each caller. @default watchers share a run only if no rule or schema sees the caller first
    */
   readonly sameForAllUsers?: boolean;
+  /**
+   * Makes the query local, and lists the scopes that it reads, as in `[{ workspace: { ws } }, { directory: {} }]`. A device
+   * also holds the scope that has the query among its `queries`.
+   */
+  needs?(args: z.output<Args>, context: QueryContext): readonly NeededScope[];
   run(db: Database, args: z.output<Args>, context: CallerContext<Known>): Value | Refusal;
 }
 

@@ -35,6 +35,7 @@ import type {
 } from './contract.js';
 import { failureText } from '../../base/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
+import { isLocal } from '../merged/needs.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
 import { RepeatedTransforms } from '../merged/repeated-transforms.js';
 import { type Scope, scopesOf } from '../merged/scope.js';
@@ -322,9 +323,12 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const users = new UserCheck(definition.user);
   const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
   const scopesByName = scopesOf(definition, merged);
+  const localQueries = [...queries.keys()].filter((each) =>
+    isLocal(definition, scopesByName, each),
+  );
   const guard = new StatementGuard(name, tables, merged, edition.number, {
     onDatabase: (db) => expectEdition(db, name, edition.number),
-    ...(scopesByName.size > 0 && { onRows: tieWarner(scopesByName.values(), merged) }),
+    ...(scopesByName.size > 0 && { onRows: tieWarner(localQueries, merged) }),
   });
 
   /** Finds the requested operation and validates the user. */

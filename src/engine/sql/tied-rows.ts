@@ -5,7 +5,6 @@
 
 import { LIMITS } from '../../base/limits.js';
 import { shortened } from '../../base/phrases.js';
-import type { Scope } from '../merged/scope.js';
 import type { MergedTables } from '../merged/tables.js';
 import {
   armsOf,
@@ -34,8 +33,8 @@ const TIES = 'rows may tie, so a device may select other rows than the cluster';
 /** The window functions that distinguish rows with equal sort keys. */
 const BY_POSITION = /^(?:row_number|ntile|lag|lead|(?:first|last|nth)_value)$/;
 
-export function tieWarner(scopes: Iterable<Scope>, merged: MergedTables) {
-  const local = new Set([...scopes].flatMap(({ queries }) => queries));
+export function tieWarner(localQueries: readonly string[], merged: MergedTables) {
+  const local = new Set(localQueries);
   const tables = relationsOf(merged);
   // The guard limits the number of a query's statements.
   const judged = new WeakMap<object, Set<string>>();

@@ -1,0 +1,60 @@
+/** The tables of a device's database. They have exactly the page's columns, whatever the cluster has (rule A44). */
+
+import { digestOf } from '../base/digest.js';
+import type { ScopeLayout } from '../base/rows-query.js';
+import type { Scope, ScopeTable } from '../engine/merged/scope.js';
+import { listOf, type MergedTable } from '../engine/merged/table.js';
+
+/** Keeps the values for which the page has no column or table, because another build may need them. */
+export const UNKNOWN_VALUES = 'hearsay_unknown';
+
+/** Describes an image, so that a page with another schema can read its rows. */
+export interface ImageSchema {
+  readonly sqlDigest: string;
+  readonly scopes: Readonly<Record<string, ScopeLayout['tables']>>;
+}
+
+export class GroupSchema {
+  readonly tables = new Map<string, MergedTable>();
+  readonly sql: string;
+  /** An `ImageSchema` as JSON. */
+  readonly text: string;
+
+  /** The tables of `unheld` stay empty. They let a query run if its list of some scope is empty. */
+  constructor(held: readonly Scope[], unheld: readonly Scope[]) {
+    const statements = [
+      `CREATE TABLE ${UNKNOWN_VALUES} (key TEXT PRIMARY KEY, fields TEXT NOT NULL) WITHOUT ROWID`,
+    ];
+    for (const { by, tables } of [...narrowestFirst(held), ...narrowestFirst(unheld)])
+      for (const scoped of tables.filter(({ table }) => !this.tables.has(table.name))) {
+        this.tables.set(scoped.table.name, scoped.table);
+        statements.push(...statementsOf(scoped, by));
+      }
+    this.sql = statements.join(';\n');
+    const scopes = Object.fromEntries(held.map(({ name, layout }) => [name, layout.tables]));
+    this.text = JSON.stringify({ sqlDigest: digestOf(this.sql), scopes } satisfies ImageSchema);
+  }
+}
+
+const narrowestFirst = (scopes: readonly Scope[]): Scope[] =>
+  scopes.toSorted((one, other) => other.by.length - one.by.length);
+
+/**
+ * Each index begins with the scope's columns, so that every plan shows which scope a statement reads (rule A43). No column
+ * is NOT NULL, because another version may allow null or lack the column.
+ */
+function statementsOf({ table, layout }: ScopeTable, by: readonly string[]): string[] {
+  const { name, key, columns, counters, indexes } = table;
+  const declarations = [
+    ...[...key, ...columns].map((column) => `"${column.name}" ${column.type}`),
+    ...counters.map((counter) => `"${counter}" INTEGER DEFAULT 0`),
+    `PRIMARY KEY (${listOf(Object.keys(layout.key))})`,
+  ];
+  return [
+    `CREATE TABLE "${name}" (${declarations.join(', ')}) WITHOUT ROWID`,
+    ...indexes.map(
+      (index, n) =>
+        `CREATE INDEX hearsay_${name}_${n} ON "${name}" (${listOf([...new Set([...by, ...index])])})`,
+    ),
+  ];
+}

@@ -1,0 +1,89 @@
+/** The scopes that one local query reads. A device fetches, stores and shows them together (rule A45). */
+
+import { NO_ROWS } from '../base/row-set.js';
+import type { ScopeLayouts, ScopeName, ScopePrefix } from '../base/rows-query.js';
+import { unfilledTables } from '../engine/merged/layout.js';
+import type { Part } from '../engine/merged/needs.js';
+import type { Scope } from '../engine/merged/scope.js';
+import type { Arguments } from '../wire/arguments.js';
+import type { GroupSchema } from './group-schema.js';
+
+const partName = ({ scope, prefix }: Part): string => JSON.stringify([scope.name, ...prefix]);
+
+/** A group of one part has the name under which release 0.3.0 has stored that scope. */
+const groupName = (partNames: readonly string[]): string =>
+  partNames.length === 1 ? (partNames[0] as string) : `[${partNames.join(',')}]`;
+
+export function partNamesIn(group: string): string[] {
+  const items = JSON.parse(group) as unknown[];
+  return typeof items[0] === 'string' ? [group] : items.map((part) => JSON.stringify(part));
+}
+
+export function scopeNameOf(part: string): ScopeName {
+  const [scope, ...prefix] = JSON.parse(part) as [string, ...ScopePrefix];
+  return { scope, prefix };
+}
+
+/** Returns the name of the group that a request of `!rows` asks for. */
+export function groupNameIn(request: Arguments): string {
+  const names = (request['scopes'] ?? [request]) as readonly ScopeName[];
+  return groupName(names.map(({ scope, prefix }) => JSON.stringify([scope, ...prefix])));
+}
+
+/** Returns a group's digest from those of its parts. */
+export const joinDigests = (digests: readonly string[]): string =>
+  digests.every((digest) => digest === NO_ROWS) ? NO_ROWS : digests.join(' ');
+
+export const digestAt = (joined: string, at: number): string => joined.split(' ')[at] ?? NO_ROWS;
+
+export class Group {
+  readonly name: string;
+  /** Sorted by name, and without repeats. */
+  readonly parts: readonly Part[];
+  readonly partNames: readonly string[];
+  readonly scopes: readonly Scope[];
+  readonly schema: GroupSchema;
+  readonly #prefixes = new Map<string, ScopePrefix[]>();
+
+  constructor(parts: readonly Part[], schemaOf: (scopes: readonly Scope[]) => GroupSchema) {
+    const byName = new Map(parts.map((part) => [partName(part), part]));
+    this.partNames = [...byName.keys()].sort();
+    this.parts = this.partNames.map((name) => byName.get(name) as Part);
+    this.name = groupName(this.partNames);
+    this.scopes = [...new Set(this.parts.map(({ scope }) => scope))];
+    this.schema = schemaOf(this.scopes);
+    for (const { scope, prefix } of this.parts)
+      for (const { table } of scope.tables)
+        this.#prefixes.set(table.name, [...this.prefixesOf(table.name), prefix]);
+  }
+
+  /** The page's own layouts. */
+  get layouts(): ScopeLayouts {
+    return Object.fromEntries(this.scopes.map(({ name, layout }) => [name, layout]));
+  }
+
+  /** Returns the prefixes under which the group has all rows of a table. */
+  prefixesOf(table: string): readonly ScopePrefix[] {
+    return this.#prefixes.get(table) ?? [];
+  }
+
+  /** Returns the tables that rows with these layouts cannot fill (rule A44). */
+  unfilledBy(layouts: ScopeLayouts): string[] {
+    return this.scopes.flatMap(({ name, layout }) =>
+      unfilledTables(layout, layouts[name] ?? layout),
+    );
+  }
+
+  /** Returns the arguments of `!rows`, with further fields for some parts. A replica of 0.3.0 understands one part. */
+  request(more: readonly (object | undefined)[] = []): Arguments {
+    const layouts = Object.fromEntries(this.scopes.map((each) => [each.name, each.layoutDigest]));
+    const scopes = this.parts.map(({ scope, prefix }, at) => ({
+      scope: scope.name,
+      prefix,
+      ...more[at],
+    }));
+    return scopes.length === 1
+      ? { ...scopes[0], shape: this.scopes[0]?.shape, layouts }
+      : { scopes, layouts };
+  }
+}

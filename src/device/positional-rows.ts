@@ -1,0 +1,44 @@
+/** Converts the rows that release 0.3.0 sends and stores. They have the columns of the page's own scope (rule A44). */
+
+import { ID_DIGITS } from '../base/row-set.js';
+import type { PositionalRow, RowValue, SentRow } from '../base/rows-query.js';
+import { valueNamer } from '../engine/merged/layout.js';
+import type { Scope, ScopeTable } from '../engine/merged/scope.js';
+import type { ImageSchema } from './group-schema.js';
+import { type Image, keyInGroup, type Step } from './row-changes.js';
+
+const POSITIONAL = /^\[\["[\da-f]+",\d/;
+
+/** Returns a list of `SentRow` as JSON, from a list in either form. The rows keep their ids. */
+export function namedPut(put: string, { tables }: Scope): string {
+  if (!POSITIONAL.test(put)) return put;
+  const namers = tables.map(({ layout, columns }) => valueNamer(layout, columns));
+  const rows = (JSON.parse(put) as PositionalRow[]).map(([id, at, ...values]): SentRow => {
+    const { table, keys } = tables[at] as ScopeTable;
+    return [id, table.name, values.slice(0, keys.length), namers[at]?.(values) ?? {}];
+  });
+  return JSON.stringify(rows);
+}
+
+/** Names the format of that release's entries in a log. */
+export const positionalFormat = ({ shape, tables }: Scope): string =>
+  `1 ${JSON.stringify([shape, tables.map(({ table }) => table.indexes)])}`;
+
+export const namedStep = (step: Step, scope: Scope): Step => ({
+  ...step,
+  put: `[${namedPut(step.put, scope)}]`,
+  removedKeys: step.removedKeys.map((key) => namedKey(key, scope)),
+});
+
+export function namedImage(image: Image, scope: Scope): Image {
+  const schema: ImageSchema = { sqlDigest: '', scopes: { [scope.name]: scope.layout.tables } };
+  const lines = image.ids
+    .split('\n')
+    .map((line) => line && line.slice(0, ID_DIGITS) + namedKey(line.slice(ID_DIGITS), scope));
+  return { ...image, ids: lines.join('\n'), schema: JSON.stringify(schema) };
+}
+
+function namedKey(key: string, { tables }: Scope): string {
+  const [at, ...values] = JSON.parse(key) as [number, ...RowValue[]];
+  return keyInGroup(0, JSON.stringify([tables[at]?.table.name, ...values]));
+}

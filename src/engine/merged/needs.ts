@@ -1,0 +1,75 @@
+/** Finds the scopes that one call of a local query reads (rule A45). */
+
+import { isPlainObject } from '../../base/any-realm.js';
+import { HearsayError, thrownText } from '../../base/errors.js';
+import { alternatives, show } from '../../base/phrases.js';
+import type { ScopePrefix } from '../../base/rows-query.js';
+import type { Arguments, Query, Schemas, ServiceInput } from '../contract/contract.js';
+import type { Scope } from './scope.js';
+
+type Definition = ServiceInput<Schemas, Schemas>;
+type Scopes = ReadonlyMap<string, Scope>;
+
+/** One scope with one prefix. */
+export interface Part {
+  readonly scope: Scope;
+  readonly prefix: ScopePrefix;
+}
+
+const EXAMPLE = 'return a list such as [{ workspace: { ws } }, { directory: {} }]';
+
+/** SQLite stores a boolean as a number. */
+export const storedOf = (value: unknown): unknown =>
+  typeof value === 'boolean' ? Number(value) : value;
+
+/** A service of an earlier release may use a field of this name for its own purpose. */
+const declaresNeeds = (query: Query | undefined): boolean => typeof query?.needs === 'function';
+
+export const hasNeeds = ({ queries }: Definition): boolean =>
+  Object.values(queries).some(declaresNeeds);
+
+const scopeListing = (scopes: Scopes, query: string): Scope | undefined =>
+  [...scopes.values()].find(({ queries }) => queries.includes(query));
+
+export const isLocal = ({ queries }: Definition, scopes: Scopes, query: string): boolean =>
+  scopeListing(scopes, query) !== undefined || (scopes.size > 0 && declaresNeeds(queries[query]));
+
+/** Throws HearsayError INVALID if `needs` fails or returns anything but scopes with their columns. */
+export function neededBy(
+  { queries }: Definition,
+  scopes: Scopes,
+  query: string,
+  args: Arguments,
+  user: string,
+): Part[] {
+  const [listing, definition] = [scopeListing(scopes, query), queries[query]];
+  const parts = listing === undefined ? [] : [partOf(listing, args)];
+  if (!declaresNeeds(definition)) return parts;
+  try {
+    return [...parts, ...partsIn(definition?.needs?.(args, { user }), scopes)];
+  } catch (cause) {
+    const message = `\`needs\` of the query ${query} fails: ${thrownText(cause)}`;
+    throw new HearsayError('INVALID', message, { cause });
+  }
+}
+
+const partOf = (scope: Scope, fields: Arguments): Part => ({
+  scope,
+  prefix: scope.prefixOf(scope.by.map((column) => storedOf(fields[column]))),
+});
+
+function partsIn(needs: unknown, scopes: Scopes): Part[] {
+  if (!Array.isArray(needs) || !needs.every(isPlainObject))
+    throw new Error(`it has returned ${show(needs)}; ${EXAMPLE}`);
+  const entries = needs.flatMap((need) => Object.entries(need));
+  return entries.flatMap(([name, fields]) => {
+    const scope = scopes.get(name);
+    if (scope === undefined)
+      throw new Error(`there is no scope ${show(name)}; ${alternatives(name, [...scopes.keys()])}`);
+    if (fields === undefined) return [];
+    // A further column would look like a filter, but the device would get all rows.
+    if (!isPlainObject(fields) || Object.keys(fields).some((each) => !scope.by.includes(each)))
+      throw new Error(`the scope ${name} takes { ${scope.by.join(', ')} }, not ${show(fields)}`);
+    return [partOf(scope, fields)];
+  });
+}
