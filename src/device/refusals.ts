@@ -2,10 +2,18 @@
 
 import { HearsayError } from '../base/errors.js';
 import { ROWS } from '../base/rows-query.js';
+import type { TabContext } from '../offline/context.js';
 import type { CachedAnswer } from '../offline/state.js';
 import { partNamesIn } from './group.js';
-import type { Device } from './held-scope.js';
 import { namesOf } from './lenders.js';
+import type { LocalService } from './local-service.js';
+import type { RowStorage } from './row-storage.js';
+
+interface Device {
+  readonly context: TabContext;
+  readonly service: LocalService;
+  readonly storage: RowStorage;
+}
 
 /** Deletes each group and each cached answer that has one of these parts. Resolves with false if the storage fails. */
 export async function forgetParts(device: Device, refused: readonly string[]): Promise<boolean> {
