@@ -1,8 +1,8 @@
 /** Reads the files in deploy/ as systemd, Compose and Kubernetes do. */
 
 import { expect } from 'chai';
-import type { IStatefulSet } from 'kubernetes-models/apps/v1/StatefulSet';
-import type { IService } from 'kubernetes-models/v1/Service';
+import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
+import type { Service } from 'kubernetes-types/core/v1.js';
 import { parse, parseAllDocuments } from 'yaml';
 import { read } from '../docs/pages.js';
 import type { Sandbox } from './sandbox.js';
@@ -133,9 +133,11 @@ export const composeWorkloads = (): Workload[] =>
 export const NAMESPACE = 'default';
 export const POD_RESOLVER = `search ${NAMESPACE}.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5`;
 
+type KubernetesObject = (StatefulSet & { kind: 'StatefulSet' }) | (Service & { kind: 'Service' });
+
 /** Returns the pods of the manifest's StatefulSet. A Service resolves to its pods, in place of a virtual address. */
 export function kubernetesWorkloads(manifest: string, subnet: string): Workload[] {
-  const objects = parseAllDocuments(manifest).map((each) => each.toJS() as IStatefulSet | IService);
+  const objects = parseAllDocuments(manifest).map((each) => each.toJS() as KubernetesObject);
   const set = required(objects.find((each) => each.kind === 'StatefulSet'));
   const { template, replicas = 1, serviceName, volumeClaimTemplates = [] } = required(set.spec);
   const pod = required(template.spec);
