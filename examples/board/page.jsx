@@ -223,7 +223,8 @@ function Tasks({ board }) {
 
 /** Shows one range of the list. "Show more" fixes the page's end, and the next page begins exactly there. */
 function TaskPage({ range, unsent, onMore }) {
-  const { value, error, progress } = useQuery('tasks', range);
+  const { value, error, progress, isMissing } = useQuery('tasks', range);
+  if (isMissing) return <p>The tasks are not on this device. Connect to download them.</p>;
   if (!value) return <p>{error?.message ?? <>Loading the tasks <progress value={progress ?? 0} /></>}</p>;
   return (
     <ul>

@@ -223,7 +223,16 @@ describe('the application of `hearsay new --app`', () => {
     await page.reload();
     await page.getByRole('button', { name: 'Reload' }).click();
     await page.getByText('unauthorized, 6 pending').waitFor();
+    await stop();
+    await page.reload();
+    await page.getByText('offline, 6 pending').waitFor();
+    await page
+      .getByText('plain')
+      .nth(all.length - 1)
+      .waitFor();
+    expect(await titles()).to.deep.equal(all);
 
+    await serveBuild();
     await logIn('ann');
     await allSent();
     await page.getByText('Log out').click();
@@ -250,5 +259,14 @@ describe('the application of `hearsay new --app`', () => {
     expect(state).to.equal('redundant');
     await page.reload();
     await page.getByText('Delete').first().waitFor();
+  });
+
+  it('reports missing rows instead of showing an empty list', async () => {
+    await page.routeWebSocket(/\/db/, (socket) => socket.close());
+    await page.getByText('Log out').click();
+    await page.getByPlaceholder('Name').waitFor();
+    await page.reload();
+    await logIn('carol');
+    await page.getByText('The tasks are not on this device').waitFor();
   });
 });

@@ -2,11 +2,14 @@ import { type SubmitEvent, useState } from 'react';
 import { useQuery, useUpdate } from './store.ts';
 
 export function List() {
-  const { value: tasks = [], error } = useQuery('list');
+  const { value: tasks = [], error, isMissing } = useQuery('list');
   const [mark, star, remove] = [useUpdate('mark'), useUpdate('star'), useUpdate('remove')];
   return (
     <ul>
       {error && <li role="alert">{error.message}</li>}
+      {isMissing && (
+        <li role="alert">The tasks are not on this device. Connect to download them.</li>
+      )}
       {tasks.map(({ id, title, author, done, starred }) => (
         <li key={id}>
           <label>
