@@ -221,6 +221,15 @@ groups:
           summary: The state of {{ $labels.process }} takes {{ $value | humanizePercentage }} of its quota
           description: At the quota, updates that add data fail. Delete data, or restart the replicas with a larger --quota.
 
+      - alert: HearsayScopeNearlyFull
+        expr: hearsay_scope_fill_ratio > 0.8
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: A prefix of the scope {{ $labels.scope }} takes {{ $value | humanizePercentage }} of what a device may hold
+          description: Beyond the limit, its queries need the network. The log of {{ $labels.process }} names the prefix. Delete rows, or divide the scope.
+
       - alert: HearsayClockWrong
         expr: abs(hearsay_clock_ahead_seconds) > 10 or hearsay_floor_ahead_seconds > 0 or abs(hearsay_clock_doubted_seconds) > 0
         for: 2m

@@ -147,7 +147,7 @@ export const LIMITS = {
   /** Cached answers, as JSON. Beyond: the oldest is dropped. */
   cachedAnswers: 1000,
   cachedBytes: 32 * 1024 * 1024,
-  /** Rows of one scope, and their values as JSON. Beyond: its local queries fail with TOO_LARGE. */
+  /** Rows of one scope, and their values as JSON. Beyond: the cluster answers its queries. */
   scopeRows: 100_000,
   scopeBytes: 64 * 1024 * 1024,
   /** Scopes that one local query reads, and their rows together. Beyond: as for a scope that is too large. */
@@ -155,8 +155,12 @@ export const LIMITS = {
   neededRows: 200_000,
   /** Scopes that a store keeps on the device. Beyond: the scope that was opened longest ago is dropped. */
   storedScopes: 16,
-  /** Rows of all scopes whose ids a replica keeps in memory. Beyond: it reads the least used scope again when asked. */
-  indexedRows: 500_000,
+  /** Rows of all scopes whose ids a replica keeps in memory. Beyond: the least used ids wait in a temporary file. */
+  cachedRowIds: 110_000,
+  /** Scopes whose ids a replica keeps. Beyond: it reads the smallest and least used scopes again when asked. */
+  indexedScopes: 20_000,
+  /** Written rows of those scopes that no device has asked for yet. Beyond: it reads the most written scopes again when asked. */
+  notedKeys: 250_000,
   /** Cells of a device's sketch (rule A41), enough for 1,400 changed rows. Beyond: the device sends all its ids. */
   sketchCells: 4096,
 

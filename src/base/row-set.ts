@@ -1,4 +1,4 @@
-/** The keys and ids of a scope's rows, with their digest and sketch. Replicas and devices each keep one (rule A41). */
+/** The keys and ids of a scope's rows, with their digest and sketch, as a device keeps them (rule A41). */
 
 import { digestOf } from './digest.js';
 import { CELL_WORDS, toggle } from './row-sketch.js';
@@ -18,7 +18,7 @@ interface Bucket {
   digest: string | null;
 }
 
-const bucketOf = (id: string): number => Number.parseInt(id.slice(0, 2), 16);
+export const bucketOf = (id: string): number => Number.parseInt(id.slice(0, 2), 16);
 
 export class RowSet {
   readonly #ids = new Map<string, string>();

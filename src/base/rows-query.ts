@@ -103,7 +103,7 @@ export type RowsAnswer =
   | ({ readonly kind: 'group'; readonly scopes: readonly ScopeRows[] } & WithLayouts)
   /** For `scopes`: the indexes of the scopes that the caller may not hold, and the first reason. */
   | { readonly kind: 'refused'; readonly refused: readonly number[]; readonly message: string }
-  /** The replica is still reading the scope. Each request continues that work. */
-  | { readonly kind: 'preparing' }
-  /** The replica's service lacks a scope, or the request has another `shape`. */
-  | { readonly kind: 'foreign' };
+  /** The replica is still reading the scope. Each request continues that work. After `pauseMs`, it may be this scope's turn. */
+  | { readonly kind: 'preparing'; readonly pauseMs?: number }
+  /** The replica's service lacks a scope, or the request has another `shape`. Or `tooLarge` says which scope no device may hold. */
+  | { readonly kind: 'foreign'; readonly tooLarge?: string };

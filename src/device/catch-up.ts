@@ -30,6 +30,11 @@ export class CatchUp {
     return this.#parts.some(({ isInPass }) => isInPass);
   }
 
+  /** The replica works on other scopes, which may take any number of requests. */
+  onQueued(): void {
+    this.#preparing = 0;
+  }
+
   /** `answers` is null while the replica prepares. */
   onAnswer(answers: readonly ScopeRows[] | null): void {
     this.#preparing = answers === null ? this.#preparing + 1 : 0;

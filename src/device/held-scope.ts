@@ -91,16 +91,17 @@ export class HeldScope {
     this.#predict = predictorFor(service, group, context.options.user);
     this.#copies = new ScopeCopies({
       ...{ group, lenders, sqlite, log: this.#log, onProgress: context.onChange },
-      pause: () => new Promise((resolve) => void context.scheduler.after(0, resolve)),
+      pause: (ms = 0) => new Promise((resolve) => void context.scheduler.after(ms, resolve)),
     });
     const args = group.request();
     const query = { key: this.#key, operation: ROWS.name, args, version, isKept: true } as const;
     this.#unsubscribe = watches.subscribe(query, (head, ask) => this.#complete(head, ask));
   }
 
-  /** Whether the cluster cannot serve these rows, as if it lacks a scope. The group's queries then go to the cluster. */
+  /** Whether the cluster cannot serve these rows, as if it lacks a scope or they are too many. The group's queries then go to the cluster. */
   get isForeign(): boolean {
-    return this.#watch?.error?.code === 'INVALID';
+    const code = this.#watch?.error?.code;
+    return code === 'INVALID' || code === 'TOO_LARGE';
   }
 
   get isLive(): boolean {
@@ -246,6 +247,8 @@ export class HeldScope {
     const refused = answer.kind === 'refused' ? answer.refused : [];
     this.#refused = group.partNames.filter((_, at) => refused.includes(at));
     if (answer.kind === 'refused') return failed(answer.message, 'UNAUTHORIZED');
+    if (answer.kind === 'foreign' && answer.tooLarge !== undefined)
+      return failed(answer.tooLarge, 'TOO_LARGE');
     if (answer.kind !== 'rows' && answer.kind !== 'group')
       return failed(FOREIGN.message, 'INVALID');
     const layouts = { ...group.layouts, ...answer.layouts };

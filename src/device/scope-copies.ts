@@ -43,7 +43,7 @@ export interface ScopeCopiesInit {
   readonly lenders: Lenders;
   readonly sqlite: () => Promise<SqlJs>;
   /** Lets the page handle its events. */
-  readonly pause: () => Promise<void>;
+  readonly pause: (ms?: number) => Promise<void>;
   readonly onProgress: () => void;
 }
 
@@ -113,6 +113,10 @@ export class ScopeCopies {
       const answer = reply.value as RowsAnswer;
       const parts = partsIn(answer);
       if (parts === null && answer.kind !== 'preparing') break;
+      if (answer.kind === 'preparing' && answer.pauseMs !== undefined) {
+        plan.onQueued();
+        await this.#init.pause(answer.pauseMs);
+      }
       plan.onAnswer(parts);
       // The replica reads the next page while this tab writes the last.
       const early = plan.isInPass ? this.#askNext(plan, ask) : null;

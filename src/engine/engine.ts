@@ -16,6 +16,7 @@ import type { SharedRuns } from './execution/shared-runs.js';
 import { type UnjudgedUpdate, UpdateBodies } from './execution/update-bodies.js';
 import { UpdateRunner } from './execution/update-runner.js';
 import { type Supervision, Supervisor } from './limits/supervisor.js';
+import type { ScopeHost, ScopeServer } from './scopes/scope-server.js';
 
 export interface EngineInit<Db extends StateDatabase> {
   readonly service: Service;
@@ -24,6 +25,8 @@ export interface EngineInit<Db extends StateDatabase> {
   readonly troubles?: Pick<TroubleLog, 'tellFault'>;
   /** @default service code is never stopped */
   readonly supervision?: Supervision | undefined;
+  /** @default the indexes of scopes stay in memory, and nothing is logged */
+  readonly scopeHost?: ScopeHost | undefined;
 }
 
 const SILENT = { tellFault: (): void => {} };
@@ -39,7 +42,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
 
   /** A copy shares the supervisor of its original, because both databases share one module of SQLite. */
   constructor(
-    { service, database, troubles = SILENT, supervision }: EngineInit<Db>,
+    { service, database, troubles = SILENT, supervision, scopeHost }: EngineInit<Db>,
     shared?: Supervisor,
   ) {
     const onInterrupted = (): void => this.#reader.onInterrupted();
@@ -49,7 +52,14 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
       shared ?? new Supervisor(service, database.recovery, onInterrupted, supervision);
     this.bodies = new UpdateBodies(service);
     this.#writer = new UpdateRunner(service, this.bodies, database, troubles, this.supervisor);
-    this.#reader = new QueryReader(service, database, troubles, this.supervisor, this.bodies);
+    this.#reader = new QueryReader(
+      service,
+      database,
+      troubles,
+      this.supervisor,
+      this.bodies,
+      scopeHost,
+    );
   }
 
   /** The causal updates whose `apply` failed on this database. */
@@ -60,6 +70,11 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   /** The runs that further watches may share. A caller that records reads must clear these runs before each write. */
   get sharedRuns(): Pick<SharedRuns, 'has' | 'clear'> {
     return this.#reader.shared;
+  }
+
+  /** Undefined if the service has no scopes. */
+  get scopes(): Pick<ScopeServer, 'fills' | 'onTurnEnded' | 'close'> | undefined {
+    return this.#reader.scopes;
   }
 
   /** How often `apply` or `forget` has failed in this engine. */

@@ -2,7 +2,6 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { LIMITS } from '../../src/base/limits.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { RowSet } from '../../src/base/row-set.js';
 import { differenceOf } from '../../src/base/row-sketch.js';
@@ -159,16 +158,6 @@ describe('catching up with a scope', function () {
       expect(() => ask(engine, { prefix })).to.throw('the scope workspace needs ws as text');
     for (const more of [{ sketch: [1] }, { sketch: [-1, 0, 0] }, { held: { after: 'x' } }])
       expect(() => ask(engine, more)).to.throw('!rows has a malformed');
-  });
-
-  it('refuses a scope with too many rows before it reads them', async () => {
-    const engine = await newEngine();
-    engine.database.run(
-      `WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < ?)
-       INSERT INTO comments SELECT 'w', i, '', '' FROM n`,
-      [LIMITS.scopeRows],
-    );
-    expect(() => ask(engine)).to.throw(/workspace \["w"\] has more than 100000 rows or 64 MiB/);
   });
 });
 

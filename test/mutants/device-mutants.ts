@@ -7,6 +7,7 @@ import type * as storage from '../../src/device/row-storage.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
 import type * as scope from '../../src/engine/merged/scope.js';
 import type * as footprint from '../../src/engine/sqlite/ranges/footprint.js';
+import type * as pages from '../../src/engine/scopes/page-cache.js';
 import type * as index from '../../src/engine/scopes/scope-index.js';
 import type * as server from '../../src/engine/scopes/scope-server.js';
 import type * as stored from '../../src/offline/stored-rows.js';
@@ -74,6 +75,28 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: inFile('catch-up', 'ends with the rows of a replica'),
+  },
+  {
+    id: 'scans-ignore-turns',
+    rule: 'A46',
+    about: 'each request reads a whole slice, so many reconnecting devices delay updates',
+    wrappers: [
+      wrap<typeof server>('src/engine/scopes/scope-server.ts', {
+        ScopeServer: (Real) => override(Real, { onTurnEnded: () => {} }),
+      }),
+    ],
+    test: inFile('open-scopes', 'share a bounded slice of each turn'),
+  },
+  {
+    id: 'pages-stay-in-memory',
+    rule: 'A46',
+    about: 'a replica keeps the ids of all open scopes in memory',
+    wrappers: [
+      wrap<typeof pages>('src/engine/scopes/page-cache.ts', {
+        PageCache: (Real) => override(Real, { trim: () => {} }),
+      }),
+    ],
+    test: inFile('open-scopes', 'read one row for an edit'),
   },
   {
     id: 'download-starts-over',

@@ -17,7 +17,7 @@ import { serviceBug } from '../contract/returned-values.js';
 import { runAs } from '../environment/service-calls.js';
 import { shielded } from '../limits/signals.js';
 import type { Supervisor } from '../limits/supervisor.js';
-import { ScopeServer } from '../scopes/scope-server.js';
+import { type ScopeHost, ScopeServer } from '../scopes/scope-server.js';
 import { answerSql } from '../sql/read-only-sql.js';
 import { RoundedIntegers } from './rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
@@ -28,13 +28,13 @@ const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
 
 export class QueryReader {
   readonly shared = new SharedRuns();
+  readonly scopes: ScopeServer | undefined;
   readonly #service: Service;
   readonly #database: StateDatabase;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
   readonly #supervisor: Pick<Supervisor, 'limit'>;
   readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck'>;
   readonly #rounded: RoundedIntegers;
-  readonly #scopes: ScopeServer | undefined;
 
   constructor(
     service: Service,
@@ -42,13 +42,14 @@ export class QueryReader {
     troubles: Pick<TroubleLog, 'tellFault'>,
     supervisor: Pick<Supervisor, 'limit'>,
     bodies: Pick<UpdateBodies, 'argumentsOfCheck'>,
+    scopeHost?: ScopeHost,
   ) {
     this.#service = service;
     this.#database = database;
     this.#troubles = troubles;
     this.#supervisor = supervisor;
     this.#bodies = bodies;
-    this.#scopes = service.scopes && new ScopeServer(service.scopes, database);
+    this.scopes = service.scopes && new ScopeServer(service.scopes, database, scopeHost);
     this.#rounded = new RoundedIntegers(database, (message) =>
       // Service code is on the stack, and the log's timer is not its leftover.
       runAs(null, () => shielded(() => troubles.tellFault('reading an integer', message))),
@@ -91,7 +92,7 @@ export class QueryReader {
       return { kind: 'holds' };
     }
     if (precondition === null && operation === ROWS.name)
-      return { kind: 'value', value: this.#scopes?.answer(query, claims) ?? { kind: 'foreign' } };
+      return { kind: 'value', value: this.scopes?.answer(query, claims) ?? { kind: 'foreign' } };
     if (precondition === null) return { kind: 'value', value: this.#answer(query, claims) };
     const parsed = this.#bodies.argumentsOfCheck(query, precondition);
     const refusal = this.#service.check(this.#database, operation, parsed, user, claims);

@@ -20,7 +20,7 @@ export function lackingRows(index: ScopeIndex, { sketch, held }: Holdings): Foun
 
 function bySketch(index: ScopeIndex, sketch: readonly number[]): Found {
   const { rows } = index;
-  const differing = differenceOf(rows.sketch(sketch.length / CELL_WORDS), sketch);
+  const differing = differenceOf(index.sketch(sketch.length / CELL_WORDS), sketch);
   if (differing === null) return {};
   const isOwn = (id: string): boolean => rows.keyOf(id) !== undefined;
   const { texts } = pageOf(index, differing.filter(isOwn));
@@ -45,13 +45,13 @@ function byIds(index: ScopeIndex, { after, through: end, ids }: HeldIds): Found 
 
 /** Reads at least one row. `stoppedAfter` is the last id of a page that omits further rows. */
 function pageOf(
-  { rows, reader }: ScopeIndex,
+  index: ScopeIndex,
   ids: Iterable<string>,
 ): { readonly texts: string[]; readonly stoppedAfter?: string } {
   const texts: string[] = [];
   let [length, last] = [0, ''];
   for (const id of ids) {
-    const { text } = reader.read(rows.keyOf(id) as string) as ReadRow;
+    const { text } = index.read(index.rows.keyOf(id) as string) as ReadRow;
     length += text.length;
     if (length > PAGE_LENGTH && texts.length > 0) return { texts, stoppedAfter: last };
     texts.push(text);

@@ -4,14 +4,18 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
-import { RowSet } from '../../base/row-set.js';
 import type { RowChanges } from '../../base/rows-query.js';
+import type { PagedMapInit } from './paged-map.js';
+import { PagedRows } from './paged-rows.js';
 import type { ReadRow, RowReader } from './row-reader.js';
 
-/** One request reads about so many rows and characters, so that it pauses the replica only briefly. */
-const SLICE_ROWS = 2000;
-const SLICE_LENGTH = 4 * 1024 * 1024;
 const STATEMENT_ROWS = 100;
+
+/** A long row counts as one more row for each so many characters. */
+const ROW_LENGTH = 2048;
+
+/** Counting so many rows, or adding their ids to a sketch, takes as long as reading one row. */
+const SKIMMED_ROWS = 16;
 
 /** Larger changes do not travel with the digest. Each watcher would get them again after a reconnection. */
 const LATEST_LENGTH = 8 * 1024;
@@ -21,13 +25,24 @@ export const changesOf = (texts: readonly string[], removed: readonly string[]):
   removed,
 });
 
-export class ScopeIndex {
-  readonly rows = new RowSet();
+/** Counts the rows that all indexes have read. */
+export interface Effort {
+  rows: number;
+}
+
+export interface ScopeIndexInit extends Pick<PagedMapInit, 'cache' | 'onLost'> {
   readonly reader: RowReader;
+  readonly effort: Effort;
+}
+
+export class ScopeIndex {
+  readonly rows: PagedRows;
   /** The changes that the latest `refresh` has found, if they are small. */
   latest: RowChanges | undefined;
-  readonly #lengths = new Map<string, number>();
-  #length = 0;
+  readonly #reader: RowReader;
+  readonly #effort: Effort;
+  /** The number of rows before the first scan. Null once a write has made it doubtful that there are too many. */
+  #counted: number | null;
   /** The key of the last row that the first scan has read. */
   #scanned: string | null = null;
   #isScanned = false;
@@ -35,55 +50,95 @@ export class ScopeIndex {
   /** The beginnings of the keys that `removeAll` has covered, up to a comma. */
   readonly #removedPrefixes = new Set<string>();
 
-  constructor(reader: RowReader) {
-    this.reader = reader;
+  constructor({ reader, effort, cache, onLost }: ScopeIndexInit) {
+    this.#reader = reader;
+    this.#effort = effort;
+    const count = (this.#counted = this.#count());
+    this.rows = new PagedRows({
+      cache,
+      onLost,
+      expectedSize: count > LIMITS.scopeRows ? 0 : count,
+    });
+  }
+
+  /** The share of `scopeRows` or `scopeBytes` that the scope takes, whichever is higher. */
+  get fill(): number {
+    const counted = this.#isScanned ? 0 : (this.#counted ?? LIMITS.scopeRows + 1);
+    const rows = Math.max(this.rows.size, counted);
+    return Math.max(rows / LIMITS.scopeRows, this.rows.length / LIMITS.scopeBytes);
   }
 
   get isTooLarge(): boolean {
-    return this.rows.size > LIMITS.scopeRows || this.#length > LIMITS.scopeBytes;
+    return this.fill > 1;
   }
 
-  /** The number of keys in memory. */
-  get weight(): number {
-    return this.rows.size + this.#written.size + this.#removedPrefixes.size;
+  /** About how many rows the first scan has yet to read. 0 if that scan has ended, or cannot continue. */
+  get unscannedRows(): number {
+    if (this.#isScanned || this.isTooLarge) return 0;
+    return Math.max(1, (this.#counted ?? 0) - this.rows.size);
+  }
+
+  get notedKeys(): number {
+    return this.#written.size + this.#removedPrefixes.size;
   }
 
   /** `key` has the index of the table, and then the key after the prefix or its leading values. */
   onWrite(key: readonly (string | number)[], isWholeKey: boolean): void {
-    const text = JSON.stringify(key);
-    if (isWholeKey) this.#written.add(text);
-    else this.#removedPrefixes.add(text.slice(0, -1));
+    if (!this.#isScanned && this.#scanned === null) {
+      if (this.isTooLarge) this.#counted = null;
+    } else if (isWholeKey) this.#written.add(JSON.stringify(key));
+    else this.#removedPrefixes.add(JSON.stringify(key).slice(0, -1));
   }
 
-  /** Reads a slice of the rows that may differ. Returns whether `rows` now equals the state. */
-  refresh(): boolean {
+  /** Reads about `most` of the rows that were written. */
+  refresh(most: number): void {
+    this.#counted ??= this.#count();
     this.#expandPrefixes();
-    const slice = { rows: 0, length: 0 };
-    const hasRoom = (): boolean => slice.rows < SLICE_ROWS && slice.length < SLICE_LENGTH;
+    const end = this.#effort.rows + most;
     const [put, removed]: [string[], string[]] = [[], []];
+    let length = 0;
     for (const key of this.#written) {
-      if (!hasRoom()) break;
-      const row = this.reader.read(key);
-      const earlier = this.#set(key, row);
+      if (this.#effort.rows >= end) break;
+      const row = this.read(key);
+      const earlier = this.rows.set(key, row);
       this.#written.delete(key);
-      slice.rows++;
-      slice.length += (row?.text ?? key).length;
+      length += (row?.text ?? key).length;
       if (row !== undefined && row.id !== earlier) put.push(row.text);
       else if (row === undefined && earlier !== undefined) removed.push(earlier);
     }
     if (put.length + removed.length > 0)
-      this.latest = slice.length <= LATEST_LENGTH ? changesOf(put, removed) : undefined;
-    while (!this.#isScanned && !this.isTooLarge && hasRoom()) {
-      const rows = this.reader.readAfter(this.#scanned, STATEMENT_ROWS);
+      this.latest = length <= LATEST_LENGTH ? changesOf(put, removed) : undefined;
+  }
+
+  /** Continues the first scan by about `most` rows. */
+  scan(most: number): void {
+    const end = this.#effort.rows + most;
+    while (this.unscannedRows > 0 && this.#effort.rows <= end) {
+      const rows = this.#reader.readAfter(this.#scanned, STATEMENT_ROWS);
       for (const row of rows) {
-        this.#set(row.key, row);
+        this.rows.set(row.key, row);
         this.#scanned = row.key;
-        slice.length += row.text.length;
+        this.#effort.rows += effortOf(row);
       }
-      slice.rows += rows.length;
       this.#isScanned = rows.length === 0;
     }
-    return this.#written.size === 0 && (this.#isScanned || this.isTooLarge);
+  }
+
+  read(key: string): ReadRow | undefined {
+    const row = this.#reader.read(key);
+    this.#effort.rows += effortOf(row);
+    return row;
+  }
+
+  sketch(cells: number): Uint32Array {
+    if (!this.rows.hasSketch(cells)) this.#effort.rows += Math.ceil(this.rows.size / SKIMMED_ROWS);
+    return this.rows.sketch(cells);
+  }
+
+  #count(): number {
+    const count = this.#reader.count(LIMITS.scopeRows);
+    this.#effort.rows += Math.ceil(count / SKIMMED_ROWS);
+    return count;
   }
 
   /** A removal changes only rows that exist. A comma inside a text can only cause a needless read. */
@@ -97,11 +152,7 @@ export class ScopeIndex {
     }
     prefixes.clear();
   }
-
-  #set(key: string, row: ReadRow | undefined): string | undefined {
-    this.#length += (row?.text.length ?? 0) - (this.#lengths.get(key) ?? 0);
-    if (row === undefined) this.#lengths.delete(key);
-    else this.#lengths.set(key, row.text.length);
-    return this.rows.set(key, row?.id);
-  }
 }
+
+const effortOf = (row: ReadRow | undefined): number =>
+  1 + Math.floor((row?.text.length ?? 0) / ROW_LENGTH);

@@ -1,166 +1,225 @@
-/** Answers the query `!rows` at a replica (rules A40, A41). Only scopes that devices have asked for take memory. */
+/** Answers the query `!rows` at a replica, in slices of work that leave time for updates (rules A40, A41, A46). */
 
+import { MemorySpool, type Spool } from '../../base/byte-source.js';
 import { describeBytes } from '../../base/bytes.js';
 import type { Claims } from '../../base/claims.js';
-import { HearsayError } from '../../base/errors.js';
+import { HearsayError, thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { show } from '../../base/phrases.js';
-import {
-  type Holdings,
-  ROW_FORMS,
-  type RowForm,
-  type RowsAnswer,
-  type ScopePrefix,
-  type ScopeRows,
+import type {
+  Holdings,
+  RowForm,
+  RowsAnswer,
+  ScopePrefix,
+  ScopeRows,
 } from '../../base/rows-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { QueryCall } from '../../wire/messages.js';
 import type { ServiceScopes } from '../contract/define.js';
+import { runAs } from '../environment/service-calls.js';
+import { shielded } from '../limits/signals.js';
 import type { Scope } from '../merged/scope.js';
 import { lackingRows } from './lacking-rows.js';
-import { RowReader } from './row-reader.js';
+import { ignore, type OpenScope, OpenScopes } from './open-scopes.js';
 import { answerRequest } from './rows-request.js';
-import { ScopeIndex } from './scope-index.js';
 
-/** An index without rows counts as this many rows. */
-const INDEX_WEIGHT = 100;
+/** One request reads about so many rows of a scope, and all requests of one turn of the replica twice as many. */
+const SLICE_ROWS = 2000;
+const TURN_ROWS = 2 * SLICE_ROWS;
+/** A request may always read so many rows, so that edits and small scopes never wait for large scopes. */
+const FREE_ROWS = 100;
 
-interface Served {
-  readonly name: string;
-  readonly scope: Scope;
-  readonly index: ScopeIndex;
-  /** The ranges that watchers of the scope follow. */
-  readonly ranges: ReadonlySet<string>;
-  /** The latest answer for watchers. A group sends an identical value only once. */
-  head: ScopeRows | null;
+/** A device whose scope must wait pauses this long for each waiting scan. */
+const PAUSE_MS = 10;
+const PAUSE_MS_MAX = 2000;
+
+/** The operator is warned at these shares of a scope's limits. */
+const WARNED_FILLS = [1, 0.8];
+
+export interface ScopeHost {
+  /** Returns storage for the indexes that do not fit into memory. @default in memory */
+  readonly newSpool?: (() => Spool) | undefined;
+  /** Logs a warning. Equal warnings about one subject may be left out. */
+  readonly warn: (subject: string, line: string) => void;
+}
+
+/** What one request has met. */
+interface Request {
+  /** The turn had time left when the request began. */
+  readonly mayWork: boolean;
+  hasWaited: boolean;
+  tooLarge: OpenScope | null;
 }
 
 export class ScopeServer {
   readonly #scopes: ServiceScopes;
   readonly #db: StateDatabase;
-  /** By the form of the rows, and the scope's name and prefix. The index that was used last comes last. */
-  readonly #served = new Map<string, Served>();
-  #weight = 0;
-  /** Stays true if a request was stopped halfway, which leaves its index in an unknown state. */
+  readonly #host: ScopeHost | undefined;
+  readonly #effort = { rows: 0 };
+  /** The effort at which the replica's turn is used up. An engine without turns has no such bound. */
+  #turnEndsAt = Infinity;
+  #open: OpenScopes | null = null;
+  /** Stays true if work was stopped halfway or has failed, which leaves the indexes in an unknown state. */
   #isChanging = false;
 
-  constructor(scopes: ServiceScopes, db: StateDatabase) {
+  constructor(scopes: ServiceScopes, db: StateDatabase, host?: ScopeHost) {
     this.#scopes = scopes;
     this.#db = db;
+    this.#host = host;
     db.onMergedWrite = (table, key) => this.#onWrite(table, key);
   }
 
-  /** Throws HearsayError: UNAUTHORIZED if the service refuses, and TOO_LARGE for a scope beyond the limits. */
+  /** By the name of each scope: the highest share of its limits that a requested prefix takes. */
+  get fills(): ReadonlyMap<string, number> {
+    const fills = new Map([...this.#scopes.byName.keys()].map((name) => [name, 0]));
+    for (const { scope, index } of this.#open?.all ?? [])
+      fills.set(scope.name, Math.max(fills.get(scope.name) ?? 0, index.fill));
+    return fills;
+  }
+
+  /** Throws HearsayError UNAUTHORIZED if the service refuses. */
   answer({ args, user }: QueryCall, claims: Claims | undefined): RowsAnswer {
-    return answerRequest(args, {
+    const mayWork = this.#effort.rows < this.#turnEndsAt;
+    const request: Request = { mayWork, hasWaited: false, tooLarge: null };
+    const answer = answerRequest(args, {
       scopes: this.#scopes.byName,
       admit: (scope, prefix) => this.#scopes.admit(this.#db, scope, prefix, user, claims),
-      rowsOf: (...request) => this.#rowsOf(...request),
+      rowsOf: (...part) => this.#rowsOf(request, ...part),
+    });
+    if (request.tooLarge !== null) return { kind: 'foreign', tooLarge: sizeText(request.tooLarge) };
+    if (answer.kind !== 'preparing' || !request.hasWaited) return answer;
+    const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * (1 + (this.#open?.waitingScans ?? 0)));
+    return { kind: 'preparing', pauseMs };
+  }
+
+  /** Called after each turn of the replica. */
+  onTurnEnded(): void {
+    this.#turnEndsAt = this.#effort.rows + TURN_ROWS;
+  }
+
+  /** Drops all indexes. */
+  close(): void {
+    this.#open?.close();
+    this.#open = null;
+    this.#isChanging = false;
+  }
+
+  /** Returns null if the scope is being prepared, or is too large. */
+  #rowsOf(
+    request: Request,
+    scope: Scope,
+    prefix: ScopePrefix,
+    form: RowForm,
+    holdings: Holdings,
+  ): ScopeRows | null {
+    const [open, rows] = this.#change((all) => {
+      const used = all.use(scope, prefix, form);
+      const isReady = this.#prepare(request, all, used);
+      if (isReady && used.index.isTooLarge) request.tooLarge = used;
+      const mustWait = holdings.held !== undefined && !request.mayWork;
+      request.hasWaited ||= mustWait;
+      const mayAnswer = isReady && !mustWait && request.tooLarge === null;
+      return [used, mayAnswer ? rowsIn(used, holdings) : null] as const;
+    });
+    this.#warnIfDue(open);
+    // A watch of a scope that is too large would make the replica count the rows after each write.
+    if (request.tooLarge === null) this.#db.tracking?.addReads(open.ranges);
+    return rows;
+  }
+
+  /** Does a slice of the work that the index lacks. Returns whether the index equals the state. */
+  #prepare(request: Request, all: OpenScopes, open: OpenScope): boolean {
+    const { index } = open;
+    const hasTime = (): boolean => this.#effort.rows < this.#turnEndsAt;
+    all.refresh(open, hasTime() ? SLICE_ROWS : FREE_ROWS);
+    if (index.unscannedRows > 0) {
+      const next = index.unscannedRows <= FREE_ROWS ? open : all.nextToScan();
+      if (next === open && (hasTime() || index.unscannedRows <= FREE_ROWS))
+        all.scan(open, hasTime() ? SLICE_ROWS : FREE_ROWS);
+      else {
+        request.hasWaited = true;
+        if (next !== undefined && hasTime()) scanForOthers(all, next);
+      }
+    }
+    return index.notedKeys === 0 && index.unscannedRows === 0;
+  }
+
+  /** Runs `work`, and keeps its reads of single rows out of the watch that is being recorded. */
+  #change<Result>(work: (all: OpenScopes) => Result): Result {
+    if (this.#isChanging) this.close();
+    const all = (this.#open ??= this.#newOpenScopes());
+    const { tracking } = this.#db;
+    this.#isChanging = true;
+    try {
+      const run = (): Result => work(all);
+      const result = tracking?.recordsReads ? tracking.recordReads(new Set(), run, ignore) : run();
+      all.trim();
+      this.#isChanging = false;
+      return result;
+    } catch (error) {
+      // The error of a row leaves the index valid, because no row was half noted.
+      if (error instanceof HearsayError) this.#isChanging = false;
+      throw error;
+    }
+  }
+
+  #onWrite(table: string, fields: Readonly<Record<string, string | number>>): void {
+    const all = this.#open;
+    if (all === null || this.#isChanging) return;
+    const values = Object.values(fields);
+    this.#isChanging = true;
+    for (const scope of this.#scopes.byName.values()) all.onWrite(scope, table, values);
+    this.#isChanging = false;
+  }
+
+  #newOpenScopes(): OpenScopes {
+    return new OpenScopes({
+      db: this.#db,
+      effort: this.#effort,
+      newSpool: this.#host?.newSpool ?? (() => new MemorySpool()),
+      onSpoolFailure: (cause) =>
+        this.#warn('indexes', `scopes must be read again for devices: ${thrownText(cause)}`),
     });
   }
 
-  /** Returns null while the index is being prepared. */
-  #rowsOf(scope: Scope, prefix: ScopePrefix, form: RowForm, holdings: Holdings): ScopeRows | null {
-    if (this.#isChanging) this.#dropAll();
-    const served = this.#use(scope, prefix, form);
-    this.#db.tracking?.addReads(served.ranges);
-    this.#isChanging = true;
-    const { weight } = served.index;
-    try {
-      return this.#unrecorded(() => answerFrom(served, prefix, holdings));
-    } finally {
-      // A stop skips this block. An error leaves the index valid, because no row was half noted.
-      this.#isChanging = false;
-      this.#addWeight(served.index.weight - weight);
-    }
+  #warnIfDue(open: OpenScope): void {
+    const reached = WARNED_FILLS.find((fill) => open.index.fill > fill) ?? 0;
+    if (reached <= open.warnedAt) return;
+    open.warnedAt = reached;
+    this.#warn(open.name, sizeText(open));
   }
 
-  #use(scope: Scope, prefix: ScopePrefix, form: RowForm): Served {
-    const name = JSON.stringify([form, scope.name, ...prefix]);
-    const served = this.#served.get(name) ?? this.#open(name, scope, prefix, form);
-    this.#served.delete(name);
-    this.#served.set(name, served);
-    return served;
-  }
-
-  #open(name: string, scope: Scope, prefix: ScopePrefix, form: RowForm): Served {
-    const reader = new RowReader(this.#db, scope, prefix, form);
-    const count = this.#unrecorded(() => reader.count(LIMITS.scopeRows));
-    if (count > LIMITS.scopeRows) throw tooLarge(scope, prefix);
-    const ranges = new Set<string>();
-    this.#db.tracking?.recordReads(ranges, () => reader.touch(), ignore);
-    this.#weight += INDEX_WEIGHT;
-    return { name, scope, index: new ScopeIndex(reader), ranges, head: null };
-  }
-
-  /** Keeps the reads of single rows out of the watch that is being recorded. */
-  #unrecorded<Result>(work: () => Result): Result {
-    const { tracking } = this.#db;
-    return tracking?.recordsReads === true ? tracking.recordReads(new Set(), work, ignore) : work();
-  }
-
-  /** `fields` has a whole key, or the leading columns that `removeAll` has got. */
-  #onWrite(table: string, fields: Readonly<Record<string, string | number>>): void {
-    if (this.#served.size === 0) return;
-    const values = Object.values(fields);
-    for (const scope of this.#scopes.byName.values()) {
-      const at = scope.tables.findIndex((each) => each.table.name === table);
-      if (at < 0) continue;
-      const key = [at, ...values.slice(scope.by.length)];
-      const isWholeKey = values.length === scope.tables[at]?.table.key.length;
-      for (const { index } of ROW_FORMS.flatMap((form) => this.#servedUnder(form, scope, values))) {
-        const { weight } = index;
-        index.onWrite(key, isWholeKey);
-        this.#weight += index.weight - weight;
-      }
-    }
-    this.#addWeight(0);
-  }
-
-  #servedUnder(form: RowForm, scope: Scope, values: ScopePrefix): Served[] {
-    const name = JSON.stringify([form, scope.name, ...values.slice(0, scope.by.length)]);
-    if (values.length < scope.by.length)
-      return [...this.#served.values()].filter((each) => each.name.startsWith(name.slice(0, -1)));
-    const served = this.#served.get(name);
-    return served === undefined ? [] : [served];
-  }
-
-  /** Drops the indexes that were unused for longest, until the rest fits. */
-  #addWeight(added: number): void {
-    this.#weight += added;
-    for (const { name, index } of this.#served.values()) {
-      if (this.#weight <= LIMITS.indexedRows) return;
-      this.#served.delete(name);
-      this.#weight -= index.weight + INDEX_WEIGHT;
-    }
-  }
-
-  #dropAll(): void {
-    this.#served.clear();
-    this.#weight = 0;
-    this.#isChanging = false;
+  #warn(subject: string, line: string): void {
+    // The log's timer is no leftover of service code.
+    runAs(null, () => shielded(() => this.#host?.warn(subject, line)));
   }
 }
 
-const ignore = (): void => {};
+/** A row that cannot be sent fails only the requests for its own scope. */
+function scanForOthers(all: OpenScopes, next: OpenScope): void {
+  try {
+    all.scan(next, SLICE_ROWS);
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+  }
+}
 
-function answerFrom(served: Served, prefix: ScopePrefix, holdings: Holdings): ScopeRows | null {
-  const { scope, index } = served;
-  if (!index.refresh()) return null;
-  if (index.isTooLarge) throw tooLarge(scope, prefix);
+/** The index must equal the state. */
+function rowsIn(open: OpenScope, holdings: Holdings): ScopeRows {
+  const { index } = open;
   const { digest, size: count } = index.rows;
   const isHead = holdings.sketch === undefined && holdings.held === undefined;
-  if (isHead && served.head?.digest === digest) return served.head;
+  if (isHead && open.head?.digest === digest) return open.head;
   const answer = { kind: 'rows', digest, count, ...lackingRows(index, holdings) } as const;
-  if (isHead) served.head = answer;
+  if (isHead) open.head = answer;
   return answer;
 }
 
-function tooLarge(scope: Scope, prefix: ScopePrefix): HearsayError {
+function sizeText({ scope, prefix, index }: OpenScope): string {
   const most = `${LIMITS.scopeRows} rows or ${describeBytes(LIMITS.scopeBytes)}`;
+  const size = index.isTooLarge
+    ? `more than ${most}, so its queries need the network`
+    : `${Math.floor(100 * index.fill)}% of the ${most} that a device may hold`;
   const remedy = 'add a key column to its `by`, or take tables and their queries out of the scope';
-  return new HearsayError(
-    'TOO_LARGE',
-    `the scope ${scope.name} ${show(prefix)} has more than ${most}, which no device may hold: ${remedy}`,
-  );
+  return `the scope ${scope.name} ${show(prefix)} has ${size}: ${remedy}`;
 }

@@ -49,7 +49,7 @@ export interface ReplicaComponents {
   readonly backlog: SegmentStore;
   readonly database: StateDatabase;
   readonly loading?: StateLoading;
-  /** Temporary storage for logs that a joiner needs. @default in memory */
+  /** Temporary storage for logs that a joiner needs, and for the indexes of scopes. @default in memory */
   readonly newSpool?: () => Spool;
   /** Returns null if the space is unknown. @default the disk never fills */
   readonly measureDisk?: () => DiskSpace | null;

@@ -124,11 +124,15 @@ export class ReplicaDriver {
     const { scheduler, sink, database, watchdog } = components;
     const troubles = new TroubleLog(scheduler, sink);
     const operations = new SlowOperations(components.service.operations, troubles);
-    const service = new ServiceState(components.service, database, troubles, {
+    const limits = {
       watchdog,
       operations,
       onReady: () => loop.flushSoon(),
-      onFailure: (error) => loop.fail(error),
+      onFailure: (error: unknown) => loop.fail(error),
+    };
+    const service = new ServiceState(components.service, database, troubles, limits, {
+      newSpool: components.newSpool,
+      warn: (place, line) => troubles.tell({ level: 'warn', place, words: line, line }, 'service'),
     });
     const onEnd = (effect: EndEffect): void => void this.#end(effect);
     const loop: ReplicaContext['loop'] = new CoreLoop(scheduler, {

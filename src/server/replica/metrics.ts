@@ -102,6 +102,12 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ['operation', 'table'],
   ),
   gauge(
+    'hearsay_scope_fill_ratio',
+    'The share of scopeRows or scopeBytes that the largest prefix of a scope took at its latest request. Above 1, no device holds it.',
+    ({ figures }) => figures.scopeFills.map(([scope, value]) => ({ labels: { scope }, value })),
+    ['scope'],
+  ),
+  gauge(
     'hearsay_waiting_requests',
     'Requests waiting for their dependencies.',
     ({ figures }) => figures.waitingRequests,

@@ -161,6 +161,7 @@ export function replicaFigures(replica: Assembly) {
     slowOperations: work.operations.slow,
     stoppedOperations: work.operations.stopped,
     wholeTableRuns: replica.wholeTables.counts,
+    scopeFills: [...(service.engine.scopes?.fills ?? [])],
     logRecords: state.log.size,
     logLimit: state.tuning.logLimit,
     stateBytes: service.usedBytes,

@@ -31,6 +31,7 @@ const diskLow = of('hearsay_disk_low', 'process="rm-1"');
 const log = of('hearsay_log_records', 'process="rm-1"');
 const logBytes = of('hearsay_log_bytes', 'process="rm-1"');
 const backlog = of('hearsay_backlog_bytes', 'process="rm-1"');
+const fill = of('hearsay_scope_fill_ratio', 'process="rm-1",scope="team"');
 const state = of('hearsay_state_bytes', 'process="rm-1"');
 const quota = of('hearsay_state_quota_bytes', 'process="rm-1"');
 const waiting = of('hearsay_journal_waiting_records', 'process="rm-1"');
@@ -70,6 +71,7 @@ const WELL: SeriesOfValues = {
   [of('hearsay_log_max_bytes', 'process="rm-1"')]: '100x40',
   [backlog]: '0x40',
   [state]: '79x40',
+  [fill]: '0.79x40',
   [quota]: '100x40',
   [waiting]: '3x40',
   [syncsWithin('0.1')]: '0+100x40',
@@ -186,6 +188,11 @@ const CASES: readonly Case[] = [
     fires: ['HearsayRequestsFail'],
   },
   { when: 'a state nears its quota', but: { [state]: '81x40' }, fires: ['HearsayQuotaNearlyUsed'] },
+  {
+    when: 'a scope nears its limit',
+    but: { [fill]: '0.81x40' },
+    fires: ['HearsayScopeNearlyFull'],
+  },
   { when: 'there is no quota', but: { [quota]: '0x40' }, fires: [] },
   { when: 'a backlog stays', but: { [backlog]: '5x40' }, fires: ['HearsayBacklogOnDisk'] },
   {

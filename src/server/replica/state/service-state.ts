@@ -26,6 +26,7 @@ import { StateCopy } from '../../../engine/state-copy.js';
 import type { TroubleLog } from '../../../platform/runtime/trouble-log.js';
 import { Engine } from '../../../engine/engine.js';
 import type { Supervision } from '../../../engine/limits/supervisor.js';
+import type { ScopeHost } from '../../../engine/scopes/scope-server.js';
 
 /** No other process reads the state, so many turns share a transaction and write each page once. */
 const UPDATES_A_TRANSACTION = 1000;
@@ -55,7 +56,10 @@ export class ServiceState {
   /** Called when a watched query has read a whole table. */
   onWholeTable: (operation: string, read: WholeTableRead) => void = () => {};
   /** Change the state only through this class, which keeps the sizes and the hash current. */
-  readonly engine: Pick<Engine, 'service' | 'judge' | 'bodies' | 'supervisor' | 'sharedRuns'>;
+  readonly engine: Pick<
+    Engine,
+    'service' | 'judge' | 'bodies' | 'supervisor' | 'sharedRuns' | 'scopes'
+  >;
   readonly #engine: Engine;
   readonly #database: StateDatabase;
   /** Hash of the state as it is, once all of it was read. */
@@ -78,9 +82,16 @@ export class ServiceState {
     database: StateDatabase,
     troubles: Pick<TroubleLog, 'tellFault'>,
     limits?: Omit<Supervision, 'onInterrupted'>,
+    scopeHost?: ScopeHost,
   ) {
     const supervision = limits && { ...limits, onInterrupted: () => this.#onInterrupted() };
-    this.engine = this.#engine = new Engine({ service, database, troubles, supervision });
+    this.engine = this.#engine = new Engine({
+      service,
+      database,
+      troubles,
+      supervision,
+      scopeHost,
+    });
     this.#database = database;
     this.#troubles = troubles;
   }
@@ -372,6 +383,7 @@ export class ServiceState {
     this.#isClosed = true;
     this.#stopHashing();
     this.#copy?.close();
+    this.#engine.scopes?.close();
     this.#database.close();
   }
 

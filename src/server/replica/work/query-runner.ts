@@ -266,6 +266,7 @@ export class QueryRunner {
   /** A shared run serves only the requests that had arrived when it began, like a run of their own. */
   onQueueRun(): void {
     this.#init.service.engine.sharedRuns.clear();
+    this.#init.service.engine.scopes?.onTurnEnded();
     if (this.#slow.length > 0) this.#slow = [];
   }
 }

@@ -1,0 +1,180 @@
+/** The scopes that devices have asked a replica for. It passes writes to their indexes, and bounds their memory (rule A46). */
+
+import type { Spool } from '../../base/byte-source.js';
+import { LIMITS } from '../../base/limits.js';
+import {
+  ROW_FORMS,
+  type RowForm,
+  type ScopePrefix,
+  type ScopeRows,
+} from '../../base/rows-query.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { Scope } from '../merged/scope.js';
+import { PageCache } from './page-cache.js';
+import { RowReader } from './row-reader.js';
+import { type Effort, ScopeIndex } from './scope-index.js';
+
+/** Opening a scope takes as long as reading so many rows. */
+const OPENING_ROWS = 20;
+
+/** The share of the scopes that are closed together, so that sorting them is rare. */
+const CLOSED_SHARE = 0.1;
+
+/** A scope may be a whole table, so such a read needs no warning. */
+export const ignore = (): void => {};
+
+export interface OpenScope {
+  readonly name: string;
+  readonly scope: Scope;
+  readonly prefix: ScopePrefix;
+  readonly index: ScopeIndex;
+  /** The ranges that watchers of the scope follow. */
+  readonly ranges: ReadonlySet<string>;
+  /** The latest answer for watchers. A group sends an identical value only once. */
+  head: ScopeRows | null;
+  /** The value of `#floor` at the latest request. */
+  usedAt: number;
+  /** The highest fill of which the operator has been warned. */
+  warnedAt: number;
+}
+
+export interface OpenScopesInit {
+  readonly db: StateDatabase;
+  readonly effort: Effort;
+  readonly newSpool: () => Spool;
+  readonly onSpoolFailure: (cause: unknown) => void;
+}
+
+export class OpenScopes {
+  readonly #init: OpenScopesInit;
+  readonly #cache: PageCache;
+  /** By the form of the rows, and the scope's name and prefix. */
+  readonly #open = new Map<string, OpenScope>();
+  /** The scopes whose first scan is under way, or waits. */
+  readonly #unscanned = new Set<OpenScope>();
+  #notedKeys = 0;
+  /** The worth of the scope that was closed last. As it rises, large scopes that no device asks for lose their lead. */
+  #floor = 0;
+
+  constructor(init: OpenScopesInit) {
+    this.#init = init;
+    // Each row has one entry by its key, and one by its id.
+    this.#cache = new PageCache(2 * LIMITS.cachedRowIds, init.newSpool);
+  }
+
+  get all(): Iterable<OpenScope> {
+    return this.#open.values();
+  }
+
+  get waitingScans(): number {
+    return this.#unscanned.size;
+  }
+
+  use(scope: Scope, prefix: ScopePrefix, form: RowForm): OpenScope {
+    const name = JSON.stringify([form, scope.name, ...prefix]);
+    const open = this.#open.get(name) ?? this.#add(name, scope, prefix, form);
+    open.usedAt = this.#floor;
+    return open;
+  }
+
+  /** Reads about `most` of the rows that were written. */
+  refresh(open: OpenScope, most: number): void {
+    const { index } = open;
+    const { notedKeys } = index;
+    try {
+      index.refresh(most);
+    } finally {
+      this.#notedKeys += index.notedKeys - notedKeys;
+    }
+    if (index.unscannedRows > 0) this.#unscanned.add(open);
+  }
+
+  /** Returns the scope whose scan ends soonest. Scans in turns would keep moving each other's pages out of memory. */
+  nextToScan(): OpenScope | undefined {
+    let next: OpenScope | undefined;
+    for (const open of this.#unscanned)
+      if (open.index.unscannedRows < (next?.index.unscannedRows ?? Infinity)) next = open;
+    return next;
+  }
+
+  /** If the scan throws, only a request for that scope continues it. */
+  scan(open: OpenScope, most: number): void {
+    this.#unscanned.delete(open);
+    open.index.scan(most);
+    if (open.index.unscannedRows > 0) this.#unscanned.add(open);
+  }
+
+  /** `values` has a whole key, or the leading columns that `removeAll` has got. */
+  onWrite(scope: Scope, table: string, values: ScopePrefix): void {
+    const at = scope.tables.findIndex((each) => each.table.name === table);
+    if (at < 0) return;
+    const key = [at, ...values.slice(scope.by.length)];
+    const isWholeKey = values.length === scope.tables[at]?.table.key.length;
+    for (const { index } of ROW_FORMS.flatMap((form) => this.#under(form, scope, values))) {
+      const { notedKeys } = index;
+      index.onWrite(key, isWholeKey);
+      this.#notedKeys += index.notedKeys - notedKeys;
+    }
+    if (this.#notedKeys > LIMITS.notedKeys) this.#closeMostWritten();
+  }
+
+  /** Returns the memory that a request has taken beyond the limits. */
+  trim(): void {
+    if (this.#open.size > LIMITS.indexedScopes) this.#closeCheapest();
+    this.#cache.trim();
+  }
+
+  /** No scope may be used afterwards. */
+  close(): void {
+    this.#cache.close();
+  }
+
+  #add(name: string, scope: Scope, prefix: ScopePrefix, form: RowForm): OpenScope {
+    const { db, effort, onSpoolFailure } = this.#init;
+    const reader = new RowReader(db, scope, prefix, form);
+    const onLost = (cause: unknown): void => {
+      this.#close(open);
+      onSpoolFailure(cause);
+    };
+    const index = new ScopeIndex({ reader, effort, cache: this.#cache, onLost });
+    const ranges = new Set<string>();
+    db.tracking?.recordReads(ranges, () => reader.touch(), ignore);
+    const open = { name, scope, prefix, index, ranges, head: null, usedAt: 0, warnedAt: 0 };
+    this.#open.set(name, open);
+    return open;
+  }
+
+  #under(form: RowForm, scope: Scope, values: ScopePrefix): OpenScope[] {
+    const name = JSON.stringify([form, scope.name, ...values.slice(0, scope.by.length)]);
+    if (values.length < scope.by.length)
+      return [...this.all].filter((each) => each.name.startsWith(name.slice(0, -1)));
+    const open = this.#open.get(name);
+    return open === undefined ? [] : [open];
+  }
+
+  /** A watcher would have made the replica read those rows, so these scopes have none. */
+  #closeMostWritten(): void {
+    const mostFirst = [...this.all].sort(
+      (one, other) => other.index.notedKeys - one.index.notedKeys,
+    );
+    for (const open of mostFirst) if (this.#notedKeys > LIMITS.notedKeys / 2) this.#close(open);
+  }
+
+  /** Uses GreedyDual (Young 1994), so that a flood of small scopes does not push out the large ones. */
+  #closeCheapest(): void {
+    const worthOf = ({ usedAt, index }: OpenScope): number =>
+      usedAt + OPENING_ROWS + index.rows.size + index.unscannedRows;
+    const cheapestFirst = [...this.all].sort((one, other) => worthOf(one) - worthOf(other));
+    for (const open of cheapestFirst.slice(0, CLOSED_SHARE * LIMITS.indexedScopes)) {
+      this.#floor = worthOf(open);
+      this.#close(open);
+    }
+  }
+
+  #close(open: OpenScope): void {
+    this.#open.delete(open.name);
+    this.#unscanned.delete(open);
+    this.#notedKeys -= open.index.notedKeys;
+    open.index.rows.free();
+  }
+}
