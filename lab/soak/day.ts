@@ -4,6 +4,7 @@ import type { Random } from '../../src/base/random.js';
 import { until } from '../processes/until.js';
 import { Desk, type Opening } from './desk.js';
 import type { Device } from './device.js';
+import { Rollout } from './rollout.js';
 import { ARCHIVED, BOARD, USER } from './rows.js';
 import { SERVERS, type Site } from './site.js';
 import { TABS, Work } from './work.js';
@@ -28,12 +29,14 @@ export class Day {
   readonly openings: Opening[] = [];
   readonly desk: Desk;
   readonly sizes: Sizes;
+  readonly rollout: Rollout;
   readonly #site: Site;
   readonly #random: Random;
 
   /** Starts the servers, creates the account and the tasks, and opens the tabs. */
   static async begin(site: Site, device: Device, sizes: Sizes, random: Random): Promise<Day> {
     const pageRows = sizes.tasks / PAGES;
+    await site.deployPage(0);
     await site.cluster.start(...SERVERS);
     await site.goOnline();
     await register(site, device);
@@ -60,15 +63,18 @@ export class Day {
     this.#site = site;
     this.desk = desk;
     this.#random = random;
+    this.rollout = new Rollout(site, desk, random.child('rollout'));
   }
 
   async playRound(): Promise<void> {
+    await this.rollout.begin();
     await this.#workOffline();
     await this.#sendUnderFaults();
     if (this.counts.rounds < WEEKS_AWAY) await this.#stayAway(this.counts.rounds === 0);
     await this.#loseMajority();
     await this.#retryRefused();
     await this.#compare();
+    await this.rollout.check();
     this.counts.rounds++;
   }
 
@@ -95,6 +101,7 @@ export class Day {
     ];
     const step = Math.floor(this.sizes.queued / (faults.length + 1));
     await this.#site.goOnline();
+    await this.rollout.finish();
     while (faults.length > 0) {
       await desk.untilSent(step * faults.length);
       await faults.splice(this.#random.below(faults.length), 1)[0]?.();

@@ -82,6 +82,21 @@ export class Desk {
     this.counts.reloads++;
   }
 
+  /** Loads the page of a release into a tab. The service worker serves its older copy if the server is slow. */
+  async upgrade(tab: number, release: number): Promise<void> {
+    const page = this.#page(tab);
+    await until(
+      `release ${release} in tab ${tab + 1}`,
+      async () => {
+        if ((await ask(page, 'release')) === release) return true;
+        await this.#load(tab, () => page.reload());
+        return false;
+      },
+      WAIT_MS.betweenLooks,
+      WAIT_MS.toSend,
+    );
+  }
+
   /** Kills the browser while every tab stores a burst, and starts the browser again. */
   async crash(): Promise<Opening> {
     await this.#interrupt([...this.#tabs.keys()], () => this.device.kill());
@@ -146,6 +161,15 @@ export class Desk {
     await this.#untilNone(`${count} rows`, WAIT_MS.toShow, async (page) => {
       const held = await ask(page, 'rowCount');
       return held === count ? [] : [`the device holds ${held}`];
+    });
+  }
+
+  /** Waits until a release's query lists exactly these tasks in every tab. */
+  async checkMarks(query: string, ids: readonly string[]): Promise<void> {
+    const expected = ids.toSorted().join();
+    await this.#untilNone(`${expected} in ${query}`, WAIT_MS.toShow, async (page) => {
+      const marked = await ask(page, 'marked', query);
+      return marked === expected ? [] : [marked];
     });
   }
 

@@ -44,12 +44,13 @@ function spread(timesMs: readonly number[]): string {
   return `median ${sorted[Math.floor(sorted.length / 2)]} ms, longest ${sorted.at(-1)} ms`;
 }
 
-function figureLines({ counts, desk, openings, sizes }: Day): string[] {
+function figureLines({ counts, desk, openings, rollout, sizes }: Day): string[] {
   const { stored, notes, forced, withdrawn, refused, retried, uncertain, reloads, kills } =
     desk.counts;
   return [
     `updates: ${stored} stored (${notes} of 100 kB, ${forced} forced, ${withdrawn} withdrawn, ${refused} refused by the rule, ${retried} retried), ${uncertain} interrupted in the call`,
     `faults: ${counts.rounds} outages, ${reloads} reloads, ${kills} killed browsers, ${counts.dropped} dropped connections, ${counts.serverKills} killed servers, ${counts.lostMajorities} lost majorities, ${counts.weeks} weeks away`,
+    `releases: ${rollout.descriptions.join('; ')}`,
     `opening a store with ${sizes.tasks + sizes.archived} rows and ${sizes.queued} pending updates: ${spread(openings.map(({ storeMs }) => storeMs))}`,
     `loading the page with that store: ${spread(openings.map(({ pageMs }) => pageMs))}`,
   ];
@@ -72,7 +73,7 @@ async function soak(options: Values<typeof FLAGS>): Promise<void> {
     say(
       `seed ${seed}: ${TABS} tabs of ${browser} watch ${sizes.tasks} tasks; data and logs in ${folder}`,
     );
-    const { bytes, gzippedBytes } = await site.bundle();
+    const { bytes, gzippedBytes } = await site.scriptSize();
     const day = await Day.begin(site, device, sizes, new SeededRandom(seed));
     const startMs = performance.now();
     const elapsedS = (): number => Math.round((performance.now() - startMs) / 1000);

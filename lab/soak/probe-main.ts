@@ -23,7 +23,11 @@ interface Socket {
 
 declare const WebSocket: { readonly prototype: Socket };
 
+/** The bundler defines this number. */
+declare const RELEASE: number;
+
 let isCut = false;
+const openQueries = new Set<string>();
 
 export interface Update {
   readonly operation: string;
@@ -32,6 +36,7 @@ export interface Update {
 
 const probeOf = (store: Store, openMs: number) => ({
   openMs: () => openMs,
+  release: () => RELEASE,
 
   /** Resolves with the updates' ids. Like the page, it names the edited task, and depends on an unsent task. */
   queue(updates: readonly Update[]): Promise<string[]> {
@@ -70,6 +75,15 @@ const probeOf = (store: Store, openMs: number) => ({
   rowCount() {
     const { value } = store.query('tasks', { board: BOARD, through: '0:' }).get();
     return (value as Content | undefined)?.tasks.length;
+  },
+
+  /** Returns the ids that a release's query lists, or why the query has no answer. The query stays open. */
+  marked(query: string): string {
+    const live = store.query(query, { board: BOARD });
+    if (!openQueries.has(query)) live.subscribe(() => {});
+    openQueries.add(query);
+    const { value, error } = live.get();
+    return (value as string[] | undefined)?.toSorted().join() ?? error?.message ?? 'no answer';
   },
 
   withdraw: (id: string) => store.withdraw(id),

@@ -18,6 +18,7 @@ import { Proxy } from '../chaos/proxy.js';
 import { ProcessCluster } from '../processes/cluster.js';
 import { reservePort } from '../processes/ports.js';
 import { until } from '../processes/until.js';
+import { BOARD_FOLDER, sourceAfter } from './releases.js';
 import { ARCHIVED, BOARD, type Content, type Task, USER } from './rows.js';
 
 export const SERVERS = ['rm-1', 'rm-2', 'rm-3'];
@@ -29,6 +30,7 @@ const IS_CURRENT = `title NOT LIKE '${ARCHIVED} %'`;
 const LEAD_FILE = 'lead-ms';
 /** The test's own clock does not jump, so its tokens outlast the jumps. */
 const OWN_TOKEN_DAYS = 30;
+const BUNDLING = { jsx: 'automatic', bundle: true, minify: true, format: 'esm' } as const;
 
 export class Site {
   readonly url: string;
@@ -40,7 +42,7 @@ export class Site {
 
   /** Installs the board in `folder`. Nothing runs yet. */
   static async open(folder: string, onProblem: (problem: string) => void): Promise<Site> {
-    cpSync(join(PACKAGE, 'examples/board'), folder, {
+    cpSync(BOARD_FOLDER, folder, {
       recursive: true,
       filter: (path) => !/board.(node_modules|data|tokens\.key)$/.test(path),
     });
@@ -81,20 +83,34 @@ export class Site {
     this.proxies = proxies;
   }
 
-  /** Bundles the page with the probe, and returns the size of the bundle without it. */
-  async bundle(): Promise<{ readonly bytes: number; readonly gzippedBytes: number }> {
-    const options = {
+  /** Serves the page of that release, with the probe. Release 0 is the board as it is shipped. */
+  async deployPage(release: number): Promise<void> {
+    // The servers load the other copy of the service, which may belong to another release.
+    mkdirSync(join(this.#folder, 'next'), { recursive: true });
+    for (const file of ['page.jsx', 'service.js'] as const)
+      writeFileSync(join(this.#folder, 'next', file), sourceAfter(release, file));
+    await build({
+      ...BUNDLING,
       absWorkingDir: this.#folder,
-      entryPoints: ['page.jsx'],
+      entryPoints: ['next/page.jsx'],
       outfile: 'public/bundle.js',
-      jsx: 'automatic',
-      bundle: true,
-      minify: true,
-      format: 'esm',
-    } satisfies Parameters<typeof build>[0];
-    const probe = fileURLToPath(new URL('probe-main.js', import.meta.url));
-    await build({ ...options, alias: { 'hearsay/offline': probe } });
-    const { outputFiles } = await build({ ...options, write: false });
+      alias: { 'hearsay/offline': fileURLToPath(new URL('probe-main.js', import.meta.url)) },
+      define: { RELEASE: String(release) },
+    });
+  }
+
+  /** Each server runs the service of that release from its next start. */
+  installService(release: number): void {
+    writeFileSync(join(this.#folder, 'service.js'), sourceAfter(release, 'service.js'));
+  }
+
+  /** Returns the size of the page's script without the probe. */
+  async scriptSize(): Promise<{ readonly bytes: number; readonly gzippedBytes: number }> {
+    const { outputFiles } = await build({
+      ...BUNDLING,
+      entryPoints: [join(this.#folder, 'page.jsx')],
+      write: false,
+    });
     const bundle = Buffer.concat(outputFiles.map(({ contents }) => contents));
     return { bytes: bundle.length, gzippedBytes: gzipSync(bundle).length };
   }
