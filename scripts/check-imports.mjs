@@ -54,7 +54,7 @@ const MAY_IMPORT = {
   offline: `${CLIENT} client node`,
   device: `${CLIENT} offline engine sql.js`,
 
-  tools: `${FORMATS} platform engine services server client browser node computed blessed esbuild preact`,
+  tools: `${FORMATS} platform engine services server client device browser node computed blessed esbuild preact`,
   // The checker judges what clients saw, so it must not know the protocol.
   'lab/check': 'base zod',
 };

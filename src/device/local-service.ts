@@ -57,10 +57,14 @@ export class LocalService {
     if (this.#scopes.size === 0) throw noScopes();
   }
 
+  isLocal(operation: string): boolean {
+    return isLocal(this.#definition, this.#scopes, operation);
+  }
+
   /** Returns null if the query is not local. Throws HearsayError INVALID for wrong arguments or needs. */
   callOf(operation: string, given: Arguments, user: string): LocalCall | null {
     const service = this.#definition.name;
-    if (!isLocal(this.#definition, this.#scopes, operation)) return null;
+    if (!this.isLocal(operation)) return null;
     const parse = (): Arguments => this.#parse(operation, copyArguments(given));
     const args = parse();
     const group = this.#groupOf(neededBy(this.#definition, this.#scopes, operation, args, user));

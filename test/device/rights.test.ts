@@ -99,9 +99,10 @@ describe('the right to a scope', function () {
     });
   });
 
-  it('gives `allow` the types of the key columns and the claims', () => {
+  it('gives `allow`, the rule and `needs` the types of the key columns and the claims', () => {
     const common = { name: 'teams', version: 1, edition: 2, queries: {}, updates: {} } as const;
     const tables = { tasks: { key: { team: z.string(), year: z.int(), id: z.string() } } };
+    const query = { about: '', args: z.object({ team: z.string(), year: z.int() }), run: () => 0 };
     const byTeam = defineService({
       ...common,
       tables,
@@ -119,6 +120,21 @@ describe('the right to a scope', function () {
             return claims.teams.includes(args.team) && args.year > 2000;
           },
         },
+        everything: { by: [], tables: ['tasks'], queries: [], allow: () => true },
+      },
+      authorize(_db, { call, claims }) {
+        // @ts-expect-error -- only the other scope is by the team
+        if (call.operation === 'everything') void (call.args.team satisfies string);
+        if (call.operation !== 'teamTasks') return undefined;
+        return claims.teams.includes(call.args.team) ? undefined : refuse(call.args.year.toFixed());
+      },
+      updates: { none: { about: '', ordering: 'causal', args: query.args, apply() {} } },
+      queries: {
+        right: { ...query, needs: (args) => [{ teamTasks: args }, { everything: {} }] },
+        // @ts-expect-error -- there is no such scope
+        misspelt: { ...query, needs: () => [{ everythng: {} }] },
+        // @ts-expect-error -- the year is missing
+        partial: { ...query, needs: ({ team }) => [{ teamTasks: { team } }] },
       },
     });
     const whole = defineService({
@@ -126,7 +142,7 @@ describe('the right to a scope', function () {
       tables,
       scopes: { all: { by: [], tables: ['tasks'], queries: [], allow: () => true } },
     });
-    expect([byTeam, whole].map((each) => each.scopes?.byName.size)).to.deep.equal([1, 1]);
+    expect([byTeam, whole].map((each) => each.scopes?.byName.size)).to.deep.equal([2, 1]);
   });
 
   it('does not exist in a service without scopes, whose writes note nothing for devices', async () => {

@@ -50,11 +50,13 @@ type CallOf<Operations extends Schemas, Kind> = {
   };
 }[keyof Operations];
 
-type CallOfScope<Name> = Name extends string
+/** A released rule may read any name of a scope's arguments. */
+type CallOfScope<Name, Prefixes> = Name extends string
   ? {
       readonly operation: Name;
       readonly kind: 'query';
-      readonly args: Readonly<Record<string, string | number>>;
+      readonly args: (Name extends keyof Prefixes ? Prefixes[Name] : unknown) &
+        Readonly<Record<string, string | number>>;
     }
   : never;
 
@@ -63,9 +65,13 @@ export interface TypedAttempt<
   Queries extends Schemas,
   Updates extends Schemas,
   Scopes extends string = never,
+  Prefixes = unknown,
 > {
   /** The attempt's `operation`, `kind` and `args`. A test of `call.operation` narrows the type of `call.args`. */
-  readonly call: CallOf<Queries, 'query'> | CallOf<Updates, 'update'> | CallOfScope<Scopes>;
+  readonly call:
+    | CallOf<Queries, 'query'>
+    | CallOf<Updates, 'update'>
+    | CallOfScope<Scopes, Prefixes>;
 }
 
 export interface UpdateContext extends QueryContext {
@@ -269,6 +275,39 @@ type StoredKey<Table, Name extends string> = Table extends {
     ? string
     : number
   : never;
+
+/** For each scope, the values of its `by`. They are unknown for a list that is no literal. */
+export type ScopePrefixes<Tables, Bys> = {
+  readonly [Name in keyof Bys]: Bys[Name] extends readonly (infer By extends string)[]
+    ? string extends By
+      ? unknown
+      : { readonly [Column in By]: StoredKey<Tables[keyof Tables], Column> }
+    : unknown;
+};
+
+/** Lets TypeScript infer each scope's `by`. */
+export interface ScopeColumns<Bys> {
+  readonly scopes?: { readonly [Name in keyof Bys]: { readonly by: Bys[Name] } };
+}
+
+/** A boolean key is stored as a number. */
+type GivenPrefix<Prefix> = {
+  readonly [Column in keyof Prefix]: Prefix[Column] | (number extends Prefix[Column] ? boolean : never);
+};
+
+type NeedOf<Scopes extends string, Prefixes> = {
+  readonly [Name in Scopes]?: GivenPrefix<Prefixes[Name & keyof Prefixes]> | undefined;
+};
+
+/** Checks each query's `needs` against the scopes. */
+export interface TypedNeeds<Names extends PropertyKey, Scopes extends string, Prefixes> {
+  readonly queries: {
+    readonly [Name in Names]: {
+      readonly about: string;
+      needs?(args: never, context: never): readonly NeedOf<Scopes, Prefixes>[];
+    };
+  };
+}
 
 /** Rows that a device may hold, and the queries that run on them there. A device gets every column of these rows. */
 export interface ScopeDefinition<

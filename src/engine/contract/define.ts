@@ -27,9 +27,12 @@ import type {
   Query,
   Schema,
   Schemas,
+  ScopeColumns,
+  ScopePrefixes,
   ServiceInput,
   Setting,
   TypedAttempt,
+  TypedNeeds,
   Update,
   UpdateContext,
 } from './contract.js';
@@ -283,6 +286,7 @@ export function defineService<
   ClaimsSchema extends z.ZodObject = z.ZodObject,
   Scopes extends string = never,
   By extends string = string,
+  const Bys = unknown,
 >(
   definition: ServiceInput<
     Queries,
@@ -290,11 +294,13 @@ export function defineService<
     Tables,
     ClaimsSchema,
     Returned,
-    NoInfer<TypedAttempt<Queries, Updates, Scopes>>,
+    NoInfer<TypedAttempt<Queries, Updates, Scopes, ScopePrefixes<Tables, Bys>>>,
     Scopes,
     By
   > &
     Outcomes<Values, Orderings, Results> &
+    ScopeColumns<Bys> &
+    TypedNeeds<NoInfer<keyof Queries>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
     JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
 ): TypedService<CallsOf<Queries, Updates, Values, Orderings, Results>>;
 export function defineService(definition: ServiceInput<Schemas, Schemas>): Service {

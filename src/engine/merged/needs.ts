@@ -16,7 +16,14 @@ export interface Part {
   readonly prefix: ScopePrefix;
 }
 
-const EXAMPLE = 'return a list such as [{ workspace: { ws } }, { directory: {} }]';
+const EXAMPLE = '[{ workspace: { ws } }, { directory: {} }]';
+
+/** A query's `needs` has returned anything but scopes with their columns. */
+export class NeedsError extends HearsayError {
+  constructor(query: string, fault: string) {
+    super('INVALID', `\`needs\` of the query ${query} returns a wrong list: ${fault}`);
+  }
+}
 
 /** SQLite stores a boolean as a number. */
 export const storedOf = (value: unknown): unknown =>
@@ -34,7 +41,7 @@ const scopeListing = (scopes: Scopes, query: string): Scope | undefined =>
 export const isLocal = ({ queries }: Definition, scopes: Scopes, query: string): boolean =>
   scopeListing(scopes, query) !== undefined || (scopes.size > 0 && declaresNeeds(queries[query]));
 
-/** Throws HearsayError INVALID if `needs` fails or returns anything but scopes with their columns. */
+/** Throws HearsayError INVALID if `needs` throws or returns a wrong list. */
 export function neededBy(
   { queries }: Definition,
   scopes: Scopes,
@@ -45,11 +52,17 @@ export function neededBy(
   const [listing, definition] = [scopeListing(scopes, query), queries[query]];
   const parts = listing === undefined ? [] : [partOf(listing, args)];
   if (!declaresNeeds(definition)) return parts;
+  let needs: unknown;
   try {
-    return [...parts, ...partsIn(definition?.needs?.(args, { user }), scopes)];
+    needs = definition?.needs?.(args, { user });
   } catch (cause) {
-    const message = `\`needs\` of the query ${query} fails: ${thrownText(cause)}`;
+    const message = `\`needs\` of the query ${query} has failed: ${thrownText(cause)}`;
     throw new HearsayError('INVALID', message, { cause });
+  }
+  try {
+    return [...parts, ...partsIn(needs, scopes)];
+  } catch (fault) {
+    throw new NeedsError(query, thrownText(fault));
   }
 }
 
@@ -60,7 +73,7 @@ const partOf = (scope: Scope, fields: Arguments): Part => ({
 
 function partsIn(needs: unknown, scopes: Scopes): Part[] {
   if (!Array.isArray(needs) || !needs.every(isPlainObject))
-    throw new Error(`it has returned ${show(needs)}; ${EXAMPLE}`);
+    throw new Error(`write it like ${EXAMPLE}, not ${show(needs)}`);
   const entries = needs.flatMap((need) => Object.entries(need));
   return entries.flatMap(([name, fields]) => {
     const scope = scopes.get(name);

@@ -32,7 +32,12 @@ export class RowReader {
   readonly #tables: readonly Statements[];
   readonly #form: RowForm;
 
-  constructor(db: StateDatabase, scope: Scope, prefix: ScopePrefix, form: RowForm) {
+  constructor(
+    db: StateDatabase,
+    scope: Pick<Scope, 'by' | 'tables'>,
+    prefix: ScopePrefix,
+    form: RowForm,
+  ) {
     this.#form = form;
     this.#db = db as Reading;
     this.#prefix = prefix;

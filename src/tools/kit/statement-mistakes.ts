@@ -3,12 +3,14 @@
 import { getHeapStatistics } from 'node:v8';
 import { NO_CLAIMS } from '../../base/claims.js';
 import type { Shape } from '../../engine/contract/argument-check.js';
+import type { Arguments } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
 import { containLeftovers } from '../../engine/environment/leftovers.js';
 import { restoreRealTime } from '../../engine/environment/timed-service.js';
 import { atTime } from '../../engine/environment/update-time.js';
 import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { loadSqlJsModule } from '../../engine/sqlite/sql-js-module.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { RandomUpdate } from './convergence/kit.js';
 import type { ProcessEnvironment } from './environment.js';
@@ -44,7 +46,7 @@ export class StatementMistakes {
     return update;
   }
 
-  /** Runs each query until it answers once. No failure of such a run fails the test. */
+  /** Runs each query until it answers once. Only a local query that reads outside its scopes fails the test. */
   async tryQueries(given: Service, environment: ProcessEnvironment): Promise<void> {
     const service = containLeftovers(given, { onLeft: clearTimers, onUncaught() {} });
     let database = this.#database;
@@ -59,6 +61,34 @@ export class StatementMistakes {
       database.load(state);
       this.#observer.observeMistakes(database);
     }
+    if (given.scopes !== undefined) await this.#tryOnDevice(given, database);
+  }
+
+  /** Throws HearsayError INVALID for a local query that a device would reject. */
+  async #tryOnDevice(given: Service, database: StateDatabase): Promise<void> {
+    const { ScopeMistakes } = await import('./scope-mistakes.js');
+    const mistakes = new ScopeMistakes(given);
+    let sqlite = await loadSqlJsModule(given.edition);
+    const onDevice: Service = {
+      ...given,
+      parse: (_kind, _query, args) => args as Arguments,
+      query(_db, query, args, user) {
+        mistakes.run(sqlite, database, query, args, user);
+        return null;
+      },
+    };
+    const service = containLeftovers(onDevice, { onLeft: clearTimers, onUncaught() {} });
+    for (const { name } of given.operations.filter((each) => mistakes.isLocal(each.name))) {
+      // Each lender may lead the query to other statements.
+      for (const update of this.#updates) {
+        if (endsWithin(queryLimitMs(), () => answers(service, database, name, update), true))
+          continue;
+        restoreRealTime();
+        sqlite = await loadSqlJsModule(given.edition);
+        break;
+      }
+    }
+    mistakes.expectNone();
   }
 }
 
