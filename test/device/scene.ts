@@ -6,7 +6,7 @@ import { isRowStorage, MemoryLogs } from '../../lab/sim/memory-logs.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Claims } from '../../src/base/claims.js';
-import type { ScopeRows } from '../../src/base/rows-query.js';
+import type { RowsAnswer } from '../../src/base/rows-query.js';
 import type { Client } from '../../src/client/api.js';
 import { deviceOf } from '../../src/device/device-rows.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
@@ -29,6 +29,9 @@ interface TabInit {
   /** The only machine that the tab reaches at first. */
   readonly site?: string;
   readonly claims?: Claims;
+  readonly cacheVersion?: number;
+  /** Changes each message in both directions. */
+  readonly change?: (message: Message) => Message;
   /** Runs before each step of the storage, and may fail it. */
   readonly before?: (step: StorageStep, isForRows: boolean) => Promise<void> | void;
 }
@@ -46,6 +49,12 @@ export interface RowTab {
   readonly watch: (operation: string, args?: Args) => QueryState[];
   /** From now on the tab reaches only this machine. */
   readonly moveTo: (site: string) => void;
+}
+
+function rowsIn(answer: RowsAnswer | null): number {
+  if (answer?.kind === 'group') return answer.scopes.reduce((sum, each) => sum + rowsIn(each), 0);
+  const put = answer?.kind === 'rows' ? answer.changes?.put : undefined;
+  return (JSON.parse(put ?? '[]') as unknown[]).length;
 }
 
 export class RowScene {
@@ -80,9 +89,21 @@ export class RowScene {
     return (await this.#client.query(operation, { ws: 'w', ...args }, options)).value;
   }
 
-  async open(init: TabInit = {}): Promise<RowTab> {
-    const { logs = this.logs, service = TRACKER, user = 'ann', isOffline, before } = init;
+  /** Restarts all processes with another version of the service. */
+  async release(service: Service): Promise<void> {
     const { world } = this.scene;
+    for (const host of [...world.replicas, ...world.frontends]) {
+      await host.shutDown();
+      host.service = service;
+      await host.start();
+    }
+    await this.#client.ready();
+  }
+
+  async open(init: TabInit = {}): Promise<RowTab> {
+    const { logs = this.logs, user = 'ann', isOffline, before } = init;
+    const { world } = this.scene;
+    const { service = world.service } = init;
     const tab = this.scene.newTab();
     const received = { rows: 0 };
     const moveTo = (site: string): void => {
@@ -95,9 +116,11 @@ export class RowScene {
     if (init.claims !== undefined) world.tokens.set(tab.name, { user, claims: init.claims });
     const transport = new TappedTransport(world.network.transport(tab.name), {
       change(message: Message) {
-        const value = message.kind === 'answered' ? (message.value as ScopeRows | null) : null;
-        received.rows += (JSON.parse(value?.changes?.put ?? '[]') as unknown[]).length;
-        return tab.loses.includes(message.kind) ? { kind: 'moved' } : message;
+        if (message.kind === 'answered')
+          received.rows += rowsIn(message.value as RowsAnswer | null);
+        return tab.loses.includes(message.kind)
+          ? { kind: 'moved' }
+          : (init.change?.(message) ?? message);
       },
     });
     const components = {
@@ -112,6 +135,7 @@ export class RowScene {
       {
         storage: 'tracker',
         user,
+        ...(init.cacheVersion !== undefined && { cacheVersion: init.cacheVersion }),
         ...(service && { device: deviceOf(service, async () => sqlite) }),
       },
       logs.has,

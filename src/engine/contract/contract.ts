@@ -292,7 +292,9 @@ export interface ScopeColumns<Bys> {
 
 /** A boolean key is stored as a number. */
 type GivenPrefix<Prefix> = {
-  readonly [Column in keyof Prefix]: Prefix[Column] | (number extends Prefix[Column] ? boolean : never);
+  readonly [Column in keyof Prefix]:
+    | Prefix[Column]
+    | (number extends Prefix[Column] ? boolean : never);
 };
 
 type NeedOf<Scopes extends string, Prefixes> = {

@@ -1,0 +1,205 @@
+/** Stored rows outlast a new version of the service, in the old page and in the new one (rule A44). */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import type { TableDefinitions } from '../../src/engine/merged/definition.js';
+import type { QueryState } from '../../src/offline/api.js';
+import type { Message } from '../../src/wire/messages.js';
+import { type RowTab, RowScene } from './scene.js';
+
+const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
+const key = { ws: text, id: text };
+const TASKS = { key, columns: { title: text.default(''), done: z.boolean().default(false) } };
+
+interface Release {
+  readonly tables?: TableDefinitions;
+  readonly listed?: readonly string[];
+  readonly migration?: string;
+}
+
+/** Without a release, returns version 1. */
+const todoOf = (release?: Release): Service =>
+  defineService({
+    ...{ name: 'todo', edition: 2, version: release ? 2 : 1 },
+    migrations: release ? { 2: release.migration ?? '' } : {},
+    tables: { tasks: TASKS, tags: { key }, unlisted: { key }, ...release?.tables },
+    scopes: {
+      workspace: {
+        ...{ by: ['ws'], queries: ['all'], allow: () => true },
+        tables: ['tasks', 'tags', ...(release?.listed ?? [])],
+      },
+    },
+    queries: {
+      all: {
+        about,
+        args: z.object({ ws: text, table: text.default('tasks') }),
+        run: (db, { ws, table }) => db.all(`SELECT * FROM ${table} WHERE ws = ? ORDER BY id`, [ws]),
+      },
+    },
+    updates: {
+      put: {
+        about,
+        ordering,
+        args: z.object({ ws: text, table: text.default('tasks'), rows: z.array(z.any()) }),
+        apply(db, { ws, table, rows }) {
+          for (const row of rows) db.put(table as 'tags', { ws, ...row });
+        },
+      },
+    },
+  });
+
+const FIRST = todoOf();
+
+/** The new column comes first, so that appending it would show. */
+const SECOND = todoOf({
+  tables: {
+    tasks: {
+      key,
+      columns: { note: text.nullable().default('none'), ...TASKS.columns },
+      indexes: [['note']],
+    },
+    labels: { key, columns: { colour: text } },
+  },
+  listed: ['labels', 'unlisted'],
+});
+
+const play = (test: (rows: RowScene) => Promise<void>): Promise<void> =>
+  RowScene.playIn({ service: FIRST }, test);
+
+/** A long title makes the device store an image, and not only steps. */
+const tasksWith = (titleLength: number) =>
+  Array.from({ length: 40 }, (_, n) => ({ id: `t${n + 10}`, title: 'x'.repeat(titleLength) }));
+
+async function fill(rows: RowScene, titleLength: number): Promise<void> {
+  for (const task of tasksWith(titleLength)) await rows.update('put', { rows: [task] });
+}
+
+async function visit(rows: RowScene, init: Parameters<RowScene['open']>[0]): Promise<RowTab> {
+  const tab = await rows.open(init);
+  await rows.becomes(tab.watch('all'), 'a live answer', ({ guarantee }) => guarantee === 'fresh');
+  await tab.store.close();
+  return tab;
+}
+
+/** Returns what a page shows of a table after a start without a network. */
+async function offline(rows: RowScene, service: Service, table = 'tasks'): Promise<unknown> {
+  const { store, watch } = await rows.open({ service, isOffline: true, cacheVersion: 2 });
+  const isFinal = ({ value, isMissing }: QueryState): boolean => !!value || isMissing === true;
+  const { value = 'missing' } = await rows.becomes(watch('all', { table }), 'an end', isFinal);
+  await store.close();
+  return value;
+}
+
+const asText = JSON.stringify;
+
+describe('the rows on a device, after a release', function () {
+  this.timeout(30_000);
+
+  for (const [form, titleLength] of Object.entries({ steps: 1, 'an image': 10_000 })) {
+    it(`serve a new page that comes before its cluster, from ${form}`, () =>
+      play(async (rows) => {
+        await fill(rows, titleLength);
+        await visit(rows, {});
+        const before = await rows.query('all');
+        const tasks = await offline(rows, SECOND);
+        expect(await offline(rows, SECOND, 'labels')).to.deep.equal([]);
+        expect(await offline(rows, SECOND, 'unlisted')).to.equal('missing');
+        expect((await visit(rows, { service: SECOND })).received.rows).to.equal(0);
+        expect(asText(await offline(rows, FIRST))).to.equal(asText(before));
+        await rows.release(SECOND);
+        expect(asText(tasks)).to.equal(asText(await rows.query('all')));
+        expect((await visit(rows, { service: SECOND })).received.rows).to.equal(0);
+      }));
+
+    it(`keep the new values that only the old page has fetched, in ${form}`, () =>
+      play(async (rows) => {
+        await rows.release(SECOND);
+        const notes = ['a note', null, 'none', 'undone'].map((note, n) => ({ id: `n${n}`, note }));
+        await rows.update('put', { rows: notes });
+        await rows.update('put', { table: 'labels', rows: [{ id: 'l', colour: 'red' }] });
+        await rows.update('put', { table: 'unlisted', rows: [{ id: 'u' }] });
+        await visit(rows, { service: FIRST });
+        await rows.update('put', { rows: [{ id: 'n3' }] });
+        await fill(rows, titleLength);
+        await visit(rows, { service: FIRST });
+        for (const table of ['tasks', 'labels', 'unlisted'])
+          expect(await offline(rows, SECOND, table)).to.deep.equal(
+            await rows.query('all', { table }),
+          );
+        expect(await offline(rows, FIRST)).to.deep.include({
+          ws: 'w',
+          id: 'n0',
+          title: '',
+          done: 0,
+        });
+        expect(await offline(rows, SECOND)).to.deep.equal(await rows.query('all'));
+      }));
+  }
+
+  it('serve both builds in two tabs, with one download', () =>
+    play(async (rows) => {
+      await fill(rows, 10_000);
+      const old = await rows.open();
+      const inOld = old.watch('all');
+      await rows.answered(inOld);
+      await rows.release(SECOND);
+      const next = await rows.open({ service: SECOND, isOffline: true, cacheVersion: 2 });
+      const inNext = next.watch('all');
+      await rows.update('put', { rows: [{ id: 'a', note: 'from the cluster' }] });
+      await rows.becomes(inNext, 'the note', ({ value }) =>
+        asText(value ?? '').includes('from the'),
+      );
+      old.tab.goOffline();
+      await next.store.update('put', { ws: 'w', rows: [{ id: 'b' }] });
+      await rows.becomes(inOld, '42 tasks', ({ value }) => (value as object[]).length === 42);
+      expect(old.received.rows + next.received.rows).to.be.within(41, 42);
+      expect(old.store.status.get().error).to.equal(null);
+    }));
+
+  const renamed = todoOf({
+    tables: { tasks: { key, columns: { name: text.default(''), done: TASKS.columns.done } } },
+    migration: 'ALTER TABLE tasks RENAME COLUMN title TO name',
+  });
+
+  it('never stand in for a renamed column, but still serve the other tables', () =>
+    play(async (rows) => {
+      await fill(rows, 1);
+      await visit(rows, {});
+      expect(await offline(rows, renamed)).to.equal('missing');
+      expect(await offline(rows, renamed, 'tags')).to.deep.equal([]);
+      await rows.release(renamed);
+      const { store, watch } = await rows.open();
+      await rows.agrees(watch('all'), 'all');
+      await rows.scene.becomes('a notice', () => store.status.get().error?.code === 'VERSION');
+      await store.close();
+      expect(await offline(rows, FIRST)).to.equal('missing');
+      expect(await offline(rows, renamed)).to.deep.equal(await rows.query('all'));
+    }));
+
+  /** A replica of release 0.3.0 ignores this argument, and answers as this build does without it. */
+  function withoutLayouts(message: Message): Message {
+    if (message.kind !== 'client-query') return message;
+    const { layouts: _, ...args } = message.args;
+    return { ...message, args };
+  }
+
+  it('come from a cluster of 0.3.0, and outlast a page whose tables that cluster rejects', () =>
+    play(async (rows) => {
+      await fill(rows, 1);
+      await visit(rows, { change: withoutLayouts });
+      expect(await offline(rows, FIRST)).to.deep.equal(await rows.query('all'));
+      const { tab, store, watch } = await rows.open({ service: SECOND, change: withoutLayouts });
+      const shown = watch('all');
+      await rows.agrees(shown, 'all');
+      expect(store.status.get().error?.message).to.include('reload the page');
+      tab.goOffline();
+      await store.update('put', { ws: 'w', rows: [{ id: 'a' }] });
+      await rows.becomes(shown, '41 tasks', ({ value }) => (value as object[]).length === 41);
+      await store.close();
+      await rows.release(SECOND);
+      await rows.drained((await rows.open()).store);
+      await visit(rows, {});
+      expect(await offline(rows, SECOND)).to.deep.equal(await rows.query('all'));
+    }));
+});
