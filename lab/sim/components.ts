@@ -24,7 +24,7 @@ export async function makeComponents(): Promise<PlayComponents> {
       kv: await simulated(kv, NO_SOURCE),
       movies: await simulated(movies, movieSource),
       hungry: { ...(await simulated(hungry, hungrySource)), outside: hungryOutside },
-      boards: await simulated(withRooms(boards), NO_SOURCE),
+      boards: await simulated(withRooms(boards), NO_SOURCE, withRooms(boards, true)),
     },
     variantsOfEdition2: {
       kv: await simulated(inEdition2(kv), NO_SOURCE),
@@ -39,12 +39,16 @@ const inEdition2 = (service: Service): Service =>
 /** Nothing to begin with. */
 const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };
 
-async function simulated(plain: Service, source: Source): Promise<SimulatedService> {
-  const service = withMarks(plain);
+async function simulated(plain: Service, source: Source, next = plain): Promise<SimulatedService> {
+  const service = withMarks(plain, next);
   const database = await openSqlDatabase({ edition: service.edition });
   service.createTables(database);
   service.seed(database, source, () => {});
   const initialState = database.export();
   database.close();
-  return { service, serviceWithTenants: withMarks(withTenants(plain)), initialState };
+  return {
+    service,
+    serviceWithTenants: withMarks(withTenants(plain), withTenants(next)),
+    initialState,
+  };
 }

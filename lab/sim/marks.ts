@@ -48,9 +48,10 @@ function guard(db: Database, ordering: Ordering, { unless }: Guarded): Refusal |
   return found === undefined ? undefined : refuse(`${unless} is marked`);
 }
 
-export const withMarks = (plain: Service): MarkedService => ({
+/** `changed` has further changes for the next version. */
+export const withMarks = (plain: Service, changed = plain): MarkedService => ({
   ...versionOf(plain, false),
-  next: versionOf(plain, true),
+  next: versionOf(changed, true),
 });
 
 function versionOf(plain: Service, isNext: boolean): Service {

@@ -1,4 +1,4 @@
-/** Simulator runs with a device that holds rows. The mutants of rules A40 to A43 name tests of `test/device`, or this one. */
+/** Simulator runs with a device that holds rows. The mutants of rules A40 to A45 name tests of `test/device`, or this one. */
 
 import { expect } from 'chai';
 import { isolatedReplica } from '../../lab/faults/partitions.js';

@@ -1,8 +1,8 @@
-/** Judges every answer that one tab gives about one room (rules A40 to A43). */
+/** Judges every answer that one tab gives about one room (rules A40 to A45). */
 
 import { DIGEST_DIGITS } from '../../../src/base/digest.js';
 import { numberIn, sessionIn } from '../../../src/offline/state.js';
-import type { Deed, Item, Room } from './rooms-service.js';
+import { type Deed, type Item, PLAIN_SHADE, type Room } from './rooms-service.js';
 
 /** `tag` names the update whose loss or failure would excuse the answer. */
 export type Suspect = (what: string, tag?: string) => void;
@@ -14,9 +14,11 @@ export const isPredicted = ({ id, stamp }: Deed): boolean =>
 export class RoomScreen {
   /** The updates that every further answer must include. */
   readonly expected: Set<string>;
+  readonly #hasShades: boolean;
   readonly #suspect: Suspect;
 
-  constructor(expected: Iterable<string>, suspect: Suspect) {
+  constructor(expected: Iterable<string>, hasShades: boolean, suspect: Suspect) {
+    this.#hasShades = hasShades;
     this.expected = new Set(expected);
     this.#suspect = suspect;
   }
@@ -30,13 +32,16 @@ export class RoomScreen {
       .filter((deed) => !isPredicted(deed))
       .sort((one, other) => (one.stamp < other.stamp ? -1 : 1));
     const predicted = deeds.filter(isPredicted).sort((a, b) => numberIn(a.id) - numberIn(b.id));
-    const modelled = JSON.stringify(itemsAfter([...confirmed, ...predicted]));
+    const made = itemsAfter([...confirmed, ...predicted]);
+    const modelled = JSON.stringify(this.#hasShades ? made : made.map(withoutShade));
     if (JSON.stringify(items) !== modelled)
       this.#suspect(`the items ${JSON.stringify(items)}, but its updates make ${modelled}`);
     for (const { tag } of confirmed) this.expected.add(tag);
     return confirmed;
   }
 }
+
+export const withoutShade = ({ shade: _, ...item }: Item): Item => item;
 
 /** Runs the updates one after the other, as one database would. */
 function itemsAfter(deeds: readonly Deed[]): Item[] {
@@ -46,8 +51,10 @@ function itemsAfter(deeds: readonly Deed[]): Item[] {
     const likes = old?.likes ?? 0;
     if (method === 'removeAll') items.clear();
     else if (method === 'remove') items.delete(item);
-    else if (method === 'put' || method === (old ? 'patch' : 'ensure'))
-      items.set(item, { item, tag, likes });
+    else if (method === 'put' || (method === 'ensure' && !old))
+      items.set(item, { item, tag, likes, shade: PLAIN_SHADE });
+    else if (method === 'patch' && old) items.set(item, { ...old, tag });
+    else if (method === 'paint' && old) items.set(item, { ...old, shade: tag });
     else if (method === 'add' && old) items.set(item, { ...old, likes: likes + 1 });
   }
   return [...items.values()].sort((one, other) => (one.item < other.item ? -1 : 1));

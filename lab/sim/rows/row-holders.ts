@@ -1,6 +1,6 @@
 /**
- * A device that holds the rows of rooms in up to three tabs, and a client that writes the same rooms (rules A40 to A43).
- * After the faults, the device must show the cluster's rows, also after an absence or a restore.
+ * A device that holds the rows of rooms in up to three tabs, and a client that writes the same rooms (rules A40 to A45).
+ * Each tab has the page of either version of the service. After the faults, the device must show the cluster's rows, also after an absence or a restore.
  */
 
 import { HearsayError } from '../../../src/base/errors.js';
@@ -9,15 +9,34 @@ import type { Random } from '../../../src/base/random.js';
 import type { Client } from '../../../src/client/api.js';
 import { deviceOf } from '../../../src/device/device-rows.js';
 import type { SqlJs } from '../../../src/engine/sqlite/sql-js.js';
+import type { QueryState } from '../../../src/offline/api.js';
 import type { Exemption } from '../../check/exemptions.js';
 import { converge } from '../liveness.js';
 import { lossesById } from '../losses.js';
+import type { MarkedService } from '../marks.js';
 import { MemoryLogs } from '../memory-logs.js';
 import { backUp } from '../restore.js';
 import type { Verdict } from '../offline/verdict.js';
 import type { World } from '../world.js';
-import { type Act, METHODS, roomIn, SECRET_ROOM } from './rooms-service.js';
-import { ROOMS, type RowDevice, RowTab } from './row-tab.js';
+import { withoutShade } from './room-screen.js';
+import {
+  type Act,
+  METHODS,
+  type Move,
+  PLAIN_SHADE,
+  type Room,
+  roomIn,
+  SECRET_ROOM,
+} from './rooms-service.js';
+import {
+  MOVED,
+  type Page,
+  ROOMS,
+  type RowDevice,
+  RowTab,
+  type View,
+  VIEW_LISTS,
+} from './row-tab.js';
 
 /** Bounds the cost of a run with a long overtime. */
 const ACTS_A_PLAY = 60;
@@ -30,6 +49,8 @@ export class RowHolders {
   readonly #writer: Client;
   readonly #random: Random;
   readonly #device: RowDevice;
+  readonly #builds: readonly Omit<Page, 'views'>[];
+  readonly #firstVersion: number;
   readonly #tabs: (RowTab | null)[];
   readonly #padding: number;
   /** Each with the tag of the update whose loss or failure excuses it. */
@@ -44,10 +65,15 @@ export class RowHolders {
     this.#random = random;
     this.#tabs = Array.from({ length: 1 + random.below(3) }, () => null);
     this.#padding = random.pick([0, 0, 100_000]);
+    const { next = world.service }: MarkedService = world.service;
+    this.#firstVersion = world.service.version;
+    this.#builds = [world.service, next].map((service) => ({
+      device: deviceOf(service, async () => sqlite),
+      hasShades: service !== world.service,
+    }));
     this.#device = {
       logs: new MemoryLogs(),
-      device: deviceOf(world.service, async () => sqlite),
-      known: new Map(ROOMS.map((room) => [room, new Set()])),
+      known: new Map(),
       ids: new Map(),
       failed: new Set(),
       isOnline: true,
@@ -89,6 +115,7 @@ export class RowHolders {
     const [kept, banned] = ROOMS;
     await world.until(Promise.all(ROOMS.map((room) => this.#write(room))));
     await world.until(this.#catchUp('after its absence', ROOMS));
+    await world.until(this.#startOffline());
     if (this.#random.chance(1, 2)) this.#closeTabs();
     await world.until(this.#writer.update('ban', { room: banned }).catch(ignoreHearsayError));
     await world.until(this.#expectDropped(banned));
@@ -110,6 +137,18 @@ export class RowHolders {
       else if (!failed.has(tag)) problems.push(`rows: ${what}`);
     }
     return { problems, exemptions: [...exempted.values()] };
+  }
+
+  /** Both builds must show the cluster's rows without a network, whichever build has fetched those rows. */
+  async #startOffline(): Promise<void> {
+    const views = this.#running[0]?.page.views ?? [];
+    this.#setOnline(false);
+    for (const build of this.#builds) {
+      this.#closeTabs();
+      this.#open(0, { ...build, views });
+      await this.#catchUp('after a start without a network', ROOMS);
+    }
+    this.#setOnline(true);
   }
 
   async #meetRestore(room: string): Promise<void> {
@@ -141,9 +180,9 @@ export class RowHolders {
     return this.#tabs.flatMap((tab) => (tab?.host.isUp === true ? [tab] : []));
   }
 
-  #open(slot: number): void {
+  #open(slot: number, page = this.#drawPage()): void {
     const name = `holder-tab-${++this.#lives}`;
-    this.#tabs[slot] = new RowTab(this.#world, this.#device, name, this.#random.child(name));
+    this.#tabs[slot] = new RowTab(this.#world, this.#device, page, name, this.#random.child(name));
   }
 
   #closeTabs(): void {
@@ -152,7 +191,8 @@ export class RowHolders {
 
   #takeStep(tab: RowTab): void {
     const draw = this.#random.below(40);
-    if (draw < 26) void tab.act('act', this.#drawAct(this.#drawRoom()));
+    if (draw < 6) void tab.act('moveItem', this.#drawMove());
+    else if (draw < 26) void tab.act('act', this.#drawAct(this.#drawRoom()));
     else if (draw < 29) void tab.act('forcedAct', { ...this.#drawAct(ROOMS[0]), method: 'none' });
     else if (draw < 33) this.#setOnline(!this.#device.isOnline);
     else if (draw < 35) tab.host.crash();
@@ -167,6 +207,10 @@ export class RowHolders {
     for (const { host } of this.#running) this.#world.network.breakConnectionsOf(host.name);
   }
 
+  #drawPage(): Page {
+    return { ...this.#random.pick(this.#builds), views: this.#random.pick(VIEW_LISTS) };
+  }
+
   #drawRoom(): string {
     return this.#random.pick([...ROOMS, ROOMS[0], ROOMS[0]]);
   }
@@ -178,21 +222,44 @@ export class RowHolders {
     return { room, tag: `${room}-${++this.#acts}`, method, item, padding: this.#padding };
   }
 
+  #drawMove(): Move {
+    const { method: _, ...act } = this.#drawAct(MOVED);
+    const [room, to] = this.#random.chance(1, 2) ? ROOMS : [ROOMS[1], ROOMS[0]];
+    return { ...act, room, to };
+  }
+
   async #write(room: string): Promise<void> {
-    await this.#writer.update('act', this.#drawAct(room)).catch(ignoreHearsayError);
+    const random = this.#random;
+    const isPaint = this.#world.service.version > this.#firstVersion && random.chance(1, 2);
+    const written =
+      !isPaint && room !== SECRET_ROOM && random.chance(1, 4)
+        ? this.#writer.update('moveItem', this.#drawMove())
+        : this.#writer.update(isPaint ? 'paint' : 'act', this.#drawAct(room));
+    await written.catch(ignoreHearsayError);
+  }
+
+  /** Returns what a page must show of the cluster's present state. */
+  #expected(view: View, { hasShades }: Page): Room[] | undefined {
+    const { database, service } = this.#world.replicas[0] ?? {};
+    if (!database || !service) return undefined;
+    return view.map((name) => {
+      const { items, deeds } = roomIn(database, name, service.version > this.#firstVersion);
+      const shaded = items.map((item) => ({ ...item, shade: item.shade ?? PLAIN_SHADE }));
+      return { items: hasShades ? shaded : items.map(withoutShade), deeds };
+    });
   }
 
   async #catchUp(when: string, rooms: readonly string[]): Promise<void> {
-    const isCurrent = ({ shown, store }: RowTab): boolean =>
+    const isCurrent = ({ shown, store, page }: RowTab): boolean =>
       store?.status.get().pending.length === 0 &&
-      rooms.every((room) => {
-        const { value, isOptimistic } = shown.get(room) ?? {};
-        const database = this.#world.replicas[0]?.database;
-        return (
-          !isOptimistic &&
-          JSON.stringify(value) === JSON.stringify(database && roomIn(database, room))
-        );
-      });
+      page.views
+        .filter((view) => view.every((room) => rooms.includes(room)))
+        .every((view) => {
+          const { value, isOptimistic } = shown.get(view) ?? {};
+          return (
+            !isOptimistic && JSON.stringify(value) === JSON.stringify(this.#expected(view, page))
+          );
+        });
     if (!(await this.#areAll(isCurrent)))
       this.#device.suspect(`the device does not show the cluster's rows ${when}`);
   }
@@ -201,9 +268,10 @@ export class RowHolders {
     const isBanned = this.#world.replicas.some(({ database }) =>
       database?.get('SELECT 1 FROM bans'),
     );
-    const isDropped = ({ shown }: RowTab): boolean =>
-      shown.get(room)?.error?.code === 'UNAUTHORIZED' &&
-      shown.get(room)?.value === undefined &&
+    const isRefused = (state: QueryState | undefined): boolean =>
+      state?.error?.code === 'UNAUTHORIZED' && state.value === undefined;
+    const isDropped = ({ shown, page }: RowTab): boolean =>
+      page.views.every((view) => !view.includes(room) || isRefused(shown.get(view))) &&
       !this.#device.logs.rowTexts.some((text) => text.includes(`${room}-`));
     if (isBanned && !(await this.#areAll(isDropped)))
       this.#device.suspect(`the device keeps the rows of ${room} after its right has ended`);
