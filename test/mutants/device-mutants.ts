@@ -1,13 +1,20 @@
-/** Bugs in the rows that devices hold (rules A40 to A43). */
+/** Bugs in the rows that devices hold (rules A40 to A45). */
 
+import type { ScopeRows } from '../../src/base/rows-query.js';
 import type * as basis from '../../src/device/basis.js';
+import type * as held from '../../src/device/held-access.js';
+import type * as lenders from '../../src/device/lenders.js';
 import type * as prediction from '../../src/device/prediction.js';
+import type * as refusals from '../../src/device/refusals.js';
 import type * as log from '../../src/device/row-log.js';
 import type * as storage from '../../src/device/row-storage.js';
+import type * as writer from '../../src/device/row-writer.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
+import type * as layout from '../../src/engine/merged/layout.js';
 import type * as scope from '../../src/engine/merged/scope.js';
 import type * as footprint from '../../src/engine/sqlite/ranges/footprint.js';
 import type * as pages from '../../src/engine/scopes/page-cache.js';
+import type * as request from '../../src/engine/scopes/rows-request.js';
 import type * as index from '../../src/engine/scopes/scope-index.js';
 import type * as server from '../../src/engine/scopes/scope-server.js';
 import type * as stored from '../../src/offline/stored-rows.js';
@@ -187,5 +194,120 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
       ),
     ],
     test: inFile('local-queries', 'report each statement'),
+  },
+  {
+    id: 'ids-include-defaults',
+    rule: 'A44',
+    about: 'a row names its defaults too, so a new column changes every id',
+    wrappers: [
+      wrap<typeof layout>('src/engine/merged/layout.ts', {
+        valueNamer:
+          (namer) =>
+          ({ key, columns }, selected) => {
+            const required = Object.entries(columns).map(([name, [type]]) => [name, [type, NaN]]);
+            return namer({ key, columns: Object.fromEntries(required) }, selected);
+          },
+      }),
+    ],
+    test: inFile('releases', 'serve a new page that comes before its cluster, from steps'),
+  },
+  {
+    id: 'old-page-drops-new-values',
+    rule: 'A44',
+    about: 'a page keeps the id of a row, but not the value of a column that the page lacks',
+    wrappers: [
+      wrap<typeof writer>('src/device/row-writer.ts', {
+        RowWriter: (Real) =>
+          class extends Real {
+            override put(
+              ...[at, key, [id, table, keys, values]]: Parameters<writer.RowWriter['put']>
+            ): void {
+              const { note: _, ...known } = values;
+              super.put(at, key, [id, table, keys, known]);
+            }
+          },
+      }),
+    ],
+    test: inFile('releases', 'keep the new values that only the old page has fetched, in an image'),
+  },
+  {
+    id: 'renamed-column-has-default',
+    rule: 'A44',
+    about: 'a local query takes a renamed column for a new one',
+    wrappers: [
+      wrap<typeof layout>('src/engine/merged/layout.ts', { unfilledTables: () => () => [] }),
+    ],
+    test: inFile('releases', 'never stand in for a renamed column'),
+  },
+  {
+    id: 'group-judged-by-first-scope',
+    rule: 'A45',
+    about: 'a replica serves a group if the caller may hold its first scope',
+    wrappers: [
+      wrap<typeof request>('src/engine/scopes/rows-request.ts', {
+        answerRequest: (answer) => (args, source) => {
+          let judged = 0;
+          return answer(args, {
+            ...source,
+            admit: (...part) => void (judged++ || source.admit(...part)),
+          });
+        },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'group-of-several-states',
+    rule: 'A45',
+    about: 'the first scope of a group lags one answer behind the others',
+    wrappers: [
+      wrap<typeof request>('src/engine/scopes/rows-request.ts', {
+        answerRequest(answer) {
+          let earlier: ScopeRows | undefined;
+          return (args, source) => {
+            const real = answer(args, source);
+            if (real.kind !== 'group') return real;
+            const [first, ...others] = real.scopes as [ScopeRows, ...ScopeRows[]];
+            const lagging = earlier ?? first;
+            earlier = first;
+            return { ...real, scopes: [lagging, ...others] };
+          };
+        },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'refused-scope-stays-in-groups',
+    rule: 'A45',
+    about: 'a refusal deletes only the group that has asked',
+    wrappers: [
+      wrap<typeof refusals>('src/device/refusals.ts', { forgetParts: () => async () => true }),
+    ],
+    test: inFile('groups', 'deletes a refused scope from every stored group'),
+  },
+  {
+    id: 'join-assumes-held-prefix',
+    rule: 'A45',
+    about: 'a join may reach any prefix that the joined row names',
+    wrappers: [
+      wrap<typeof held>('src/device/held-access.ts', {
+        isHeld: (isHeld) => (group, access, params) =>
+          access.key[0]?.some(({ origin }) => origin.kind === 'column') === true ||
+          isHeld(group, access, params),
+      }),
+    ],
+    test: inFile('groups', 'may read exactly the prefixes'),
+  },
+  {
+    id: 'groups-lend-nothing',
+    rule: 'A45',
+    about: 'a new group ignores the stored rows of its scopes',
+    wrappers: [
+      wrap<typeof lenders>('src/device/lenders.ts', {
+        Lenders: (Real) => override(Real, { async *changes() {} }),
+      }),
+    ],
+    test: inFile('groups', 'takes its rows from other stored groups'),
   },
 ];

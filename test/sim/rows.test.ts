@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { isolatedReplica } from '../../lab/faults/partitions.js';
 import { makeComponents } from '../../lab/sim/components.js';
+import { serviceFaults } from '../../lab/sim/faults/service-code.js';
 import type { Plan } from '../../lab/sim/plan.js';
 import { playSeed } from '../../lab/sim/play.js';
 import { mergedRows } from '../../lab/sim/workloads/boards.js';
@@ -26,6 +27,20 @@ describe('a simulated device with rows', function () {
       expect(report.problems, `seed ${seed}`).to.deep.equal([]);
       for (const feature of report.features) features.add(feature);
     }
-    expect([...features]).to.include.members(['predicted rows', 'rows after a restore']);
+    expect([...features]).to.include.members([
+      'predicted rows',
+      'rows of several scopes',
+      'rows after a restore',
+    ]);
+  });
+
+  it('shows the same rows in both builds, through a release', async () => {
+    const faults = serviceFaults.filter(({ name }) => name === 'service upgrade');
+    const report = await playSeed(1, await makeComponents(), {
+      trace: false,
+      plan: { ...PLAN, faults },
+    });
+    expect(report.problems).to.deep.equal([]);
+    expect([...report.features]).to.include('rows after a release');
   });
 });
