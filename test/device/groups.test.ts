@@ -230,7 +230,9 @@ describe('the test kit', function () {
   const { raw: _, ...queries } = input.queries;
   const check = (more: Record<string, Partial<Query>> = {}): Promise<string> => {
     const common = { about: '', args: z.object({ ws: z.string() }), run: () => null };
-    const added = Object.entries(more).map(([name, query]) => [name, { ...common, ...query }]);
+    const added = Object.entries(more).map(
+      ([name, query]) => [name, { ...common, ...query }] as const,
+    );
     const service = defineService({
       ...input,
       queries: { ...queries, ...Object.fromEntries(added) },

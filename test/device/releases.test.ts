@@ -41,7 +41,11 @@ const todoOf = (release?: Release): Service =>
       put: {
         about,
         ordering,
-        args: z.object({ ws: text, table: text.default('tasks'), rows: z.array(z.any()) }),
+        args: z.object({
+          ws: text,
+          table: text.default('tasks'),
+          rows: z.array(z.looseObject({ id: text })),
+        }),
         apply(db, { ws, table, rows }) {
           for (const row of rows) db.put(table as 'tags', { ws, ...row });
         },

@@ -97,7 +97,6 @@ export class RowScene {
       host.service = service;
       await host.start();
     }
-    await this.#client.ready();
   }
 
   async open(init: TabInit = {}): Promise<RowTab> {

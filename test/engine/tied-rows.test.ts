@@ -84,8 +84,8 @@ const service = defineService({
     add: {
       about,
       ordering: 'causal',
-      args: z.object({}),
-      apply: (db, _args, { id }) => db.put('issues', { ws: 'w', id, title: '' }),
+      args: z.object({ ws: text }),
+      apply: (db, { ws }, { id }) => db.put('issues', { ws, id, title: '' }),
     },
   },
 });
@@ -107,7 +107,7 @@ describe('a local query that selects among tied rows', () => {
   });
 
   it('is named by the kit', async () => {
-    const makeUpdate = () => ({ user: 'ann', operation: 'add', args: {} });
+    const makeUpdate = () => ({ user: 'ann', operation: 'add', args: { ws: 'w' } });
     const { warnings } = await checkConvergence(service, { makeUpdate, histories: 1 });
     expect(warnings?.[0]).to.match(/^in ties.all, rows may tie.* end ORDER BY with the key/);
   });

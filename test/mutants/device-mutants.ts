@@ -204,7 +204,9 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
         valueNamer:
           (namer) =>
           ({ key, columns }, selected) => {
-            const required = Object.entries(columns).map(([name, [type]]) => [name, [type, NaN]]);
+            const required = Object.entries(columns).map(
+              ([name, [type]]) => [name, [type, NaN]] as const,
+            );
             return namer({ key, columns: Object.fromEntries(required) }, selected);
           },
       }),

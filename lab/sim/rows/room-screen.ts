@@ -41,7 +41,7 @@ export class RoomScreen {
   }
 }
 
-export const withoutShade = ({ shade: _, ...item }: Item): Item => item;
+export const withoutShade = ({ item, tag, likes }: Item): Item => ({ item, tag, likes });
 
 /** Runs the updates one after the other, as one database would. */
 function itemsAfter(deeds: readonly Deed[]): Item[] {

@@ -1,6 +1,6 @@
 /** Runs a service's local queries as a device does, to find those that read outside their scopes (rules A43, A45). */
 
-import { HearsayError } from '../../base/errors.js';
+import type { HearsayError } from '../../base/errors.js';
 import { Copy } from '../../device/copy.js';
 import { LocalService } from '../../device/local-service.js';
 import { ScopeGuard } from '../../device/scope-guard.js';
