@@ -43,6 +43,9 @@ function keyFile(rotations: number) {
 /** How often the operator looks for a credential that the cluster lacks. */
 const ENROL_EVERY_MS = 500;
 
+/** The operator repeats a command after this long. The client would wait a minute for a lost frame. */
+const OPERATOR_PATIENCE_MS = 5000;
+
 interface Parts {
   readonly network: MemoryNetwork;
   readonly scheduler: Scheduler;
@@ -130,11 +133,14 @@ export class SimulatedKeys {
         // A lasting client would keep dialling the members while a test pauses them for days.
         const host = newOperator();
         const operator = host.client;
-        try {
+        const enrol = async (): Promise<void> => {
           await operator.ready();
           if (held.some((key) => typeof key === 'string'))
             await operator.setCredential(branch, null);
           if (wanted !== null) await operator.setCredential(branch, wanted);
+        };
+        try {
+          await Promise.race([enrol(), this.#parts.pause(OPERATOR_PATIENCE_MS)]);
         } catch (error) {
           if (!(error instanceof HearsayError)) throw error;
         } finally {

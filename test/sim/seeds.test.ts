@@ -153,6 +153,16 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --seed 1815').to.deep.equal([]);
   });
 
+  it('lets a branch that joined after a recovery depend on earlier entries', async () => {
+    const { problems } = await playSeed(461, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 461').to.deep.equal([]);
+  });
+
+  it('enrols a branch again although the answer to its revocation was lost', async () => {
+    const { problems } = await playSeed(78, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 78').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

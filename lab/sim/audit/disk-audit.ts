@@ -80,9 +80,10 @@ export class DiskAudit {
   /** Checks a journal group that has reached the disk. */
   take(bytes: Uint8Array): Violation {
     const { records, transitions } = decodeGroup(bytes);
-    const order = this.#book.membership?.order ?? FORCED_ORIGIN;
-    // A group is atomic, so its records may depend on its commits.
-    this.#received.advance(order, this.#commitAfter(transitions));
+    // A group is atomic, so its records may depend on its commits. Those include the entries before a recovery.
+    const commit = this.#commitAfter(transitions);
+    for (let generation = this.#book.membership?.generation ?? 0; generation >= 0; generation--)
+      this.#received.advance(`!${generation}` as Origin, commit);
     return (
       firstViolation(records, (record) => this.#takeRecord(record)) ??
       firstViolation(transitions, (transition) => this.#takeTransition(transition))
