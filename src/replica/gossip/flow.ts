@@ -13,6 +13,7 @@ import { isDistant, type Peer } from './state.js';
 import { hear } from './timestamp-table.js';
 import { batchWeightFor } from './transfers.js';
 import { send, type Turn, wakeBy } from './turn.js';
+import { timeWithholding } from './withholding.js';
 
 /** A near peer acknowledges only after this much gossip, because each acknowledgement wakes the sender. */
 const UNACKNOWLEDGED_BYTES = 16 * 1024;
@@ -37,6 +38,7 @@ function gossipTo(turn: Turn, peer: Peer): void {
   const { state, nowMs } = turn;
   const { stream } = peer;
   resumeIfPulled(state, peer);
+  timeWithholding(turn, peer);
   if (stream.flow.state !== 'streaming' || !hasRoom(peer)) return;
   if (stream.sentUpTo >= state.durableLength && unsentEntries(state, peer).length === 0) return;
   if (nowMs < stream.dueAtMs && !isHurried(turn, peer)) return wakeBy(turn, stream.dueAtMs);

@@ -18,6 +18,7 @@ import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
 import { batchWeightFor } from './transfers.js';
 import { howMany, messageId, send, type Turn } from './turn.js';
+import { isWithheld } from './withholding.js';
 
 /** The paper's rule: a peer may lack a record unless the timestamp table shows that the peer holds it. */
 const mayLack = (peer: Peer, { origin, seq }: LogRecord): boolean =>
@@ -61,6 +62,7 @@ export function selectGossip(state: GossipState, peer: Peer): GossipBatch {
   for (; end < state.durableLength && records.length < LIMITS.gossipRecords; end++) {
     const record = state.log.at(end);
     if (!mayLack(peer, record) || !isSpreadFromHere(state, peer, record, end)) continue;
+    if (isWithheld(state, peer, record)) break;
     const travelling = asSent(state, peer, record, end);
     weight += isAlias(travelling) ? ALIAS_WEIGHT : state.log.heldAt(end).weight;
     weight += weightOfPast(record.prev);

@@ -1,5 +1,6 @@
 /** The state of the current connection to a peer. Each connection starts with new objects. */
 
+import type { Origin } from '../../base/ids.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 
 /** How gossip uses a link. `roles.ts` chooses the policy from the roles of both ends (rule K3). */
@@ -92,4 +93,11 @@ export class BranchLink {
   /** A member's summary of all branches, which counts once the state covers `after`. */
   summary: { readonly held: VectorTimestamp; readonly after: VectorTimestamp } | null = null;
   heartbeatAtMs = Number.NEGATIVE_INFINITY;
+  /** The unshared record at which the relay's gossip has stopped (rule M4). */
+  withheld: {
+    readonly origin: Origin;
+    readonly seq: number;
+    readonly sinceMs: number;
+    isOverdue: boolean;
+  } | null = null;
 }

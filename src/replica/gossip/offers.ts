@@ -13,6 +13,7 @@ import { isBehindLog } from './compaction.js';
 import { unsentEntries } from './gossip.js';
 import { type GossipState, isDistant, type Peer } from './state.js';
 import { describeRanges, send, type Turn } from './turn.js';
+import { offeredTo } from './withholding.js';
 
 /** Whether a peer gets offers in place of anti-entropy and of long answers. */
 export const prefersOffers = ({ state }: Turn, peer: Peer): boolean =>
@@ -48,10 +49,10 @@ export function offerAgain(turn: Turn, peer: Peer, upTo: VectorTimestamp): void 
 export function offerAll(turn: Turn, peer: Peer, largeAt: number | null = null): void {
   const { state } = turn;
   const { policy, stream } = peer;
-  const durable = state.durable.value();
+  const durable = offeredTo(state, peer);
   const isUpToDate =
     covers(state, peer.timestamp, durable) && unsentEntries(state, peer).length === 0;
-  stream.sentUpTo = state.durableLength;
+  stream.sentUpTo = Math.min(state.log.firstUncovered(durable), state.durableLength);
   // Timestamps omit the entries after the last update, so those follow as gossip.
   stream.sentEntries = orderedIn(durable);
   if (isUpToDate && policy.sends === 'all') return;

@@ -16,6 +16,7 @@ import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
 import { batchWeightFor } from './transfers.js';
 import { describeRanges, howMany, messageId, send, type Turn } from './turn.js';
+import { isWithheld, offeredTo } from './withholding.js';
 
 /**
  * A peer that fetches will probably fetch again soon. For this long it gets gossip without pauses, which is
@@ -45,7 +46,11 @@ export function onFetch(
   if (!isPull && ranges.some(({ origin }) => origin !== state.self.origin))
     peer.stream.writesAtOnceUntilMs = turn.nowMs + HURRY_MS;
   const mostWeight = batchWeightFor(peer);
-  const source = segment?.length ? fromSegment(state, ranges, segment) : fromLog(state, ranges);
+  const held = segment?.length ? fromSegment(state, ranges, segment) : fromLog(state, ranges);
+  const source = {
+    ...held,
+    records: held.records.filter((each) => !isWithheld(state, peer, each)),
+  };
   const { records, entries, weight } = isPull
     ? pulledBatch(state, ranges, source, committed, mostWeight)
     : fetchedBatch(source, committed, mostWeight);
@@ -54,7 +59,7 @@ export function onFetch(
       ? weight > mostWeight && prefersOffers(turn, peer) && !isBehindLog(state, peer)
       : (weight > mostWeight || records.length + entries.length > 1) && mustPull(turn, peer);
   if (!isPull && isLong && isBetterPulled(peer, ranges))
-    return offer(turn, peer, state.durable.value());
+    return offer(turn, peer, offeredTo(state, peer));
   if (isPull) resumeAfter(turn, peer, records);
   trace(turn, () => ({
     event: 'fetch answered',

@@ -46,6 +46,8 @@ export class Peer {
   origin: Origin | null = null;
   /** The epoch that the peer last reported; see `Acknowledged.epoch`. */
   epoch = 0;
+  /** The peer has proved a branch's credential, so it supplies only its own records (rule M4). */
+  hasCredential = false;
 
   /** `tableTS`: the peer's latest known `replicaTS`. A hello may lower it (rule A11). */
   timestamp = VectorTimestamp.zero;

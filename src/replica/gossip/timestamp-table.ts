@@ -20,16 +20,19 @@ export function unsharedRecords(state: GossipState): VectorTimestamp {
   // Gossip is switched off to show records that stay at one replica. A branch never waits for its link.
   if (state.gossip === 'off' || state.self.branch !== undefined) return unshared;
   for (const [origin, count] of state.value.value()) {
-    if (!isReservedOrigin(origin) && !isHeldByPeer(state, origin, count))
+    if (!isReservedOrigin(origin) && heldByOtherMember(state, origin) < count)
       unshared = unshared.with(origin, count);
   }
   return unshared;
 }
 
-const isHeldByPeer = ({ membership, peers }: GossipState, origin: Origin, count: number): boolean =>
-  membership.configuration.members.some(
-    ({ name }) => (peers.get(name)?.timestamp.get(origin) ?? 0) >= count,
-  );
+/** The most records of an origin that another member is known to hold. */
+export function heldByOtherMember({ membership, peers }: GossipState, origin: Origin): number {
+  let most = 0;
+  for (const { name } of membership.configuration.members)
+    most = Math.max(most, peers.get(name)?.timestamp.get(origin) ?? 0);
+  return most;
+}
 
 /** Notes that the peer has reported its timestamp. */
 export function noteTold({ state }: Turn, peer: Peer): void {

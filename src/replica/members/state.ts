@@ -153,8 +153,6 @@ export class MemberPeer extends OrderPeer {
   joins: 'add' | 'replace' | null = null;
   /** As in the peer's hello. */
   branch: BranchKind | undefined;
-  /** The peer has proved a branch's credential, so it supplies only its own records (rule M4). */
-  hasCredential = false;
   /** The peer's last heartbeat confirmed the seals up to this entry (rule D11). */
   confirmedSeq = 0;
 }
