@@ -105,5 +105,5 @@ export type RowsAnswer =
   | { readonly kind: 'refused'; readonly refused: readonly number[]; readonly message: string }
   /** The replica is still reading the scope. Each request continues that work. After `pauseMs`, it may be this scope's turn. */
   | { readonly kind: 'preparing'; readonly pauseMs?: number }
-  /** The replica's service lacks a scope, or the request has another `shape`. Or `tooLarge` says which scope no device may hold. */
+  /** The replica's service lacks a scope, or no version of the scope has had the request's `shape`. Or `tooLarge` says which scope no device may hold. */
   | { readonly kind: 'foreign'; readonly tooLarge?: string };

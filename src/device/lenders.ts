@@ -30,7 +30,7 @@ export interface Loan {
 interface Lender extends Loan, CachedRows {
   readonly name: string;
   readonly moves: Moves;
-  /** Set for rows of release 0.3.0. */
+  /** For rows of release 0.3.0, the scope as that page has declared it. */
   readonly positional: Scope | undefined;
 }
 
@@ -106,12 +106,16 @@ export class Lenders {
         group.partNames.includes(part) ? [[from, group.partNames.indexOf(part)] as const] : [],
       );
       const { digest, layouts } = answer.value as Partial<CachedRows>;
-      const positional =
-        layouts === undefined ? group.parts[shared[0]?.[1] ?? -1]?.scope : undefined;
-      const fits =
-        layouts === undefined ? answer.args['shape'] === positional?.shape : name !== group.name;
-      if (!fits || shared.length === 0 || digest === undefined) continue;
-      const rows = { digest, layouts: layouts ?? group.layouts };
+      const [[, at] = []] = shared;
+      if (at === undefined || digest === undefined) continue;
+      const positional = layouts
+        ? undefined
+        : group.parts[at]?.scope.withShape(answer.args['shape']);
+      if (layouts ? name === group.name : positional === undefined) continue;
+      const rows = {
+        digest,
+        layouts: positional ? { [positional.name]: positional.layout } : (layouts as ScopeLayouts),
+      };
       lenders.unshift({ key, answer, name, ...rows, moves: new Map(shared), positional });
     }
     return lenders;

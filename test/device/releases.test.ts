@@ -206,4 +206,17 @@ describe('the rows on a device, after a release', function () {
       await visit(rows, {});
       expect(await offline(rows, SECOND)).to.deep.equal(await rows.query('all'));
     }));
+
+  it('stay current in a page of 0.3.0, whose scope the cluster has only added to', () =>
+    play(async (rows) => {
+      await fill(rows, 1);
+      const { store, watch, received } = await rows.open({ change: withoutLayouts });
+      const shown = watch('all', { table: 'tags' });
+      await rows.answered(shown);
+      await rows.release(SECOND);
+      await rows.update('put', { table: 'labels', rows: [{ id: 'l', colour: 'red' }] });
+      await rows.update('put', { table: 'tags', rows: [{ id: 'new' }] });
+      await rows.agrees(shown, 'all', { table: 'tags' });
+      expect([store.status.get().error, received.rows]).to.deep.equal([null, 41]);
+    }));
 });

@@ -9,14 +9,17 @@ import type { MergedTables } from './tables.js';
 /** A device needs no names of the tables outside its scopes. */
 const markOf = (table: string): string => digestOf(table).slice(0, 8);
 
-export function tableLayoutOf({ key, columns, counters }: MergedTable): TableLayout {
+export function tableLayoutOf(
+  { key, columns, counters }: MergedTable,
+  names: readonly string[],
+): TableLayout {
   const others = [
     ...columns.map(
       ({ name, type, constantDefault = null }) =>
         [name, [type, constantDefault as RowValue]] as const,
     ),
     ...counters.map((name) => [name, [COUNTER_TYPE, 0]] as const),
-  ];
+  ].filter(([name]) => names.includes(name));
   return {
     key: Object.fromEntries(key.map(({ name, type }) => [name, type])),
     columns: Object.fromEntries(others.sort(([one], [other]) => (one < other ? -1 : 1))),

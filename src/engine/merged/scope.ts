@@ -9,6 +9,7 @@ import { alternatives, show } from '../../base/phrases.js';
 import type { ScopeLayout, ScopePrefix, TableLayout } from '../../base/rows-query.js';
 import type { Schemas, ScopeDefinition, ServiceInput } from '../contract/contract.js';
 import type { Column } from './column.js';
+import { type Addition, earlierShapesOf, shapeOf } from './earlier-shapes.js';
 import { scopeLayoutOf, tableLayoutOf } from './layout.js';
 import type { MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
@@ -18,6 +19,9 @@ export const SCOPE_EDITION = 2;
 
 const NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
 const FIELDS = ['by', 'tables', 'queries', 'allow'];
+
+/** A replica keeps further ids for each earlier shape that devices ask for. */
+const EARLIER_SCOPES_MAX = 8;
 
 type Definition = ServiceInput<Schemas, Schemas>;
 
@@ -41,25 +45,56 @@ export class Scope {
   readonly shape: string;
   readonly allow: ScopeDefinition['allow'];
   readonly #prefix: readonly Column[];
+  readonly #without: (lacking: readonly Addition[]) => Scope;
+  #earlierShapes: ReadonlyMap<string, readonly Addition[]> | null = null;
+  /** By their shapes. */
+  readonly #earlier = new Map<string, Scope>();
 
-  constructor(name: string, definition: ScopeDefinition, merged: MergedTables, version: number) {
+  /** `lacking` has the additions that an earlier version has lacked. */
+  constructor(
+    name: string,
+    definition: ScopeDefinition,
+    merged: MergedTables,
+    version: number,
+    lacking: readonly Addition[] = [],
+  ) {
     const { by, tables, queries } = definition;
+    const has = (table: string, column?: string): boolean =>
+      !lacking.some((each) => each.table === table && each.column === column);
+    const listed = [...new Set(tables)].sort().map((each) => merged.get(each) as MergedTable);
     this.name = name;
     this.by = by;
     this.queries = queries;
     this.allow = (...given) => definition.allow(...given);
-    this.tables = [...new Set(tables)].sort().map((each) => {
-      const table = merged.get(each) as MergedTable;
-      const keys = table.key.slice(by.length).map((column) => column.name);
-      const others = table.columns.map((column) => column.name);
-      const columns = [...keys, ...others, ...table.counters];
-      return { table, keys, columns, layout: tableLayoutOf(table) };
-    });
+    this.tables = listed
+      .filter((table) => has(table.name))
+      .map((table) => {
+        const keys = table.key.slice(by.length).map((column) => column.name);
+        const others = [...table.columns.map((column) => column.name), ...table.counters];
+        const columns = [...keys, ...others.filter((column) => has(table.name, column))];
+        return { table, keys, columns, layout: tableLayoutOf(table, columns) };
+      });
     this.layout = scopeLayoutOf(version, this.tables, merged);
     this.layoutDigest = digestOf(JSON.stringify(this.layout));
-    this.#prefix = this.tables[0]?.table.key.slice(0, by.length) ?? [];
-    const layouts = this.tables.map(({ table }) => [table.name, table.layout]);
-    this.shape = digestOf(JSON.stringify([by, layouts]));
+    this.shape = shapeOf(by, listed, lacking);
+    this.#prefix = listed[0]?.key.slice(0, by.length) ?? [];
+    this.#without = (added) => new Scope(name, definition, merged, version - 1, added);
+  }
+
+  /** The earlier scopes that `withShape` has returned. */
+  get earlier(): Iterable<Scope> {
+    return this.#earlier.values();
+  }
+
+  /** Returns this scope as a page of release 0.3.0 has declared it, if later versions have only added to it (rule A44). */
+  withShape(shape: unknown): Scope | undefined {
+    if (shape === this.shape) return this;
+    if (typeof shape !== 'string') return undefined;
+    const known = this.#earlier.get(shape);
+    if (known !== undefined || this.#earlier.size === EARLIER_SCOPES_MAX) return known;
+    const tables = this.tables.map(({ table }) => table);
+    const lacking = (this.#earlierShapes ??= earlierShapesOf(this.by, tables)).get(shape);
+    return lacking && this.#earlier.set(shape, this.#without(lacking)).get(shape);
   }
 
   /**

@@ -37,11 +37,14 @@ export class MergedTable {
   readonly indexes: readonly (readonly string[])[];
   /** What follows the name in CREATE TABLE. */
   readonly layout: string;
+  /** The parts of `layout` that a migration may have added. A list of `removeBy` has no column. */
+  readonly additions: readonly { readonly declaration: string; readonly column: string | null }[];
   /** Creates the table and its indexes. */
   readonly schema: string;
   readonly visibleState: string;
   /** Null if the table has no `removeBy`. */
   readonly prefixTombstones: PrefixTombstones | null;
+  readonly #declarations: readonly string[];
   readonly #prefixLengths: readonly number[];
   readonly #names: Readonly<Record<Use, readonly string[]>>;
   readonly #where: string;
@@ -69,13 +72,22 @@ export class MergedTable {
     const lengths = [...new Set(removeBy.map(({ length }) => length))].sort((a, b) => a - b);
     this.#prefixLengths = lengths;
     this.prefixTombstones = lengths.length === 0 ? null : new PrefixTombstones(name, lengths);
-    const declarations = [
-      ...[...this.key, ...this.columns].map(({ declaration }) => declaration),
-      ...counters.map((counter) => `"${counter}" ${COUNTER_TYPE} NOT NULL DEFAULT 0`),
-      `CONSTRAINT ${MERGED_MARK} PRIMARY KEY (${listOf(keys)})`,
-      ...lengths.map((length) => `CONSTRAINT ${PREFIX_MARK}${length} CHECK (1)`),
-    ];
-    this.layout = `(${declarations.join(', ')}) WITHOUT ROWID`;
+    const counted = counters.map((column) => ({
+      column,
+      declaration: `"${column}" ${COUNTER_TYPE} NOT NULL DEFAULT 0`,
+    }));
+    const marks = lengths.map((length) => ({
+      column: null,
+      declaration: `CONSTRAINT ${PREFIX_MARK}${length} CHECK (1)`,
+    }));
+    const primary = { declaration: `CONSTRAINT ${MERGED_MARK} PRIMARY KEY (${listOf(keys)})` };
+    const declared = [...this.key, ...this.columns, ...counted, primary, ...marks];
+    this.#declarations = declared.map(({ declaration }) => declaration);
+    this.layout = this.layoutWithout([]);
+    const optional = this.columns
+      .filter(({ constantDefault }) => constantDefault !== undefined)
+      .map(({ name: column, declaration }) => ({ column, declaration }));
+    this.additions = [...optional, ...counted, ...marks];
     this.schema = [
       `CREATE TABLE "${name}" ${this.layout}`,
       ...indexes.map(
@@ -87,6 +99,12 @@ export class MergedTable {
     const replaced = others.map((column) => `"${column}" = excluded."${column}"`).join(', ');
     this.#upsert = `INSERT INTO "${name}" (${listOf(written)}) VALUES (${written.map(() => '?').join(', ')})
       ON CONFLICT DO ${replaced === '' ? 'NOTHING' : `UPDATE SET ${replaced}`}`;
+  }
+
+  /** Returns the `layout` of a version that has lacked some of the `additions`. */
+  layoutWithout(declarations: readonly string[]): string {
+    const kept = this.#declarations.filter((each) => !declarations.includes(each));
+    return `(${kept.join(', ')}) WITHOUT ROWID`;
   }
 
   /** Throws InvariantError unless `fields` is an object whose names are all allowed in this use. */

@@ -48,7 +48,7 @@ export interface OpenScopesInit {
 export class OpenScopes {
   readonly #init: OpenScopesInit;
   readonly #cache: PageCache;
-  /** By the form of the rows, and the scope's name and prefix. */
+  /** By the form of the rows, and the scope's shape, name and prefix. */
   readonly #open = new Map<string, OpenScope>();
   /** The scopes whose first scan is under way, or waits. */
   readonly #unscanned = new Set<OpenScope>();
@@ -71,7 +71,7 @@ export class OpenScopes {
   }
 
   use(scope: Scope, prefix: ScopePrefix, form: RowForm): OpenScope {
-    const name = JSON.stringify([form, scope.name, ...prefix]);
+    const name = JSON.stringify([form, scope.shape, scope.name, ...prefix]);
     const open = this.#open.get(name) ?? this.#add(name, scope, prefix, form);
     open.usedAt = this.#floor;
     return open;
@@ -145,7 +145,12 @@ export class OpenScopes {
   }
 
   #under(form: RowForm, scope: Scope, values: ScopePrefix): OpenScope[] {
-    const name = JSON.stringify([form, scope.name, ...values.slice(0, scope.by.length)]);
+    const name = JSON.stringify([
+      form,
+      scope.shape,
+      scope.name,
+      ...values.slice(0, scope.by.length),
+    ]);
     if (values.length < scope.by.length)
       return [...this.all].filter((each) => each.name.startsWith(name.slice(0, -1)));
     const open = this.#open.get(name);

@@ -79,8 +79,9 @@ function answerOne(request: z.output<typeof ONE>, source: RowSource): RowsAnswer
   const { scope, prefix, holdings } = wanted;
   // The right comes first, so that a device with other tables also learns that its right has ended.
   source.admit(scope, prefix);
-  if (layouts === undefined && shape !== scope.shape) return { kind: 'foreign' };
-  const rows = source.rowsOf(scope, prefix, layouts ? 'named' : 'positional', holdings);
+  const served = layouts === undefined ? scope.withShape(shape) : scope;
+  if (served === undefined) return { kind: 'foreign' };
+  const rows = source.rowsOf(served, prefix, layouts ? 'named' : 'positional', holdings);
   if (rows === null) return { kind: 'preparing' };
   return layouts === undefined ? rows : withLayouts(rows, [wanted], layouts);
 }

@@ -168,7 +168,10 @@ export class ScopeServer {
     if (all === null || this.#isChanging) return;
     const values = Object.values(fields);
     this.#isChanging = true;
-    for (const scope of this.#scopes.byName.values()) all.onWrite(scope, table, values);
+    for (const scope of this.#scopes.byName.values()) {
+      all.onWrite(scope, table, values);
+      for (const earlier of scope.earlier) all.onWrite(earlier, table, values);
+    }
     this.#isChanging = false;
   }
 
