@@ -32,46 +32,44 @@ export function* changesInImage(
   const { scopes } = JSON.parse(image.schema) as ImageSchema;
   const db = new DeviceDatabase(sqlite, image.bytes);
   try {
-    const unread = unreadRows(db, image, moves);
+    const [ids, unknown] = [idsOf(image, moves), unknownValuesIn(db)];
     for (const [from, at] of moves) {
       const { scope, prefix } = parts[at] as Part;
-      const own = unread.get(from) as Map<string, SentRow>;
-      for (const [table, layout] of Object.entries(scopes[scope.name] ?? {})) {
-        const stored = rowsOfTable(db, table, layout, prefix);
-        yield* inBatches(at, withIds(stored, own));
-      }
-      // These rows belong to tables that the image's page has lacked.
-      yield* inBatches(at, own.values());
+      const unread = ids.get(from) as Map<string, string>;
+      const unknownOf = (key: string): SentRow[3] | undefined => {
+        const fields = unknown.size === 0 ? undefined : unknown.get(keyInGroup(from, key));
+        return fields === undefined ? undefined : (JSON.parse(fields) as SentRow[3]);
+      };
+      for (const [table, layout] of Object.entries(scopes[scope.name] ?? {}))
+        yield* inBatches(at, completed(rowsOfTable(db, table, layout, prefix), unread, unknownOf));
+      // The remaining rows belong to tables that the image's page has lacked.
+      yield* inBatches(at, completed(Array.from(unread.keys(), rowWithKey), unread, unknownOf));
     }
   } finally {
     db.close();
   }
 }
 
-/** Returns each part's rows by key, with only their ids and unknown values. */
-function unreadRows(
-  db: DeviceDatabase,
-  { ids }: Image,
-  moves: Moves,
-): Map<number, Map<string, SentRow>> {
+/** Returns each part's ids by key. */
+function idsOf({ ids }: Image, moves: Moves): Map<number, Map<string, string>> {
+  const all = new Map(Array.from(moves.keys(), (from) => [from, new Map<string, string>()]));
+  readIds(ids, (from, key, id) => {
+    if (id === undefined) all.get(from)?.delete(key);
+    else all.get(from)?.set(key, id);
+  });
+  return all;
+}
+
+function unknownValuesIn(db: DeviceDatabase): Map<string, string> {
   // An image of release 0.3.0 lacks the table.
   const hasTable = db.get('SELECT 1 FROM sqlite_schema WHERE name = ?', [UNKNOWN_VALUES]);
   const stored = hasTable ? db.arrays(`SELECT key, fields FROM ${UNKNOWN_VALUES}`, []) : [];
-  const unknown = new Map(stored as [string, string][]);
-  const rows = new Map([...moves.keys()].map((from) => [from, new Map<string, SentRow>()]));
-  readIds(ids, (from, key, id) => {
-    const own = rows.get(from);
-    if (own === undefined || id === undefined) return void own?.delete(key);
-    const [table, ...values] = JSON.parse(key) as [string, ...RowValue[]];
-    const fields = unknown.get(keyInGroup(from, key));
-    own.set(key, [
-      id,
-      table,
-      values,
-      fields === undefined ? {} : (JSON.parse(fields) as SentRow[3]),
-    ]);
-  });
-  return rows;
+  return new Map(stored as [string, string][]);
+}
+
+function rowWithKey(key: string): SentRow {
+  const [table, ...values] = JSON.parse(key) as [string, ...RowValue[]];
+  return ['', table, values, {}];
 }
 
 /** Yields rows without ids. */
@@ -90,13 +88,17 @@ function* rowsOfTable(
     yield ['', table, row.slice(prefix.length, keys.length), name(row)];
 }
 
-/** Completes each row, and takes it out of `unread`. */
-function* withIds(rows: Iterable<SentRow>, unread: Map<string, SentRow>): Generator<SentRow> {
+/** Gives each row its id and its unknown values, and takes the row out of `unread`. */
+function* completed(
+  rows: Iterable<SentRow>,
+  unread: Map<string, string>,
+  unknownOf: (key: string) => SentRow[3] | undefined,
+): Generator<SentRow> {
   for (const row of rows) {
     const key = keyOfRow(row);
-    const rest = unread.get(key);
-    if (rest !== undefined && unread.delete(key))
-      yield [rest[0], row[1], row[2], Object.assign(row[3], rest[3])];
+    const id = unread.get(key);
+    if (id !== undefined && unread.delete(key))
+      yield [id, row[1], row[2], Object.assign(row[3], unknownOf(key))];
   }
 }
 

@@ -38,7 +38,7 @@ import type {
 } from './contract.js';
 import { failureText } from '../../base/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
-import { isLocal } from '../merged/needs.js';
+import { ignoredNeedsWarnings, isLocal } from '../merged/needs.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
 import { RepeatedTransforms } from '../merged/repeated-transforms.js';
 import { type Scope, scopesOf } from '../merged/scope.js';
@@ -406,6 +406,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       ...limits.warnings,
       ...incompleteWarnings(queries, updates),
       ...ignoredRuleWarnings(definition),
+      ...ignoredNeedsWarnings(definition, scopesByName),
       ...defaultWarnings(updates),
       ...impossibleSchemaWarnings(definition),
       ...repeated.warnings,

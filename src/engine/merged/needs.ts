@@ -41,6 +41,12 @@ const scopeListing = (scopes: Scopes, query: string): Scope | undefined =>
 export const isLocal = ({ queries }: Definition, scopes: Scopes, query: string): boolean =>
   scopeListing(scopes, query) !== undefined || (scopes.size > 0 && declaresNeeds(queries[query]));
 
+/** Warns of a `needs` that leaves its query at the cluster. */
+export const ignoredNeedsWarnings = (definition: Definition, scopes: Scopes): string[] =>
+  Object.entries(definition.queries)
+    .filter(([, query]) => scopes.size > 0 && query.needs !== undefined && !declaresNeeds(query))
+    .map(([name]) => `\`needs\` of ${name} is ignored: write a function that returns ${EXAMPLE}`);
+
 /** Throws HearsayError INVALID if `needs` throws or returns a wrong list. */
 export function neededBy(
   { queries }: Definition,

@@ -136,7 +136,10 @@ export function scopesOf(definition: Definition, merged: MergedTables): Map<stri
     checkTables(name, scope, merged);
     for (const query of scope.queries) {
       checkQuery(definition, name, scope, query);
-      assert(!local.has(query), `the query ${query} is listed twice in scopes: keep one entry`);
+      assert(
+        !local.has(query),
+        `the query ${query} is listed twice in scopes: keep one entry, and return the other scope from its \`needs\``,
+      );
       local.add(query);
     }
     found.set(name, new Scope(name, scope, merged, definition.version));
