@@ -12,7 +12,10 @@ const FIELDS: Readonly<Record<MemoryFigure, string>> = { now: 'VmRSS', most: 'Vm
 const RESET_MOST = '5';
 
 /** Of each process, in MiB. */
-export function memoryOf(processes: readonly BenchProcess[], figure: MemoryFigure): number[] {
+export function memoryOf(
+  processes: readonly Pick<BenchProcess, 'pid'>[],
+  figure: MemoryFigure,
+): number[] {
   return processes.map(({ pid }) =>
     mebibytesIn(readFileSync(`/proc/${pid}/status`, 'utf8'), figure),
   );

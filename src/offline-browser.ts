@@ -6,7 +6,7 @@
 
 import { networkFor } from './client/browser-connect.js';
 import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
-import { hasIndexedDb, listIndexedDbs, openIndexedDb } from './offline/indexed-db.js';
+import { INDEXED_DB_ROWS, listIndexedDbs, openIndexedDb } from './offline/indexed-db.js';
 import { expectUnsentOptions } from './offline/input.js';
 import { OfflineStore } from './offline/store.js';
 import { countIn } from './offline/unsent.js';
@@ -25,7 +25,7 @@ export async function openStore<Known extends Service = Service>(
   options: StoreOptions<OperationsOf<Known>>,
 ): Promise<StoreOf<Known>> {
   const network = networkFor(where);
-  const store: unknown = await OfflineStore.open(network, openIndexedDb, options, hasIndexedDb);
+  const store: unknown = await OfflineStore.open(network, openIndexedDb, options, INDEXED_DB_ROWS);
   return store as StoreOf<Known>;
 }
 

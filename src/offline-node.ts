@@ -6,7 +6,7 @@
 
 import { networkFor } from './client/connect.js';
 import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
-import { hasFolder, listFolders, openFolder } from './offline/folder.js';
+import { FOLDER_ROWS, listFolders, openFolder } from './offline/folder.js';
 import { expectUnsentOptions } from './offline/input.js';
 import { OfflineStore } from './offline/store.js';
 import { countIn } from './offline/unsent.js';
@@ -25,7 +25,7 @@ export async function openStore<Known extends Service = Service>(
   options: StoreOptions<OperationsOf<Known>>,
 ): Promise<StoreOf<Known>> {
   const network = networkFor(where, options ?? {});
-  const store: unknown = await OfflineStore.open(network, openFolder, options, hasFolder);
+  const store: unknown = await OfflineStore.open(network, openFolder, options, FOLDER_ROWS);
   return store as StoreOf<Known>;
 }
 

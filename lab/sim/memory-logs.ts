@@ -1,12 +1,24 @@
-/** All logs of one simulated device: the store's own log, and the logs of its rows. */
+/** All storage of one simulated device: the store's own log, its rows, and the logs of rows of release 0.3.0. */
 
-import type { HasLog } from '../../src/offline/stored-rows.js';
-import { MemoryDevice } from './memory-log.js';
+import type { RowPlatform } from '../../src/offline/stored-rows.js';
+import type { TextExchange } from '../../src/platform/ports/text-store.js';
+import { MemoryDevice, type StorageHooks } from './memory-log.js';
 
 export class MemoryLogs {
+  /** The text store of the rows. */
+  readonly texts = new Map<string, string>();
   readonly #logs = new Map<string, MemoryDevice>();
 
-  readonly has: HasLog = async (storage) => this.#logs.has(storage);
+  /** Returns one tab's access to the rows. */
+  rows(hooksOf: (storage: string) => StorageHooks = () => ({})): RowPlatform {
+    return {
+      hasLog: async (storage) => storage.endsWith('/all') || this.#logs.has(storage),
+      openTexts: async (storage) => ({
+        exchange: (request) => this.#exchange(request, hooksOf(storage)),
+        close: async () => {},
+      }),
+    };
+  }
 
   named(storage: string): MemoryDevice {
     const log = this.#logs.get(storage) ?? new MemoryDevice();
@@ -14,11 +26,33 @@ export class MemoryLogs {
     return log;
   }
 
-  /** The texts of the logs of rows, with each image also decoded. */
+  /** The texts of all rows, with each image also decoded. */
   get rowTexts(): string[] {
-    return [...this.#logs]
+    const released = [...this.#logs]
       .filter(([storage]) => isRowStorage(storage))
-      .flatMap(([, { entries }]) => entries.map(({ text }) => text + decodedImageIn(text)));
+      .flatMap(([, { entries }]) => entries.map(({ text }) => text));
+    return [...this.texts.values(), ...released].map((text) => text + decodedImageIn(text));
+  }
+
+  async #exchange(
+    { changes = [], reads = [] }: TextExchange,
+    hooks: StorageHooks,
+  ): Promise<Map<string, string>[]> {
+    const { texts } = this;
+    const keysUnder = (prefix: string): string[] =>
+      [...texts.keys()].filter((key) => key.startsWith(prefix)).sort();
+    const written = changes.flatMap((change) => ('text' in change ? [change.text] : []));
+    const step = { kind: 'exchange', texts: written } as const;
+    await hooks.before?.(step);
+    for (const change of changes)
+      if ('key' in change) texts.set(change.key, change.text);
+      else for (const key of keysUnder(change.deleted)) texts.delete(key);
+    const found = reads.map(
+      ({ prefix, hasTexts }) =>
+        new Map(keysUnder(prefix).map((key) => [key, (hasTexts && texts.get(key)) || ''])),
+    );
+    await hooks.after?.(step);
+    return found;
   }
 }
 

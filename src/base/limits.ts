@@ -153,8 +153,15 @@ export const LIMITS = {
   /** Scopes that one local query reads, and their rows together. Beyond: as for a scope that is too large. */
   neededScopes: 64,
   neededRows: 200_000,
-  /** Scopes that a store keeps on the device. Beyond: the scope that was opened longest ago is dropped. */
-  storedScopes: 16,
+  /**
+   * Rows that a store keeps on the device. Each scope counts 16 KiB more. Beyond: the scopes that were unused for longest
+   * are dropped, but none that a tab has subscribed to in the last ten minutes.
+   */
+  storedRowBytes: 256 * 1024 * 1024,
+  /** Scopes whose digests a store caches, beside `cachedAnswers`. Beyond: the oldest is dropped. */
+  cachedScopes: 20_000,
+  /** Scopes that one tab watches. Beyond: it asks for further scopes once a minute. */
+  watchedScopes: 2048,
   /** Rows of all scopes whose ids a replica keeps in memory. Beyond: the least used ids wait in a temporary file. */
   cachedRowIds: 110_000,
   /** Scopes whose ids a replica keeps. Beyond: it reads the smallest and least used scopes again when asked. */

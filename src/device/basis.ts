@@ -3,22 +3,38 @@
 import type { QueuedUpdate } from '../offline/api.js';
 import { doneAfter, serialOf } from '../offline/done.js';
 import type { Drafts } from '../offline/drafts.js';
-import type { CachedAnswer, Pending, StoreState } from '../offline/state.js';
+import type { CachedAnswer, StoreState } from '../offline/state.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { Group } from './group.js';
 import type { LocalService } from './local-service.js';
 import { type Prediction, writesIn } from './prediction.js';
+import { type Queued, QueuedWrites } from './queued-writes.js';
 
-/** Returns the writes of an update to one group. */
-export type Predictor = (update: QueuedUpdate, completed: Arguments | undefined) => Prediction;
+/** Predicts the writes to one group. */
+export interface Predictor {
+  readonly writesOf: (update: QueuedUpdate, completed: Arguments | undefined) => Prediction;
+  /** Returns the same list while the queue stays the same. */
+  readonly queued: (state: StoreState, drafts: Drafts) => readonly Omit<Queued, 'at'>[];
+}
 
 export function predictorFor(service: LocalService, group: Group, user: string): Predictor {
   const inGroup = new WeakMap<Prediction, Prediction>();
-  return (update, completed) => {
-    const all = service.predict(update, completed, user);
+  const ownOf = (all: Prediction): Prediction => {
     const own = inGroup.get(all) ?? writesIn(all, group);
     inGroup.set(all, own);
     return own;
+  };
+  let last: { readonly writes: QueuedWrites; readonly own: Omit<Queued, 'at'>[] } | null = null;
+  return {
+    writesOf: (update, completed) => ownOf(service.predict(update, completed, user)),
+    queued(state, drafts) {
+      const writes = QueuedWrites.of(service, user, state, drafts);
+      if (last?.writes === writes) return last.own;
+      const own = writes
+        .near(group)
+        .map(({ n, prediction }) => ({ n, prediction: ownOf(prediction) }));
+      return (last = { writes, own }).own;
+    },
   };
 }
 
@@ -30,8 +46,7 @@ export class Basis {
   /** The acknowledged updates that write the group, and that the answer lacks. The store's list of them is bounded. */
   readonly #done: Prediction[] = [];
   #doneUpTo: number;
-  #last: { readonly state: StoreState; readonly mark: string; readonly all: Prediction[] } | null =
-    null;
+  #last: { readonly queued: unknown; readonly all: Prediction[] } | null = null;
 
   constructor(answer: CachedAnswer, era: number, predict: Predictor) {
     this.answer = answer;
@@ -50,7 +65,9 @@ export class Basis {
   follow(state: StoreState): boolean {
     if (this.#doneUpTo < state.forgotten) return false;
     for (const done of doneAfter(state, this.#doneUpTo)) {
-      const prediction = this.#ahead.has(done.n) ? [] : this.#predict(done.update, done.completed);
+      const prediction = this.#ahead.has(done.n)
+        ? []
+        : this.#predict.writesOf(done.update, done.completed);
       if (prediction.length > 0) this.#done.push(prediction);
       this.#doneUpTo = serialOf(done);
     }
@@ -59,17 +76,13 @@ export class Basis {
 
   /** Returns the same list while the queue stays the same. Call `follow` first. */
   predictions(state: StoreState, drafts: Drafts): readonly Prediction[] {
-    const drafted: Pick<Pending, 'n' | 'update'>[] = drafts.after(0, state);
-    const mark = `${state.changes} ${state.claims} ${drafts.assumption(state)} ${drafted.length}`;
-    if (this.#last?.state === state && this.#last.mark === mark) return this.#last.all;
-    const open = [
-      ...state.pending
-        .filter(({ n }) => !this.#ahead.has(n))
-        .map(({ update, body, completed }) => this.#predict(update, body?.args ?? completed)),
-      ...drafted.map(({ update }) => this.#predict(update, undefined)),
-    ];
-    const all = [...this.#done, ...open.filter(({ length }) => length > 0)];
-    this.#last = { state, mark, all };
+    const queued = this.#predict.queued(state, drafts);
+    if (this.#last?.queued === queued) return this.#last.all;
+    const open = queued.filter(
+      ({ n, prediction }) => prediction.length > 0 && (n === null || !this.#ahead.has(n)),
+    );
+    const all = [...this.#done, ...open.map(({ prediction }) => prediction)];
+    this.#last = { queued, all };
     return all;
   }
 }

@@ -11,6 +11,7 @@ import { fromBase64 } from './row-entries.js';
 declare const SQLITE_WASM: string;
 
 export async function loadBrowserSqlite(): Promise<SqlJs> {
+  if (wasm === undefined) throw new Error('SQLite cannot start, because WebAssembly is turned off');
   const module = await wasm.compile(fromBase64(SQLITE_WASM)).catch((cause: unknown) => {
     const remedy = "a Content-Security-Policy must allow 'wasm-unsafe-eval'";
     throw new Error(`SQLite cannot start (${remedy}): ${thrownText(cause)}`, { cause });

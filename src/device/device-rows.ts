@@ -7,8 +7,9 @@ import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.j
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
+import { Eviction } from './eviction.js';
 import type { Group } from './group.js';
-import { type Device, FOREIGN, HeldScope } from './held-scope.js';
+import { type Device, FOREIGN, HeldScope, withoutSqlite } from './held-scope.js';
 import { LocalQuery, withoutAnswer } from './local-query.js';
 import { type LocalCall, LocalService } from './local-service.js';
 import { RowStorage } from './row-storage.js';
@@ -16,6 +17,8 @@ import { Visits } from './visits.js';
 
 /** A group stays in memory for this long after its last query, so that the next screen answers at once. */
 const LINGER_MS = 60_000;
+/** A feed that scrolls would otherwise keep thousands of groups and their watches. */
+const LINGERING_GROUPS = 256;
 
 interface Open {
   readonly held: HeldScope;
@@ -32,6 +35,8 @@ export function deviceOf(service: Service, load: () => Promise<SqlJs>): OnDevice
 class TabRows implements DeviceRows {
   readonly #device: Device;
   readonly #open = new Map<string, Open>();
+  /** The open groups without a holder, oldest first. */
+  readonly #lingering = new Set<Open>();
   readonly #visits: Visits;
   /** Each subscribes a local query at the cluster while the device cannot answer that query. */
   readonly #fallbacks = new Set<() => void>();
@@ -41,8 +46,16 @@ class TabRows implements DeviceRows {
   #isFreed = false;
   #isClosed = false;
 
-  constructor(host: DeviceHost, service: LocalService, sqlite: () => Promise<SqlJs>) {
-    this.#device = { ...host, service, sqlite, storage: new RowStorage(host) };
+  constructor(host: DeviceHost, service: LocalService, load: () => Promise<SqlJs>) {
+    const storage = new RowStorage(host);
+    const eviction = new Eviction(host.context, storage);
+    this.#device = {
+      ...host,
+      service,
+      sqlite: () => load().catch(withoutSqlite),
+      storage,
+      eviction,
+    };
     this.#visits = new Visits(this.#device, (name) => this.#visit(name));
   }
 
@@ -80,6 +93,7 @@ class TabRows implements DeviceRows {
     for (const { held } of this.#open.values()) held.advance();
     for (const follow of this.#fallbacks) follow();
     this.#visits.advance();
+    this.#device.eviction.advance();
   }
 
   erase(): Promise<void> {
@@ -95,17 +109,13 @@ class TabRows implements DeviceRows {
     this.#isClosed = true;
     this.#visits.close();
     for (const open of this.#open.values()) this.#close(open);
-    await Promise.all(this.#closing);
+    await Promise.all([...this.#closing, this.#device.eviction.close()]);
     await this.#device.storage.close();
   }
 
   #subscribe(group: Group, local: LocalQuery, remote: LiveQuery): () => void {
     const { held, release } = this.#hold(group);
-    if (!held.isRead) {
-      held.isRead = true;
-      held.advance();
-      void this.#device.storage.markOpened(held.name);
-    }
+    held.beginReading();
     let endRemote: (() => void) | null = null;
     const setRemote = (isWanted: boolean): void => {
       if (!isWanted) endRemote?.();
@@ -128,6 +138,9 @@ class TabRows implements DeviceRows {
   }
 
   #visit(name: string): { held: HeldScope; release: () => void } | null {
+    const held = this.#open.get(name)?.held;
+    // Holding a group again would make it linger for longer.
+    if (held?.isRead === true) return { held, release: () => {} };
     const group = this.#device.service.groupNamed(name);
     return group && this.#hold(group);
   }
@@ -142,15 +155,20 @@ class TabRows implements DeviceRows {
     this.#open.set(held.name, open);
     open.holders++;
     open.linger?.cancel();
+    this.#lingering.delete(open);
     const release = (): void => {
       if (--open.holders > 0 || this.#isClosed) return;
       if (!held.isRead) return this.#close(open);
       open.linger = this.#device.context.scheduler.after(LINGER_MS, () => this.#close(open));
+      const [oldest = open] = this.#lingering.add(open);
+      if (this.#lingering.size > LINGERING_GROUPS) this.#close(oldest);
     };
     return { held, release };
   }
 
-  #close({ held, linger }: Open): void {
+  #close(open: Open): void {
+    const { held, linger } = open;
+    this.#lingering.delete(open);
     linger?.cancel();
     this.#open.delete(held.name);
     const closing = held.close().then(() => void this.#closing.delete(closing));

@@ -14,6 +14,7 @@ import type { Answered, Failed } from '../wire/messages.js';
 import { Basis, type Predictor, predictorFor } from './basis.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import type { Copy } from './copy.js';
+import type { Eviction } from './eviction.js';
 import type { Group } from './group.js';
 import { type CachedRows, Lenders, type Loan } from './lenders.js';
 import type { LocalService } from './local-service.js';
@@ -33,9 +34,20 @@ export const FOREIGN = new HearsayError(
   'the cluster has other tables or scopes than this page, so local queries need the network: reload the page',
 );
 
+/** After so many failures, as for lack of memory, a tab leaves a group's queries to the cluster. */
+const DISCARDS_MAX = 3;
+
+class NoSqlite extends Error {}
+
+export function withoutSqlite(cause: unknown): never {
+  throw new NoSqlite(thrownText(cause), { cause });
+}
+
 export interface Device extends DeviceHost {
   readonly service: LocalService;
   readonly storage: RowStorage;
+  readonly eviction: Eviction;
+  /** Rejects with `withoutSqlite`. */
   readonly sqlite: () => Promise<SqlJs>;
 }
 
@@ -51,8 +63,6 @@ const rowsIn = (answer: CachedAnswer | undefined): CachedRows | undefined =>
 
 export class HeldScope {
   readonly name: string;
-  /** False while the scope is only checked for its right and its changes, which needs no rows in memory. */
-  isRead = false;
   /** The tables that the shown rows cannot fill, because those rows belong to another version of the service. */
   unfilled: readonly string[] = [];
   readonly #device: Device;
@@ -76,6 +86,11 @@ export class HeldScope {
   /** A refusal deletes the rows from this time on. Infinite once they are deleted. */
   #dropsAtMs = 0;
   #failure: HearsayError | null = null;
+  #discards = 0;
+  /** Why this tab cannot hold the rows. */
+  #incapacity: HearsayError | null = null;
+  /** Lets the storage evict the rows. Null until a query reads them. */
+  #release: (() => void) | null = null;
   #isClosed = false;
 
   constructor(device: Device, group: Group) {
@@ -90,7 +105,7 @@ export class HeldScope {
     this.#log = new RowLog(storage, this.name);
     this.#predict = predictorFor(service, group, context.options.user);
     this.#copies = new ScopeCopies({
-      ...{ group, lenders, sqlite, log: this.#log, onProgress: context.onChange },
+      ...{ group, lenders, sqlite, log: this.#log, onProgress: context.onChangeSoon },
       pause: (ms = 0) => new Promise((resolve) => void context.scheduler.after(ms, resolve)),
     });
     const args = group.request();
@@ -98,10 +113,16 @@ export class HeldScope {
     this.#unsubscribe = watches.subscribe(query, (head, ask) => this.#complete(head, ask));
   }
 
+  /** False while the scope is only checked for its right and its changes, which needs no rows in memory. */
+  get isRead(): boolean {
+    return this.#release !== null;
+  }
+
   /** Whether the cluster cannot serve these rows, as if it lacks a scope or they are too many. The group's queries then go to the cluster. */
   get isForeign(): boolean {
     const code = this.#watch?.error?.code;
-    return code === 'INVALID' || code === 'TOO_LARGE';
+    const isRefused = code === 'UNAUTHORIZED' || code === 'REFUSED';
+    return code === 'INVALID' || code === 'TOO_LARGE' || (this.#incapacity !== null && !isRefused);
   }
 
   get isLive(): boolean {
@@ -124,7 +145,7 @@ export class HeldScope {
   }
 
   get error(): HearsayError | null {
-    const error = this.#watch?.error ?? this.#failure;
+    const error = this.#watch?.error ?? this.#incapacity ?? this.#failure;
     return error?.message === FOREIGN.message ? FOREIGN : error;
   }
 
@@ -140,6 +161,12 @@ export class HeldScope {
     const loan = this.#loan;
     const isLent = loan !== undefined && ownAnswer(this.#device.context, loan.key) !== undefined;
     return this.#ownAnswer ?? (isLent ? loan.answer : undefined);
+  }
+
+  beginReading(): void {
+    if (this.isRead) return;
+    this.#release = this.#device.eviction.keep(this.name, this.#log);
+    this.advance();
   }
 
   view(): View | null {
@@ -183,6 +210,7 @@ export class HeldScope {
     this.#isClosed = true;
     this.#basis = null;
     this.#unsubscribe();
+    this.#release?.();
     await this.#queue;
     this.#copies.close();
   }
@@ -210,7 +238,7 @@ export class HeldScope {
   #load(digest: string): void {
     const atMs = this.#device.context.scheduler.monotonicMs();
     const isRecent = this.#searched.digest === digest && atMs < this.#searched.atMs + RETRY_MS;
-    if (!this.isRead || isRecent) return;
+    if (!this.isRead || isRecent || this.#incapacity !== null) return;
     this.#searched = { digest, atMs };
     void this.#run(async () => {
       await this.#copies.load(digest).catch((error: unknown) => this.#discard(error));
@@ -228,15 +256,19 @@ export class HeldScope {
       const stored = rowsIn(this.#answer)?.digest ?? null;
       const askUnlessClosed: typeof ask = async (request) =>
         this.#isClosed ? failed('the scope is closed') : ask(request);
+      if (needsRows && this.#incapacity !== null)
+        return failed(this.#incapacity.message, 'INVALID');
       try {
         const reply = needsRows ? await this.#copies.fetch(head, askUnlessClosed, stored) : head;
         if (reply.kind === 'failed') return reply;
         this.#failure = null;
         // The front end announces only changes of the watched answer.
         if (digestIn(reply) !== digest) this.#watch?.onAnswerChanged();
+        if ('tooLarge' in (reply.value as RowsAnswer)) await this.#abandon();
         return this.#toCache(reply);
       } catch (error) {
         await this.#discard(error);
+        if (this.#incapacity !== null) return failed(this.#incapacity.message, 'INVALID');
         return failed(this.#failure?.message ?? '');
       }
     });
@@ -253,6 +285,17 @@ export class HeldScope {
       return failed(FOREIGN.message, 'INVALID');
     const layouts = { ...group.layouts, ...answer.layouts };
     return { ...reply, value: { digest: digestIn(reply) as string, layouts } satisfies CachedRows };
+  }
+
+  /** The rows of a scope that is too large cannot stay current, and would hide the cluster's later answers offline. */
+  async #abandon(): Promise<void> {
+    const { journal } = this.#device.context;
+    if (this.#answer === undefined && this.#copies.progress === null) return;
+    this.#loan = undefined;
+    this.#basis = null;
+    this.#copies.close();
+    await journal.appendAnswer({ kind: 'query-refused', key: this.#key });
+    await this.#log.drop();
   }
 
   /** The user may not hold these rows. */
@@ -281,7 +324,12 @@ export class HeldScope {
     this.#failure = new HearsayError('UNAVAILABLE', message, { cause });
     this.#basis = null;
     this.#copies.close();
-    await this.#log.drop();
+    if (cause instanceof NoSqlite || ++this.#discards >= DISCARDS_MAX) {
+      const why = `this device cannot hold rows, so local queries need the network: ${thrownText(cause)}`;
+      this.#incapacity = new HearsayError('INVALID', why, { cause });
+    }
+    // Another page may have SQLite.
+    if (!(cause instanceof NoSqlite)) await this.#log.drop();
   }
 
   /** Runs one task at a time. No task rejects. */
@@ -289,7 +337,7 @@ export class HeldScope {
     this.#tasks++;
     const result = this.#queue.then(task).finally(() => {
       this.#tasks--;
-      this.#device.context.onChange();
+      this.#device.context.onChangeSoon();
     });
     this.#queue = result;
     return result;

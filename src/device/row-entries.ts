@@ -6,7 +6,7 @@ import type { Image, Step } from './row-changes.js';
 type Header = { readonly owner: string } & (
   | ({ readonly kind: 'step' } & Omit<Step, 'put'>)
   | ({ readonly kind: 'image'; readonly idsLength: number } & Pick<Image, 'digest' | 'schema'>)
-  /** Follows each image, and reserves its position before that. */
+  /** Release 0.3.0 has reserved the position of an image with such an entry. */
   | { readonly kind: 'mark' }
 );
 
@@ -15,8 +15,7 @@ export interface RowEntry {
   readonly bulk: string;
 }
 
-export const entryText = (header: Header, bulk = ''): string =>
-  `${JSON.stringify(header)}\n${bulk}`;
+const entryText = (header: Header, bulk: string): string => `${JSON.stringify(header)}\n${bulk}`;
 
 export const stepText = (owner: string, { put, ...step }: Step): string =>
   entryText({ kind: 'step', owner, ...step }, put);

@@ -1,18 +1,23 @@
 /**
- * The stored rows of one scope: an image, and steps from digest to digest (rule A42). The log is only a cache. The
- * store's own log decides which digest the device shows, so tabs may write here in any order.
+ * The stored rows of one group: an image, and steps from digest to digest (rule A42). The log is only a cache. The
+ * store's own log decides which digest the device shows, so the entries need no order, and any tab may add one.
  */
 
 import { digestOf } from '../base/digest.js';
+import { orElse } from '../base/or-else.js';
 import { NO_ROWS } from '../base/row-set.js';
-import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
+import type { TextChange } from '../platform/ports/text-store.js';
 import type { Copy } from './copy.js';
 import type { Image, Step } from './row-changes.js';
-import { entryText, imageIn, imageText, readEntry, stepText } from './row-entries.js';
+import { imageIn, imageText, readEntry, type RowEntry, stepText } from './row-entries.js';
+import { entriesPrefix, entryKey } from './row-keys.js';
 import type { RowStorage } from './row-storage.js';
 
 /** Part of each entry's owner, so that a release reads only the entries of its own form. */
 const FORMAT = '2';
+
+/** The ids of entries begin with these letters. */
+const [IMAGE, STEP] = ['i', 's'];
 
 /** A new image is due once the steps have this share of its length. A start replays those steps. */
 const STEPS_SHARE = 1 / 16;
@@ -24,29 +29,47 @@ const ENTRY_LENGTH = 1024;
 export const lengthOf = (steps: readonly Step[]): number =>
   steps.reduce((sum, { put, removedKeys }) => sum + put.length + 32 * removedKeys.length, 0);
 
+/** What a tab remembers of an entry. An entry of another owner has neither a step nor a digest. */
+interface Known {
+  readonly length: number;
+  readonly step?: Step;
+  readonly imageDigest?: string;
+}
+
 export class RowLog {
   readonly #storage: RowStorage;
   readonly #name: string;
   readonly #owner: string;
-  /** The log that the other fields describe. It changes with the slot, and after a failure. */
-  #log: SharedLog | null = null;
-  #position = 0;
+  readonly #isReleased: boolean;
+  /** By key. The other fields follow from these entries. */
+  readonly #known = new Map<string, Known>();
   #image = { digest: NO_ROWS, length: 0 };
-  /** By the digest from which they lead, oldest first. */
-  #steps = new Map<string, Step[]>();
+  /** By the digest from which they lead. */
+  readonly #steps = new Map<string, Step[]>();
   #stepsLength = 0;
   /** The log has entries of another format or schema, which an image removes. */
   #hasOthers = false;
+  /** The digest that `has` has found last. */
+  #reached = NO_ROWS;
 
-  constructor(storage: RowStorage, name: string, format = FORMAT) {
+  /** With a `format`, the log has the entries of release 0.3.0, and only `readImage` may read it. */
+  constructor(storage: RowStorage, name: string, format?: string) {
     this.#storage = storage;
     this.#name = name;
-    this.#owner = digestOf(`${format} ${name}`);
+    this.#owner = digestOf(`${format ?? FORMAT} ${name}`);
+    this.#isReleased = format !== undefined;
+  }
+
+  /** Whether the storage has entries, as far as this tab has read. */
+  get isStored(): boolean {
+    return this.#known.size > 0;
   }
 
   /** Whether a start could rebuild the rows with this digest, as far as this tab has read. */
   has(digest: string): boolean {
-    return this.path(this.#image.digest, digest) !== null;
+    if (digest !== this.#reached && this.path(this.#image.digest, digest) === null) return false;
+    this.#reached = digest;
+    return true;
   }
 
   /** Returns the fewest known steps between two digests, or null. */
@@ -62,27 +85,27 @@ export class RowLog {
   }
 
   async read(): Promise<void> {
-    await this.#storage.read(this.#name, (log) => this.#exchange(log, []));
+    const [stored] = (await this.#storage.read([{ prefix: entriesPrefix(this.#name) }])) ?? [];
+    if (stored !== undefined) await this.#follow(new Set(stored.keys()));
   }
 
   /** Reads the whole log again, and resolves with its image. */
-  readImage(): Promise<Image | null> {
-    this.#reset(null);
-    return this.#storage.read(this.#name, async (log) => {
-      this.#reset(null);
-      const image = (await this.#exchange(log, []))
-        .map(({ text }) => readEntry(text))
-        .findLast((entry) => entry?.header.kind === 'image' && entry.header.owner === this.#owner);
-      return image ? imageIn(image) : null;
-    });
+  async readImage(): Promise<Image | null> {
+    const texts = await this.#readAll();
+    this.forget();
+    let image: RowEntry | null = null;
+    for (const [key, text] of texts) {
+      const entry = this.#add(key, text);
+      if (this.#known.get(key)?.imageDigest !== undefined) image = entry;
+    }
+    return image && imageIn(image);
   }
 
   async append(step: Step): Promise<void> {
     if (step.from === step.to || this.#steps.get(step.from)?.some(({ to }) => to === step.to))
       return;
-    await this.#storage.write(this.#name, async (log) => {
-      await this.#exchange(log, [stepText(this.#owner, step)]);
-    });
+    const text = stepText(this.#owner, step);
+    await this.#write(STEP + digestOf(`${step.from}>${step.to}`), text, { step }, []);
   }
 
   /** Makes a new image due, because each start would convert the present one. */
@@ -92,66 +115,100 @@ export class RowLog {
 
   /** Whether `summarize` would write an image of the rows with this digest. */
   isImageDue(digest: string): boolean {
-    if (!this.#storage.mayWrite) return false;
     const isLong = this.#stepsLength > Math.max(STEPS_LENGTH_MIN, this.#image.length * STEPS_SHARE);
     // Another tab may be about to show a step from this digest, which the image would delete.
-    return ((isLong || this.#hasOthers) && !this.#steps.has(digest)) || !this.has(digest);
+    const isDue = ((isLong || this.#hasOthers) && !this.#steps.has(digest)) || !this.has(digest);
+    return isDue && this.#storage.mayWrite;
   }
 
-  /** Replaces the log with an image of the copy. The copy must not change meanwhile. */
+  /** Replaces the known entries with an image of the copy. The copy must not change meanwhile. */
   async summarize(copy: Copy): Promise<void> {
-    await this.#storage.write(this.#name, async (log) => {
-      await this.#exchange(log, [entryText({ kind: 'mark', owner: this.#owner })]);
-      if (!this.isImageDue(copy.digest)) return;
-      const [position, text] = [this.#position, imageText(this.#owner, copy.image())];
-      await log.replace({ position, text });
-      this.#reset(log);
-      this.#position = position;
-      this.#image = { digest: copy.digest, length: text.length };
-      await this.#exchange(log, [entryText({ kind: 'mark', owner: this.#owner })]);
-    });
+    await this.read();
+    const { digest } = copy;
+    if (!this.isImageDue(digest)) return;
+    const image = copy.image();
+    const replaced = [entriesPrefix(this.#name) + IMAGE, ...this.#known.keys()];
+    const id = IMAGE + digestOf(`${digest} ${image.schema}`);
+    const deletions = replaced.map((deleted) => ({ deleted }));
+    await this.#write(id, imageText(this.#owner, image), { imageDigest: digest }, deletions);
   }
 
   /** Deletes the stored rows. Resolves with false if the storage fails. */
   drop(): Promise<boolean> {
-    this.#reset(null);
+    this.forget();
     return this.#storage.drop(this.#name);
   }
 
-  async #exchange(log: SharedLog, added: readonly string[]): Promise<LogEntry[]> {
-    if (this.#log !== log) this.#reset(log);
-    // The last known entry is read again. If it is gone, an image has replaced it, or the log was cleared.
-    const entries = await log.exchange(Math.max(0, this.#position - 1), added);
-    const continues = entries[0]?.position === this.#position;
-    if (!continues) this.#reset(log);
-    for (const entry of entries) this.#add(entry);
-    return entries;
-  }
-
-  #add({ position, text }: LogEntry): void {
-    const entry = readEntry(text);
-    const isKnown = position === this.#position && entry?.header.kind === 'step';
-    if (entry === null || entry.header.kind === 'image') this.#reset(this.#log);
-    this.#position = position;
-    if (entry === null || isKnown) return;
-    if (entry.header.owner !== this.#owner) return void (this.#hasOthers = true);
-    const { header, bulk } = entry;
-    if (header.kind === 'image') this.#image = { digest: header.digest, length: text.length };
-    if (header.kind !== 'step') return;
-    const { from, to, removedKeys } = header;
-    const others = this.#steps.get(from) ?? [];
-    this.#stepsLength += text.length + ENTRY_LENGTH;
-    if (others.every((other) => other.to !== to))
-      this.#steps.set(from, [...others, { from, to, removedKeys, put: bulk }]);
-  }
-
-  #reset(log: SharedLog | null): void {
-    this.#log = log;
-    this.#position = 0;
+  /** Assumes that the storage has no entries, until the next read. */
+  forget(): void {
+    this.#known.clear();
+    this.#steps.clear();
     this.#image = { digest: NO_ROWS, length: 0 };
-    this.#steps = new Map();
     this.#stepsLength = 0;
     this.#hasOthers = false;
+    this.#reached = NO_ROWS;
+  }
+
+  async #readAll(): Promise<Iterable<readonly [key: string, text: string]>> {
+    if (this.#isReleased) {
+      const texts = await this.#storage.releasedTexts(this.#name);
+      return (texts ?? []).map((text, at) => [String(at), text]);
+    }
+    const found = await this.#storage.read([{ prefix: entriesPrefix(this.#name), hasTexts: true }]);
+    return found?.[0] ?? [];
+  }
+
+  async #write(
+    id: string,
+    text: string,
+    known: Omit<Known, 'length'>,
+    deletions: readonly TextChange[],
+  ): Promise<void> {
+    const key = entryKey(this.#name, id, text);
+    const stored = await this.#storage.write(this.#name, [...deletions, { key, text }]);
+    if (stored === null) return;
+    if (deletions.length > 0) this.forget();
+    this.#note(key, { ...known, length: text.length });
+    await this.#follow(stored);
+  }
+
+  /** Makes the known entries equal to those with these keys. */
+  async #follow(stored: ReadonlySet<string>): Promise<void> {
+    const staying = [...this.#known].filter(([key]) => stored.has(key));
+    if (staying.length < this.#known.size) {
+      this.forget();
+      for (const [key, known] of staying) this.#note(key, known);
+    }
+    const added = [...stored].filter((key) => !this.#known.has(key));
+    if (added.length === 0) return;
+    const found = await this.#storage.read(added.map((prefix) => ({ prefix, hasTexts: true })));
+    for (const texts of found ?? []) for (const [key, text] of texts) this.#add(key, text);
+  }
+
+  #add(key: string, text: string): RowEntry | null {
+    // An image replaces a damaged entry.
+    const entry = orElse(() => readEntry(text), null);
+    const { length } = text;
+    const header = entry?.header.owner === this.#owner ? entry.header : null;
+    if (header?.kind === 'image') this.#note(key, { length, imageDigest: header.digest });
+    else if (header?.kind === 'step') {
+      const { from, to, removedKeys } = header;
+      this.#note(key, { length, step: { from, to, removedKeys, put: (entry as RowEntry).bulk } });
+    } else this.#note(key, { length });
+    return entry;
+  }
+
+  #note(key: string, known: Known): void {
+    const { length, step, imageDigest } = known;
+    this.#known.set(key, known);
+    if (imageDigest !== undefined) {
+      this.#image = { digest: imageDigest, length };
+      this.#reached = imageDigest;
+    } else if (step === undefined) this.#hasOthers = true;
+    else {
+      this.#steps.set(step.from, [...(this.#steps.get(step.from) ?? []), step]);
+      this.#stepsLength += length + ENTRY_LENGTH;
+    }
   }
 
   /** Returns the last step to each digest that can be reached, nearest first. Stops once it has reached `to`. */

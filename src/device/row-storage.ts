@@ -1,154 +1,182 @@
-/** Gives each stored scope one of a fixed number of logs, its slot. The log `slots` lists their owners (rule A42). */
+/**
+ * Stores the entries of all groups in one database (rule A42). Requests run in their order, so no write follows a
+ * deletion that was asked for later. Those that arrive during one transaction share the next.
+ */
 
 import { HearsayError, thrownText } from '../base/errors.js';
-import { LIMITS } from '../base/limits.js';
-import type { DeviceHost, RowLogName } from '../offline/stored-rows.js';
-import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
+import { clearRows, type DeviceHost } from '../offline/stored-rows.js';
+import type {
+  TextChange,
+  TextExchange,
+  TextRead,
+  TextStore,
+} from '../platform/ports/text-store.js';
+import {
+  CATALOGUE,
+  deletionOf,
+  entriesPrefix,
+  groupsIn,
+  listingOf,
+  type StoredGroup,
+  useOf,
+} from './row-keys.js';
+import { RowSlots } from './row-slots.js';
 
 /** After a failure, a tab stores no rows for this long. */
 const PAUSE_MS = 10_000;
 
-const ENTRIES_MAX = 4 * LIMITS.storedScopes;
+/** More requests in one transaction would freeze the page when they all return. */
+const BATCH_REQUESTS = 256;
 
-/** The scope that was opened last comes last. */
-type Slots = readonly (readonly [name: string, slot: number])[];
+type Found = Map<string, string>[];
 
-type Entry = { readonly open: string } | { readonly drop: string } | { readonly slots: Slots };
+interface Batch {
+  readonly changes: TextChange[];
+  readonly reads: TextRead[];
+  requests: number;
+  readonly found: Promise<Found | null>;
+}
 
+/** Each method resolves with null, false or nothing if the storage fails. */
 export class RowStorage {
   /** The latest failure, until a write succeeds. */
   error: HearsayError | null = null;
-  readonly #host: DeviceHost;
-  readonly #logs = new Map<RowLogName, Promise<SharedLog>>();
+  readonly #host: Pick<DeviceHost, 'context' | 'files'>;
+  readonly #slots: RowSlots;
+  #texts: Promise<TextStore> | null = null;
   #pausedUntilMs = -Infinity;
-  /** The storage does one task at a time, so that no write follows a deletion that was asked for later. */
   #queue: Promise<unknown> = Promise.resolve();
+  /** The last task of the queue, while further requests may join it. */
+  #batch: Batch | null = null;
+  #writtenLength = 0;
 
-  constructor(host: DeviceHost) {
+  constructor(host: Pick<DeviceHost, 'context' | 'files'>) {
     this.#host = host;
+    this.#slots = new RowSlots(host.files);
   }
 
   get mayWrite(): boolean {
     return this.#host.context.scheduler.monotonicMs() >= this.#pausedUntilMs;
   }
 
-  /** Resolves with the names of the stored groups, or with none if the storage fails. */
+  /** The length of all entries that this tab has written. */
+  get writtenLength(): number {
+    return this.#writtenLength;
+  }
+
+  async groups(): Promise<StoredGroup[] | null> {
+    return this.#attempt(async () => groupsIn(await this.#exchange({ reads: CATALOGUE })));
+  }
+
+  /** Resolves with the names of the stored groups, also of those that release 0.3.0 has stored. */
   async names(): Promise<string[]> {
-    const slots = await this.#attempt(() => this.#slots());
-    return (slots ?? []).map(([name]) => name);
+    const [groups, released] = await Promise.all([this.groups(), this.releasedNames()]);
+    return [...new Set([...released, ...(groups ?? []).map(({ name }) => name)])];
   }
 
-  /** Keeps a stored scope from being the next to lose its slot. */
-  async markOpened(name: string): Promise<void> {
-    await this.#attempt(async () => {
-      const isBehind = (await this.#slots()).slice(0, -1).some(([owner]) => owner === name);
-      if (isBehind && this.mayWrite) await this.#slots({ open: name });
-    });
+  async releasedNames(): Promise<string[]> {
+    return (await this.#attempt(() => this.#slots.names())) ?? [];
   }
 
-  /** Runs `work` on a scope's log. Resolves with null if the scope has no slot, or the storage fails. */
-  read<Result>(name: string, work: (log: SharedLog) => Promise<Result>): Promise<Result | null> {
-    return this.#attempt(async () => {
-      const slot = slotOf(await this.#slots(), name);
-      return slot === undefined ? null : work(await this.#open(slot));
-    });
+  /** Resolves with the entries that release 0.3.0 has stored for a scope. */
+  releasedTexts(name: string): Promise<string[] | null> {
+    return this.#attempt(() => this.#slots.texts(name));
   }
 
-  /** Like `read`, but takes a slot if necessary. */
-  write(name: string, work: (log: SharedLog) => Promise<void>): Promise<unknown> {
-    return this.#attempt(async () => {
-      if (!this.mayWrite) return;
-      const slots = await this.#slots();
-      // The rows go first, so that none stay without an entry that lists them.
-      const oldest = slots.length < LIMITS.storedScopes ? undefined : slots[0];
-      if (slotOf(slots, name) === undefined && oldest !== undefined) await this.#clear(oldest[1]);
-      const slot = slotOf(slots, name) ?? slotOf(await this.#slots({ open: name }), name);
-      await work(await this.#open(slot as number));
-      this.error = null;
-    });
+  async dropReleased(names: readonly string[]): Promise<void> {
+    await this.#attempt(() => this.#slots.drop(names));
   }
 
-  /** Deletes a scope's rows. Resolves with false if the storage fails. */
-  async drop(name: string): Promise<boolean> {
-    const done = await this.#attempt(async () => {
-      const slot = slotOf(await this.#slots(), name);
-      if (slot === undefined) return true;
-      await this.#clear(slot);
-      await this.#slots({ drop: name });
-      return true;
-    });
-    return done === true;
+  read(reads: readonly TextRead[]): Promise<Found | null> {
+    return this.#join([], reads);
+  }
+
+  /** Changes a group's entries, and resolves with the keys of all its entries. */
+  async write(name: string, changes: readonly TextChange[]): Promise<Set<string> | null> {
+    if (!this.mayWrite) return null;
+    const { erasures } = this.#host.context.journal.state;
+    for (const change of changes) this.#writtenLength += 'text' in change ? change.text.length : 0;
+    const all = [...changes, listingOf({ name, erasures })];
+    const found = await this.#join(all, [{ prefix: entriesPrefix(name) }]);
+    return found && new Set(found[0]?.keys());
+  }
+
+  async noteUse(names: readonly string[]): Promise<void> {
+    const atMs = this.#host.context.scheduler.wallMs();
+    if (this.mayWrite && names.length > 0)
+      await this.#join(
+        names.map((name) => useOf(name, atMs)),
+        [],
+      );
+  }
+
+  /** Deletes the rows of groups, also from the files. */
+  async drop(...names: readonly string[]): Promise<boolean> {
+    const results = await Promise.all([
+      this.#attempt(() => this.#exchange({ changes: names.flatMap(deletionOf), erases: true })),
+      this.#attempt(() => this.#slots.drop(names)),
+    ]);
+    return !results.includes(null);
   }
 
   /** Deletes all rows, and stores none from now on. */
   async free(): Promise<void> {
     this.#pausedUntilMs = Infinity;
     await this.#attempt(async () => {
-      for (const [, slot] of await this.#slots()) await this.#clear(slot);
-      await this.#clear('slots');
+      await this.#closeTexts();
+      await clearRows(this.#host.files);
     });
   }
 
   async close(): Promise<void> {
     this.#pausedUntilMs = Infinity;
-    await this.#attempt(() => this.#closeLogs());
+    await this.#attempt(() => this.#closeTexts());
+  }
+
+  async #join(changes: readonly TextChange[], reads: readonly TextRead[]): Promise<Found | null> {
+    const hasRoom = this.#batch !== null && this.#batch.requests < BATCH_REQUESTS;
+    const batch = hasRoom ? (this.#batch as Batch) : this.#newBatch();
+    const from = batch.reads.length;
+    batch.requests++;
+    batch.changes.push(...changes);
+    batch.reads.push(...reads);
+    return (await batch.found)?.slice(from, from + reads.length) ?? null;
+  }
+
+  #newBatch(): Batch {
+    const found = this.#attempt(async () => {
+      if (this.#batch === batch) this.#batch = null;
+      const results = await this.#exchange(batch);
+      if (batch.changes.length > 0) this.error = null;
+      return results;
+    });
+    const batch: Batch = { changes: [], reads: [], requests: 0, found };
+    return (this.#batch = batch);
+  }
+
+  async #exchange(request: TextExchange): Promise<Found> {
+    return (await (this.#texts ??= this.#host.files.openTexts())).exchange(request);
   }
 
   #attempt<Result>(work: () => Promise<Result>): Promise<Result | null> {
+    this.#batch = null;
     const result = this.#queue.then(work).catch(async (cause: unknown) => {
       const code = cause instanceof HearsayError ? cause.code : 'UNAVAILABLE';
       const message = `the device cannot keep its rows, so the next start may need the network: ${thrownText(cause)}`;
       this.error = new HearsayError(code, message, { cause });
       const nowMs = this.#host.context.scheduler.monotonicMs();
       this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + PAUSE_MS);
-      // A log that was deleted works again after the next opening.
-      await this.#closeLogs();
+      // A database that was deleted works again after the next opening.
+      await this.#closeTexts();
       return null;
     });
     this.#queue = result;
     return result;
   }
 
-  /** Reads the whole list each time, because another tab may have cleared it. */
-  async #slots(added?: Entry): Promise<Slots> {
-    const log = await this.#open('slots');
-    const entries = await log.exchange(0, added === undefined ? [] : [JSON.stringify(added)]);
-    const slots = entries.reduce<Slots>(withEntry, []);
-    // The name of a dropped scope must leave the device too.
-    const isDue = added !== undefined && ('drop' in added || entries.length > ENTRIES_MAX);
-    const last = isDue ? entries.at(-1) : undefined;
-    if (last !== undefined)
-      await log.replace({ position: last.position, text: JSON.stringify({ slots }) });
-    return slots;
+  async #closeTexts(): Promise<void> {
+    const texts = this.#texts;
+    this.#texts = null;
+    await texts?.then((open) => open.close()).catch(() => {});
   }
-
-  async #clear(name: RowLogName): Promise<void> {
-    await (await this.#open(name)).clear();
-  }
-
-  #open(name: RowLogName): Promise<SharedLog> {
-    const log = this.#logs.get(name) ?? this.#host.openLog(name);
-    this.#logs.set(name, log);
-    return log;
-  }
-
-  async #closeLogs(): Promise<void> {
-    const logs = [...this.#logs.values()];
-    this.#logs.clear();
-    await Promise.allSettled(logs.map(async (log) => (await log).close()));
-  }
-}
-
-const slotOf = (slots: Slots, name: string): number | undefined =>
-  slots.find(([owner]) => owner === name)?.[1];
-
-function withEntry(slots: Slots, { text }: LogEntry): Slots {
-  const entry = JSON.parse(text || '{"slots":[]}') as Entry;
-  if ('slots' in entry) return entry.slots;
-  if ('drop' in entry) return slots.filter(([name]) => name !== entry.drop);
-  let slot = slotOf(slots, entry.open);
-  for (let free = 0; slot === undefined && free < LIMITS.storedScopes; free++)
-    if (slots.every(([, taken]) => taken !== free)) slot = free;
-  const own = slot ?? slots[0]?.[1] ?? 0;
-  return [...slots.filter(([, taken]) => taken !== own), [entry.open, own]];
 }

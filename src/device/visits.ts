@@ -3,13 +3,19 @@
  * ends, and stay current for a start without a network.
  */
 
+import { ROWS } from '../base/rows-query.js';
 import { isConnected } from '../offline/context.js';
 import { settledOf } from '../offline/state.js';
 import { type Device, type HeldScope, RENEWAL_UPDATES } from './held-scope.js';
+import { namesOf } from './lenders.js';
 
 /** The page's own scopes go first. */
 const DELAY_MS = 2000;
 const EVERY_MS = 600_000;
+
+/** After so many groups, a round pauses between two groups. Many devices would otherwise flood a restarted cluster. */
+const PROMPT_VISITS = 32;
+const PAUSE_MS = 250;
 
 interface Hold {
   readonly held: HeldScope;
@@ -23,7 +29,8 @@ export class Visits {
   #round = { connection: 0, settled: 0, atMs: 0 };
   #names: string[] = [];
   #visit: Hold | null = null;
-  #isListing = false;
+  #visits = 0;
+  #isWaiting = false;
   #stop = (): void => {};
 
   constructor(device: Device, hold: (name: string) => Hold | null) {
@@ -35,13 +42,15 @@ export class Visits {
     const { context, storage } = this.#device;
     const isOnline = isConnected(context);
     if (isOnline && this.#visit?.held.isSettled === false) return;
-    this.#visit?.release();
-    this.#visit = null;
-    if (!isOnline || this.#isListing) return;
+    this.#endVisit();
+    if (!isOnline || this.#isWaiting) return;
+    if (this.#names.length > 0 && this.#visits >= PROMPT_VISITS) return this.#pause();
     for (let name = this.#names.pop(); name !== undefined; name = this.#names.pop()) {
       this.#visit = this.#hold(name);
-      if (this.#visit !== null) return;
-      void storage.drop(name);
+      if (this.#visit === null) void storage.drop(name);
+      // A group that a query reads has its own watch.
+      else if (this.#visit.held.isRead) this.#endVisit();
+      else return void this.#visits++;
     }
     this.#beginIfDue();
   }
@@ -50,21 +59,46 @@ export class Visits {
     this.#stop();
   }
 
+  #endVisit(): void {
+    this.#visit?.release();
+    this.#visit = null;
+  }
+
+  #pause(): void {
+    this.#wait(PAUSE_MS, async () => void this.#visits--);
+  }
+
+  #wait(ms: number, work: () => Promise<void>): void {
+    const { scheduler, onChange } = this.#device.context;
+    const resume = async (): Promise<void> => {
+      await work();
+      this.#isWaiting = false;
+      onChange();
+    };
+    this.#isWaiting = true;
+    const timer = scheduler.after(ms, () => void resume());
+    this.#stop = () => timer.cancel();
+  }
+
+  /** The group that was answered longest ago comes last, so short visits of a page also reach every group. */
+  #inOrder(names: readonly string[]): string[] {
+    const answeredAtMs = new Map<string, number>();
+    for (const answer of this.#device.context.journal.state.answers.values())
+      if (answer.operation === ROWS.name)
+        answeredAtMs.set(namesOf(answer).name, answer.answeredAtMs);
+    const timeOf = (name: string): number => answeredAtMs.get(name) ?? 0;
+    return names.toSorted((one, other) => timeOf(other) - timeOf(one));
+  }
+
   #beginIfDue(): void {
     const { context, storage } = this.#device;
-    const { scheduler, link, journal, onChange } = context;
+    const { scheduler, link, journal } = context;
     const last = this.#round;
     const [settled, atMs] = [settledOf(journal.state), scheduler.monotonicMs()];
     const isRecent = settled < last.settled + RENEWAL_UPDATES && atMs < last.atMs + EVERY_MS;
     if (last.connection === link.connections && isRecent) return;
     this.#round = { connection: link.connections, settled, atMs };
-    this.#isListing = true;
-    const list = async (): Promise<void> => {
-      this.#names = await storage.names();
-      this.#isListing = false;
-      onChange();
-    };
-    const timer = scheduler.after(DELAY_MS, () => void list());
-    this.#stop = () => timer.cancel();
+    this.#visits = 0;
+    this.#wait(DELAY_MS, async () => void (this.#names = this.#inOrder(await storage.names())));
   }
 }

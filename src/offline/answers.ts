@@ -144,27 +144,39 @@ export function keepAnswer(state: StoreState, key: string, answer: CachedAnswer)
   const { answers } = state;
   answers.set(key, answer);
   state.answerBytes += key.length + answer.length;
+  state.scopeAnswers += Number(isOfScope(answer));
+  const isInTheWay = (other: CachedAnswer): boolean =>
+    state.answerBytes > LIMITS.cachedBytes || isOfScope(other) === isOfScope(answer);
   const hasRoom = (): boolean =>
-    answers.size <= LIMITS.cachedAnswers && state.answerBytes <= LIMITS.cachedBytes;
+    answers.size - state.scopeAnswers <= LIMITS.cachedAnswers &&
+    state.scopeAnswers <= LIMITS.cachedScopes &&
+    state.answerBytes <= LIMITS.cachedBytes;
+  if (hasRoom()) return;
   for (const sparesKept of [true, false]) {
-    for (const [oldest, { isKept, version }] of answers) {
+    for (const [oldest, other] of answers) {
       if (hasRoom()) return;
-      const isSpared = oldest === key || (isKept === true && version === answer.version);
-      if (!sparesKept || !isSpared) dropAnswer(state, oldest);
+      const isKept =
+        other.isKept === true && (other.version === answer.version || isOfScope(other));
+      const isSpared = sparesKept && (oldest === key || isKept);
+      if (!isSpared && isInTheWay(other)) dropAnswer(state, oldest);
     }
   }
 }
+
+/** A store watches only one built-in query, which returns the digest of a scope's rows (rule A42). */
+const isOfScope = ({ operation }: CachedAnswer): boolean => operation.startsWith('!');
 
 export function dropAnswer(state: StoreState, key: string): void {
   const answer = state.answers.get(key);
   if (answer === undefined) return;
   state.answers.delete(key);
   state.answerBytes -= key.length + answer.length;
+  state.scopeAnswers -= Number(isOfScope(answer));
 }
 
 export function dropAnswers(state: StoreState): void {
   state.answers.clear();
-  state.answerBytes = 0;
+  state.answerBytes = state.scopeAnswers = 0;
 }
 
 /** Applies an acknowledged update to the answers that lack it, because the update now leaves the queue. */

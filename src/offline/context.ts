@@ -20,6 +20,8 @@ export interface TabContext {
   readonly awaitsLossCheck: () => boolean;
   /** Lets all parts of the tab look at the new state. */
   readonly onChange: () => void;
+  /** Like `onChange`, but once for all calls of this turn. Each look takes time for every subscribed query. */
+  readonly onChangeSoon: () => void;
 }
 
 /** Whether the tab has a connection to the cluster that its log names. */

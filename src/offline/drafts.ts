@@ -12,6 +12,10 @@ export class Drafts {
   #stored = 0;
   #dropped = 0;
 
+  get length(): number {
+    return this.#entries.length;
+  }
+
   add(entry: QueueEntry): void {
     this.#entries.push(entry);
   }

@@ -8,6 +8,8 @@ import { makeDirectory, syncDirectory } from '../platform/files/atomic-file.js';
 import { isOpenInThisProcess, type Level, openLevel } from '../platform/journal/level-database.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
 import type { UnsentOptions } from './api.js';
+import { FolderTexts } from './folder-texts.js';
+import type { RowPlatform } from './stored-rows.js';
 import type { OpenUserLog } from './unsent.js';
 
 /** Holds the first position. LevelDB drops damaged blocks silently, so each opening looks for gaps. */
@@ -18,13 +20,19 @@ const folderOf = (user: string): string =>
   `user-${createHash('sha256').update(user).digest('hex').slice(0, 32)}`;
 
 export const openFolder = (storage: string, user: string): Promise<SharedLog> =>
-  openAt(join(storage, folderOf(user)));
+  openAt(join(storage, folderOf(user)), logIn);
 
-export const hasFolder = (storage: string, user: string): Promise<boolean> =>
+const hasFolder = (storage: string, user: string): Promise<boolean> =>
   stat(join(storage, folderOf(user))).then(
     () => true,
     ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT',
   );
+
+export const FOLDER_ROWS: RowPlatform = {
+  hasLog: hasFolder,
+  openTexts: (storage, user) =>
+    openAt(join(storage, folderOf(user)), async (level) => new FolderTexts(level)),
+};
 
 /** Lists the logs of all users but one. */
 export async function listFolders({ storage, except }: UnsentOptions): Promise<OpenUserLog[]> {
@@ -36,15 +44,22 @@ export async function listFolders({ storage, except }: UnsentOptions): Promise<O
   const own = except === undefined ? null : folderOf(except);
   return names
     .filter((name) => /^user-[\da-f]{32}$/.test(name) && name !== own)
-    .map((name) => () => openAt(join(storage, name)));
+    .map((name) => () => openAt(join(storage, name), logIn));
 }
 
-async function openAt(folder: string): Promise<SharedLog> {
+async function logIn(level: Level): Promise<SharedLog> {
+  return new FolderLog(level, await positionsIn(level));
+}
+
+async function openAt<Opened>(
+  folder: string,
+  use: (level: Level) => Promise<Opened>,
+): Promise<Opened> {
   let level: Level | undefined;
   try {
     await makeDirectory(folder, 0o700);
     level = await openLevel(folder, true);
-    return new FolderLog(level, await positionsIn(level));
+    return await use(level);
   } catch (cause) {
     await level?.close();
     const why = isOpenInThisProcess(cause)
@@ -107,9 +122,15 @@ class FolderLog implements SharedLog {
     if (position < this.#first) return;
     const changes = [put(FIRST, String(position)), put(keyAt(position), text)];
     for (let at = this.#first; at < position; at++) changes.push({ type: 'del', key: keyAt(at) });
+    // LevelDB would otherwise write a text and its deletion into one file, which no compaction rewrites.
+    await this.#compact(position);
     await this.#write(changes);
     this.#first = position;
     // Deleted values otherwise stay in LevelDB's files, also after `erase`.
+    await this.#compact(position);
+  }
+
+  async #compact(position: number): Promise<void> {
     await this.#level.compactRange(FIRST, keyAt(position)).catch((cause: unknown) => {
       throw new HearsayError('UNAVAILABLE', this.#describe('compact', cause), { cause });
     });

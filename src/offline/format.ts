@@ -59,7 +59,10 @@ type LaterField =
   | 'lost';
 
 interface Summary
-  extends Omit<StoreState, 'past' | 'answers' | 'answerBytes' | 'waiting' | 'repeats' | LaterField>,
+  extends Omit<
+      StoreState,
+      'past' | 'answers' | 'answerBytes' | 'scopeAnswers' | 'waiting' | 'repeats' | LaterField
+    >,
     Partial<Pick<StoreState, LaterField>> {
   readonly kind: 'summary';
   readonly waiting?: readonly (readonly [n: number, reason: Reason])[];
@@ -86,7 +89,7 @@ export function entryText(entry: Entry | Summary, writer = 0): string {
 }
 
 export function summaryText(state: StoreState): string {
-  const { answerBytes: _, ...rest } = state;
+  const { answerBytes: _, scopeAnswers: __, ...rest } = state;
   const answers = [...state.answers].flatMap(([key, answer]) => {
     const text = jsonOf(answer.value);
     return text === undefined ? [] : [[key, summarized(inFormat(state, answer), text)] as const];

@@ -30,15 +30,16 @@ export interface IdbTransaction extends Events {
 
 export interface IdbObjectStore {
   add(text: string): unknown;
-  put(text: string, key: number): unknown;
+  put(text: string, key: number | string): unknown;
   delete(keys: object | number): unknown;
   clear(): unknown;
   count(key: number): IdbRequest<number>;
   getAll(range: object): IdbRequest<string[]>;
-  getAllKeys(range: object): IdbRequest<number[]>;
+  getAllKeys<Key>(range: object): IdbRequest<Key[]>;
 }
 
 export interface IdbKeyRanges {
+  bound(lower: string, upper: string): object;
   lowerBound(key: number, isOpen: boolean): object;
   upperBound(key: number, isOpen: boolean): object;
 }

@@ -1,10 +1,11 @@
 /**
- * A shared log in IndexedDB. Each transaction issues all its requests and commits at once, so it ends even if the
+ * Shared logs and text stores in IndexedDB. Each transaction issues all its requests and commits at once, so it ends even if the
  * browser freezes its tab.
  */
 
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
+import { KEY_END, type TextExchange, type TextStore } from '../platform/ports/text-store.js';
 import type { UnsentOptions } from './api.js';
 import type {
   IdbDatabase,
@@ -14,6 +15,7 @@ import type {
   IdbRequest,
   IdbTransaction,
 } from './indexed-db-types.js';
+import type { RowPlatform } from './stored-rows.js';
 import type { OpenUserLog } from './unsent.js';
 
 declare const indexedDB: {
@@ -32,7 +34,13 @@ const nameOf = (storage: string, user: string): string =>
 export const openIndexedDb = (storage: string, user: string): Promise<SharedLog> =>
   openNamed(nameOf(storage, user));
 
-export async function hasIndexedDb(storage: string, user: string): Promise<boolean> {
+export const INDEXED_DB_ROWS: RowPlatform = {
+  hasLog: hasIndexedDb,
+  openTexts: async (storage, user) =>
+    new IndexedDbTexts(await Connection.open(nameOf(storage, user))),
+};
+
+async function hasIndexedDb(storage: string, user: string): Promise<boolean> {
   try {
     return (await indexedDB.databases()).some(({ name }) => name === nameOf(storage, user));
   } catch {
@@ -59,11 +67,7 @@ export async function listIndexedDbs({ storage, except }: UnsentOptions): Promis
 }
 
 async function openNamed(name: string): Promise<SharedLog> {
-  try {
-    return new IndexedDbLog(name, await openDatabase(name));
-  } catch (error) {
-    throw failureOf(error);
-  }
+  return new IndexedDbLog(name, await Connection.open(name));
 }
 
 function openDatabase(name: string): Promise<IdbDatabase> {
@@ -82,25 +86,21 @@ const identityOf = ({ objectStoreNames }: IdbDatabase): string | undefined =>
 
 class IndexedDbLog implements SharedLog {
   onAppend = (): void => {};
-  readonly #name: string;
-  readonly #identity: string | undefined;
+  readonly #connection: Connection;
   readonly #channel: InstanceType<typeof BroadcastChannel>;
-  #database: IdbDatabase | null = null;
 
-  constructor(name: string, database: IdbDatabase) {
-    this.#name = name;
-    this.#identity = identityOf(database);
-    this.#use(database);
+  constructor(name: string, connection: Connection) {
+    this.#connection = connection;
     this.#channel = new BroadcastChannel(name);
     this.#channel.addEventListener('message', () => this.onAppend());
   }
 
   async exchange(position: number, added: readonly string[]): Promise<LogEntry[]> {
-    const [earlier, positions] = await this.#transact(added.length > 0, (entries) => {
+    const [earlier, positions] = await this.#connection.transact(added.length > 0, (entries) => {
       const later = IDBKeyRange.lowerBound(position, true);
       const texts = entries.getAll(later);
       for (const text of added) entries.add(text);
-      return [texts, entries.getAllKeys(later)];
+      return [texts, entries.getAllKeys<number>(later)];
     });
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- A channel has no target origin.
     if (added.length > 0) this.#channel.postMessage(null);
@@ -109,7 +109,7 @@ class IndexedDbLog implements SharedLog {
   }
 
   async replace({ position, text }: LogEntry): Promise<void> {
-    const [replaced] = await this.#transact(true, (entries) => {
+    const [replaced] = await this.#connection.transact(true, (entries) => {
       const count = entries.count(position);
       entries.delete(IDBKeyRange.upperBound(position, true));
       entries.put(text, position);
@@ -117,14 +117,14 @@ class IndexedDbLog implements SharedLog {
     });
     if (replaced > 0) return;
     // Another tab's later summary came first. This summary is then unused, but may hold answers that were erased.
-    await this.#transact(true, (entries) => {
+    await this.#connection.transact(true, (entries) => {
       entries.delete(position);
       return [];
     });
   }
 
   async clear(): Promise<void> {
-    await this.#transact(true, (entries) => {
+    await this.#connection.transact(true, (entries) => {
       entries.clear();
       return [];
     });
@@ -132,11 +132,65 @@ class IndexedDbLog implements SharedLog {
 
   async close(): Promise<void> {
     this.#channel.close();
-    this.#disconnect();
+    this.#connection.close();
+  }
+}
+
+class IndexedDbTexts implements TextStore {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  async exchange({ changes = [], reads = [] }: TextExchange): Promise<Map<string, string>[]> {
+    const rangeOf = (prefix: string): object => IDBKeyRange.bound(prefix, prefix + KEY_END);
+    const results = await this.#connection.transact<string[][]>(changes.length > 0, (entries) => {
+      for (const change of changes) {
+        if ('key' in change) entries.put(change.text, change.key);
+        else if (change.deleted === '') entries.clear();
+        else entries.delete(rangeOf(change.deleted));
+      }
+      return reads.flatMap(({ prefix, hasTexts }) => [
+        entries.getAllKeys<string>(rangeOf(prefix)),
+        ...(hasTexts === true ? [entries.getAll(rangeOf(prefix))] : []),
+      ]);
+    });
+    let next = 0;
+    return reads.map(({ hasTexts }) => {
+      const keys = results[next++] ?? [];
+      const texts = hasTexts === true ? results[next++] : [];
+      return new Map(keys.map((key, at) => [key, texts?.[at] ?? '']));
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#connection.close();
+  }
+}
+
+/** A connection to one database, which opens again after a failure. */
+class Connection {
+  readonly #name: string;
+  readonly #identity: string | undefined;
+  #database: IdbDatabase | null = null;
+
+  static async open(name: string): Promise<Connection> {
+    try {
+      return new Connection(name, await openDatabase(name));
+    } catch (error) {
+      throw failureOf(error);
+    }
+  }
+
+  private constructor(name: string, database: IdbDatabase) {
+    this.#name = name;
+    this.#identity = identityOf(database);
+    this.#use(database);
   }
 
   /** `issue` returns its reads. Resolves with their results, once the transaction is durable. */
-  async #transact<Results extends unknown[] | []>(
+  async transact<Results extends unknown[] | []>(
     writes: boolean,
     issue: (entries: IdbObjectStore) => Reads<Results>,
   ): Promise<Results> {
@@ -150,7 +204,7 @@ class IndexedDbLog implements SharedLog {
       return await results;
     } catch (error) {
       // Browsers can lose the connection to their storage process. The next transaction opens a new connection.
-      this.#disconnect();
+      this.close();
       throw failureOf(error, mayHaveWritten);
     }
   }
@@ -164,13 +218,13 @@ class IndexedDbLog implements SharedLog {
   }
 
   #use(database: IdbDatabase): IdbDatabase {
-    database.addEventListener('versionchange', () => this.#disconnect());
-    database.addEventListener('close', () => this.#disconnect());
+    database.addEventListener('versionchange', () => this.close());
+    database.addEventListener('close', () => this.close());
     this.#database = database;
     return database;
   }
 
-  #disconnect(): void {
+  close(): void {
     this.#database?.close();
     this.#database = null;
   }

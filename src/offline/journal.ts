@@ -74,7 +74,9 @@ export class StoreLog {
    */
   async appendAnswer(entry: EntryOf<'answer' | 'query-refused'>): Promise<Applied> {
     try {
-      return await this.#write(entry, { isDispensable: true });
+      // The text of a refused answer leaves the log with a summary.
+      const summarizes = entry.kind === 'query-refused';
+      return await this.#write(entry, { isDispensable: true, summarizes });
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (entry.kind === 'answer') await this.read();

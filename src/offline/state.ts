@@ -191,6 +191,8 @@ export interface StoreState {
   /** Oldest first. */
   answers: Map<string, CachedAnswer>;
   answerBytes: number;
+  /** How many of the answers are the digests of scopes. */
+  scopeAnswers: number;
 }
 
 export interface PlainPast {
@@ -345,6 +347,7 @@ export const emptyStore = (): StoreState => ({
   stamp: ZERO_STAMP,
   answers: new Map(),
   answerBytes: 0,
+  scopeAnswers: 0,
 });
 
 /** No done update has a higher serial, and each further one will. While updates keep their order, serials are numbers. */

@@ -40,10 +40,10 @@ import {
   clearRows,
   type DeviceHost,
   type DeviceRows,
-  type HasLog,
   type LiveQuery,
   type OpenLog,
-  rowStorageOf,
+  rowFilesOf,
+  type RowPlatform,
 } from './stored-rows.js';
 import { UpdateLists } from './update-lists.js';
 import { Watches } from './watches.js';
@@ -59,7 +59,7 @@ export interface Network {
 interface StoreInit extends Network {
   readonly log: SharedLog;
   readonly openLog: OpenLog;
-  readonly hasLog: HasLog;
+  readonly rowPlatform: RowPlatform | undefined;
   readonly options: StoreOptions;
   readonly settings: Required<ClientOptions>;
   readonly predict: Predict;
@@ -92,6 +92,7 @@ export class OfflineStore implements Store {
   /** The latest connection whose cluster the log has named. */
   #adopted = 0;
   #isAdopting = false;
+  #isAdvanceDue = false;
   #misnamed: HearsayError | null = null;
   #refreshTimer: TimerHandle | null = null;
   #closing: Promise<void> | null = null;
@@ -101,14 +102,22 @@ export class OfflineStore implements Store {
     network: Network,
     openLog: OpenLog,
     options: StoreOptions,
-    hasLog: HasLog = async () => false,
+    rowPlatform?: RowPlatform,
   ): Promise<OfflineStore> {
     let store: OfflineStore | undefined;
     try {
       const settings = settingsOf(options);
       const predict = predictorOf(options, settings.user);
       const log = await openLog(options.storage, settings.user);
-      store = new OfflineStore({ ...network, log, openLog, hasLog, options, settings, predict });
+      store = new OfflineStore({
+        ...network,
+        log,
+        openLog,
+        rowPlatform,
+        options,
+        settings,
+        predict,
+      });
       await store.#start(network.components);
       return store;
     } catch (error) {
@@ -118,7 +127,7 @@ export class OfflineStore implements Store {
   }
 
   private constructor(init: StoreInit) {
-    const { components, addresses, log, openLog, hasLog, options, settings, predict } = init;
+    const { components, addresses, log, openLog, rowPlatform, options, settings, predict } = init;
     const onChange = (): void => this.#advance();
     const journal = new StoreLog(log, predict, onChange);
     const link = new StoreLink({
@@ -142,18 +151,20 @@ export class OfflineStore implements Store {
       link,
       options: settings,
       onChange,
+      onChangeSoon: () => this.#advanceSoon(),
     };
     this.#watches = new Watches(this.#context);
-    const host: DeviceHost = {
+    const files = rowPlatform && rowFilesOf(rowPlatform, openLog, options.storage, this.user);
+    const host: DeviceHost | undefined = files && {
       context: this.#context,
       watches: this.#watches,
       cacheVersion: options.cacheVersion,
-      openLog: (name) => openLog(rowStorageOf(options.storage, name), this.user),
+      files,
     };
-    const rows = options.device?.attach(host as never) as DeviceRows | undefined;
+    const rows = (host && options.device?.attach(host as never)) as DeviceRows | undefined;
     this.#rows = rows;
     journal.makeRoom = rows && (() => rows.makeRoom());
-    this.#clearRows = () => clearRows(openLog, hasLog, options.storage, this.user);
+    this.#clearRows = async () => files && clearRows(files);
     this.#sender = new Sender(this.#context, 'queue', options.order);
     this.#waitingSender = new Sender(this.#context, 'waiting', options.order);
     this.#lossCheck = new LossCheck(this.#context);
@@ -307,6 +318,15 @@ export class OfflineStore implements Store {
     await journal.close({ summarizes: isErased });
     this.#outcomes.close(journal.state);
     this.#readables.notify();
+  }
+
+  #advanceSoon(): void {
+    if (this.#isAdvanceDue) return;
+    this.#isAdvanceDue = true;
+    queueMicrotask(() => {
+      this.#isAdvanceDue = false;
+      this.#advance();
+    });
   }
 
   #advance(): void {

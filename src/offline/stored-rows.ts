@@ -1,8 +1,8 @@
 /** Where a store keeps the rows of scopes, and what it needs of `hearsay/device` (rule A42). */
 
-import { LIMITS } from '../base/limits.js';
 import type { HearsayError } from '../base/errors.js';
 import type { SharedLog } from '../platform/ports/shared-log.js';
+import type { TextStore } from '../platform/ports/text-store.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { QueryState, StoreOptions } from './api.js';
 import type { TabContext } from './context.js';
@@ -10,8 +10,8 @@ import type { Watches } from './watches.js';
 
 export type OpenLog = (storage: string, user: string) => Promise<SharedLog>;
 
-/** Returns whether a log may exist, and creates nothing. */
-export type HasLog = (storage: string, user: string) => Promise<boolean>;
+/** Returns whether a log or a text store may exist, and creates nothing. */
+type HasLog = (storage: string, user: string) => Promise<boolean>;
 
 export interface LiveQuery {
   readonly read: () => QueryState;
@@ -19,22 +19,42 @@ export interface LiveQuery {
   readonly subscribe: () => () => void;
 }
 
-/** The logs of rows are apart from the store's log, so their failures cannot reach the outbox. */
+/** How a platform stores rows. They are apart from the store's log, so their failures cannot reach the outbox. */
+export interface RowPlatform {
+  readonly hasLog: HasLog;
+  readonly openTexts: (storage: string, user: string) => Promise<TextStore>;
+}
+
+/** Release 0.3.0 has a log for each of so many scopes, and the log `slots`. */
+export const SLOTS = 16;
+
 export type RowLogName = number | 'slots';
 
-export const ROW_LOGS: readonly RowLogName[] = [
-  ...Array.from({ length: LIMITS.storedScopes }, (_, slot) => slot),
-  'slots',
-];
+/** The databases with the rows of one user. */
+export interface RowFiles {
+  readonly has: (name: RowLogName | 'all') => Promise<boolean>;
+  readonly openTexts: () => Promise<TextStore>;
+  readonly openLog: (name: RowLogName) => Promise<SharedLog>;
+}
 
-export const rowStorageOf = (storage: string, name: RowLogName): string =>
-  `${storage}/rows/${name}`;
+export function rowFilesOf(
+  { hasLog, openTexts }: RowPlatform,
+  openLog: OpenLog,
+  storage: string,
+  user: string,
+): RowFiles {
+  return {
+    has: (name) => hasLog(`${storage}/rows/${name}`, user),
+    openTexts: () => openTexts(`${storage}/rows/all`, user),
+    openLog: (name) => openLog(`${storage}/rows/${name}`, user),
+  };
+}
 
 export interface DeviceHost {
   readonly context: TabContext;
   readonly watches: Watches;
   readonly cacheVersion: StoreOptions['cacheVersion'];
-  readonly openLog: (name: RowLogName) => Promise<SharedLog>;
+  readonly files: RowFiles;
 }
 
 /** The part of one tab that holds rows. */
@@ -50,23 +70,32 @@ export interface DeviceRows {
   close(): Promise<void>;
 }
 
+/** Closes a database once the work on it has ended. */
+export async function closing<Result>(
+  database: Pick<TextStore, 'close'>,
+  work: Promise<Result>,
+): Promise<Result> {
+  try {
+    return await work;
+  } finally {
+    await database.close();
+  }
+}
+
 /** Deletes a user's rows. A page without `hearsay/device` must do that too, because it may be the page that logs out. */
-export async function clearRows(
-  openLog: OpenLog,
-  hasLog: HasLog,
-  storage: string,
-  user: string,
-): Promise<void> {
-  const clear = async (name: RowLogName): Promise<void> => {
-    if (!(await hasLog(rowStorageOf(storage, name), user))) return;
-    const log = await openLog(rowStorageOf(storage, name), user);
-    try {
-      await log.clear();
-    } finally {
-      await log.close();
-    }
+export async function clearRows(files: RowFiles): Promise<void> {
+  const clearTexts = async (): Promise<void> => {
+    if (!(await files.has('all'))) return;
+    const texts = await files.openTexts();
+    await closing(texts, texts.exchange({ changes: [{ deleted: '' }], erases: true }));
   };
-  // One failure must not keep the other logs.
-  const results = await Promise.allSettled(ROW_LOGS.map(clear));
+  const clearLog = async (name: RowLogName): Promise<void> => {
+    if (!(await files.has(name))) return;
+    const log = await files.openLog(name);
+    await closing(log, log.clear());
+  };
+  const slots = Array.from({ length: SLOTS }, (_, slot) => clearLog(slot));
+  // One failure must not keep the other databases.
+  const results = await Promise.allSettled([clearTexts(), ...slots, clearLog('slots')]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
 }

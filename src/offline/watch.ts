@@ -2,6 +2,7 @@
 
 import { digestOf } from '../base/digest.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
+import { LIMITS } from '../base/limits.js';
 import { type HeldAnswer, heldAfter, NOTHING_HELD } from '../client/held-answer.js';
 import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
@@ -25,6 +26,12 @@ import {
 /** More updates than these to send are a backlog. */
 const BACKLOG_UPDATES = 16;
 
+/** The requests for scopes that a tab has open at once. The others wait, so that updates find room. */
+const ASKING_SCOPES = 256;
+
+/** A scope beyond `watchedScopes` is asked for this often. */
+const SCOPE_POLL_MS = 60_000;
+
 export interface WatchedQuery
   extends Pick<CachedAnswer, 'operation' | 'args' | 'version' | 'isKept'> {
   readonly key: string;
@@ -38,6 +45,14 @@ export type Completion = (
   head: Answered,
   ask: (more: Arguments) => Promise<Answered | Failed>,
 ) => Promise<Answered | Failed>;
+
+/** What the watch of a scope needs beyond that of a query. The sets belong to all such watches of the tab. */
+export interface ScopeWatching {
+  readonly complete: Completion;
+  readonly asking: Set<Watch>;
+  /** The watches that have the front end announce changes. */
+  readonly announced: Set<Watch>;
+}
 
 /** The latest reply. The front end announces changes only for the connection and the value of that reply. */
 interface Reply {
@@ -53,7 +68,7 @@ export class Watch {
   readonly id: number;
   readonly #context: TabContext;
   readonly #query: WatchedQuery;
-  readonly #complete: Completion | undefined;
+  readonly #scope: ScopeWatching | undefined;
   readonly #pace = new QueryPace();
   #reply: Reply | null = null;
   #last: { readonly era: number; readonly answer: CachedAnswer } | null = null;
@@ -66,8 +81,8 @@ export class Watch {
   #isStopped = false;
   #timer: TimerHandle | null = null;
 
-  constructor(context: TabContext, id: number, query: WatchedQuery, complete?: Completion) {
-    this.#complete = complete;
+  constructor(context: TabContext, id: number, query: WatchedQuery, scope?: ScopeWatching) {
+    this.#scope = scope;
     this.#context = context;
     this.id = id;
     this.#query = query;
@@ -125,12 +140,13 @@ export class Watch {
     const waitMs = atMs - scheduler.monotonicMs();
     if (waitMs === Infinity) return;
     if (waitMs > 0) this.#timer = scheduler.after(waitMs, () => this.advance());
-    else void this.#ask();
+    else if ((this.#scope?.asking.size ?? 0) < ASKING_SCOPES) void this.#ask();
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#scope?.announced.delete(this);
     this.#context.link.send({ kind: 'unwatch', id: this.id });
   }
 
@@ -154,6 +170,7 @@ export class Watch {
     const lacksUpdates =
       (reply.error !== null || cached === undefined) && settledOf(state) > reply.settled;
     if (lacksUpdates || (reply.error === null && cached?.isOptimistic === true)) return 0;
+    if (this.#scope?.announced.has(this) === false) return reply.atMs + SCOPE_POLL_MS;
     // A tab of an earlier release may have removed the answer's differences from the log.
     if (reply.error === null && cached?.logged === null && cached.position > 0)
       return reply.atMs + POLL_MS;
@@ -166,7 +183,8 @@ export class Watch {
   }
 
   async #ask(): Promise<void> {
-    const { scheduler, journal, link, options, onChange } = this.#context;
+    const { scheduler, journal, link, options, onChange, onChangeSoon } = this.#context;
+    const scope = this.#scope;
     const { state } = journal;
     const { key, operation, args } = this.#query;
     const after = state.answers.get(key)?.position ?? 0;
@@ -199,10 +217,15 @@ export class Watch {
       ...more,
     });
     const watch = { id: this.id, waitedMs, base: base.digest };
-    let reply = await link.ask<Answered>((requestId) => requestWith(requestId, { watch }));
-    if (this.#complete !== undefined && reply.kind === 'answered' && !this.#isStopped) {
+    if (scope !== undefined && scope.announced.size < LIMITS.watchedScopes)
+      scope.announced.add(this);
+    const watching = scope?.announced.has(this) === false ? {} : { watch };
+    scope?.asking.add(this);
+    let reply = await link.ask<Answered>((requestId) => requestWith(requestId, watching));
+    scope?.asking.delete(this);
+    if (scope !== undefined && reply.kind === 'answered' && !this.#isStopped) {
       const { digest: _, difference: __, ...whole } = reply;
-      reply = await this.#complete({ ...whole, value: heldAfter(base, reply).value }, (more) =>
+      reply = await scope.complete({ ...whole, value: heldAfter(base, reply).value }, (more) =>
         link.ask((requestId) => requestWith(requestId, { args: { ...args, ...more } })),
       );
     }
@@ -235,7 +258,8 @@ export class Watch {
       else this.#isStale = true;
     }
     this.#isAsking = false;
-    onChange();
+    if (scope === undefined) onChange();
+    else onChangeSoon();
   }
 
   /** Returns whether the log has used the answer, or the error of a storage that cannot be read. */

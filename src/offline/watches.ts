@@ -9,6 +9,7 @@ export class Watches {
   /** The functions that end each refresh, by the query's key. */
   readonly #refreshes = new Map<string, () => void>();
   readonly #waiters = new Set<() => void>();
+  readonly #scopes = { asking: new Set<Watch>(), announced: new Set<Watch>() };
   #nextId = 1;
   #isClosed = false;
 
@@ -24,7 +25,12 @@ export class Watches {
   subscribe(query: WatchedQuery, complete?: Completion): () => void {
     if (this.#isClosed) return () => {};
     const watched = this.#watched.get(query.key) ?? {
-      watch: new Watch(this.#context, this.#nextId++, query, complete),
+      watch: new Watch(
+        this.#context,
+        this.#nextId++,
+        query,
+        complete && { complete, ...this.#scopes },
+      ),
       subscribers: 0,
     };
     this.#watched.set(query.key, watched);

@@ -67,6 +67,20 @@ describe('rows in a folder', () => {
     expect(filesWith('Tuesday')).to.deep.equal([]);
   });
 
+  it('leave the files when the right ends', async () => {
+    const service = trackerOf(defineService);
+    await using cluster = await startCluster({ service, replicas: 1 });
+    const options = { storage, user: 'eve', device: onDevice(service) };
+    await using store = await openStore(cluster.frontends, options);
+    await store.update('fill', { ws: 'w', from: 0, count: 3 });
+    await issueOnce(store, isConfirmed);
+    expect(filesWith('Tuesday')).to.not.deep.equal([]);
+    await store.update('ban', { ws: 'w', user: 'eve' });
+    await issueOnce(store, ({ error }) => error?.code === 'UNAUTHORIZED');
+    await store.close();
+    expect(filesWith('Tuesday')).to.deep.equal([]);
+  });
+
   it('need a service with scopes, passed through onDevice', async () => {
     expect(() => onDevice(kv)).to.throw('onDevice takes a service that declares `scopes`');
     const options = { storage, device: trackerOf(defineService) as never };

@@ -32,6 +32,8 @@ interface TabInit {
   readonly cacheVersion?: number;
   /** Changes each message in both directions. */
   readonly change?: (message: Message) => Message;
+  /** Loads SQLite. */
+  readonly load?: () => Promise<typeof sqlite>;
   /** Runs before each step of the storage, and may fail it. */
   readonly before?: (step: StorageStep, isForRows: boolean) => Promise<void> | void;
 }
@@ -135,9 +137,9 @@ export class RowScene {
         storage: 'tracker',
         user,
         ...(init.cacheVersion !== undefined && { cacheVersion: init.cacheVersion }),
-        ...(service && { device: deviceOf(service, async () => sqlite) }),
+        ...(service && { device: deviceOf(service, init.load ?? (async () => sqlite)) }),
       },
-      logs.has,
+      logs.rows(() => ({ before: (step) => before?.(step, true) })),
     );
     const watch = (operation: string, args: Args = {}): QueryState[] => {
       const shown: QueryState[] = [];

@@ -2,11 +2,9 @@
 
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { LIMITS } from '../../src/base/limits.js';
 import type { Image } from '../../src/device/row-changes.js';
 import { imageIn, imageText, readEntry, type RowEntry } from '../../src/device/row-entries.js';
 import type { QueryState } from '../../src/offline/api.js';
-import type { LogEntry } from '../../src/platform/ports/shared-log.js';
 import { changesOf, DAY_MS } from '../offline/scene.js';
 import { RowScene } from './scene.js';
 
@@ -186,12 +184,12 @@ describe('the rows of a scope', function () {
         const first = await rows.open();
         await rows.answered(first.watch('counts'));
         await first.store.close();
-        const slot = rows.logs.named('tracker/rows/0');
-        const { position, text } = slot.entries[0] as LogEntry;
+        const { texts } = rows.logs;
+        const [key = '', text = ''] = [...texts].find((each) => each[1].includes('"image"')) ?? [];
         const entry = readEntry(text) as RowEntry;
         const image = imageIn(entry) as Image;
         damage(image.bytes);
-        await slot.open().replace({ position, text: imageText(entry.header.owner, image) });
+        texts.set(key, imageText(entry.header.owner, image));
         const { store, watch } = await rows.open();
         const shown = watch('counts');
         await store.update('vote', { ws: 'w', id: 'i0' });
@@ -207,19 +205,5 @@ describe('the rows of a scope', function () {
       await rows.answered(shown);
       await rows.update('ban', { user: 'ann' });
       await rows.becomes(shown, 'no answer', ({ value }) => value === undefined);
-    }));
-
-  it('keep only the scopes that were opened last', () =>
-    RowScene.play(async (rows) => {
-      const { watch } = await rows.open();
-      for (let n = 0; n <= LIMITS.storedScopes; n++) {
-        await rows.update('create', { ws: `w${n}`, title: `In w${n}.` });
-        await rows.answered(watch('counts', { ws: `w${n}` }));
-      }
-      expect(['In w0.', 'In w1.', 'In w16.'].map((text) => rows.holds(text))).to.deep.equal([
-        false,
-        true,
-        true,
-      ]);
     }));
 });

@@ -7,6 +7,8 @@ import type * as lenders from '../../src/device/lenders.js';
 import type * as prediction from '../../src/device/prediction.js';
 import type * as refusals from '../../src/device/refusals.js';
 import type * as log from '../../src/device/row-log.js';
+import type * as eviction from '../../src/device/eviction.js';
+import type * as slots from '../../src/device/row-slots.js';
 import type * as storage from '../../src/device/row-storage.js';
 import type * as writer from '../../src/device/row-writer.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
@@ -115,6 +117,28 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: inFile('stored-rows', 'continue after a crash'),
+  },
+  {
+    id: 'use-of-rows-unnoted',
+    rule: 'A42',
+    about: 'a tab evicts the rows that another tab has subscribed to',
+    wrappers: [
+      wrap<typeof eviction>('src/device/eviction.ts', {
+        Eviction: (Real) => override(Real, { keep: () => () => {} }),
+      }),
+    ],
+    test: inFile('storage-limits', 'evict the scope that was unused for longest'),
+  },
+  {
+    id: 'released-rows-outlast-right',
+    rule: 'A42',
+    about: 'the rows that release 0.3.0 has stored stay after a refusal',
+    wrappers: [
+      wrap<typeof slots>('src/device/row-slots.ts', {
+        RowSlots: (Real) => override(Real, { drop: async () => {} }),
+      }),
+    ],
+    test: inFile('storage-limits', 'leave the logs of release 0.3.0 alone'),
   },
   {
     id: 'rows-outlast-right',

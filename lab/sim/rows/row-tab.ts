@@ -5,7 +5,7 @@ import type { Name } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
 import type { OnDevice, QueryState, Store } from '../../../src/offline/api.js';
 import { OfflineStore } from '../../../src/offline/store.js';
-import type { SharedLog } from '../../../src/platform/ports/shared-log.js';
+import type { StorageHooks } from '../memory-log.js';
 import { isRowStorage, type MemoryLogs } from '../memory-logs.js';
 import { TabHost } from '../offline/tab-host.js';
 import { TappedTransport } from '../tapped-transport.js';
@@ -130,13 +130,13 @@ export class RowTab {
         components: { ...this.host.components, transport: tapped },
         addresses: [...all.slice(first), ...all.slice(0, first)],
       },
-      async (storage) => this.#openLog(storage),
+      async (storage) => logs.named(storage).open(this.#hooksOf(storage)),
       {
         ...{ storage: 'rooms', user: HOLDER, device, timeoutMs: 3000 },
         cacheVersion: Number(hasShades),
         consistency: this.#random.pick(['auto', 'causal'] as const),
       },
-      logs.has,
+      logs.rows((storage) => this.#hooksOf(storage)),
     );
     this.store = store;
     store.status.subscribe((status) => {
@@ -176,7 +176,7 @@ export class RowTab {
   }
 
   /** A tab may crash or freeze at any step. Only the logs of rows fail, because the other devices cover the outbox. */
-  #openLog(storage: string): SharedLog {
+  #hooksOf(storage: string): StorageHooks {
     const [random, device, { host }] = [this.#random, this.#device, this];
     const meetFaults = async (): Promise<void> => {
       await host.pause(random.below(4));
@@ -191,7 +191,7 @@ export class RowTab {
       }
       await host.pause(0);
     };
-    return device.logs.named(storage).open({
+    return {
       before({ texts }) {
         if (texts.some((text) => text.includes(`${SECRET_ROOM}-`)))
           device.suspect(`${host.name} stores a row of the secret room`);
@@ -202,6 +202,6 @@ export class RowTab {
         if (host.isUp && !(device.hasFaults && random.chance(1, 5)))
           host.components.scheduler.after(random.below(10), notice);
       },
-    });
+    };
   }
 }

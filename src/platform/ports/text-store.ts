@@ -1,0 +1,31 @@
+/** The storage of a device's rows: texts by key, which several tabs share. Keys are printable ASCII. */
+
+/** Stores a text under a key, or deletes all keys with a prefix. */
+export type TextChange =
+  | { readonly key: string; readonly text: string }
+  | { readonly deleted: string };
+
+export interface TextRead {
+  readonly prefix: string;
+  /** Without this field, each returned text is empty. */
+  readonly hasTexts?: boolean;
+}
+
+export interface TextExchange {
+  readonly changes?: readonly TextChange[];
+  readonly reads?: readonly TextRead[];
+  /** The deleted texts must also leave the files, if the storage can see to that. */
+  readonly erases?: boolean;
+}
+
+/** Sorts after every character of a key. */
+export const KEY_END = '\x7f';
+
+export interface TextStore {
+  /**
+   * Makes the changes durable, and then does the reads, in one atomic step. Resolves with the texts of each read by
+   * key. Rejects with HearsayError if the storage fails. Deletions alone also succeed if the storage is full.
+   */
+  exchange(request: TextExchange): Promise<Map<string, string>[]>;
+  close(): Promise<void>;
+}
