@@ -43,7 +43,7 @@ export class BranchDoor {
     const credentials = this.#init.credentials();
     if (credentials === null)
       return refuse(new HearsayError('UNAVAILABLE', `${own.name} does not serve yet`));
-    if (credentials.get(branch) !== publicKey) return refuse(notEnrolled(branch));
+    if (credentials.get(branch) !== publicKey) return refuse(notEnrolled(branch, publicKey));
     connection.send(branchChallengeFrame(own));
     connection.onFrame = (frame) => {
       const knownDigest = readBranchProof(frame, ends, publicKey);

@@ -91,7 +91,7 @@ export class BranchGuard implements DriverPart {
       return null;
     }
     const { branch, publicKey } = proved;
-    if (credentials.get(branch) !== publicKey) return notEnrolled(branch);
+    if (credentials.get(branch) !== publicKey) return notEnrolled(branch, publicKey);
     if (!electorates.some(({ members }) => members.some((member) => member.name === branch)))
       return null;
     return new HearsayError(

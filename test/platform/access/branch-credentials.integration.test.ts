@@ -160,6 +160,23 @@ describe('a shop with a credential', function () {
     await openShop();
     await shop.untilSaid(/credential of shop-1 is revoked/);
     const words = ['--branch', '--join', peers, '--client-listen', '127.0.0.1:0'];
-    await serve('shop-2', 'shop-2', path('shop-2.key'), ...words);
+    await stop(await serve('shop-2', 'shop-2', path('shop-2.key'), ...words));
+  });
+
+  it('refills the office with the same file, although the backup lacks its enrolment', async () => {
+    await administer('backup', path('before-shop-3'));
+    const [, publicKey] = /public key (\S+):/.exec(await enrol('shop-3', path('shop-3.key'))) ?? [];
+    await stop(shop);
+    const words = ['--branch', '--join', peers, '--client-listen', atShop];
+    shop = await serve('shop-3', 'shop-3', path('shop-3.key'), ...words);
+    expect(await sell(await tillToken())).to.equal(200);
+    await stop(office);
+    await runCommand('restore', path('before-shop-3'), '--refill', '--data', path('refilled'));
+    await openOffice('refilled');
+    await shop.untilSaid(new RegExp(`rejected public key is ${publicKey}`));
+    expect(await administer('enrol', 'shop-3')).to.include('either FILE');
+    expect(await administer('enrol', 'shop-3', '--public-key=short')).to.include('43 characters');
+    expect(await administer('enrol', 'shop-3', `--public-key=${publicKey}`)).to.include('enrolled');
+    await untilSold(3);
   });
 });
