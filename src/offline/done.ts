@@ -136,12 +136,15 @@ export function requeueLost(state: StoreState, { lost, runs }: EntryOf<'resend'>
   state.settled = settledOf(state);
   const removed = undo(state, new Set(lost), runs);
   const rankOf = rankAfterRestore(state);
+  const neverDone = state.pending.find(({ wasDone }) => wasDone !== true)?.n ?? Infinity;
   for (const done of removed) {
     const { update, n, dependsOn = null, completed, edits, stampMs = 0, logical = 0 } = done;
     const body = { stamp: { physicalMs: stampMs, logical }, ...(completed && { args: completed }) };
     state.pending.push({
       ...{ update, session: sessionIn(update.id), n, dependsOn, completed, edits, body },
       ...{ rank: rankOf(done), renewedAt: state.claims, attempts: 1, doubts: 0 },
+      // An update that has overtaken a waiting update does so again.
+      ...(n > neverDone && { mayOvertake: true }),
       isOvertaken: true,
       wasDone: true,
     });

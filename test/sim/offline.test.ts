@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
+import { BRANCH_FAULTS } from '../../lab/sim/faults/branches.js';
 import type { Plan } from '../../lab/sim/plan.js';
 import { playSeed } from '../../lab/sim/play.js';
 import { resultOf, Summary } from '../../lab/sim/summary.js';
@@ -52,6 +53,23 @@ describe('simulated devices', function () {
     }
     expect(summary.features).to.include({ 'offline stores': seed, 'days offline': seed });
     expect(summary.figures.offline).to.include.keys(EVENTS);
+  });
+
+  it('send an update again, or list it, if it has died with the disk of a branch (rule K13)', async () => {
+    const lostDisk = BRANCH_FAULTS.filter(({ name }) => name === 'lost disk of a branch');
+    const plan = {
+      ...{ ...PLAN, frontends: 0, serves: true, branches: 2, hasRows: false },
+      ...{ loadMs: 6000, awayDays: 0, hasRestore: false },
+      faults: [...lostDisk, ...lostDisk, ...lostDisk],
+    };
+    const components = await makeComponents();
+    const summary = new Summary();
+    for (const seed of [3, 10, 11]) {
+      const report = await playSeed(seed, components, { trace: false, plan });
+      expect(report.problems, `seed ${seed}`).to.deep.equal([]);
+      summary.add(resultOf(report));
+    }
+    expect(summary.figures.offline).to.include.keys('sent again after a lost disk');
   });
 
   it('open with the last stored answer, if a failed read has kept a later answer from the storage', async () => {

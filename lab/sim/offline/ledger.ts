@@ -53,6 +53,8 @@ export interface MarkUpdate {
   metStall: boolean;
   /** Later updates have passed this update in a stalled queue. */
   wasPassed: boolean;
+  /** A branch has lost the done update, and the store has queued it again. */
+  wasResent: boolean;
   /** The stamps that the store has given up, because the cluster will never execute them. */
   readonly voidStamps: Stamp[];
   /** The stamp that `apply` got last. The greater stamp wins. */
@@ -72,6 +74,11 @@ export interface Suspicion {
   readonly words: string;
   readonly mayBeLost: readonly MarkUpdate[];
   readonly isExcused?: () => boolean;
+}
+
+interface Excuses extends Partial<Omit<Suspicion, 'words'>> {
+  /** The suspicion concerns the record that a branch has lost, so the copies of the second attempt do not count. */
+  readonly isBeforeResend?: boolean;
 }
 
 type NewUpdate = Pick<MarkUpdate, 'device' | 'isForced' | 'isRefusable' | 'dependsOn'> &
@@ -101,7 +108,7 @@ export class Ledger {
       ...{ doubts: new Set(), hasWaited: false, isDone: false, isWithdrawn: false, failures: [] },
       key: `${KEY_PREFIX}${this.updates.size + 1}`,
       ...{ call: 'open', position: 0, claimsAtMs: [], sent: null, copies: 0 },
-      wasRefusedInOrder: false,
+      ...{ wasRefusedInOrder: false, wasResent: false },
       ...{ hasIndefiniteError: false, failure: null, isDismissed: false, outcome: null },
     };
     this.updates.set(update.key, update);
@@ -116,9 +123,9 @@ export class Ledger {
     this.counts[event] = (this.counts[event] ?? 0) + 1;
   }
 
-  suspect(words: string, excuses: Partial<Omit<Suspicion, 'words'>> = {}): void {
+  suspect(words: string, { isBeforeResend, ...excuses }: Excuses = {}): void {
     // An update must last from the moment at which any attempt gets two copies.
-    const mayBeLost = excuses.mayBeLost?.filter(({ copies }) => copies < 2) ?? [];
+    const mayBeLost = excuses.mayBeLost?.filter(({ copies }) => copies < 2 || isBeforeResend) ?? [];
     const known = this.suspicions.get(words);
     if (known === undefined || mayBeLost.length < known.mayBeLost.length)
       this.suspicions.set(words, { words, ...excuses, mayBeLost });

@@ -92,7 +92,7 @@ export class LogReader {
       const update = this.#ledger.find(pendingWith(this.state, n)?.update.args ?? {});
       if (update === undefined) continue;
       this.#ledger.count('sent again after a lost disk');
-      update.wasPassed = true;
+      update.wasPassed = update.wasResent = true;
     }
   }
 

@@ -30,6 +30,7 @@ export class Screen {
   /** The tab knows the queue up to this position. */
   #known: number;
   #confirmed: Set<MarkUpdate> | null;
+  readonly #seenAfterResend = new Set<MarkUpdate>();
 
   constructor(name: string, ledger: Ledger, device: DeviceRecord) {
     this.#name = name;
@@ -68,14 +69,20 @@ export class Screen {
       this.#suspect(`a ${guarantee} answer without a connection`);
     this.#checkQueue(marks, status);
     for (const update of this.#confirmed ?? []) {
+      const isBeforeResend = update.wasResent && !this.#seenAfterResend.has(update);
       if (!(update.key in marks))
-        this.#suspect(`an older answer, without ${update.key}`, { mayBeLost: [update] });
+        this.#suspect(`an older answer, without ${update.key}`, {
+          mayBeLost: [update],
+          isBeforeResend,
+        });
     }
     const confirmed = (this.#confirmed ??= new Set());
     for (const [key, count] of Object.entries(marks)) {
       const update = this.#ledger.updates.get(key) as MarkUpdate;
       if (count !== 1) this.#suspect(`${key} ${count} times`);
       if (!isOptimistic || update.device !== this.#device.name) confirmed.add(update);
+      if (update.wasResent && update.copies > 1 && guarantee !== 'cached')
+        this.#seenAfterResend.add(update);
     }
     if (this.hasUnstoredAnswer || (isOutdated && this.#mayStepBack)) return;
     if (this.logouts < this.#device.logouts || this.#resends < this.#device.resends) return;

@@ -111,6 +111,7 @@ function checkFailure(ledger: Ledger, update: Failed, final: FinalState): void {
 
 function causeOfLoss({ backedUp }: Ledger, update: Failed, final: FinalState): string | null {
   const { key, failure, claimsAtMs } = update;
+  if (update.isErased && lossOf(update, final) === 'lost disk') return 'lost disk';
   if (backedUp === null) return null;
   if (failure.outcome === 'refused') return key in backedUp ? null : 'lost';
   return (claimsAtMs[0] as number) < final.nowMs - PROMISED_MS ? 'too old at a restore' : null;
@@ -162,7 +163,9 @@ function checkOrder(ledger: Ledger, executed: ReadonlySet<MarkUpdate>): void {
       ledger.suspect(`${key} has waited in an ordered queue`);
     const fate = fateOf(update);
     if (fate !== 'done' && fate !== 'unknown')
-      ledger.suspect(`${key} is ${fate}, but was executed`);
+      ledger.suspect(`${key} is ${fate}, but was executed`, {
+        mayBeLost: update.failure?.isLost === true ? [update] : [],
+      });
     if (device === null || fate !== 'done' || mayBeLate(ledger, update)) continue;
     const last = lastOfDevice.get(device);
     lastOfDevice.set(device, update);

@@ -37,7 +37,9 @@ export const enrolCommand = command({
 
   check({ name, file, publicKey }) {
     if ((file === null) === (publicKey === null))
-      throw usageError('give either FILE for a new credential, or --public-key for an existing one');
+      throw usageError(
+        'give either FILE for a new credential, or --public-key for an existing one',
+      );
     if (!isName(frontendName(name)))
       throw usageError(
         'NAME must have at most 29 characters, because the front end is called NAME-fe',
@@ -71,7 +73,10 @@ export const enrolCommand = command({
         const change = await client.setCredential(name, pair.publicKey);
         await stream?.write([Buffer.from(text)]);
         const next = `move ${stream === null ? file : 'the credential'} to the branch, and name it in --cluster-key there`;
-        return { ...change, message: `${change.message} with the public key ${pair.publicKey}: ${next}` };
+        return {
+          ...change,
+          message: `${change.message} with the public key ${pair.publicKey}: ${next}`,
+        };
       },
     );
     if (status !== 0 && stream === null) rmSync(file);
