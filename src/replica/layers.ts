@@ -147,7 +147,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     case 'misfit':
       return startOver(turn, event.reason, event.message);
     case 'clock':
-      onOwnClock(turn, event.wallMs);
+      onOwnClock(turn, event.wallMs, event.membersMs);
       summariseBranches(state);
       return compact(turn);
     case 'snapshot-saved': {

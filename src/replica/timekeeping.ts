@@ -10,8 +10,9 @@ import { heartbeatAll } from './heartbeat.js';
 import { writeLog } from './order/write-log.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';
 
-export function onOwnClock(turn: ReplicaTurn, wallMs: number): void {
+export function onOwnClock(turn: ReplicaTurn, wallMs: number, membersMs?: number): void {
   const beforeMs = trustedTime(turn.state, turn.nowMs);
+  if (membersMs !== undefined) turn.state.time.agreedOffsetMs = membersMs - turn.nowMs;
   onClock(turn, wallMs);
   followTime(turn, beforeMs);
   const floorMs = nextFloor(turn);

@@ -102,6 +102,22 @@ describe('a branch', function () {
     });
   }
 
+  it("uses the members' time while it waits to rejoin", async () => {
+    await start(3);
+    const shop = world.replica('br-1');
+    const image = shop.copyDisk() ?? expect.fail('no disk');
+    await scene.restart('br-1');
+    await world.run(HEARD_MS);
+    for (const site of world.sites) await world.until(site.shutDown());
+    await world.run(72 * HOUR_MS);
+    shop.putBack(image);
+    // The primary replaces a branch only while all members answer.
+    for (const name of ['rm-1', 'rm-2', 'br-1']) await world.until(world.replica(name).start());
+    await world.run(3 * HEARD_MS);
+    expect(await sell()).to.equal(0);
+    expect(scene.report('br-1')['standsIn']).to.equal(true);
+  });
+
   it('is not misled by the clock of the only member that it reaches', async () => {
     await start(3);
     await scene.cutOff('br-1', ['rm-2', 'rm-3']);

@@ -221,6 +221,12 @@ export class ReplicaDriver {
     return hearsOfPrimary(this.#replica.state);
   }
 
+  /** The median of the members' clocks, or null until this start has heard a member. */
+  get membersTimeMs(): number | null {
+    const { agreedOffsetMs } = this.#replica.state.time;
+    return agreedOffsetMs === null ? null : this.#loop.nowMs() + agreedOffsetMs;
+  }
+
   /** Ends this identity for a reason that only its life can see. A branch serves on. */
   endAsMisfit(cause: Cause): void {
     this.#loop.handle({ kind: 'misfit', ...cause, nowMs: this.#loop.nowMs() });
@@ -235,6 +241,7 @@ export class ReplicaDriver {
       unshared: () => inheritance(state, { reason: 'retired', finals: [] }, this.#stored),
       held: () => state.received.value(),
       historyGap: (counts) => feed.gapAfter(counts),
+      hearTime: (membersMs) => this.#readClock({ membersMs }),
       stop: () => this.#stop('this replica switches to its new identity'),
       close: () => this.#release(),
     };
@@ -343,9 +350,14 @@ export class ReplicaDriver {
     this.#replica.status.start();
   }
 
+  #readClock(heard?: { readonly membersMs: number }): void {
+    const wallMs = this.#replica.scheduler.wallMs();
+    this.#loop.handle({ kind: 'clock', wallMs, ...heard, nowMs: this.#loop.nowMs() });
+  }
+
   #eachSecond(): void {
     const { scheduler } = this.#replica;
-    this.#loop.handle({ kind: 'clock', wallMs: scheduler.wallMs(), nowMs: this.#loop.nowMs() });
+    this.#readClock();
     followMembers(this.#replica);
     if (this.#loop.isStopped) return;
     for (const part of this.#replica.parts) part.eachSecond?.();

@@ -210,6 +210,9 @@ export class WayBack {
       for (;;) {
         this.#expectRunning();
         if (this.#successor !== successor) throw new Interrupted();
+        const membersMs = successor.driver?.membersTimeMs ?? null;
+        if (membersMs !== null && this.#init.office !== null)
+          this.#init.predecessor.hearTime(membersMs);
         if (successor.driver?.isEstablished === true) return successor.driver;
         await this.#pause(POLL_MS);
       }

@@ -27,6 +27,8 @@ export interface Predecessor {
   held(): VectorTimestamp | null;
   /** Returns the time at which the history begins, if it lacks earlier records than these. */
   historyGap(counts: ReadonlyMap<Origin, number>): number | null;
+  /** Passes on the time that the members have reported to the successor (rule K10). */
+  hearTime(membersMs: number): void;
   /** Stops serving. The records stay readable until `close`. */
   stop(): void;
   close(): Promise<void>;
@@ -57,6 +59,7 @@ export const predecessorInFiles = ({ journal, history, backlog }: Residence): Pr
   },
   held: () => null,
   historyGap: () => null,
+  hearTime() {},
   stop() {},
   close: () => journal.close(),
 });
