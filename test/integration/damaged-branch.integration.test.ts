@@ -134,8 +134,11 @@ for (const state of ['memory', 'disk'] as const) {
       try {
         await until('the shop', async () => sites.halts.length > 0 || shop.isReady());
         expect(sites.halts).to.deep.equal([]);
-        // A later sale travels behind all earlier sales.
-        await at(shop, (client) => client.update('sell', { id: 'last' }));
+        // After the query, the last sale depends on all earlier sales that the shop has.
+        await at(shop, async (client) => {
+          await client.query('sale', { id: '' });
+          await client.update('sell', { id: 'last' });
+        });
         const runsOf = async (client: Client, id: string): Promise<number> =>
           ((await client.query('sale', { id })).value as { runs: number }[])[0]?.runs ?? 0;
         const runs = await at(office, async (client) => {
@@ -148,7 +151,8 @@ for (const state of ['memory', 'disk'] as const) {
         });
         const lost = runs.filter((count) => count === 0).length;
         expect(Math.max(...runs)).to.equal(1);
-        expect(reported).to.be.within(lost, lost + 5);
+        // The shop cannot tell that the history has all records of a lost table of LevelDB.
+        expect(reported).to.be.within(lost, (path.endsWith('.ldb') ? sales.length : lost) + 5);
         totals.trials++;
         totals.counted += sales.length - lost;
         totals.lost += lost;

@@ -104,7 +104,25 @@ describe('the way back', function () {
       await scene.restart('br-1');
       await sell('br-1', 1);
       await scene.expectVisits(13);
-      expect(said('up to 1 updates are lost')).to.have.length(1);
+      expect(said('an estimated 1 updates are lost')).to.have.length(1);
+    });
+
+    it('reports a loss, if the office has more records of the unreadable writes than there are writes', async () => {
+      await start({ snapshotEvery: 1000 });
+      await sell('br-1', 1);
+      const tills = [];
+      for (let left = 12; left > 0; left--) tills.push(await scene.clientAt('br-1'));
+      const { lastGroup = 0 } = shop.disk ?? {};
+      await world.until(Promise.all(tills.map((till) => till.update('add', VISIT))));
+      await world.run(100);
+      await scene.cutOff('br-1');
+      await sell('br-1', 1);
+      await world.until(shop.crash());
+      for (let group = shop.disk?.lastGroup ?? 0; group > lastGroup; group--)
+        shop.damageGroup(group);
+      await startAll();
+      await scene.expectVisits(13);
+      expect(said('updates are lost')).to.have.length(1);
     });
 
     it('loses nothing, and repeats nothing that the office has forgotten, if the damaged sale was sent', async () => {

@@ -45,7 +45,8 @@ export class SegmentFolder implements SegmentStore {
       const prefix = Buffer.alloc(PREFIX_BYTES);
       await file.read(prefix, 0, PREFIX_BYTES, 0);
       const bytes = size - PREFIX_BYTES - prefix.readUInt32BE(0);
-      if (bytes <= 0) return { number, head: null, bytes: size };
+      // A prefix of zeros would pass as an empty head with its checksum.
+      if (bytes <= 0 || prefix.readUInt32BE(0) === 0) return { number, head: null, bytes: size };
       const head = Buffer.alloc(prefix.readUInt32BE(0));
       await file.read(head, 0, head.length, PREFIX_BYTES);
       return { number, head: crc32(head) === prefix.readUInt32BE(4) ? head : null, bytes };

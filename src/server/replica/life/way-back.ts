@@ -195,7 +195,7 @@ export class WayBack {
     if (lost > 0)
       sink.say(
         'error',
-        `up to ${lost} updates are lost, because their records are unreadable or too old; the archived directory has the files`,
+        `an estimated ${lost} updates are lost, because their records are unreadable or too old; the archived directory has the files`,
       );
     if (historyFromMs !== null)
       sink.say(

@@ -111,7 +111,8 @@ export class Heritage {
       else {
         const before = this.#note.counts.findLast(([origin]) => origin === after)?.[1] ?? 0;
         const known = Math.max(counts.get(after) ?? 0, finalOf(after));
-        lost += Math.max(0, writes - (known - before));
+        // A write can hold several records, so the known records never prove that nothing followed them.
+        lost += Math.max(Math.min(1, writes), writes - (known - before));
       }
     }
     return lost;
