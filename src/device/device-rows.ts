@@ -13,7 +13,8 @@ import { type Device, FOREIGN, HeldScope, withoutSqlite } from './held-scope.js'
 import { LocalQuery, withoutAnswer } from './local-query.js';
 import { type LocalCall, LocalService } from './local-service.js';
 import { RowStorage } from './row-storage.js';
-import { Visits } from './visits.js';
+import { visitUnknownGroup } from './unknown-group.js';
+import { type Visit, Visits } from './visits.js';
 
 /** A group stays in memory for this long after its last query, so that the next screen answers at once. */
 const LINGER_MS = 60_000;
@@ -137,12 +138,12 @@ class TabRows implements DeviceRows {
     };
   }
 
-  #visit(name: string): { held: HeldScope; release: () => void } | null {
+  #visit(name: string): Visit {
     const held = this.#open.get(name)?.held;
     // Holding a group again would make it linger for longer.
     if (held?.isRead === true) return { held, release: () => {} };
     const group = this.#device.service.groupNamed(name);
-    return group && this.#hold(group);
+    return group === null ? visitUnknownGroup(this.#device, name) : this.#hold(group);
   }
 
   #hold(group: Group): { held: HeldScope; release: () => void } {

@@ -65,6 +65,8 @@ export class HeldScope {
   readonly name: string;
   /** The tables that the shown rows cannot fill, because those rows belong to another version of the service. */
   unfilled: readonly string[] = [];
+  /** The storage was searched, and no front end is reachable. A repeated search does not end this state. */
+  isStranded = false;
   readonly #device: Device;
   readonly #group: Group;
   readonly #key: string;
@@ -134,12 +136,6 @@ export class HeldScope {
     return this.#watch?.hasEnded === true && this.#tasks === 0;
   }
 
-  /** Whether neither the storage nor the cluster can supply further rows at present. */
-  get isStranded(): boolean {
-    const { frontend, trouble } = this.#device.context.link;
-    return this.#tasks === 0 && frontend === null && trouble !== null;
-  }
-
   get progress(): number {
     return this.#copies.progress ?? 0;
   }
@@ -197,6 +193,9 @@ export class HeldScope {
     else if (answer === undefined) this.#drop();
     if (answer === undefined) this.#basis = null;
     else if (this.#tasks === 0) this.#show(answer);
+    const { frontend, trouble } = this.#device.context.link;
+    const wasSearched = this.isStranded || (this.isRead && this.#tasks === 0);
+    this.isStranded = wasSearched && frontend === null && trouble !== null;
     const settled = settledOf(state);
     const isUsable = this.#basis?.follow(state) ?? true;
     const behind = settled - Math.max(answer?.includes ?? settled, this.#renewedAt);

@@ -11,7 +11,7 @@ import { ownAnswer, type TabContext } from '../offline/context.js';
 import type { CachedAnswer } from '../offline/state.js';
 import { digestAt, type Group, groupNameIn, joinDigests, partNamesIn } from './group.js';
 import { canRead, changesInImage, type Moves } from './image-rows.js';
-import { namedImage, namedStep, positionalFormat } from './positional-rows.js';
+import { namedImage, namedStep } from './positional-rows.js';
 import { changesIn, type PartChanges } from './row-changes.js';
 import type { RowLog } from './row-log.js';
 
@@ -34,8 +34,8 @@ interface Lender extends Loan, CachedRows {
   readonly positional: Scope | undefined;
 }
 
-/** Opens the log of a stored group. `format` is only for the logs of release 0.3.0. */
-export type OpenRowLog = (name: string, format?: string) => RowLog;
+/** Opens the log of a stored group. With `isReleased`, opens the log that release 0.3.0 has written. */
+export type OpenRowLog = (name: string, isReleased: boolean) => RowLog;
 
 export class Lenders {
   readonly #context: TabContext;
@@ -80,7 +80,7 @@ export class Lenders {
   /** Resolves with null if the storage lacks the lender's rows. */
   async #read(sqlite: SqlJs, lender: Lender, moves: Moves): Promise<Iterable<PartChanges> | null> {
     const [group, { name, digest, positional }] = [this.#group, lender];
-    const log = this.#openLog(name, positional && positionalFormat(positional));
+    const log = this.#openLog(name, positional !== undefined);
     const stored = await log.readImage();
     const image = stored && positional ? namedImage(stored, positional) : stored;
     const path = log.path(image?.digest ?? NO_ROWS, digest);
@@ -97,28 +97,35 @@ export class Lenders {
 
   /** The latest answer comes first. */
   #all(): Lender[] {
-    const group = this.#group;
+    const hasOnePart = this.#group.parts.length === 1;
     const lenders: Lender[] = [];
-    for (const [key, answer] of this.#context.journal.state.answers) {
-      if (answer.operation !== ROWS.name || ownAnswer(this.#context, key) === undefined) continue;
-      const { name, partNames } = namesOf(answer);
-      const shared = partNames.flatMap((part, from) =>
-        group.partNames.includes(part) ? [[from, group.partNames.indexOf(part)] as const] : [],
-      );
-      const { digest, layouts } = answer.value as Partial<CachedRows>;
-      const [[, at] = []] = shared;
-      if (at === undefined || digest === undefined) continue;
-      const positional = layouts
-        ? undefined
-        : group.parts[at]?.scope.withShape(answer.args['shape']);
-      if (layouts ? name === group.name : positional === undefined) continue;
-      const rows = {
-        digest,
-        layouts: positional ? { [positional.name]: positional.layout } : (layouts as ScopeLayouts),
-      };
-      lenders.unshift({ key, answer, name, ...rows, moves: new Map(shared), positional });
-    }
+    this.#context.journal.state.answers.forEach((answer, key) => {
+      const { operation, args } = answer;
+      // A page may open thousands of single scopes, which have nothing for each other.
+      if (operation !== ROWS.name || (hasOnePart && args['scope'] && args['layouts'])) return;
+      const lender = ownAnswer(this.#context, key) && this.#lenderOf(key, answer);
+      if (lender) lenders.unshift(lender);
+    });
     return lenders;
+  }
+
+  #lenderOf(key: string, answer: CachedAnswer): Lender | null {
+    const group = this.#group;
+    const { name, partNames } = namesOf(answer);
+    const moves = new Map(
+      partNames.flatMap((part, from) =>
+        group.partNames.includes(part) ? [[from, group.partNames.indexOf(part)] as const] : [],
+      ),
+    );
+    const { digest, layouts } = answer.value as Partial<CachedRows>;
+    const [at] = moves.values();
+    if (at === undefined || digest === undefined) return null;
+    const lender = { key, answer, name, digest, moves };
+    if (layouts !== undefined)
+      return name === group.name ? null : { ...lender, layouts, positional: undefined };
+    const positional = group.parts[at]?.scope.withShape(answer.args['shape']);
+    if (positional === undefined) return null;
+    return { ...lender, layouts: { [positional.name]: positional.layout }, positional };
   }
 }
 

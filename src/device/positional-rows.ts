@@ -1,4 +1,4 @@
-/** Converts the rows that release 0.3.0 sends and stores. They have the columns of the page's own scope (rule A44). */
+/** Converts the rows that release 0.3.0 sends and stores. The scope must have the shape of those rows (rule A44). */
 
 import { ID_DIGITS } from '../base/row-set.js';
 import type { PositionalRow, RowValue, SentRow } from '../base/rows-query.js';
@@ -19,10 +19,6 @@ export function namedPut(put: string, { tables }: Scope): string {
   });
   return JSON.stringify(rows);
 }
-
-/** Names the format of that release's entries in a log. */
-export const positionalFormat = ({ shape, tables }: Scope): string =>
-  `1 ${JSON.stringify([shape, tables.map(({ table }) => table.indexes)])}`;
 
 export const namedStep = (step: Step, scope: Scope): Step => ({
   ...step,

@@ -52,12 +52,12 @@ export class RowLog {
   /** The digest that `has` has found last. */
   #reached = NO_ROWS;
 
-  /** With a `format`, the log has the entries of release 0.3.0, and only `readImage` may read it. */
-  constructor(storage: RowStorage, name: string, format?: string) {
+  /** With `isReleased`, the log has the entries of release 0.3.0, and only `readImage` may read it. */
+  constructor(storage: RowStorage, name: string, isReleased = false) {
     this.#storage = storage;
     this.#name = name;
-    this.#owner = digestOf(`${format ?? FORMAT} ${name}`);
-    this.#isReleased = format !== undefined;
+    this.#owner = digestOf(`${FORMAT} ${name}`);
+    this.#isReleased = isReleased;
   }
 
   /** Whether the storage has entries, as far as this tab has read. */
@@ -189,7 +189,8 @@ export class RowLog {
     // An image replaces a damaged entry.
     const entry = orElse(() => readEntry(text), null);
     const { length } = text;
-    const header = entry?.header.owner === this.#owner ? entry.header : null;
+    // Release 0.3.0 has named the owner after its page's indexes, which a later page cannot know.
+    const header = this.#isReleased || entry?.header.owner === this.#owner ? entry?.header : null;
     if (header?.kind === 'image') this.#note(key, { length, imageDigest: header.digest });
     else if (header?.kind === 'step') {
       const { from, to, removedKeys } = header;

@@ -17,39 +17,36 @@ const EVERY_MS = 600_000;
 const PROMPT_VISITS = 32;
 const PAUSE_MS = 250;
 
-interface Hold {
-  readonly held: HeldScope;
+export interface Visit {
+  readonly held: Pick<HeldScope, 'isRead' | 'isSettled'>;
   readonly release: () => void;
 }
 
 export class Visits {
   readonly #device: Device;
-  /** Returns null if the service lacks a scope of the group. */
-  readonly #hold: (name: string) => Hold | null;
+  readonly #hold: (name: string) => Visit;
   #round = { connection: 0, settled: 0, atMs: 0 };
   #names: string[] = [];
-  #visit: Hold | null = null;
+  #visit: Visit | null = null;
   #visits = 0;
   #isWaiting = false;
   #stop = (): void => {};
 
-  constructor(device: Device, hold: (name: string) => Hold | null) {
+  constructor(device: Device, hold: (name: string) => Visit) {
     this.#device = device;
     this.#hold = hold;
   }
 
   advance(): void {
-    const { context, storage } = this.#device;
-    const isOnline = isConnected(context);
+    const isOnline = isConnected(this.#device.context);
     if (isOnline && this.#visit?.held.isSettled === false) return;
     this.#endVisit();
     if (!isOnline || this.#isWaiting) return;
     if (this.#names.length > 0 && this.#visits >= PROMPT_VISITS) return this.#pause();
     for (let name = this.#names.pop(); name !== undefined; name = this.#names.pop()) {
       this.#visit = this.#hold(name);
-      if (this.#visit === null) void storage.drop(name);
       // A group that a query reads has its own watch.
-      else if (this.#visit.held.isRead) this.#endVisit();
+      if (this.#visit.held.isRead) this.#endVisit();
       else return void this.#visits++;
     }
     this.#beginIfDue();

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { LIMITS } from '../../src/base/limits.js';
-import type { Query } from '../../src/engine/contract/contract.js';
+import type { Query, ScopeDefinition } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService } from '../../src/engine/contract/define.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { checkConvergence } from '../../src/tools/kit/check-convergence.js';
@@ -120,6 +120,24 @@ describe('a query of several scopes', function () {
       const [refused, kept] = [watch('list'), watch('ids', { ws: 'w2' })];
       await rows.answered(kept);
       await rows.becomes(refused, 'missing rows', ({ isMissing }) => isMissing === true);
+    }));
+
+  it('stays stored beside a page that lacks its scopes, until the right ends', () =>
+    play(async (rows) => {
+      await rows.update('name', { user: 'bob', name: 'Bob' });
+      const first = await rows.open();
+      await rows.answered(first.watch('list'));
+      await first.store.close();
+      const input = inputOfService(OFFICE);
+      const { workspace } = input.scopes as { workspace: ScopeDefinition };
+      const service = defineService({ ...input, scopes: { workspace } });
+      const tab = await rows.open({ service });
+      await rows.scene.world.pause(10_000);
+      expect(rows.holds('Bob')).to.equal(true);
+      await rows.update('ban');
+      await tab.store.close();
+      await rows.open({ service });
+      await rows.scene.becomes('no rows', () => !rows.holds('Bob'));
     }));
 
   it('takes its rows from other stored groups, but answers only from one state', () =>

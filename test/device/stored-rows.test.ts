@@ -85,6 +85,18 @@ describe('the rows of a scope', function () {
       expect([...online, ...stored].some(({ isMissing }) => isMissing)).to.equal(false);
     }));
 
+  it('stay missing without a flicker while a tab keeps searching the storage', () =>
+    RowScene.play(async (rows) => {
+      await rows.update('create', { title: 'Lost' });
+      const first = await rows.open();
+      await rows.answered(first.watch('counts'));
+      await first.store.close();
+      rows.logs.texts.clear();
+      const shown = (await rows.open({ isOffline: true })).watch('counts');
+      await rows.scene.world.pause(60_000);
+      expect(changesOf(shown.map(({ isMissing }) => isMissing))).to.deep.equal([false, true]);
+    }));
+
   it('reach a tab without a network through the storage', () =>
     RowScene.play(async (rows) => {
       await rows.update('fill', { from: 0, count: 2 });

@@ -11,6 +11,7 @@ import type * as eviction from '../../src/device/eviction.js';
 import type * as slots from '../../src/device/row-slots.js';
 import type * as storage from '../../src/device/row-storage.js';
 import type * as writer from '../../src/device/row-writer.js';
+import type * as unknownGroup from '../../src/device/unknown-group.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
 import type * as layout from '../../src/engine/merged/layout.js';
 import type * as scope from '../../src/engine/merged/scope.js';
@@ -264,6 +265,20 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
       wrap<typeof layout>('src/engine/merged/layout.ts', { unfilledTables: () => () => [] }),
     ],
     test: inFile('releases', 'never stand in for a renamed column'),
+  },
+  {
+    id: 'old-page-drops-new-scope',
+    rule: 'A44',
+    about: 'a page deletes the stored rows of a scope that only the next build has',
+    wrappers: [
+      wrap<typeof unknownGroup>('src/device/unknown-group.ts', {
+        visitUnknownGroup: (visit) => (device, name) => {
+          void device.storage.drop(name);
+          return visit(device, name);
+        },
+      }),
+    ],
+    test: inFile('groups', 'stays stored beside a page that lacks its scopes'),
   },
   {
     id: 'group-judged-by-first-scope',
