@@ -10,7 +10,7 @@ import { insertSorted } from '../base/insert-sorted.js';
 import { LIMITS } from '../base/limits.js';
 import { compareStamps, laterStamp, type Stamp, UNCONFIRMED_LEAD_MS } from '../timestamp/stamp.js';
 import type { Heartbeat } from '../wire/messages.js';
-import { isAtBranch, isOwnBranch } from './branch.js';
+import { isAtBranch } from './branch.js';
 import { type FrontendState, isMember, type Restamping, type UpdateCall } from './state.js';
 import type { Turn } from './turn.js';
 
@@ -61,13 +61,16 @@ const isLess = (one: number, other: number): boolean => one < other;
  * stamps. A member whose round trip is unknown counts only if no round trip is known.
  */
 export function clusterClockMs(state: FrontendState, nowMs: number): number | null {
+  // A branch has the members' time, also without its link.
+  if (isAtBranch(state)) {
+    const { clockAheadMs } = state.branchClock;
+    return clockAheadMs === null ? null : Math.max(0, Math.floor(nowMs + clockAheadMs));
+  }
   const measured: number[] = [];
   const unmeasured: number[] = [];
   for (const replica of state.replicas.values()) {
     const { link, clockAheadMs, roundTripMs } = replica;
-    // A branch has the members' time, also without its link.
-    const counts = isAtBranch(state) ? isOwnBranch(state, replica) : isMember(state, replica);
-    if (link === null || clockAheadMs === null || !counts) continue;
+    if (link === null || clockAheadMs === null || !isMember(state, replica)) continue;
     // A heartbeat is half a round trip old. Uncorrected, a remote site's updates would lose against earlier updates.
     if (roundTripMs === null) insertSorted(unmeasured, clockAheadMs, isLess);
     else insertSorted(measured, clockAheadMs + roundTripMs / 2, isLess);

@@ -334,6 +334,8 @@ export interface FrontendState {
   latest: Stamp;
   /** Clients that can give an update another stamp. */
   readonly restamping: Map<LinkId, Restamping>;
+  /** The time of this process's branch. It outlasts the branch's switch to a new identity (rule K10). */
+  readonly branchClock: Pick<Replica, 'clockAheadMs'>;
   readonly chains: Map<LinkId, Chain>;
   /** The chains whose followers have passed their checks in this step. */
   readonly clearedChains: Chain[];
@@ -425,6 +427,7 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     nextRequestId: self.firstRequestId | 0,
     latest: ZERO_STAMP,
     restamping: new Map(),
+    branchClock: { clockAheadMs: null },
     chains: new Map(),
     clearedChains: [],
     chainsDueMs: Number.POSITIVE_INFINITY,

@@ -247,8 +247,8 @@ function onReplicaMessage(
   if (message.kind === 'applied') return hearStamp(state, message.latest);
   if (message.kind === 'heartbeat') {
     // The front end shares its clock with its branch, which has already judged that clock (rule K10).
-    const isJudged = isOwnBranch(state, replica);
-    hearClock(turn, replica, isJudged ? message.wallMs : plausibleTime(message, event.wallMs));
+    if (isOwnBranch(state, replica)) hearClock(turn, state.branchClock, message.wallMs);
+    else hearClock(turn, replica, plausibleTime(message, event.wallMs));
     replica.holds = message.replicaTimestamp;
     reviewLag(turn, replica);
     onStatus(turn, replica, message.status);

@@ -141,6 +141,14 @@ describe("the cluster's clock at a front end", () => {
     expect(clock()).to.equal(frontend.nowMs + 500_000);
   });
 
+  it("is a branch's time at its front end, also while the branch switches its identity", () => {
+    const frontend = new TestFrontend({ members: 1, branch: 2, up: [1, 2] });
+    frontend.clocks.set(1, 900_000).set(2, 50_000);
+    frontend.wait(100);
+    frontend.down(2);
+    expect(clusterClockMs(frontend.state, frontend.nowMs)).to.equal(frontend.nowMs + 50_000);
+  });
+
   it('ignores a replica whose distance is unknown, because its heartbeats may be old', () => {
     const frontend = new TestFrontend({ members: 2 });
     frontend.clocks.set(1, 50_000).set(2, 49_960);

@@ -190,17 +190,23 @@ export class Calendar {
   async #sell(site: ReplicaHost): Promise<void> {
     const { client } = this.#tillOf(site);
     const id = `the sale of ${site.name} on day ${this.#day}.`;
-    try {
-      await client.update('sell', { id });
-      this.#sales.push(id);
-      await client.update('offer', { id: `offer ${this.#day}` });
-      const ask = () => client.query('sale', { id });
+    const ask = () => client.query('sale', { id });
+    const runs = async (): Promise<string> => {
       const { value } = await ask().catch((error: unknown) => {
         if (String(error).includes('its branches refill it')) return ask();
         throw error;
       });
-      if (JSON.stringify(value) !== '[{"runs":1}]')
-        throw new Error('its till does not see it once');
+      return JSON.stringify(value);
+    };
+    try {
+      await client.update('sell', { id }).catch(async (error: unknown) => {
+        // The sale has met a switch with a stamp from a doubted clock. The till follows the error's advice (rule A8).
+        if (!String(error).includes('write time of this update is outdated')) throw error;
+        if ((await runs()) === '[]') await client.update('sell', { id });
+      });
+      this.#sales.push(id);
+      await client.update('offer', { id: `offer ${this.#day}` });
+      if ((await runs()) !== '[{"runs":1}]') throw new Error('its till does not see it once');
     } catch (cause) {
       throw new Error(`${id} failed: ${String(cause)}`, { cause });
     }
