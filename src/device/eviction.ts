@@ -77,35 +77,36 @@ export class Eviction {
 
   async #check(isFull: boolean): Promise<void> {
     const storage = this.#storage;
-    const groups = await storage.groups();
-    if (groups === null) return;
+    const found = await storage.groups();
+    if (found === null) return;
+    // A page of release 0.3.0 leaves these rows behind when it logs out.
+    const isErased = ({ erasures }: StoredGroup): boolean =>
+      erasures < this.#context.journal.state.erasures;
+    const groups = found.filter((group) => !isErased(group));
     const stored = new Set(groups.map(({ name }) => name));
-    // Another tab may have deleted these rows while this tab was frozen. They are then stored again.
-    for (const [name, log] of this.#kept) if (!stored.has(name)) log.forget();
     const nowMs = this.#context.scheduler.wallMs();
     const needsNote = ({ name, usedAtMs }: StoredGroup): boolean =>
       usedAtMs === undefined ||
       (this.#kept.has(name) && Math.abs(nowMs - usedAtMs) > RENEWAL_MS / 2);
-    const evicted = this.#choose(groups, isFull);
+    const evicted = [...found.filter(isErased), ...this.#choose(groups, isFull)];
     void storage.noteUse(groups.filter(needsNote).map(({ name }) => name));
-    if (evicted.length > 0) await storage.drop(...evicted);
+    if (evicted.length > 0) await storage.drop(evicted.map(({ name }) => name));
+    // Another tab may have deleted these rows while this tab was frozen. They are then stored again.
+    for (const [name, log] of this.#kept) if (!stored.has(name)) log.forget();
     await this.#dropReleased(stored);
   }
 
   /** If the device has less room than the limit, half of the rows make room. */
-  #choose(all: readonly StoredGroup[], isFull: boolean): string[] {
-    const { scheduler, journal } = this.#context;
-    const nowMs = scheduler.wallMs();
+  #choose(all: readonly StoredGroup[], isFull: boolean): StoredGroup[] {
+    const nowMs = this.#context.scheduler.wallMs();
     const ageOf = ({ usedAtMs = nowMs }: StoredGroup): number => Math.abs(nowMs - usedAtMs);
     const total = all.reduce((sum, { length }) => sum + length, 0);
     let excess = total - Math.min(LIMITS.storedRowBytes, isFull ? total / 2 : total);
-    const evicted: string[] = [];
+    const evicted: StoredGroup[] = [];
     const unused = all.filter(({ name }) => !this.#kept.has(name));
     for (const group of unused.toSorted((one, other) => ageOf(other) - ageOf(one))) {
-      // A page of release 0.3.0 leaves these rows behind when it logs out.
-      const isErased = group.erasures < journal.state.erasures;
-      if (!isErased && (excess <= 0 || ageOf(group) < PROTECTED_MS)) continue;
-      evicted.push(group.name);
+      if (excess <= 0 || ageOf(group) < PROTECTED_MS) break;
+      evicted.push(group);
       excess -= group.length;
     }
     return evicted;

@@ -26,8 +26,7 @@ export async function forgetParts(device: Device, refused: readonly string[]): P
     if (isRefused(partsOf(device, answer)))
       await context.journal.appendAnswer({ kind: 'query-refused', key }).catch(ignoreHearsayError);
   const groups = (await storage.names()).filter((name) => isRefused(partNamesIn(name)));
-  const results = await Promise.all(groups.map((name) => storage.drop(name)));
-  return results.every(Boolean);
+  return groups.length === 0 || storage.drop(groups);
 }
 
 /** A local query has a cached answer of its own if the cluster has answered in the device's place. */

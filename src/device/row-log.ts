@@ -136,7 +136,7 @@ export class RowLog {
   /** Deletes the stored rows. Resolves with false if the storage fails. */
   drop(): Promise<boolean> {
     this.forget();
-    return this.#storage.drop(this.#name);
+    return this.#storage.drop([this.#name]);
   }
 
   /** Assumes that the storage has no entries, until the next read. */

@@ -111,7 +111,7 @@ export class RowStorage {
   }
 
   /** Deletes the rows of groups, also from the files. */
-  async drop(...names: readonly string[]): Promise<boolean> {
+  async drop(names: readonly string[]): Promise<boolean> {
     const results = await Promise.all([
       this.#attempt(() => this.#exchange({ changes: names.flatMap(deletionOf), erases: true })),
       this.#attempt(() => this.#slots.drop(names)),

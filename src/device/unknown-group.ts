@@ -34,7 +34,7 @@ export function visitUnknownGroup(device: Device, name: string): Visit {
       },
     },
     release() {
-      if (watches.get(key)?.hasEnded === true && !isServed) void storage.drop(name);
+      if (watches.get(key)?.hasEnded === true && !isServed) void storage.drop([name]);
       unsubscribe();
     },
   };

@@ -79,7 +79,7 @@ export class Watch {
   #isStale = false;
   #isAsking = false;
   #isStopped = false;
-  #timer: TimerHandle | null = null;
+  #timer: { readonly atMs: number; readonly handle: TimerHandle } | null = null;
 
   constructor(context: TabContext, id: number, query: WatchedQuery, scope?: ScopeWatching) {
     this.#scope = scope;
@@ -134,20 +134,30 @@ export class Watch {
     const { scheduler, journal } = this.#context;
     const answer = ownAnswer(this.#context, this.#query.key);
     if (answer !== undefined) this.#last = { era: journal.state.era, answer };
-    this.#timer?.cancel();
-    if (this.#isAsking || this.#isStopped || !this.#canAsk) return;
-    const atMs = Math.max(this.#dueAtMs, this.#pace.notBeforeMs, this.#yieldsUntilMs);
+    const isIdle = this.#isAsking || this.#isStopped || !this.#canAsk;
+    const atMs = isIdle
+      ? Infinity
+      : Math.max(this.#dueAtMs, this.#pace.notBeforeMs, this.#yieldsUntilMs);
+    // Each change of the store comes here for every watch, so a timer that is right stays.
+    if (atMs === this.#timer?.atMs) return;
+    this.#timer?.handle.cancel();
+    this.#timer = null;
+    if (atMs === Infinity) return;
     const waitMs = atMs - scheduler.monotonicMs();
-    if (waitMs === Infinity) return;
-    if (waitMs > 0) this.#timer = scheduler.after(waitMs, () => this.advance());
+    if (waitMs > 0) this.#timer = { atMs, handle: scheduler.after(waitMs, () => this.#onTimer()) };
     else if ((this.#scope?.asking.size ?? 0) < ASKING_SCOPES) void this.#ask();
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#timer?.handle.cancel();
     this.#scope?.announced.delete(this);
     this.#context.link.send({ kind: 'unwatch', id: this.id });
+  }
+
+  #onTimer(): void {
+    this.#timer = null;
+    this.advance();
   }
 
   /**

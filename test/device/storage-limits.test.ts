@@ -97,7 +97,7 @@ describe('the limits of a device', function () {
       const left = [...rows.logs.texts];
       await (await rows.open({ service: null })).store.erase();
       for (const [key, text] of left) rows.logs.texts.set(key, text);
-      await rows.open({ isOffline: true });
+      (await rows.open({ isOffline: true })).watch('counts', { ws: 'a' });
       await rows.scene.becomes('no rows', () => storedIn(rows) === '');
     }));
 
