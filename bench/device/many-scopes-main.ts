@@ -93,16 +93,20 @@ async function editCostMs(cluster: Cluster, followers: readonly Follower[]): Pro
   return spreadOf(costsMs).median;
 }
 
-/** Returns the longest wait of an update to a further workspace, until `work` has ended. */
-async function longestWaitMs(writer: Client, work: Promise<unknown>): Promise<number> {
+/**
+ * Returns the longest wait of an update to a further workspace, until `work` has ended. Other programs on the machine do
+ * not lengthen `cpuMs`, which is the server's CPU time during a wait.
+ */
+async function longestWait({ processes }: Cluster, writer: Client, work: Promise<unknown>) {
   const ended = work.then(() => true);
-  let longestMs = 0;
+  const longest = { wallMs: 0, cpuMs: 0 };
   do {
-    const beganMs = performance.now();
+    const [beganMs, cpuMs] = [performance.now(), cpuMsOf(processes)];
     await writer.update('set', { ws: -1, from: 0, count: 1, value: ++edits });
-    longestMs = Math.max(longestMs, performance.now() - beganMs);
+    longest.wallMs = Math.max(longest.wallMs, performance.now() - beganMs);
+    longest.cpuMs = Math.max(longest.cpuMs, cpuMsOf(processes) - cpuMs);
   } while (!(await Promise.race([ended, sleep(PROBE_PAUSE_MS, false)])));
-  return longestMs;
+  return longest;
 }
 
 async function withCluster<Result>(use: (cluster: Cluster) => Promise<Result>): Promise<Result> {
@@ -131,10 +135,10 @@ async function measureFew(cluster: Cluster): Promise<number> {
 async function measureAll(cluster: Cluster, fewMs: number): Promise<string[][]> {
   const megabytes = (): number => ((memoryOf(cluster.processes, 'now')[0] ?? 0) * 2 ** 20) / 1e6;
   await using writer = await clientOf(cluster, 'writer');
-  const idleWaitMs = await longestWaitMs(writer, sleep(10_000));
+  const idleWait = await longestWait(cluster, writer, sleep(10_000));
   const [idleMegabytes, beganMs] = [megabytes(), performance.now()];
   const following = follow(cluster, workspaces);
-  const waitMs = await longestWaitMs(writer, following);
+  const wait = await longestWait(cluster, writer, following);
   const [readMegabytes, tookMs] = [megabytes(), performance.now() - beganMs];
   const followers = await following;
   const allMs = await editCostMs(cluster, followers);
@@ -145,8 +149,9 @@ async function measureAll(cluster: Cluster, fewMs: number): Promise<string[][]> 
     'more after they have reconnected, MB': readMegabytes - idleMegabytes,
     'more after the edits, MB': megabytes() - idleMegabytes,
     'all devices reconnect after a restart, s': tookMs / 1000,
-    'longest wait of an update meanwhile, ms': waitMs,
-    'longest wait before, ms': idleWaitMs,
+    'longest wait of an update meanwhile, ms': wait.wallMs,
+    "the server's most CPU during such a wait, ms": wait.cpuMs,
+    'longest wait before, ms': idleWait.wallMs,
   };
   await Promise.all(followers.map(({ client }) => client.close()));
   return [
