@@ -343,8 +343,9 @@ export class UpdateLog {
     for (const { body, positions } of this.#begunWith?.updates ?? []) {
       if (positions.length === 0) bodies.add(body);
     }
-    for (const { body, bodyAt } of this.#held.slice(base - this.#base)) {
-      if (bodyAt < base) bodies.add(body);
+    for (const { body, bodyAt, positions } of this.#held.slice(base - this.#base)) {
+      // An alias may precede a record that has stored the body again.
+      if (positions.find((position) => position >= base) !== bodyAt) bodies.add(body);
     }
     return [...bodies];
   }

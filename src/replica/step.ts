@@ -8,7 +8,7 @@ import { assert } from '../base/assert.js';
 import type { MemberId } from '../base/ids.js';
 import type { Random } from '../base/random.js';
 import type { ForcedTransition } from '../log/forced-log.js';
-import { isAlias, type LogRecord, type TravellingRecord } from '../log/record.js';
+import { isAlias, keyOf, type LogRecord, type TravellingRecord } from '../log/record.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { ReplicaEffect } from './interface/effects.js';
 import type { BacklogExtent, ReplicaEvent } from './interface/events.js';
@@ -61,7 +61,7 @@ export function startReplica(
   if (recovered.willResubmit === true)
     state.compaction.resubmittedLength = Number.POSITIVE_INFINITY;
   for (const travelling of recovered.records) {
-    const record = withBody(state, travelling);
+    const record = withBody(state, travelling, recovered.records);
     const held = state.log.append(record);
     state.received.advance(record.origin, record.seq);
     state.durable.advance(record.origin, record.seq);
@@ -113,10 +113,19 @@ function haltWhereAlone({ state, effects }: ReplicaTurn): void {
   effects.push({ kind: 'halt', message });
 }
 
-/** Resolves an alias. On disk, as in gossip, a second record shares the body of an earlier record. */
-function withBody(state: ReplicaState, record: TravellingRecord): LogRecord {
+/**
+ * Resolves an alias. On disk, as in gossip, a second record shares the body of an earlier record. A snapshot of 0.3.0
+ * or earlier may lack that body, if a later record has it.
+ */
+function withBody(
+  state: ReplicaState,
+  record: TravellingRecord,
+  all: Recovered['records'],
+): LogRecord {
   if (!isAlias(record)) return record;
-  const held = state.log.find(record.id);
-  assert(held !== undefined, `the body of ${record.origin}:${record.seq} is not in the log`);
-  return { origin: record.origin, seq: record.seq, prev: record.prev, body: held.body };
+  const hasBody = (each: TravellingRecord): each is LogRecord =>
+    !isAlias(each) && keyOf(each.body) === keyOf(record.id);
+  const holder = state.log.find(record.id) ?? all.find(hasBody);
+  assert(holder !== undefined, `the body of ${record.origin}:${record.seq} is not in the log`);
+  return { origin: record.origin, seq: record.seq, prev: record.prev, body: holder.body };
 }

@@ -158,6 +158,17 @@ describe('UpdateLog', () => {
     expect(log.append(second).bodyAt, 'the snapshot is without it').to.equal(3);
   });
 
+  it('gives a snapshot the body of an alias, although a later record has that body again', () => {
+    const log = new UpdateLog();
+    const body = aBody(1, 1);
+    log.append(aRecord(originAt(0), 1, body));
+    log.append(aRecord(originAt(1), 1, body));
+    log.keptAt(1);
+    expect(log.append(aRecord(originAt(2), 1, body)).bodyAt).to.equal(2);
+    expect(log.keptAt(1).bodies).to.deep.equal([body]);
+    expect(log.keptAt(2).bodies).to.deep.equal([]);
+  });
+
   it('takes nothing but the next record of an origin', () => {
     const log = new UpdateLog();
     log.append(aRecord(originAt(0), 1, aBody(1, 1)));

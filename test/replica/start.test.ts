@@ -24,6 +24,14 @@ describe('a replica that restarts', () => {
     expect(replica.state.latest).to.deep.equal(body(2).stamp);
   });
 
+  it('finds the body of an alias in a later record, if a snapshot of 0.3.0 lacks it', () => {
+    const records = [aliasOf(record('rm-1', 1, body(1))), record('rm-3', 1, body(1))];
+    const snapshot = { executed: [['session-1', [[1, 1]], body(1).stamp]] as never };
+    const replica = new TestReplica({ start: 2, recovered: { records, snapshot } });
+    expect(effectsOf(replica.startEffects, 'apply')).to.deep.equal([]);
+    expect(replica.state.value.value().equals(ts({ 'rm-1': 1, 'rm-3': 1 }))).to.equal(true);
+  });
+
   it('executes the whole log if it has no snapshot', () => {
     const records = [1, 2, 3].map((seq) => record('rm-2', seq));
     const replica = new TestReplica({ start: 2, recovered: { records } });
