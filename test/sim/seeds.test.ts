@@ -163,6 +163,11 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --seed 78').to.deep.equal([]);
   });
 
+  it('ends an absence before it retires the identity that has returned', async () => {
+    const { problems } = await playSeed(170, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 170').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

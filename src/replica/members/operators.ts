@@ -12,7 +12,7 @@ import type { LinkId } from '../interface/events.js';
 import { describeRanges, send, wakeBy } from '../gossip/turn.js';
 import { describeForming } from './forming.js';
 import { lostMajority } from './lost-majority.js';
-import { branchWaitsFor, missingOfCut, silentIn, without } from './propose.js';
+import { branchWaitsFor, isResubmitting, missingOfCut, silentIn, without } from './propose.js';
 import type { MembersTurn, Operator } from './state.js';
 
 /** Less than a client's timeout of one minute, so that the client learns what the change waited for. */
@@ -96,6 +96,7 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const what =
     waited ??
     (state.membership.isBranch(id) ? branchWaitsFor(turn, id) : null) ??
+    (isResubmitting(state, id) ? `the updates that ${name} is still resubmitting` : null) ??
     (silent === '' && missing.length > 0
       ? `${describeRanges(missing)}, which only absent replicas may hold; start those replicas, or ${FORCE}`
       : `a majority of the remaining members to answer: not ${silent || 'in time'}`);

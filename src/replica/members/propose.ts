@@ -139,12 +139,18 @@ function retirement(turn: MembersTurn): Configuration | null {
     const isSilent = isBranch
       ? connectedBranch(state, id) === undefined
       : silentIn(turn, state.membership.configuration).includes(nameOf(id));
-    if (!isSilent || isGivenUp(state, id)) return next;
+    if (isGivenUp(state, id)) return next;
+    if (!isSilent && isResubmitting(state, id)) continue;
+    if (!isSilent) return next;
     const absent = absencesWith(state, { id, untilMs: SESSIONS_CONTINUE });
     return successor(state, { ...next, absent });
   }
   return null;
 }
+
+/** Whether the cluster awaits the updates of an earlier identity from this replica (rule D10). */
+export const isResubmitting = ({ membership }: MembersState, id: MemberId): boolean =>
+  (membership.configuration.absent ?? []).some((each) => nameOf(each.id) === nameOf(id));
 
 function connectedBranch({ peers }: MembersState, id: MemberId): MemberPeer | undefined {
   const peer = peers.get(nameOf(id));
@@ -159,10 +165,10 @@ export function branchWaitsFor(turn: MembersTurn, id: MemberId): string | null {
   if (silent.length > 0) return `all voting members to answer: not ${silent.join(', ')}`;
   const branch = connectedBranch(state, id);
   if (branch === undefined) return null;
-  const { absent = [] } = state.membership.configuration;
-  const isResubmitting = absent.some((each) => nameOf(each.id) === branch.name);
   const isBehind = branch.covered.size === 0 && !branch.timestamp.leq(state.received);
-  return isBehind || isResubmitting ? `the updates that ${branch.name} is still sending` : null;
+  return isBehind || isResubmitting(state, id)
+    ? `the updates that ${branch.name} is still sending`
+    : null;
 }
 
 /**
