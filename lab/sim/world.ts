@@ -306,7 +306,7 @@ export class World {
 
   /** Whether this identity was retired while it did not answer. */
   leftUnheard(id: MemberId): boolean {
-    return this.#wire.leftUnheard.has(id);
+    return this.#wire.hasLeftUnheard(id);
   }
 
   get isForming(): boolean {

@@ -168,6 +168,11 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --seed 170').to.deep.equal([]);
   });
 
+  it('notices that the only member has retired a branch without its report', async () => {
+    const { problems } = await playSeed(485, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 485').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

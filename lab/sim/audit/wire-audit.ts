@@ -30,8 +30,9 @@ export class WireAudit {
   /** What was wrong, in words, each once. */
   readonly troubles = new Set<string>();
   readonly cuts = new CutCounter();
-  /** Identities whose retirement a primary activated without their report (rule C5). */
-  readonly leftUnheard = new Set<MemberId>();
+  readonly #leftUnheard = new Set<MemberId>();
+  /** `MEMBER EPOCH` for each report that any process has received. */
+  readonly #reports = new Set<string>();
   readonly #disks: LogAudit;
   readonly #groups: GroupFeatures;
   readonly #features: Set<string>;
@@ -42,6 +43,21 @@ export class WireAudit {
     this.#groups = new GroupFeatures(features);
     this.#features = features;
     this.#disks = disks;
+  }
+
+  /** Whether a primary has activated the retirement of an identity without its report (rule C5). */
+  hasLeftUnheard(id: MemberId): boolean {
+    const { configurations, cuts } = this.#disks.book;
+    // The only member of an office sends no `prepare` when it retires a branch.
+    const isUnheardByLoneMember = [...configurations.values()].some(
+      ({ epoch, members, leaving, branches }) =>
+        members.length === 1 &&
+        branches !== undefined &&
+        leaving.includes(id) &&
+        cuts.has(epoch) &&
+        !this.#reports.has(`${id} ${epoch}`),
+    );
+    return isUnheardByLoneMember || this.#leftUnheard.has(id);
   }
 
   /** The transport of a replica's process, listened to. */
@@ -62,7 +78,8 @@ export class WireAudit {
           countCuts(message, false);
           this.#groups.note(message);
           if (message.kind === 'hello' && message.role === 'replica') peer = message.memberId;
-          if (message.kind === 'frozen') reports.add(`${peer} ${message.epoch}`);
+          if (message.kind === 'frozen')
+            for (const set of [reports, this.#reports]) set.add(`${peer} ${message.epoch}`);
           if (message.kind !== 'update') continue;
           updates.set(message.requestId, [message, ...(message.more ?? [])].map(numberOf));
         }
@@ -110,7 +127,7 @@ export class WireAudit {
       const { epoch } = entry.change;
       if (cuts.has(epoch)) continue;
       for (const id of configurations.get(epoch)?.leaving ?? []) {
-        if (id !== sender && !reports.has(`${id} ${epoch}`)) this.leftUnheard.add(id);
+        if (id !== sender && !reports.has(`${id} ${epoch}`)) this.#leftUnheard.add(id);
       }
     }
   }
