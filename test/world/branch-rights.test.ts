@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { type MemberId, memberIdOf, type Name, type Origin, originOf } from '../../src/base/ids.js';
 import type { ForcedEntry } from '../../src/log/forced-log.js';
 import type { LogRecord } from '../../src/log/record.js';
-import { isAllowedFromBranch } from '../../src/server/replica/branch-rights.js';
+import { isAllowedFromBranch, ownPartOf } from '../../src/server/replica/branch-rights.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Heartbeat, Hello, Message } from '../../src/wire/messages.js';
 import { KINDS, MESSAGES } from '../wire/arbitraries.js';
@@ -111,6 +111,14 @@ describe("a process with a branch's credential", () => {
       }
     });
   }
+
+  it('brings about no verdict that an update has failed', () => {
+    for (const message of fc.sample<Message>(MESSAGES.overrun, { numRuns: 50, seed: 1 })) {
+      const kept = ownPartOf('thief' as Name, message);
+      if (kept !== null)
+        expect(kept).to.include({ stuckAt: null }).and.not.include({ report: 'failed' });
+    }
+  });
 
   it('introduces only its own branch', async () => {
     const { joiner, frontend, replica } = hellos;

@@ -231,6 +231,30 @@ describe('the way back', function () {
       expect(world.replica('rm-1').database?.all('SELECT id FROM offers')).to.deep.equal([]);
     });
 
+    it('sells on and tells the office, while its service is too old to rejoin', async () => {
+      await start({ service: shopService(1), branches: 1 });
+      const image = imageOf(shop);
+      await scene.restart('br-1');
+      world.replica('rm-1').service = shopService(2);
+      await scene.restart('rm-1');
+      await world.run(10_000);
+      await world.until(shop.crash());
+      shop.putBack(image);
+      await startAll();
+      await world.run(10_000);
+      await atSite('br-1', (client) => client.update('sell', { id: 'a' }));
+      expect(JSON.stringify(scene.report('rm-1')['branches'])).to.include(
+        'version 1 of the service',
+      );
+      shop.service = shopService(2);
+      await scene.restart('br-1');
+      await untilBack(shop);
+      await world.run(5000);
+      expect(world.replica('rm-1').database?.all('SELECT id FROM sales')).to.deep.equal([
+        { id: 'a' },
+      ]);
+    });
+
     it('costs the real shop no sale, while a clone has its name', async () => {
       await start();
       await sell('br-1', 3);
@@ -278,6 +302,8 @@ describe('the way back', function () {
         expect(await scene.visitsAt('rm-1')).to.equal(0);
         await restore(await takeBackup());
         await scene.expectVisits(what === 'records' ? 6 : 5);
+        const forced = (await unsettledAt('br-1')).updates.map(({ args }) => args['value']);
+        expect(forced).to.deep.equal(what === 'entries' ? [1] : []);
       });
     }
 
@@ -363,6 +389,18 @@ describe('the way back', function () {
       expect(scene.report('rm-1')).to.not.have.property('refillsForMs');
       await world.until(shop.crash());
       shop.putBack(image);
+      await scene.expectVisits(25);
+    });
+
+    it('keeps its history while its clock is years ahead', async () => {
+      await start({ branches: 1 });
+      const backup = await takeBackup();
+      await sell('rm-1', 25);
+      await world.run(5000);
+      shop.stepClock(1000 * DAY_MS);
+      await world.run(5000);
+      shop.stepClock(-1000 * DAY_MS);
+      await restore(backup);
       await scene.expectVisits(25);
     });
 

@@ -96,8 +96,8 @@ export function ownPartOf(branch: Name, message: Message): Message | null {
       return { ...rest, epoch: 0, standing, isLogOverflowing: false, confirmedSeq: 0 };
     }
     case 'overrun':
-      // This report is a verdict, which a member adopts without a vote (rule A26).
-      return message.report === 'failed' ? null : message;
+      // A member adopts this verdict without a vote, and derives it from `stuckAt` (rule A26).
+      return message.report === 'failed' ? null : { ...message, stuckAt: null };
     default:
       return message;
   }

@@ -10,6 +10,7 @@ import type { ReadableSegment } from './reader.js';
 import { encodeSegment, type Segment, type SegmentHead } from '../../../wire/history/segment.js';
 import type { SegmentStore } from '../../../platform/ports/segment-store.js';
 import { TimestampBuilder } from '../../../timestamp/vector-timestamp.js';
+import { trustedTime } from '../../../replica/gossip/clocks.js';
 import type { ReplicaContext } from '../components.js';
 import { Recorder } from './recorder.js';
 import { type ClosedSegment, Segments } from './segments.js';
@@ -141,14 +142,22 @@ export class History {
   }
 
   get #wallMs(): number {
-    return Math.floor(this.#context.scheduler.wallMs());
+    return Math.max(...this.#timesMs);
+  }
+
+  /** A branch's clock may be wrong. So a segment counts as closed at the later time, and expires by the earlier time. */
+  get #timesMs(): number[] {
+    const { scheduler, state, loop } = this.#context;
+    const wallMs = Math.floor(scheduler.wallMs());
+    if (state.self.branch === undefined) return [wallMs];
+    return [wallMs, trustedTime(state, loop.nowMs(), wallMs)];
   }
 
   /** A branch without a link cannot know whether its office has been restored, and needs the history (rule L6). */
   #isExpired({ closedMs }: SegmentHead): boolean {
     const { self, peerByLink } = this.#context.state;
     const isCutOff = self.branch !== undefined && peerByLink.size === 0;
-    return !isCutOff && this.#wallMs - closedMs > this.#keepMs;
+    return !isCutOff && Math.min(...this.#timesMs) - closedMs > this.#keepMs;
   }
 
   #head(): SegmentHead {

@@ -30,6 +30,8 @@ import type { SnapshotDownload } from './snapshot-download.js';
 
 /** Between two rounds of all addresses. */
 const PAUSE_MS = 500;
+/** A branch may wait weeks for its upgrade, on a metered link. */
+const OUTDATED_PAUSE_MS = 30_000;
 /** A member makes a snapshot and waits for its disk before the first piece. */
 const PIECE_MS = 30_000;
 /** An older member sends a piece as one frame, which takes 66 s at 64 kbit/s. */
@@ -60,6 +62,7 @@ export class Joiner {
   readonly #init: JoinInit;
   #conversation: Conversation | null = null;
   #isStopped = false;
+  #retriesAtMs = 0;
   #duplicateSinceMs: number | null = null;
 
   /** Describes the current obstacle, for logs and health checks. */
@@ -86,7 +89,9 @@ export class Joiner {
         if (joined !== null) return joined;
       }
       this.#init.seeds.refresh();
-      await pause(this.#init.scheduler, PAUSE_MS);
+      const { scheduler } = this.#init;
+      do await pause(scheduler, PAUSE_MS);
+      while (!this.#isStopped && scheduler.monotonicMs() < this.#retriesAtMs);
     }
     return null;
   }
@@ -115,6 +120,17 @@ export class Joiner {
         this.#expectKnownVersion(hello);
         this.#duplicateSinceMs = null;
         return { hello, snapshot: await this.#downloadSnapshot(hello, conversation) };
+      } catch (error) {
+        if (
+          error instanceof HearsayError &&
+          error.code === 'VERSION' &&
+          this.#init.isBranch === true
+        ) {
+          // The office shows the reason in its status (rule K11).
+          conversation.say({ kind: 'rejected', code: error.code, message: error.message });
+          this.#retriesAtMs = this.#init.scheduler.monotonicMs() + OUTDATED_PAUSE_MS;
+        }
+        throw error;
       } finally {
         this.#conversation = null;
         conversation.close('the download has ended');

@@ -33,4 +33,4 @@ export const describeRefill = ({ name, cluster }: ReplicaHello): string =>
 
 export const describeNoRefill = ({ name, cluster }: ReplicaHello): string =>
   `${name} was restored as cluster ${cluster.clusterId}, which does not ask for the updates of this branch; ` +
-  'they stay here until the backup is restored again with "hearsay restore --refill"';
+  'they stay here until "hearsay restore --refill" restores a backup of this branch\'s cluster, or the backup that this cluster began with';

@@ -111,8 +111,11 @@ export class HandIn {
   #isLacking({ origin, seq, body }: LogRecord & { readonly body: UpdateBody }): boolean {
     const { state } = this.#context;
     if (!isReservedOrigin(origin)) return !isInCluster(state, origin, seq, body);
-    const isLost = this.isRefill && seq > this.finalOf(forcedOriginOf(this.#from.clusterId));
-    if (isLost && state.forced.results.find(body) === undefined)
+    const { results } = state.forced;
+    // An older office may have reached the same position with other entries (rule L5).
+    const isLost =
+      seq > this.finalOf(forcedOriginOf(this.#from.clusterId)) || !results.isExpired(body.stamp);
+    if (this.isRefill && isLost && results.find(body) === undefined)
       this.lostForced.set(keyOf(body), body);
     return false;
   }
