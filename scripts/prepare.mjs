@@ -303,6 +303,8 @@ async function build(parts) {
   if (!existsSync(join(root, 'dist/src/program/main.js'))) {
     throw new PrepareError('the build has made no dist/src/program/main.js');
   }
+  // Otherwise npm reads all these packages again, and then deletes them far more slowly.
+  if (isTemporaryClone) remove(join(root, 'node_modules'));
 }
 
 /** An unpacked package is already built, but npm runs its scripts again when a project links to it. */

@@ -34,6 +34,8 @@ export interface PeerServers {
   readonly programs: readonly string[];
   /** Where they may be, besides PATH. */
   readonly folders: () => string[];
+  /** An npm package that the user must also install. */
+  readonly clientPackage?: string;
   /** Resolves with a text that contains the version. */
   readonly version: (init: PeerInit) => Promise<string>;
   /** Tells the user how to get the programs. */

@@ -1,6 +1,8 @@
 /** The peers by name, and which of them are installed. */
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { PACKAGE } from '../../src/tools/cli/package.js';
 import type { BesideName, PeerName } from '../plan.js';
 import { couchdb } from './couchdb.js';
 import { etcd } from './etcd.js';
@@ -16,7 +18,8 @@ export const titleOf = (name: BesideName): string =>
 
 /** The paths of a peer's programs, by their names; null when it is not installed. */
 export function programsOf(name: PeerName): ((program: string) => string) | null {
-  const { programs, folders } = PEERS[name];
+  const { programs, folders, clientPackage } = PEERS[name];
+  if (clientPackage && !existsSync(join(PACKAGE, 'node_modules', clientPackage))) return null;
   const folder = folderWith(programs, [...foldersOnPath(), ...folders()]);
   return folder === null ? null : (program) => join(folder, program);
 }

@@ -1,17 +1,35 @@
 /** Redis as a user's program has it: SET counts once WAIT has counted a replica. */
 
-import { createClient } from '@redis/client';
+import { createRequire } from 'node:module';
 import { GroupWriter } from './group-writer.js';
 import { HOST, type Pair, type PeerClient, type PeerSession } from './peer.js';
 
 /** An update that no replica has by then has failed. */
 const WAIT_LIMIT_MS = 5000;
 
+/** Redis' own client. Its 2,000 files would slow every installation, so it is no development dependency. */
+export const REDIS_PACKAGE = '@redis/client';
+
+interface Redis {
+  duplicate(options: object): Redis;
+  on(event: 'error', listener: () => void): void;
+  connect(): Promise<unknown>;
+  close(): Promise<void>;
+  destroy(): void;
+  info(section: string): Promise<string>;
+  get(key: string): Promise<string | null>;
+  set(key: string, value: string): Promise<unknown>;
+  wait(replicas: number, limitMs: number): Promise<number>;
+}
+
+const load: (name: string) => { createClient(): Redis } = createRequire(import.meta.url);
+
 /** Never connected: the library takes 70 ms to prepare a client for new options, and none to copy one. */
-const original = createClient();
+let original: Redis | undefined;
 
 /** Connected; does not connect again when that is lost. */
-export async function openRedis(port: number, password: string) {
+export async function openRedis(port: number, password: string): Promise<Redis> {
+  original ??= load(REDIS_PACKAGE).createClient();
   const socket = { host: HOST, port, reconnectStrategy: false as const };
   const client = original.duplicate({ socket, password });
   // Requests reject with the same.

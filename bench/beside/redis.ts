@@ -4,7 +4,7 @@ import { writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { reservePorts } from '../../lab/processes/ports.js';
 import { HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
-import { openRedis } from './redis-client.js';
+import { openRedis, REDIS_PACKAGE } from './redis-client.js';
 
 export interface RedisNode {
   readonly port: number;
@@ -57,8 +57,9 @@ export const redis: PeerServers = {
   title: 'Redis',
   programs: ['redis-server'],
   folders: () => [],
+  clientPackage: REDIS_PACKAGE,
   version: ({ servers, program }) => servers.run(program('redis-server'), ['--version']),
-  install: 'on Debian, apt-get install redis-server',
+  install: `on Debian, apt-get install redis-server; then npm install --no-save ${REDIS_PACKAGE}@6.4.0`,
   endSignal: 'SIGKILL',
   start,
   about: {
