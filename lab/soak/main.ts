@@ -18,7 +18,11 @@ import { Site } from './site.js';
 import { TABS } from './work.js';
 
 const FLAGS = {
-  minutes: flag('--minutes N', 'start rounds for this long (default: one round)', minutes),
+  minutes: flag(
+    '--minutes N',
+    'start rounds for this long, and until all releases are deployed (default: one round)',
+    minutes,
+  ),
   browser: flag('--browser', 'the browser', oneOf(['chromium', 'firefox'])).default('chromium'),
   small: toggle('--small', 'use a fifth of the tasks and of the queued updates'),
   large: toggle(
@@ -77,12 +81,14 @@ async function soak(options: Values<typeof FLAGS>): Promise<void> {
     const day = await Day.begin(site, device, sizes, new SeededRandom(seed));
     const startMs = performance.now();
     const elapsedS = (): number => Math.round((performance.now() - startMs) / 1000);
+    const isOver = (): boolean =>
+      minutes === 0 || (elapsedS() >= 60 * minutes && day.rollout.isComplete);
     do {
       await day.playRound();
       say(
         `round ${day.counts.rounds} matches after ${elapsedS()} s and ${day.desk.counts.stored} updates`,
       );
-    } while (elapsedS() < 60 * minutes);
+    } while (!isOver());
     for (const line of figureLines(day)) say(line);
     say(`the browser's largest process: ${Math.round(device.largestProcessBytes() / 1e6)} MB`);
     say(

@@ -23,6 +23,10 @@ export class Rollout {
     this.#isPageFirst = random.chance(1, 2);
   }
 
+  get isComplete(): boolean {
+    return this.#release === RELEASES.length;
+  }
+
   get #release(): number {
     return this.descriptions.length;
   }
