@@ -18,6 +18,8 @@ function NewBuild() {
     const { serviceWorker } = navigator;
     // The first worker brings the build that this tab already runs.
     let hasWorker = serviceWorker.controller !== null;
+    // After a forced reload, no worker controls the tab although one is active.
+    void serviceWorker.getRegistration().then((found) => (hasWorker ||= found?.active != null));
     function onNewWorker() {
       setIsReady(hasWorker);
       hasWorker = true;

@@ -87,15 +87,16 @@ function answerOne(request: z.output<typeof ONE>, source: RowSource): RowsAnswer
 }
 
 function answerGroup({ scopes, layouts }: z.output<typeof GROUP>, source: RowSource): RowsAnswer {
-  if (scopes.length > LIMITS.neededScopes) throw tooLarge(`${LIMITS.neededScopes} scopes`);
   const all = scopes.map((each) => wantedIn(each, source));
   const reasons = all.map((each) => each && refusalOf(each, source));
   const message = reasons.find((reason) => reason !== undefined);
   const refused = reasons.flatMap((reason, at) => (reason === undefined ? [] : [at]));
   if (message !== undefined) return { kind: 'refused', refused, message };
   if (!all.every((each) => each !== undefined)) return { kind: 'foreign' };
+  if (all.length > LIMITS.neededScopes) return tooLarge(`${LIMITS.neededScopes} scopes`);
   const rows = rowsOfAll(all, source);
-  if (rows === null) return { kind: 'preparing' };
+  if (rows === 'preparing') return { kind: rows };
+  if (rows === 'too many') return tooLarge(`${LIMITS.neededRows} rows`);
   return withLayouts({ kind: 'group', scopes: rows } as const, all, layouts);
 }
 
@@ -109,7 +110,10 @@ function refusalOf({ scope, prefix }: Wanted, source: RowSource): string | undef
   }
 }
 
-function rowsOfAll(all: readonly Wanted[], source: RowSource): ScopeRows[] | null {
+function rowsOfAll(
+  all: readonly Wanted[],
+  source: RowSource,
+): ScopeRows[] | 'preparing' | 'too many' {
   const describesRows = ({ holdings }: Wanted): boolean =>
     holdings.sketch !== undefined || holdings.held !== undefined;
   const isWatch = !all.some(describesRows);
@@ -119,10 +123,10 @@ function rowsOfAll(all: readonly Wanted[], source: RowSource): ScopeRows[] | nul
     const isDeferred = length > GROUP_LENGTH || !(isWatch || describesRows(wanted));
     const holdings = isDeferred ? {} : wanted.holdings;
     const rows = source.rowsOf(wanted.scope, wanted.prefix, 'named', holdings);
-    if (rows === null) return null;
+    if (rows === null) return 'preparing';
     const { kind, digest, count, changes } = rows;
     total += count;
-    if (total > LIMITS.neededRows) throw tooLarge(`${LIMITS.neededRows} rows`);
+    if (total > LIMITS.neededRows) return 'too many';
     if (!isDeferred) length += changes?.put.length ?? 0;
     answers.push(isDeferred ? { kind, digest, count, isDeferred } : rows);
   }
@@ -140,8 +144,8 @@ function withLayouts<Answer extends RowsAnswer>(
   return others.length === 0 ? answer : { ...answer, layouts };
 }
 
-const tooLarge = (most: string): HearsayError =>
-  new HearsayError(
-    'TOO_LARGE',
-    `a local query needs more than ${most}, which no device may hold together: let its \`needs\` return fewer scopes`,
-  );
+/** An answer, unlike an error, makes the device delete the rows that it can no longer keep current (rule A46). */
+const tooLarge = (most: string): RowsAnswer => ({
+  kind: 'foreign',
+  tooLarge: `a local query needs more than ${most}, which no device may hold together: let its \`needs\` return fewer scopes`,
+});

@@ -143,10 +143,17 @@ export class FileSpool implements Spool {
 
   #moveToFile(): number {
     const path = join(this.#folder, `hearsay-${randomUUID()}.unfinished`);
-    this.#file = openSync(path, 'wx+', 0o600);
-    unlinkSync(path);
-    writeAt(this.#file, 0, wholeOf(this.#beginning));
+    const file = openSync(path, 'wx+', 0o600);
+    try {
+      unlinkSync(path);
+      writeAt(file, 0, wholeOf(this.#beginning));
+    } catch (error) {
+      // The earlier bytes must stay readable after a failed append.
+      closeSync(file);
+      throw error;
+    }
+    this.#file = file;
     this.#beginning.close();
-    return this.#file;
+    return file;
   }
 }

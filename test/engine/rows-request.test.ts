@@ -1,0 +1,38 @@
+/** The limits of a request for several scopes (rule A45). */
+
+import { expect } from 'chai';
+import { HearsayError } from '../../src/base/errors.js';
+import { LIMITS } from '../../src/base/limits.js';
+import type { Scope } from '../../src/engine/merged/scope.js';
+import { answerRequest } from '../../src/engine/scopes/rows-request.js';
+
+const scope = { name: 'team', prefixOf: (prefix: unknown) => prefix } as Scope;
+
+function answer(scopes: number, count: number, refused = -1) {
+  const request = {
+    scopes: Array.from({ length: scopes }, (_, team) => ({ scope: 'team', prefix: [team] })),
+    layouts: {},
+  };
+  return answerRequest(request, {
+    scopes: new Map([['team', scope]]),
+    admit(_, [team]) {
+      if (team === refused) throw new HearsayError('UNAUTHORIZED', 'not your team');
+    },
+    rowsOf: () => ({ kind: 'rows', digest: '', count }),
+  });
+}
+
+describe('a request for several scopes', () => {
+  it('gets an answer that deletes the stored rows, one step past the limit of rows', () => {
+    expect(answer(2, LIMITS.neededRows / 2).kind).to.equal('group');
+    expect(answer(2, LIMITS.neededRows / 2 + 1))
+      .to.have.property('tooLarge')
+      .that.includes(`${LIMITS.neededRows} rows`);
+  });
+
+  it('learns of a refusal also beyond the limit of scopes', () => {
+    const scopes = LIMITS.neededScopes + 1;
+    expect(answer(scopes, 1)).to.have.property('tooLarge');
+    expect(answer(scopes, 1, 7)).to.deep.include({ kind: 'refused', refused: [7] });
+  });
+});
