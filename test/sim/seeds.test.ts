@@ -173,6 +173,11 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --seed 485').to.deep.equal([]);
   });
 
+  it('ends the absence of a retired replica that follows an earlier primary', async () => {
+    const { problems } = await playSeed(689, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 689').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

@@ -59,11 +59,13 @@ export function leave(turn: MembersTurn): void {
 
 /** Whether an operator wanted this member to leave, and the cluster has all its updates. Otherwise it rejoins. */
 function mayStayOut(state: MembersState, finals: readonly Final[]): boolean {
-  const { membership, received, self, forced, peers } = state;
+  const { membership, received, self, forced, peers, activation } = state;
   const absence = membership.configuration.absent?.find(({ id }) => id === self.memberId);
   // Only a timely report to the primary ends the absence of a replica that stays out. A branch follows no primary.
   const reachesPrimary = forced.primary !== null && peers.get(forced.primary)?.link != null;
-  const isTimely = membership.configuration.leaving.includes(self.memberId);
+  // A replica that has not reported may be following an earlier primary.
+  const hasReported = Number.isFinite(activation.reportedAtMs);
+  const isTimely = hasReported && membership.configuration.leaving.includes(self.memberId);
   const mayEndByReport =
     absence?.untilMs === SESSIONS_CONTINUE &&
     reachesPrimary &&
