@@ -273,7 +273,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof unknownGroup>('src/device/unknown-group.ts', {
         visitUnknownGroup: (visit) => (device, name) => {
-          void device.storage.drop(name);
+          void device.storage.drop([name]);
           return visit(device, name);
         },
       }),
