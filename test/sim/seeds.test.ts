@@ -178,6 +178,11 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --seed 689').to.deep.equal([]);
   });
 
+  it('stops a branch in order while its successor joins', async () => {
+    const { problems } = await playSeed(834, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 834').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

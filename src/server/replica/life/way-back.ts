@@ -71,6 +71,8 @@ export class WayBack {
   #failure: FatalError | HearsayError | null = null;
   #hasSwitched = false;
   #isStopped = false;
+  /** The stop of the successor, which a kill must not interrupt. */
+  #stopping: Promise<void> | undefined;
   readonly #wakers = new Set<() => void>();
 
   constructor(init: WayBackInit) {
@@ -95,6 +97,7 @@ export class WayBack {
         await this.#attempt(await this.#findCluster());
         return 'complete';
       } catch (error) {
+        await this.#stopping;
         await this.#successor?.kill();
         [this.#successor, this.#handIn] = [null, null];
         if (!(error instanceof Interrupted) && !this.#isStopped) throw error;
@@ -117,7 +120,8 @@ export class WayBack {
   async stop(end: (successor: Successor) => Promise<void>): Promise<void> {
     this.#isStopped = true;
     this.#wakeAll();
-    if (this.#successor !== null) await end(this.#successor);
+    if (this.#successor !== null) this.#stopping = end(this.#successor);
+    await this.#stopping;
   }
 
   /** Ends early at the stop and at the switch, so that no timer keeps the process alive. */
