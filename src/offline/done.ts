@@ -14,6 +14,7 @@ import {
   MEMORY_MS,
   type Pending,
   numberIn,
+  pendingWithId,
   sessionIn,
   settledOf,
   sizeOf,
@@ -82,6 +83,19 @@ function keepId({ doneRuns }: StoreState, { update, n, stampMs = 0 }: Done): voi
 
 export const isInRun = ({ session, first, last }: DoneRun, id: string): boolean =>
   session === sessionIn(id) && first <= numberIn(id) && numberIn(id) <= last;
+
+/** Whether an update has failed, although later updates are done and forgotten. Only complete runs can show that. */
+export function isOldFailure(state: StoreState, id: string): boolean {
+  const { doneRuns, forgotten, done, failed } = state;
+  if (numberIn(id) > forgotten) return false;
+  if (failed.some((each) => each.id === id)) return true;
+  const [oldest] = doneRuns;
+  if (oldest === undefined || doneRuns.length >= LIMITS.doneRuns || numberIn(id) < oldest.first)
+    return false;
+  const isKnown =
+    pendingWithId(state, id) !== undefined || done.some(({ update }) => update.id === id);
+  return !isKnown && !doneRuns.some((run) => isInRun(run, id));
+}
 
 export function forgetDone(state: StoreState): void {
   for (const done of state.done) keepId(state, done);

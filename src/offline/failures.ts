@@ -21,12 +21,16 @@ type Cause = Pick<QueuedUpdate, 'id' | 'operation'>;
 const describe = ({ operation, id }: Cause): string => `${operation} (${id})`;
 
 /** An update that is neither pending nor done has failed, even if it was dismissed since. */
-export function describeIfFailed(state: StoreState, id: string | null): string | null {
+export function describeIfFailed(
+  state: StoreState,
+  id: string | null,
+  hasFailed = false,
+): string | null {
   const isNamed = ({ update }: Done): boolean => update.id === id;
   if (id === null || (pendingWithId(state, id) ?? state.done.findLast(isNamed))) return null;
   const listed = state.failed.find((update) => update.id === id);
   if (listed !== undefined) return describe(listed);
-  return numberIn(id) > state.forgotten || state.withdrawn.includes(id) ? id : null;
+  return hasFailed || numberIn(id) > state.forgotten || state.withdrawn.includes(id) ? id : null;
 }
 
 export const failureOfDependant = (cause: string): Failure => ({

@@ -29,6 +29,7 @@ function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'resend') return 4;
   if ('passes' in entry || (entry.kind === 'lost' && entry.runs?.[0] !== undefined)) return 3;
   if (entry.kind === 'report') return entry.attempts.some(({ kind }) => kind === 'void') ? 3 : 1;
+  if (entry.kind === 'queue' && entry.dependsOnFailure === true) return 4;
   if (entry.kind === 'queue') return entry.mayOvertake === true ? 2 : 1;
   return ['wait', 'withdraw', 'retry', 'lost'].includes(entry.kind) ? 2 : 1;
 }

@@ -33,7 +33,7 @@ export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): 
   const update: QueuedUpdate = frozen({ id: `${session}:${n}`, operation, args, timeMs });
   state.bytes += sizeOf(update);
   state.changes++;
-  const cause = describeIfFailed(state, dependsOn);
+  const cause = describeIfFailed(state, dependsOn, entry.dependsOnFailure);
   if (cause !== null)
     list(state, update, failureOfDependant(cause), { dependsOn, edits, keepsId: true });
   else

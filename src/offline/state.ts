@@ -250,6 +250,8 @@ export type Entry =
       readonly kind: 'queue';
       /** The newest format that the tab reads. Earlier releases omit it. */
       readonly reads?: number;
+      /** `dependsOn` names a failed update, which its number alone would not show after its dismissal. */
+      readonly dependsOnFailure?: true;
     } & Pick<Pending, 'dependsOn' | 'mayOvertake' | 'edits'> &
       Omit<QueuedUpdate, 'id'>)
   /** A tab may send these updates once, if no other claim came first. */

@@ -24,6 +24,7 @@ import type {
   UpdateId,
 } from './api.js';
 import { isConnected, ownAnswer, type TabContext } from './context.js';
+import { isOldFailure } from './done.js';
 import { converterOf } from './converted-answers.js';
 import { NEWEST_FORMAT } from './format.js';
 import { StoreLog } from './journal.js';
@@ -241,6 +242,8 @@ export class OfflineStore implements Store {
         args,
         timeMs,
         dependsOn,
+        ...(dependsOn !== null &&
+          isOldFailure(journal.state, dependsOn) && { dependsOnFailure: true }),
         edits,
         reads: NEWEST_FORMAT,
         ...this.#order,

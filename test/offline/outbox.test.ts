@@ -156,6 +156,23 @@ describe('the outbox', function () {
       expect((await scene.item()).tickets).to.equal(1);
     }));
 
+  it('refuses it also after a logout has forgotten the later done updates', () =>
+    Scene.play(async (scene) => {
+      const tab = await scene.open();
+      const { store } = tab;
+      const done = await store.update('sell', TEA);
+      const invalid = await store.update('sell', { ...TEA, count: 101 });
+      await store.update('sell', TEA);
+      await scene.drained(tab);
+      await store.dismiss(invalid);
+      await store.erase();
+      const next = await scene.open();
+      for (const dependsOn of [invalid, done]) await next.store.update('ticket', {}, { dependsOn });
+      await scene.drained(next);
+      expect(next.failed).to.deep.equal(['ticket refused REFUSED']);
+      expect((await scene.item()).tickets).to.equal(1);
+    }));
+
   it('never sends an update in the batch of the update that it depends on', () =>
     Scene.play(async (scene) => {
       const tab = await scene.open({ isOffline: true });
