@@ -183,6 +183,11 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --seed 834').to.deep.equal([]);
   });
 
+  it('orders a late payment after a forced update of the rooms', async () => {
+    const { problems } = await playSeed(1239, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 1239').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

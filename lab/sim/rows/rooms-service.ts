@@ -18,6 +18,7 @@ import {
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { WrittenKey } from '../../../src/wire/history/change.js';
+import { notePayment } from '../workloads/boards-service.js';
 
 export const HOLDER = 'holder';
 /** The holder may never have the rows of this room. */
@@ -124,6 +125,13 @@ export function keysInRooms(operation: string, args: object): WrittenKey[] {
   return [deed, { table: 'items', key: method === 'removeAll' ? { room } : { room, item } }];
 }
 
+const NO_BOARD = -1;
+
+const forcedAct: typeof act = (db, args, context) => {
+  notePayment(db, NO_BOARD, args.tag, context);
+  return act(db, args, context);
+};
+
 /** `hasShades` needs the next version's tables. */
 export const roomIn = (db: Database, room: string, hasShades: boolean): Room => ({
   items: db.all(
@@ -167,7 +175,7 @@ export function withRooms(plain: Service, isNext = false): Service {
     updates: {
       ...base.updates,
       act: { about, ordering: 'causal', args: ACT, apply: act },
-      forcedAct: { about, ordering: 'forced', args: ACT, apply: act },
+      forcedAct: { about, ordering: 'forced', args: ACT, apply: forcedAct },
       moveItem: { about, ordering: 'causal', args: MOVE, apply: move },
       ...(isNext && { paint: { about, ordering: 'causal', args: ACT, apply: paint } as const }),
       ban: {

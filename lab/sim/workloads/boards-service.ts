@@ -59,6 +59,21 @@ function writeTimeOf(db: Database, stamp: string): string {
   return stamp > last ? stamp : `${last.split('+')[0]}+${String(count).padStart(9, '0')}`;
 }
 
+/** Every forced update that writes a merged table must call this, because later payments follow its write time. */
+export function notePayment(
+  db: Database,
+  board: number,
+  tag: string,
+  { stamp, timeMs }: { readonly stamp: string; readonly timeMs: number },
+): void {
+  db.run('INSERT INTO payments VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1', [
+    board,
+    tag,
+    writeTimeOf(db, stamp),
+    timeMs,
+  ]);
+}
+
 const rowsOf = (db: Database, board: number): Record<string, Json> =>
   Object.fromEntries(
     Object.keys(tables).flatMap((table) =>
@@ -121,10 +136,7 @@ export const service = defineService({
       ordering: 'forced',
       args: EDIT.extend({ isDeclined: z.boolean() }),
       apply(db, { board, tag, writes, isDeclined }, { stamp, timeMs }) {
-        db.run(
-          'INSERT INTO payments VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1',
-          [board, tag, writeTimeOf(db, stamp), timeMs],
-        );
+        notePayment(db, board, tag, { stamp, timeMs });
         run(db, board, writes);
         return isDeclined ? refuse('declined') : null;
       },
