@@ -239,6 +239,13 @@ describe('the operating pages (left out without one of their programs)', () => {
       );
       expect(await site.shell(block('branches', '--revoke'))).to.include('revoked and retired');
     });
+
+    it('restore the office for a refill', async () => {
+      await site.shell(`hearsay backup office.hearsay ${FRONTEND}`);
+      await site.stop('--name office');
+      await site.shell('rm -r /var/lib/hearsay');
+      expect(await site.shell(block('branches', '--refill'))).to.include('begins with kv');
+    });
   });
 
   describe('on one machine', () => {
@@ -342,6 +349,7 @@ describe('the operating pages (left out without one of their programs)', () => {
         absentMs: 0,
         relay: 'office',
         serviceVersion: 2,
+        hearsayVersion: '0.3.0',
         unreached: [],
         catchUp: null,
       };
