@@ -22,6 +22,7 @@ import {
   type Membership,
   SESSIONS_CONTINUE,
 } from './membership.js';
+import type { ViewTable } from './view-table.js';
 
 const RESTORED = 'restored';
 
@@ -31,6 +32,9 @@ export const OTHER_BRANCHES = memberIdOf('other-branches' as Name, RESTORED);
 /** Counts the forced updates of an earlier cluster, because `!0` starts again in the new cluster. */
 export const forcedOriginOf = (clusterId: string): Origin =>
   originOf(OTHER_BRANCHES, markOfCluster(clusterId));
+
+/** Counts the forced updates of an earlier cluster until the end of one view. */
+export const viewOriginOf = (mark: string): Origin => originOf(OTHER_BRANCHES, mark);
 
 export const isRefilling = (membership: Membership): boolean => membership.isAbsent(OTHER_BRANCHES);
 
@@ -44,6 +48,7 @@ interface BackedUp {
   readonly membership: KeptMembership;
   /** The last entry of the forced log that the backup reflects. */
   readonly ordered: number;
+  readonly views: ViewTable;
   readonly branches: readonly Name[];
   /** The retired replicas whose updates the cluster awaited (rule D10). */
   readonly awaited: readonly Name[];
@@ -51,10 +56,11 @@ interface BackedUp {
 
 /** Returns the part of the first membership that describes the backup. */
 export function membershipAfter(backup: BackedUp): KeptMembership {
-  const { clusterId, valueTimestamp, membership, ordered } = backup;
+  const { clusterId, valueTimestamp, membership, ordered, views } = backup;
   const counts = new Map(membership.dropped.map(({ origin, final }) => [origin, final]));
   for (const [origin, count] of causalPart(valueTimestamp)) counts.set(origin, count);
   counts.set(forcedOriginOf(clusterId), ordered);
+  for (const [mark, end] of views.ends(ordered)) counts.set(viewOriginOf(mark), end);
   const awaited = backup.branches.map((name) => memberIdOf(name, RESTORED));
   const retired = [...completeIdentities(backup), ...awaited, OTHER_BRANCHES];
   const first = founded([], membership.configuration.version);

@@ -104,6 +104,7 @@ function stateOf(state: ReplicaState): Omit<SnapshotState, 'forced' | 'log'> {
     stores: state.stores.kept(),
     latest,
     results: forced.results.kept(),
+    views: forced.views.kept(),
     membership: membership.isForming ? null : membership.kept(),
   };
 }

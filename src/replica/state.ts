@@ -9,6 +9,7 @@ import type { Random } from '../base/random.js';
 import { type KeptOrder, NO_FORCED } from '../log/forced-log.js';
 import { founded, type KeptMembership, Membership } from '../log/membership.js';
 import type { KeptResults } from '../log/results-table.js';
+import type { KeptView } from '../log/view-table.js';
 import { NOTHING_COMPACTED } from '../log/update-log.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
@@ -42,6 +43,7 @@ export type ReplicaTurn = Turn<ReplicaState>;
 /** The part of a snapshot that is the core's; the database is the driver's (rule A14). */
 export interface SnapshotState extends GossipSnapshot {
   readonly results: KeptResults;
+  readonly views?: readonly KeptView[];
   /** Null: the members are those that the replica is started with. */
   readonly membership: KeptMembership | null;
   /** The forced log as it was; null: the journal has all of it. */
@@ -89,7 +91,12 @@ export function emptyState(
     gossip: tuning.gossip,
     random,
     ...emptyGossipState(membership, snapshot),
-    forced: new ForcedState(tuning.resultTtlMs, snapshot.results, snapshot.forced ?? NO_FORCED),
+    forced: new ForcedState(
+      tuning.resultTtlMs,
+      snapshot.results,
+      snapshot.forced ?? NO_FORCED,
+      snapshot.views,
+    ),
     ...emptyMembersState(),
     peers: new Map(others.map(({ name, address }) => [name, new MemberPeer(name, address)])),
     peerByLink: new Map(),

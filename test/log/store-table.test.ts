@@ -7,7 +7,7 @@ import { ResultsTable } from '../../src/log/results-table.js';
 import { StoreTable } from '../../src/log/store-table.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import { decodeSnapshot, encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
-import { joinTables, splitTables } from '../../src/wire/stored-stores.js';
+import { joinTables, splitTables } from '../../src/wire/carried-tables.js';
 
 const HOUR_MS = 3_600_000;
 const random = new SeededRandom(1);

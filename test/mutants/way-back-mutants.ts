@@ -2,6 +2,7 @@
 
 import type * as ids from '../../src/base/ids.js';
 import type * as refill from '../../src/log/refill.js';
+import { ViewTable } from '../../src/log/view-table.js';
 import type * as fence from '../../src/replica/members/fence.js';
 import type * as heritage from '../../src/server/replica/succession/heritage.js';
 import type * as note from '../../src/server/replica/succession/misfit-note.js';
@@ -98,6 +99,17 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: { file, title: 'also those that a backup has forgotten' },
+  },
+  {
+    id: 'refill-ignores-views',
+    rule: 'L6',
+    about: 'a branch believes that the backup has every forced update up to its position',
+    wrappers: [
+      wrap<typeof refill>('src/log/refill.ts', {
+        membershipAfter: (real) => (backup) => real({ ...backup, views: new ViewTable() }),
+      }),
+    ],
+    test: { file, title: 'lists the lost forced updates days later' },
   },
   {
     id: 'every-restore-is-refilled',

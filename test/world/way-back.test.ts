@@ -36,12 +36,21 @@ const sell = (site: string, times: number): Promise<void> =>
     for (let left = times; left > 0; left--) await client.update('add', VISIT);
   });
 
+/** Makes a forced update for each value. */
+const put = (site: string, ...values: unknown[]): Promise<void> =>
+  atSite(site, async (client) => {
+    for (const value of values) await client.update('put', { key: 'a', value });
+  });
+
 const said = (text: string): string[] => world.said.filter((line) => line.includes(text));
 
 const unsettledAt = (site: string) =>
   atSite(site, (client) =>
     (client as BackupClient).unsettledAt(site, { action: 'list', ids: [], from: 0 }),
   );
+
+const unsettledValues = async () =>
+  (await unsettledAt('br-1')).updates.map(({ args }) => args['value']);
 
 const imageOf = (host: ReplicaHost): MemoryResidence => host.copyDisk() ?? expect.fail('no disk');
 
@@ -77,6 +86,13 @@ async function restore(backup: Backup, closed: readonly string[] = []): Promise<
   for (const host of world.replicas) await world.until(host.crash());
   world.restore(backup);
   await startAll(closed);
+}
+
+async function putOfficeBack(images: readonly MemoryResidence[]): Promise<void> {
+  for (const host of world.sites) await world.until(host.crash());
+  world.suspendAudits();
+  for (const [index, image] of images.entries()) world.replicas[index]?.putBack(image);
+  await startAll(['br-1', 'br-2']);
 }
 
 async function untilBack(host: ReplicaHost): Promise<void> {
@@ -273,15 +289,8 @@ describe('the way back', function () {
   });
 
   describe('to an office on an older copy', () => {
-    const putOfficeBack = async (images: readonly MemoryResidence[]): Promise<void> => {
-      for (const host of world.sites) await world.until(host.crash());
-      world.suspendAudits();
-      for (const [index, image] of images.entries()) world.replicas[index]?.putBack(image);
-      await startAll(['br-1', 'br-2']);
-    };
-
     const changes: Record<string, () => Promise<unknown>> = {
-      entries: () => atSite('br-1', (client) => client.update('put', { key: 'a', value: 1 })),
+      entries: () => put('br-1', 1),
       records: () => sell('rm-1', 1),
       starts: () => scene.restart('rm-1'),
     };
@@ -293,8 +302,7 @@ describe('the way back', function () {
         await sell('br-1', 3);
         await world.run(5000);
         await putOfficeBack(images);
-        for (const value of [2, 3, 4])
-          await atSite('rm-1', (client) => client.update('put', { key: 'a', value }));
+        await put('rm-1', 2, 3, 4);
         await startAll();
         await world.run(5000);
         expect(said('rm-1 runs on an older copy of its disk: br-1 has seen')).to.not.be.empty;
@@ -302,8 +310,26 @@ describe('the way back', function () {
         expect(await scene.visitsAt('rm-1')).to.equal(0);
         await restore(await takeBackup());
         await scene.expectVisits(what === 'records' ? 6 : 5);
-        const forced = (await unsettledAt('br-1')).updates.map(({ args }) => args['value']);
-        expect(forced).to.deep.equal(what === 'entries' ? [1] : []);
+        expect(await unsettledValues()).to.deep.equal(what === 'entries' ? [1] : []);
+      });
+    }
+
+    for (const copied of ['running', 'stopped']) {
+      it(`lists the lost forced updates days later, if the office was copied while it was ${copied}`, async () => {
+        await start({ branches: 1 });
+        await put('br-1', 'kept');
+        if (copied === 'stopped') await world.until(world.replica('rm-1').shutDown());
+        const images = world.replicas.map(imageOf);
+        await startAll();
+        await put('br-1', 'lost', 'lost too');
+        await putOfficeBack(images);
+        await put('rm-1', 1, 2, 3, 4);
+        await passDays(2);
+        await put('rm-1', 5);
+        await restore(await takeBackup());
+        await untilBack(shop);
+        expect(await unsettledValues()).to.deep.equal(['lost', 'lost too']);
+        expect(said('cannot be compared')).to.deep.equal([]);
       });
     }
 
@@ -415,6 +441,36 @@ describe('the way back', function () {
       expect(updates.map(({ args, isForced }) => [args['key'], isForced])).to.deep.equal([
         ['new', true],
       ]);
+    });
+
+    it('lists no old forced update that the backup has, if the branch has missed a restart of the office', async () => {
+      await start({ branches: 1 });
+      await put('br-1', 1, 2);
+      await scene.restart('rm-1');
+      await put('br-1', 3);
+      await scene.cutOff('br-1');
+      await put('rm-1', 4);
+      await scene.restart('rm-1');
+      await passDays(2);
+      await put('rm-1', 5);
+      await restore(await takeBackup());
+      world.network.mendAll();
+      await untilBack(shop);
+      expect(await unsettledValues()).to.deep.equal([]);
+      expect(said('cannot be compared')).to.deep.equal([]);
+    });
+
+    it('warns if it shares no view with the backup, and so cannot compare its old forced updates', async () => {
+      await start({ branches: 1 });
+      const images = world.replicas.map(imageOf);
+      await put('br-1', 'lost');
+      await putOfficeBack(images);
+      await put('rm-1', 1, 2);
+      await passDays(2);
+      await put('rm-1', 3);
+      await restore(await takeBackup());
+      await untilBack(shop);
+      expect(said('1 older forced updates cannot be compared')).to.have.length(1);
     });
 
     it('attracts no branch without the option, and all of them at a second try', async () => {

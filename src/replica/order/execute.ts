@@ -35,6 +35,7 @@ export function executeForced(turn: OrderTurn): Ticket[] {
     if (!entry.prev.leq(state.value)) break;
     if (entry.kind === 'no-op') {
       forced.executedView = entry.born;
+      forced.views.addView(entry.seq);
       woken.push(...finish(turn, entry));
       continue;
     }
@@ -91,6 +92,7 @@ export function onExecuted(turn: OrderTurn, result: ForcedResult): Ticket[] {
   forced.executing = 0;
   const answer = { outcome: result, timestamp: placeOf(state, entry) };
   forced.results.add(entry, answer);
+  forced.views.addUpdate(entry.body);
   state.stores.addForced(entry.body, result, entry.seq, entry.answered);
   state.latest = laterStamp(state.latest, entry.body.stamp);
   return conclude(turn, entry, answer, true);

@@ -15,7 +15,7 @@ import {
   encodeResults,
   type Executed,
 } from '../../../wire/snapshot-parts.js';
-import { joinTables, splitTables } from '../../../wire/stored-stores.js';
+import { joinTables, splitTables } from '../../../wire/carried-tables.js';
 import { shown } from '../../../wire/unpack.js';
 
 /** The version of the format. Raise it with any change, and keep reading the previous format. */

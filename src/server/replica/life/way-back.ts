@@ -150,7 +150,8 @@ export class WayBack {
     });
     this.#successor = successor;
     const driver = await this.#established(successor, cluster);
-    const handIn = driver.handIn({ memberId, note, clusterId: this.#init.cluster.clusterId });
+    const { clusterId } = this.#init.cluster;
+    const handIn = driver.handIn({ memberId, note, clusterId, viewMarks: predecessor.viewMarks() });
     const heritage = new Heritage(predecessor, memberId, note);
     this.#handIn = handIn;
     await this.#unlessReplaced(cluster, async () => {
@@ -176,7 +177,7 @@ export class WayBack {
 
   async #report(driver: ReplicaDriver, handIn: HandIn, heritage: Heritage): Promise<void> {
     const { place, sink, predecessor, scheduler } = this.#init;
-    const [tooOld, forced] = [handIn.unsettled, [...handIn.lostForced.values()]];
+    const [tooOld, forced] = [handIn.unsettled, handIn.lostForced.updates];
     if (forced.length > 0) await place.keep('lost-forced', forced);
     if (tooOld.length + forced.length > 0)
       await place.saveUnsettled([...(await place.unsettled()), ...tooOld, ...forced]);
@@ -195,6 +196,11 @@ export class WayBack {
       sink.say(
         'error',
         `${forced.length} forced updates are not in the backup, and cannot run again: ${listed} them`,
+      );
+    if (handIn.lostForced.unchecked > 0)
+      sink.say(
+        'warn',
+        `${handIn.lostForced.unchecked} older forced updates cannot be compared with the backup, which may lack them if the office has run on an older copy of its disk; the archived directory has their records`,
       );
     if (lost > 0)
       sink.say(

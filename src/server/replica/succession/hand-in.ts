@@ -2,7 +2,7 @@
 
 import { isReservedOrigin, type MemberId, memberOf, type Origin } from '../../../base/ids.js';
 import { keyOf, type LogRecord, type UpdateBody, updatesIn } from '../../../log/record.js';
-import { forcedOriginOf, isRefilling } from '../../../log/refill.js';
+import { isRefilling } from '../../../log/refill.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import { awaitsRoom } from '../../../replica/gossip/compaction.js';
@@ -10,6 +10,7 @@ import { isListed } from '../../../replica/gossip/label.js';
 import { isInCluster } from '../../../replica/gossip/resubmit.js';
 import type { ReplicaContext } from '../components.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
+import { LostForced } from './lost-forced.js';
 import { isDoubted, type MisfitNote } from './misfit-note.js';
 
 /** One turn of the event loop logs this many updates at most, so that the predecessor's clients get their turns. */
@@ -25,6 +26,7 @@ export interface Testator {
   readonly memberId: MemberId;
   readonly clusterId: string;
   readonly note: MisfitNote;
+  readonly viewMarks: readonly string[];
 }
 
 /** The successor has stopped, or is no longer listed. The next successor starts again. */
@@ -33,8 +35,7 @@ export class Interrupted extends Error {}
 type Pass = 'history' | 'unshared' | 'last';
 
 export class HandIn {
-  /** The forced updates that a restored cluster lacks. They cannot run again behind its new forced updates. */
-  readonly lostForced = new Map<string, UpdateBody>();
+  readonly lostForced: LostForced;
   logged = 0;
   readonly #tooOld = new Map<string, UpdateBody>();
   readonly #tooOldToList = new Set<string>();
@@ -53,6 +54,7 @@ export class HandIn {
     this.#writer = writer;
     this.#from = from;
     this.#rememberedAt = rememberedAt;
+    this.lostForced = new LostForced(context.state, from);
   }
 
   get isRefill(): boolean {
@@ -109,14 +111,8 @@ export class HandIn {
   }
 
   #isLacking({ origin, seq, body }: LogRecord & { readonly body: UpdateBody }): boolean {
-    const { state } = this.#context;
-    if (!isReservedOrigin(origin)) return !isInCluster(state, origin, seq, body);
-    const { results } = state.forced;
-    // An older office may have reached the same position with other entries (rule L5).
-    const isLost =
-      seq > this.finalOf(forcedOriginOf(this.#from.clusterId)) || !results.isExpired(body.stamp);
-    if (this.isRefill && isLost && results.find(body) === undefined)
-      this.lostForced.set(keyOf(body), body);
+    if (!isReservedOrigin(origin)) return !isInCluster(this.#context.state, origin, seq, body);
+    if (this.isRefill) this.lostForced.check(seq, body);
     return false;
   }
 

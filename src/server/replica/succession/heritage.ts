@@ -25,6 +25,8 @@ export interface Predecessor {
   unshared(): Parts;
   /** All records that the identity holds, or null if it does not run. */
   held(): VectorTimestamp | null;
+  /** The marks of the forced log's last views, or none if the identity does not run. */
+  viewMarks(): readonly string[];
   /** Returns the time at which the history begins, if it lacks earlier records than these. */
   historyGap(counts: ReadonlyMap<Origin, number>): number | null;
   /** Passes on the time that the members have reported to the successor (rule K10). */
@@ -58,6 +60,7 @@ export const predecessorInFiles = ({ journal, history, backlog }: Residence): Pr
       yield decodeGroup(bytes).records.flatMap((record) => (isAlias(record) ? [] : [record]));
   },
   held: () => null,
+  viewMarks: () => [],
   historyGap: () => null,
   hearTime() {},
   stop() {},
