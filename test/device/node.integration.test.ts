@@ -6,7 +6,14 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { trackerOf } from '../../lab/device/tracker.js';
 import { onDevice } from '../../src/device-node.js';
-import { createToken, defineService, kv, type Service, startCluster } from '../../src/index.js';
+import {
+  connect,
+  createToken,
+  defineService,
+  kv,
+  type Service,
+  startCluster,
+} from '../../src/index.js';
 import { openStore, type QueryState, type Store } from '../../src/offline-node.js';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { errorOf } from '../offline/scene.js';
@@ -75,6 +82,10 @@ describe('rows in a folder', () => {
     await store.update('fill', { ws: 'w', from: 0, count: 3 });
     await issueOnce(store, isConfirmed);
     expect(filesWith('Tuesday')).to.not.deep.equal([]);
+    await using operator = await connect(cluster.frontends);
+    const [replica] = (await operator.status()).members;
+    const metrics = await (await fetch(`http://${replica?.address}/metrics`)).text();
+    expect(metrics).to.match(/^hearsay_scope_fill_ratio{scope="workspace",.*} 0\.0+[1-9]/m);
     await store.update('ban', { ws: 'w', user: 'eve' });
     await issueOnce(store, ({ error }) => error?.code === 'UNAUTHORIZED');
     await store.close();

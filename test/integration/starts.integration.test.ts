@@ -57,7 +57,7 @@ describe('parts that are started in a cluster of hungry', () => {
     expect(await cluster.part('rm-1').end()).to.include({ exitStatus: 0 });
     cluster.part('rm-1').start();
     await until('the newest version everywhere', async () =>
-      (await reports()).every(({ clusterVersion }) => clusterVersion === 5),
+      (await reports()).every(({ clusterVersion }) => clusterVersion === 6),
     );
     const after = await cluster.agreed(...NAMES);
     expect(after.map(({ id }) => id)).to.deep.equal(before.map(({ id }) => id));
@@ -91,7 +91,7 @@ describe('parts that are started in a cluster of hungry', () => {
       },
       {
         ...{ key: 'outdated', name: 'rm-7', more: ['--versions', '1,1'], status: 4 },
-        words: /VERSION: the cluster of rm-7 runs version 5, this program 1 to 1/,
+        words: /VERSION: the cluster of rm-7 runs version 6, this program 1 to 1/,
       },
       {
         ...{ key: 'copy', name: 'rm-3', status: 4 },
@@ -130,7 +130,7 @@ describe('parts that are started in a cluster of hungry', () => {
     part.start('--versions', '1,1');
     const { exitStatus, stderr } = await part.ended();
     expect(exitStatus).to.equal(4);
-    expect(stderr).to.match(/VERSION: the cluster of rm-3 runs version 5/);
+    expect(stderr).to.match(/VERSION: the cluster of rm-3 runs version 6/);
     await cluster.start('rm-3');
     await cluster.agreed(...NAMES);
   });

@@ -219,10 +219,12 @@ describe('a cluster across regions', function () {
       it(`${title}, if the front end requires two`, async () => {
         await start([1, 1, 2], { minZones: 2 });
         const client = await world.clientIn(1, { copies: 1, timeoutMs: 2500 });
-        expect(await timeMs(() => client.update(operation, world.entry()))).to.be.within(
-          ROUND_TRIP_MS,
-          ROUND_TRIP_MS + 2 * LOCAL_MS,
-        );
+        const timesMs: number[] = [];
+        for (const _ of [1, 2, 3, 4, 5])
+          timesMs.push(await timeMs(() => client.update(operation, world.entry())));
+        // If the other zone answers before its disk has the entry, the front end asks again.
+        expect(Math.min(...timesMs)).to.be.within(ROUND_TRIP_MS, ROUND_TRIP_MS + 2 * LOCAL_MS);
+        expect(Math.max(...timesMs)).to.be.below(5 * ROUND_TRIP_MS);
         world.cutOff(2);
         const error = await errorOf(client.update(operation, world.entry()));
         expect(error).to.include({ code: 'UNAVAILABLE', definite: false });

@@ -252,7 +252,7 @@ describe('alert rules', () => {
     const rules = [...read('deploy/alerts.yml').matchAll(/- alert: (\w+)/g)].map(
       ([, name]) => name,
     );
-    expect(rules).to.have.length(28);
+    expect(rules).to.have.length(29);
     expect(new Set(CASES.flatMap(({ fires }) => fires))).to.deep.equal(new Set(rules));
   });
 

@@ -110,7 +110,9 @@ describe('metrics of real processes', () => {
       [replicas.join(''), REPLICA_METRICS],
     ] as const) {
       const served = servedIn(text).map((name) => name.replace(/_(bucket|sum|count)$/, ''));
-      const expected = metrics.filter(({ labels }) => !labels.includes('branch'));
+      const expected = metrics.filter(
+        ({ labels }) => !labels.includes('branch') && !labels.includes('scope'),
+      );
       expect(served).to.include.members(expected.map(({ name }) => name));
     }
   });
@@ -137,8 +139,8 @@ describe('metrics of real processes', () => {
 
   it('are what the alert rules ask for', async () => {
     const served = new Set((await texts()).flatMap(servedIn));
-    // This cluster has no branches. test/tools/page/branches.integration.test.ts checks their metrics.
-    const named = read('deploy/alerts.yml').match(/\bhearsay_(?!branch_)\w+/g) ?? [];
+    // This cluster has no branches and no scopes. tools/page/branches and device/node check their metrics.
+    const named = read('deploy/alerts.yml').match(/\bhearsay_(?!branch_|scope_)\w+/g) ?? [];
     expect(named).to.have.length.above(7);
     expect([...served]).to.include.members(named);
   });
