@@ -109,6 +109,19 @@ describe('the open scopes of a replica', function () {
     expect(replica.ask(0)).to.include({ count: large + 2 });
   });
 
+  it('move finished scopes out of memory only while several scans wait', async () => {
+    let spools = 0;
+    const replica = await Replica.with([12_000, 5000, 5000], () => {
+      spools++;
+      return new MemorySpool();
+    });
+    replica.askUntilReady(0);
+    replica.ask(1);
+    expect(spools).to.equal(0);
+    replica.ask(2);
+    expect(spools).to.equal(1);
+  });
+
   it('still answer if the temporary file cannot be written', async () => {
     const full = Object.assign(new MemorySpool(), {
       append() {
@@ -174,7 +187,7 @@ describe('rows in pages', () => {
   it("equal a device's rows, while pages leave memory and outdated spools are closed", () => {
     const random = new SeededRandom(3);
     const spools: MemorySpool[] = [];
-    const cache = new PageCache(300, () => spools[spools.push(new MemorySpool()) - 1] as Spool);
+    const cache = new PageCache(() => spools[spools.push(new MemorySpool()) - 1] as Spool);
     const [paged, plain] = [
       new PagedRows({ cache, expectedSize: 0, onLost: (cause) => expect.fail(String(cause)) }),
       new RowSet(),
@@ -189,7 +202,7 @@ describe('rows in pages', () => {
       const cells = random.pick([24, 384, 500]);
       expect([paged.digest, paged.length]).to.deep.equal([plain.digest, 3 * plain.size]);
       expect(paged.sketch(cells).join()).to.equal(plain.sketch(cells).join());
-      cache.trim();
+      cache.trim(300);
     }
     const after = '8'.repeat(ID_DIGITS);
     const ids = [...plain.idsAfter(after)];

@@ -58,8 +58,7 @@ export class OpenScopes {
 
   constructor(init: OpenScopesInit) {
     this.#init = init;
-    // Each row has one entry by its key, and one by its id.
-    this.#cache = new PageCache(2 * LIMITS.cachedRowIds, init.newSpool);
+    this.#cache = new PageCache(init.newSpool);
   }
 
   get all(): Iterable<OpenScope> {
@@ -121,12 +120,21 @@ export class OpenScopes {
   /** Returns the memory that a request has taken beyond the limits. */
   trim(): void {
     if (this.#open.size > LIMITS.indexedScopes) this.#closeCheapest();
-    this.#cache.trim();
+    // Each row has one entry by its key, and one by its id.
+    this.#cache.trim(2 * this.#cachedRows());
   }
 
   /** No scope may be used afterwards. */
   close(): void {
     this.#cache.close();
+  }
+
+  /** Scans make much garbage, and V8 lets the heap grow to four times its live data. So a queue of scans keeps fewer rows. */
+  #cachedRows(): number {
+    if (this.#unscanned.size < 2) return LIMITS.cachedRowIds;
+    let rows = LIMITS.cachedRowIds - LIMITS.scopeRows;
+    for (const { index } of this.#unscanned) rows += index.rows.size;
+    return Math.min(rows, LIMITS.cachedRowIds);
   }
 
   #add(name: string, scope: Scope, prefix: ScopePrefix, form: RowForm): OpenScope {

@@ -39,7 +39,6 @@ export const newPage = (onLost: Page['onLost']): Page => ({
 });
 
 export class PageCache {
-  readonly #entriesMax: number;
   readonly #newSpool: () => Spool;
   /** The pages in memory. The page that was used last comes last. */
   readonly #loaded = new Set<Page>();
@@ -50,8 +49,7 @@ export class PageCache {
   /** Its pages move to `#segment` one by one, so that no request copies them all. */
   #retiring: Segment | null = null;
 
-  constructor(entriesMax: number, newSpool: () => Spool) {
-    this.#entriesMax = entriesMax;
+  constructor(newSpool: () => Spool) {
     this.#newSpool = newSpool;
   }
 
@@ -74,15 +72,15 @@ export class PageCache {
     this.#leaveSegment(page);
   }
 
-  /** Moves pages out of memory, until the rest fits. */
-  trim(): void {
+  /** Moves pages out of memory, until the rest has `entriesMax` entries at most. */
+  trim(entriesMax: number): void {
     this.#round++;
-    if (this.#entries <= this.#entriesMax) return;
+    if (this.#entries <= entriesMax) return;
     for (const page of this.#loaded) {
       if (page.segment === null) this.#write(page, () => encode(page.entries ?? []));
       this.#unload(page);
       this.#retirePage();
-      if (this.#entries <= this.#entriesMax) return;
+      if (this.#entries <= entriesMax) return;
     }
   }
 
