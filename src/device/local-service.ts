@@ -15,7 +15,7 @@ import type {
 import type { Service } from '../engine/contract/define.js';
 import { checkedAnswer, serviceBug } from '../engine/contract/returned-values.js';
 import type { RoundedIntegers } from '../engine/execution/rounded-integers.js';
-import { hasNeeds, isLocal, neededBy, type Part } from '../engine/merged/needs.js';
+import { declaresNeeds, hasNeeds, isLocal, neededBy, type Part } from '../engine/merged/needs.js';
 import { type Scope, scopesOf } from '../engine/merged/scope.js';
 import { type MergedTables, mergedTablesOf } from '../engine/merged/tables.js';
 import type { QueuedUpdate } from '../offline/api.js';
@@ -59,6 +59,10 @@ export class LocalService {
 
   isLocal(operation: string): boolean {
     return isLocal(this.#definition, this.#scopes, operation);
+  }
+
+  declaresNeeds(operation: string): boolean {
+    return declaresNeeds(this.#queryOf(operation));
   }
 
   /** Returns null if the query is not local. Throws HearsayError INVALID for wrong arguments or needs. */

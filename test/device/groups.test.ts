@@ -246,8 +246,10 @@ describe('the test kit', function () {
   this.timeout(30_000);
   const input = inputOfService(OFFICE);
   const { raw: _, ...queries } = input.queries;
+  const common = { about: '', args: z.object({ ws: z.string() }), run: () => null };
+  const update = { operation: 'create', args: { ws: 'w', id: 'x' }, user: 'ann' };
+  const workload = { histories: 1, updates: 2, makeUpdate: () => update };
   const check = (more: Record<string, Partial<Query>> = {}): Promise<string> => {
-    const common = { about: '', args: z.object({ ws: z.string() }), run: () => null };
     const added = Object.entries(more).map(
       ([name, query]) => [name, { ...common, ...query }] as const,
     );
@@ -255,8 +257,7 @@ describe('the test kit', function () {
       ...input,
       queries: { ...queries, ...Object.fromEntries(added) },
     });
-    const update = { operation: 'create', args: { ws: 'w', id: 'x' }, user: 'ann' };
-    return checkConvergence(service, { histories: 1, updates: 2, makeUpdate: () => update }).then(
+    return checkConvergence(service, workload).then(
       () => 'passes',
       ({ message }: Error) => message,
     );
@@ -275,5 +276,16 @@ describe('the test kit', function () {
       'the local query owner reads people, which the scope workspace does not list',
     );
     expect(await check({ typo: { needs: () => [{ dirctory: {} }] } })).to.include('no scope');
+  });
+
+  it('only warns if that query has no `needs`, so that tests of release 0.3.0 pass', async () => {
+    const service = defineService({
+      ...input,
+      scopes: { all: { by: ['ws'], tables: ['issues'], queries: ['people'], allow: () => true } },
+      queries: { people: { ...common, run: (db) => db.all('SELECT name FROM people').length } },
+    });
+    expect((await checkConvergence(service, workload)).warnings?.join()).to.include(
+      'the local query people reads people, which the scope all does not list',
+    );
   });
 });

@@ -1,6 +1,6 @@
 /** Runs a service's local queries as a device does, to find those that read outside their scopes (rules A43, A45). */
 
-import type { HearsayError } from '../../base/errors.js';
+import { type HearsayError, thrownText } from '../../base/errors.js';
 import { Copy } from '../../device/copy.js';
 import { LocalService } from '../../device/local-service.js';
 import { ScopeGuard } from '../../device/scope-guard.js';
@@ -15,6 +15,8 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 const ROWS_A_TABLE = 200;
 
 export class ScopeMistakes {
+  /** By query. A query without `needs` may be from release 0.3.0, and work for all calls that its pages make. */
+  readonly warnings = new Map<string, string>();
   readonly #local: LocalService;
   #mistake: HearsayError | null = null;
 
@@ -36,7 +38,9 @@ export class ScopeMistakes {
       copy.add(call.group.parts.map((part) => ({ put: rowsOf(state, part), removed: [] })));
       this.#local.answer(guard, copy.db.rounded, call, user);
     } catch (error) {
-      if (guard.violation !== null) this.#mistake ??= error as HearsayError;
+      if (guard.violation === null) throw error;
+      if (this.#local.declaresNeeds(query)) this.#mistake ??= error as HearsayError;
+      else this.warnings.set(query, thrownText(error));
       throw error;
     } finally {
       copy.close();

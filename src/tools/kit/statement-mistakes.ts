@@ -46,7 +46,7 @@ export class StatementMistakes {
     return update;
   }
 
-  /** Runs each query until it answers once. Only a local query that reads outside its scopes fails the test. */
+  /** Runs each query until it answers once. Only a query that reads outside its `needs` fails the test. */
   async tryQueries(given: Service, environment: ProcessEnvironment): Promise<void> {
     const service = containLeftovers(given, { onLeft: clearTimers, onUncaught() {} });
     let database = this.#database;
@@ -64,7 +64,7 @@ export class StatementMistakes {
     if (given.scopes !== undefined) await this.#tryOnDevice(given, database);
   }
 
-  /** Throws HearsayError INVALID for a local query that a device would reject. */
+  /** Warns of a local query that a device would reject. Throws HearsayError INVALID if that query has `needs`. */
   async #tryOnDevice(given: Service, database: StateDatabase): Promise<void> {
     const { ScopeMistakes } = await import('./scope-mistakes.js');
     const mistakes = new ScopeMistakes(given);
@@ -89,6 +89,7 @@ export class StatementMistakes {
       }
     }
     mistakes.expectNone();
+    this.warnings.push(...mistakes.warnings.values());
   }
 }
 
