@@ -77,7 +77,7 @@ export class ScopeServer {
     return fills;
   }
 
-  /** Throws HearsayError UNAUTHORIZED if the service refuses. */
+  /** Throws HearsayError UNAUTHORIZED if the service refuses, and TOO_LARGE as `tooLargeAnswer` does. */
   answer({ args, user }: QueryCall, claims: Claims | undefined): RowsAnswer {
     const mayWork = this.#effort.rows < this.#turnEndsAt;
     const request: Request = { mayWork, hasWaited: false, tooLarge: null };
@@ -86,7 +86,7 @@ export class ScopeServer {
       admit: (scope, prefix) => this.#scopes.admit(this.#db, scope, prefix, user, claims),
       rowsOf: (...part) => this.#rowsOf(request, ...part),
     });
-    if (request.tooLarge !== null) return { kind: 'foreign', tooLarge: sizeText(request.tooLarge) };
+    if (request.tooLarge !== null) return tooLargeAnswer(request.tooLarge, 'layouts' in args);
     if (answer.kind !== 'preparing' || !request.hasWaited) return answer;
     const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * (1 + (this.#open?.waitingScans ?? 0)));
     return { kind: 'preparing', pauseMs };
@@ -216,6 +216,12 @@ function rowsIn(open: OpenScope, holdings: Holdings): ScopeRows {
   const answer = { kind: 'rows', digest, count, ...lackingRows(index, holdings) } as const;
   if (isHead) open.head = answer;
   return answer;
+}
+
+/** A page of release 0.3.0 names no layouts. It gets an error, because `foreign` would make it ask for a reload. */
+function tooLargeAnswer(open: OpenScope, namesLayouts: boolean): RowsAnswer {
+  if (!namesLayouts) throw new HearsayError('TOO_LARGE', sizeText(open));
+  return { kind: 'foreign', tooLarge: sizeText(open) };
 }
 
 function sizeText({ scope, prefix, index }: OpenScope): string {
