@@ -4,6 +4,7 @@
  */
 
 import { HearsayError, thrownText } from '../base/errors.js';
+import { NO_ROWS } from '../base/row-set.js';
 import { ROWS, type RowsAnswer } from '../base/rows-query.js';
 import { keyOf } from '../offline/answers.js';
 import { ownAnswer } from '../offline/context.js';
@@ -54,7 +55,8 @@ export interface Device extends DeviceHost {
 /** The rows that queries may read now, with the predictions applied. */
 export interface View {
   readonly copy: Copy;
-  readonly answer: CachedAnswer;
+  /** Null for a group without scopes that the cluster has not answered yet. */
+  readonly answer: CachedAnswer | null;
   readonly isLive: boolean;
 }
 
@@ -145,6 +147,11 @@ export class HeldScope {
     return error?.message === FOREIGN.message ? FOREIGN : error;
   }
 
+  /** A query's `needs` may return an empty list. */
+  get #needsNoRows(): boolean {
+    return this.#group.parts.length === 0;
+  }
+
   get #watch(): Watch | undefined {
     return this.#device.watches.get(this.#key);
   }
@@ -168,6 +175,7 @@ export class HeldScope {
   view(): View | null {
     const { state, drafts } = this.#device.context.journal;
     const [basis, copy] = [this.#basis, this.#copies.shown];
+    if (this.#needsNoRows && basis === null) return copy && { copy, answer: null, isLive: false };
     const isValid = basis?.era === state.era && this.#answer !== undefined;
     if (!isValid || copy === null || !basis.follow(state)) return null;
     try {
@@ -193,6 +201,8 @@ export class HeldScope {
     else if (answer === undefined) this.#drop();
     if (answer === undefined) this.#basis = null;
     else if (this.#tasks === 0) this.#show(answer);
+    if (this.#needsNoRows && this.#tasks === 0 && !this.#copies.moveTo(NO_ROWS))
+      this.#load(NO_ROWS);
     const { frontend, trouble } = this.#device.context.link;
     const wasSearched = this.isStranded || (this.isRead && this.#tasks === 0);
     this.isStranded = wasSearched && frontend === null && trouble !== null;

@@ -50,9 +50,9 @@ export class LocalQuery {
     if (this.readsUnfilled(held)) return withoutAnswer(failure, null);
     return {
       value,
-      guarantee: error !== null ? null : isLive ? answer.guarantee : 'cached',
+      guarantee: error !== null ? null : isLive && answer !== null ? answer.guarantee : 'cached',
       isOptimistic: copy.isPredicted(tables),
-      answeredAtMs: answer.answeredAtMs,
+      answeredAtMs: answer?.answeredAtMs ?? null,
       error: error ?? failure,
       progress: null,
     };

@@ -29,6 +29,16 @@ const answersIn = (shown: readonly QueryState[]): string[] =>
 describe('a query of several scopes', function () {
   this.timeout(30_000);
 
+  it('answers without a network if it needs no scope', () =>
+    play(async (rows) => {
+      const { tab, watch } = await rows.open({ isOffline: true });
+      const shown = watch('mine', { all: [] });
+      expect((await rows.answered(shown)).value).to.deep.equal([]);
+      tab.goOnline();
+      await rows.agrees(shown, 'mine', { all: [] });
+      expect(shown.some(({ isMissing }) => isMissing)).to.equal(false);
+    }));
+
   it('joins a shared table, also offline after a restart', () =>
     play(async (rows) => {
       await rows.update('name', { user: 'bob', name: 'Bob' });
