@@ -1,13 +1,16 @@
 /**
  * Reads and deletes the rows that release 0.3.0 stores: each scope has one of 16 logs, its slot, and the log `slots` lists
- * their owners. Only pages of that release write there, so they keep working beside newer pages (rule A42).
+ * their owners. Only pages of that release write to a slot, so they keep working beside newer pages (rule A42).
  */
 
 import { closing, type RowFiles, type RowLogName, SLOTS } from '../offline/stored-rows.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
 
 /** The scope that was opened last comes last. */
-type Slots = readonly (readonly [name: string, slot: number])[];
+type Slots = readonly (readonly [name: string, slot: number | 'all'])[];
+
+/** Release 0.3.0 drops an unknown scope by its name as compact JSON. So the blanks keep this owner listed. */
+const LATER_RELEASES = '[ "later releases" ]';
 
 type Entry = { readonly open: string } | { readonly drop: string } | { readonly slots: Slots };
 
@@ -20,13 +23,25 @@ export class RowSlots {
   }
 
   async names(): Promise<string[]> {
-    return (await this.#slots()).map(([name]) => name);
+    return (await this.#slots()).flatMap(([name]) => (name === LATER_RELEASES ? [] : name));
+  }
+
+  /** Lists the rows of later releases as a further slot, because a logout by release 0.3.0 clears each listed slot. */
+  async listLaterRows(): Promise<void> {
+    if (!this.#files.isClearedAsLog) return;
+    const slots = await this.#slots();
+    if (slots.at(-1)?.[0] === LATER_RELEASES) return;
+    // Once its own slots are full, that release may evict those rows, and store a scope in their place.
+    const [owner = LATER_RELEASES] = slots.find(([, slot]) => slot === 'all') ?? [];
+    if (owner !== LATER_RELEASES) await this.drop([owner]);
+    const listed = [...slots.filter(([, slot]) => slot !== 'all'), [LATER_RELEASES, 'all']];
+    await this.#use('slots', (log) => log.exchange(0, [JSON.stringify({ slots: listed })]));
   }
 
   async texts(name: string): Promise<string[]> {
     const slot = slotOf(await this.#slots(), name);
-    const entries = slot === undefined ? [] : await this.#use(slot, (log) => log.exchange(0, []));
-    return entries.map(({ text }) => text);
+    if (typeof slot !== 'number') return [];
+    return (await this.#use(slot, (log) => log.exchange(0, []))).map(({ text }) => text);
   }
 
   async drop(names: readonly string[]): Promise<void> {
@@ -56,7 +71,7 @@ export class RowSlots {
   }
 }
 
-const slotOf = (slots: Slots, name: string): number | undefined =>
+const slotOf = (slots: Slots, name: string): Slots[number][1] | undefined =>
   slots.find(([owner]) => owner === name)?.[1];
 
 function withEntry(slots: Slots, { text }: LogEntry): Slots {

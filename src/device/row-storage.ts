@@ -44,6 +44,8 @@ export class RowStorage {
   readonly #host: Pick<DeviceHost, 'context' | 'files'>;
   readonly #slots: RowSlots;
   #texts: Promise<TextStore> | null = null;
+  /** Whether release 0.3.0 can find the open text store at a logout. */
+  #isListed = false;
   #pausedUntilMs = -Infinity;
   #queue: Promise<unknown> = Promise.resolve();
   /** The last task of the queue, while further requests may join it. */
@@ -155,6 +157,10 @@ export class RowStorage {
   }
 
   async #exchange(request: TextExchange): Promise<Found> {
+    if (!this.#isListed && request.changes?.some((change) => 'text' in change) === true) {
+      await this.#slots.listLaterRows();
+      this.#isListed = true;
+    }
     return (await (this.#texts ??= this.#host.files.openTexts())).exchange(request);
   }
 
@@ -177,6 +183,7 @@ export class RowStorage {
   async #closeTexts(): Promise<void> {
     const texts = this.#texts;
     this.#texts = null;
+    this.#isListed = false;
     await texts?.then((open) => open.close()).catch(() => {});
   }
 }

@@ -36,6 +36,7 @@ export const openIndexedDb = (storage: string, user: string): Promise<SharedLog>
 
 export const INDEXED_DB_ROWS: RowPlatform = {
   hasLog: hasIndexedDb,
+  isClearedAsLog: true,
   openTexts: async (storage, user) =>
     new IndexedDbTexts(await Connection.open(nameOf(storage, user))),
 };

@@ -22,28 +22,33 @@ export interface LiveQuery {
 /** How a platform stores rows. They are apart from the store's log, so their failures cannot reach the outbox. */
 export interface RowPlatform {
   readonly hasLog: HasLog;
+  /** The database of a text store also opens as a log, whose `clear` deletes the texts. */
+  readonly isClearedAsLog?: true;
   readonly openTexts: (storage: string, user: string) => Promise<TextStore>;
 }
 
 /** Release 0.3.0 has a log for each of so many scopes, and the log `slots`. */
 export const SLOTS = 16;
 
-export type RowLogName = number | 'slots';
+/** `all` is the text store of later releases. */
+export type RowLogName = number | 'slots' | 'all';
 
 /** The databases with the rows of one user. */
 export interface RowFiles {
-  readonly has: (name: RowLogName | 'all') => Promise<boolean>;
+  readonly isClearedAsLog: boolean;
+  readonly has: (name: RowLogName) => Promise<boolean>;
   readonly openTexts: () => Promise<TextStore>;
   readonly openLog: (name: RowLogName) => Promise<SharedLog>;
 }
 
 export function rowFilesOf(
-  { hasLog, openTexts }: RowPlatform,
+  { hasLog, openTexts, isClearedAsLog }: RowPlatform,
   openLog: OpenLog,
   storage: string,
   user: string,
 ): RowFiles {
   return {
+    isClearedAsLog: isClearedAsLog === true,
     has: (name) => hasLog(`${storage}/rows/${name}`, user),
     openTexts: () => openTexts(`${storage}/rows/all`, user),
     openLog: (name) => openLog(`${storage}/rows/${name}`, user),

@@ -98,6 +98,9 @@ describe('rows in a browser', () => {
     votes += 301;
     for (const page of tabs) await untilStatus(page, ({ pending }) => pending === 0);
     for (const page of tabs) await call(page, 'until', ISSUES, votes);
+    // Release 0.3.0 clears the slots in this list at its logout.
+    const listing = JSON.stringify({ slots: [['[ "later releases" ]', 'all']] });
+    expect(await storedIn(tabs[2], `includes(${JSON.stringify(listing)})`)).to.equal(true);
     await call(tabs[2], 'erase');
     await until('no rows', async () => (await storedIn(tabs[2], 'length')) === 0 || null);
   });
