@@ -438,7 +438,9 @@ describe('the rows of typed statements', () => {
     ]) {
       expect(readBack('is_on', yes, term)).to.deep.equal(yes.map(() => true));
       expect(readBack('is_on', no, term)).to.deep.equal(no.map(() => false));
-      expect(() => readBack('is_on', ['maybe'], term)).to.throw('BOOLEAN, but holds "maybe"');
+      expect(warnings).to.deep.equal([]);
+      expect(readBack('is_on', ['ja', ''], term)).to.deep.equal([true, false]);
+      expect(warnings.splice(0).join()).to.contain('the BOOLEAN column v holds an unknown text');
     }
     expect(readBack('is_on', [null], eb.fn.coalesce('is_on', eb.val('no')))).to.deep.equal(['no']);
   });

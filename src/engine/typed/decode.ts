@@ -21,6 +21,8 @@ export type Row = Record<string, unknown>;
 export const ONE_TYPE =
   'give all alternatives one type, select them as separate columns, or read a JSON path with ->';
 
+const CORRECT_ROW = 'correct the row in a migration';
+
 const mixed = (column: string, encoding: Encoding): string =>
   `the column ${column} mixes ${mixtureIn(encoding)}, which SQLite stores alike: ${ONE_TYPE}`;
 
@@ -31,24 +33,27 @@ export const mixturesIn = (columns: Columns): string[] =>
     return hasKind(encoding, 'rows') ? mixturesIn(nestedColumnsOf(encoding)) : [];
   });
 
-/** Decodes a row in place. Throws InvariantError if a value has two meanings, or lacks the type of its column. */
-export function decodeRow(row: Row, columns: Columns): void {
+/**
+ * Decodes a row in place, and adds the doubtful readings to `mistakes`. Throws InvariantError if a value has two meanings,
+ * or lacks the JSON of its column.
+ */
+export function decodeRow(row: Row, columns: Columns, mistakes: Set<string>): void {
   for (const [name, encoding] of columns) {
     if (encoding.some(isEncoded) && row[name] !== undefined)
-      row[name] = decoded(name, row[name], encoding);
+      row[name] = decoded(name, row[name], encoding, mistakes);
   }
 }
 
-function decoded(column: string, stored: unknown, encoding: Encoding): unknown {
+function decoded(column: string, stored: unknown, encoding: Encoding, mistakes: Set<string>): unknown {
   if (typeof stored === 'number') return decodedNumber(column, stored, encoding);
   // Inside of other JSON, a value may be parsed already.
-  const value = typeof stored === 'string' ? decodedText(column, stored, encoding) : stored;
+  const value = typeof stored === 'string' ? decodedText(column, stored, encoding, mistakes) : stored;
   for (const form of encoding)
     if (form.kind === 'extracted' && form.isOfRows)
-      return decoded(column, value, [...form.part, ...UNKNOWN]);
+      return decoded(column, value, [...form.part, ...UNKNOWN], mistakes);
   if (!hasKind(encoding, 'rows')) return value;
   const columns = nestedColumnsOf(encoding);
-  for (const inner of [value].flat()) if (isPlainObject(inner)) decodeRow(inner, columns);
+  for (const inner of [value].flat()) if (isPlainObject(inner)) decodeRow(inner, columns, mistakes);
   return value;
 }
 
@@ -70,11 +75,13 @@ function decodedNumber(column: string, stored: number, encoding: Encoding): numb
   return stored === 1;
 }
 
-function decodedText(column: string, stored: string, encoding: Encoding): unknown {
+function decodedText(column: string, stored: string, encoding: Encoding, mistakes: Set<string>): unknown {
   if (isOnlyBoolean(encoding, stored)) {
-    if (TRUE_TEXT.test(stored.trim())) return true;
     if (FALSE_TEXT.test(stored.trim())) return false;
-    throw notAsDeclared(column, 'BOOLEAN', stored);
+    // A service of release 0.3.0 may rely on a word such as "ja".
+    if (!TRUE_TEXT.test(stored.trim()))
+      mistakes.add(`the BOOLEAN column ${column} holds an unknown text, which counts as true: ${CORRECT_ROW}`);
+    return true;
   }
   if (!encoding.some(isJsonText)) return stored;
   if (encoding.every(isEncoded)) return parsed(column, stored);
@@ -99,11 +106,8 @@ export function decodeRowAsReleased(row: Row, columns: Columns): void {
 
 function parsed(column: string, stored: string): unknown {
   const value = jsonIn(stored);
-  if (value === undefined) throw notAsDeclared(column, 'JSON', stored);
-  return value;
-}
-
-const notAsDeclared = (column: string, type: string, stored: string): InvariantError =>
-  new InvariantError(
-    `the column ${column} is declared as ${type}, but holds ${show(stored)}: correct the row in a migration`,
+  if (value !== undefined) return value;
+  throw new InvariantError(
+    `the column ${column} is declared as JSON, but holds ${show(stored)}: ${CORRECT_ROW}`,
   );
+}

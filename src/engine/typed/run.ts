@@ -69,11 +69,12 @@ function typedRows(db: Guarded, compiled: Compiled, tables: TableColumns, read: 
   warn(db, compiled, mixturesIn(columns));
   const { sql, parameters } = extended ?? compiled;
   const rows = read(sql, storedValuesOf(parameters));
-  const encoded = encodedAmong(columns);
+  const [encoded, mistakes] = [encodedAmong(columns), new Set<string>()];
   for (const row of rows) {
-    decodeRow(row, encoded);
+    decodeRow(row, encoded, mistakes);
     if (extended !== undefined) adoptTwins(row, twinned);
   }
+  warn(db, compiled, mistakes);
   return rows;
 }
 
@@ -105,7 +106,7 @@ function wrongValueIn(
 ): string | undefined {
   for (const row of rows.slice(0, ROWS_COMPARED)) {
     const [right, given] = [{ ...row }, { ...row }];
-    decodeRow(right, columns);
+    decodeRow(right, columns, new Set());
     decodeRowAsReleased(given, released);
     const name = differingArgument(right, given);
     if (name !== undefined) return `apply and seed decode the column ${name} wrongly: ${ONE_TYPE}`;
@@ -116,7 +117,7 @@ function wrongValueIn(
 const encodedAmong = (columns: Columns): Columns =>
   columns.filter(([, encoding]) => encoding.some(isEncoded));
 
-function warn(db: Guarded, { sql }: Compiled, mistakes: readonly string[]): void {
+function warn(db: Guarded, { sql }: Compiled, mistakes: Iterable<string>): void {
   const caller = runningWriter() ?? db;
   for (const mistake of mistakes)
     caller.db?.onMistake?.(
