@@ -3,6 +3,8 @@
 import { NO_CLAIMS } from '../base/claims.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { failureText } from '../base/failure-text.js';
+import { orElse } from '../base/or-else.js';
+import { isRefusal } from '../base/refusal.js';
 import { ArgumentCheck } from '../engine/contract/argument-check.js';
 import type {
   Arguments,
@@ -13,7 +15,7 @@ import type {
   ServiceInput,
 } from '../engine/contract/contract.js';
 import type { Service } from '../engine/contract/define.js';
-import { checkedAnswer, serviceBug } from '../engine/contract/returned-values.js';
+import { checkedAnswer, isJson, serviceBug } from '../engine/contract/returned-values.js';
 import type { RoundedIntegers } from '../engine/execution/rounded-integers.js';
 import { declaresNeeds, hasNeeds, isLocal, neededBy, type Part } from '../engine/merged/needs.js';
 import { type Scope, scopesOf } from '../engine/merged/scope.js';
@@ -102,9 +104,11 @@ export class LocalService {
       },
     };
     try {
-      const answer = rounded.exactAnswerOf(() =>
-        checkedAnswer(service, operation, this.#queryOf(operation).run(db, call.parse(), context)),
-      );
+      const answer = rounded.exactAnswerOf(() => {
+        const value = this.#queryOf(operation).run(db, call.parse(), context);
+        const json = isJson(value) ? value : throughJson(value);
+        return json === undefined ? checkedAnswer(service, operation, value) : json;
+      });
       return db.violation === null ? asReceived(answer) : db.reject(db.violation);
     } catch (cause) {
       if (db.violation !== null)
@@ -154,6 +158,19 @@ export class LocalService {
     this.#checks.set(operation, check);
     return check.parse(given);
   }
+}
+
+/**
+ * Converts a `Date`, an instance of a class and NaN as JSON does, because local queries of release 0.3.0 may return them.
+ * Returns undefined if JSON would garble a part of the value, such as a Map or bytes.
+ */
+function throughJson(value: unknown): Json | undefined {
+  function expectWhole(_: string, part: unknown): unknown {
+    if (typeof part !== 'object' || part === null || Array.isArray(part)) return part;
+    if (Symbol.toStringTag in part || isRefusal(part)) throw new Error('garbled');
+    return part;
+  }
+  return orElse(() => JSON.parse(JSON.stringify(value, expectWhole)) as Json, undefined);
 }
 
 /** In JSON text, matches an escaped backslash or half a character. */

@@ -9,6 +9,7 @@ import { TabSite } from '../../lab/device/tab-site.js';
 import type { Browser } from '../../lab/soak/browser.js';
 import { launchFirefox } from '../../lab/soak/firefox.js';
 import { onDevice } from '../../src/device-node.js';
+import { DEVICE_FUNCTIONS } from '../../src/engine/sql/functions.js';
 import {
   type Cluster,
   connect,
@@ -33,6 +34,8 @@ const SCRIPT = `
   };`;
 
 const CALLS_AT_ONCE = 16;
+
+const ONLY_ON_DEVICE = /is not JSON: value(\S* is (NaN|Infinity|of the class Date)|\[0] is undefined)/;
 
 const { FIREFOX } = process.env;
 
@@ -71,6 +74,18 @@ describe('the SQL corpus', () => {
     return outcomes;
   }
 
+  const indexOf = (name: string): number => calls.findIndex(([, args]) => args['name'] === name);
+
+  /** A device also answers some queries that a replica rejects, as in release 0.3.0. */
+  function expectOnDevice(outcomes: readonly string[]): void {
+    const answers = ['returns Date', 'returns NaN'].map((name) => outcomes[indexOf(name)]);
+    expect(answers).to.deep.equal(['"1970-01-01T00:00:00.000Z"', 'null']);
+    expect(outcomes[indexOf('random')]).to.match(/^\["-?\d+"]$/);
+    const isExcused = ([, { name }]: Call, at: number): boolean =>
+      DEVICE_FUNCTIONS.has(String(name)) || ONLY_ON_DEVICE.test(inMemory[at] ?? '');
+    expectAsInMemory(calls.map((call, at) => (isExcused(call, at) ? inMemory : outcomes)[at] ?? ''));
+  }
+
   function expectAsInMemory(outcomes: readonly string[]): void {
     const differences = calls.flatMap(([, args], at) =>
       outcomes[at] === inMemory[at]
@@ -96,8 +111,7 @@ describe('the SQL corpus', () => {
   });
 
   it('has answers and errors in memory', () => {
-    const outcomeOf = (name: string) =>
-      inMemory[calls.findIndex(([, args]) => args['name'] === name)];
+    const outcomeOf = (name: string) => inMemory[indexOf(name)];
     expect(inMemory[0]).to.equal('[{"price":19.99,"log":2}]');
     expect(outcomeOf('floor')).to.include('"1999.0"');
     expect(outcomeOf('zeroblob')).to.include("X'0000'");
@@ -118,7 +132,7 @@ describe('the SQL corpus', () => {
   it('has the same outcomes on a device in Node', async () => {
     const options = { storage: join(root, 'device'), user: 'ann', device: onDevice(newService()) };
     await using store = await openStore(cluster.frontends, options);
-    expectAsInMemory(await localOutcomes(store, calls));
+    expectOnDevice(await localOutcomes(store, calls));
   });
 
   it('has the same outcomes in a browser, with the built package', async function () {
@@ -132,7 +146,7 @@ describe('the SQL corpus', () => {
       const text = await page.evaluate<string>(
         `tab(...${JSON.stringify([cluster.frontends, calls])})`,
       );
-      expectAsInMemory(JSON.parse(text) as string[]);
+      expectOnDevice(JSON.parse(text) as string[]);
     } finally {
       site.close();
       await browser.quit();

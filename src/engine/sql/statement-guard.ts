@@ -88,8 +88,10 @@ const FORBIDDEN_VERBS =
     ' ',
   );
 
-/** The further checks of a replica, which a device omits. */
+/** The differences between a replica's guard and a device's. */
 interface GuardHooks {
+  /** Statements may call these functions, although their results could differ between replicas. */
+  readonly allowedFunctions?: ReadonlySet<string>;
   /** Called before the first use of each database. */
   readonly onDatabase?: (db: StatementDatabase) => void;
   /** Called for each allowed statement whose rows an operation reads. `isFirstOnly` is true for `get`. */
@@ -277,6 +279,7 @@ export class StatementGuard {
         if (isTableFunction(db, step)) return undefined;
         return `may not use a virtual table, or a table-valued function other than ${[...TABLE_FUNCTIONS].join(', ')}`;
       default:
+        if (this.hooks.allowedFunctions?.has(functionOf(step)) === true) return undefined;
         return unsettledCallOf(step);
     }
   }
