@@ -22,7 +22,7 @@ const { tables, schema, kysely, all, get, run } = withKysely({
   tables: {
     tasks: {
       key: TASK,
-      columns: { title: TITLE, note: NOTE.default(''), done: z.boolean().default(false), author: z.string(), created: z.int() },
+      columns: { title: TITLE, note: NOTE.default(''), done: z.boolean().default(false), author: z.string(), created: z.string() },
       counters: ['likes'],
       indexes: [['board', 'created', 'id']],
     },
@@ -36,10 +36,8 @@ const { tables, schema, kysely, all, get, run } = withKysely({
 });
 
 const PAGE_ROWS = 50;
-/** A place in the list. It consists of columns that never change, so a task never moves to another page. */
-const CURSOR = z.string().regex(/^\d{1,15}:.{0,64}$/).describe('the `next` of a page');
-const compareWith = (operator, cursor) => ({ eb, refTuple, tuple }) =>
-  eb(refTuple('created', 'id'), operator, tuple(parseInt(cursor), cursor.slice(cursor.indexOf(':') + 1)));
+/** A position in the list: the stamp in `created`. It is unique and never changes, so a task never moves to another page. */
+const CURSOR = z.string().max(200).describe('the `next` of a page');
 
 /** Without `through`, a page has a limit, and `next` is its end if more tasks follow. */
 function pageOf(db, { board, before, through }) {
@@ -47,14 +45,13 @@ function pageOf(db, { board, before, through }) {
     .selectFrom('tasks')
     .select(['board', 'id', 'title', 'done', 'author', 'created', 'likes'])
     .where('board', '=', board)
-    .where(compareWith('<', before ?? '999999999999999:'))
-    .where(compareWith('>=', through ?? '0:'))
+    .where('created', '<', before ?? '~')
+    .where('created', '>=', through ?? '')
     .orderBy('created', 'desc')
     .orderBy('id', 'desc');
   const rows = all(db, through ? page : page.limit(PAGE_ROWS + 1));
   if (through || rows.length <= PAGE_ROWS) return { tasks: rows, next: null };
-  const { created, id } = rows[PAGE_ROWS - 1];
-  return { tasks: rows.slice(0, PAGE_ROWS), next: `${created}:${id}` };
+  return { tasks: rows.slice(0, PAGE_ROWS), next: rows[PAGE_ROWS - 1].created };
 }
 
 const members = kysely.selectFrom('members');
@@ -156,7 +153,8 @@ export const service = defineService({
       about: 'Add a task',
       ordering: 'causal',
       args: z.object({ board: BOARD, title: TITLE }),
-      apply: (db, task, { id, user, timeMs }) => db.put('tasks', { ...task, id, author: user, created: timeMs }),
+      // Stamps keep the order of a device's updates. Updates that are sent together may share a `timeMs`.
+      apply: (db, task, { id, user, stamp }) => db.put('tasks', { ...task, id, author: user, created: stamp }),
     },
     editTask: {
       about: 'Rename a task, or mark it as done',

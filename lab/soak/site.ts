@@ -191,15 +191,16 @@ export class Site {
 
   /** Returns the page's address after a user has opened the whole list, in pages of `pageRows`. */
   async addressOfAll(pageRows: number): Promise<string> {
-    const tasks = await this.#select<[string, number]>(
-      'id, created',
+    const tasks = await this.#select<[string]>(
+      'created',
       'tasks',
       `board = '${BOARD}' AND ${IS_CURRENT}`,
     );
     const ends = tasks
-      .sort(([, one], [, other]) => one - other)
+      .flat()
+      .sort()
       .filter((_, index) => index % pageRows === 0)
-      .map(([id, created]): [string, string] => ['end', `${created}:${id}`]);
+      .map((created): [string, string] => ['end', created]);
     return `${this.url}/#${new URLSearchParams([['board', BOARD], ...ends.reverse()]).toString()}`;
   }
 

@@ -148,8 +148,8 @@ describe('the task board, from the packed package', () => {
       timeoutMs: 60_000,
     });
     const titles = Array.from({ length: 170 }, (_, index) => `old ${index}`);
-    // The list sorts tasks of one millisecond by the text of their ids.
-    for (const title of titles) await other.update('addTask', { board: name, title });
+    // Tasks that are sent together share a millisecond, and must keep their order.
+    await Promise.all(titles.map((title) => other.update('addTask', { board: name, title })));
     await cara.waitForFunction(`${TITLES}[0] === 'old 169' && ${TITLES}.length === 50`);
     await cara.evaluate(`window.lists = [];
       new MutationObserver(() => lists.push(${TITLES})).observe(tasks, { childList: true, subtree: true })`);
