@@ -33,7 +33,9 @@ function analysesOf({ service, group: { schema } }: ScopedQuery): Analyses {
   const known = analyses.get(schema);
   if (known !== undefined && known.footprints.size < STATEMENTS_MAX) return known;
   const tables = new Map(Array.from(schema.tables.keys(), (table) => [table, 'causal'] as const));
-  const guard = new StatementGuard(service, tables, new Map(), SCOPE_EDITION, { allowedFunctions: DEVICE_FUNCTIONS });
+  const guard = new StatementGuard(service, tables, new Map(), SCOPE_EDITION, {
+    allowedFunctions: DEVICE_FUNCTIONS,
+  });
   const fresh: Analyses = { guard, footprints: new Map() };
   analyses.set(schema, fresh);
   return fresh;

@@ -179,7 +179,9 @@ describe('the open scopes of a replica', function () {
     ]);
     expect(fill()).to.be.above(1);
     const released = { shape: CELLS.scopes?.byName.get('workspace')?.shape };
-    expect(() => replica.ask(1, {}, released)).to.throw('more than 100000 rows').with.property('code', 'TOO_LARGE');
+    expect(() => replica.ask(1, {}, released))
+      .to.throw('more than 100000 rows')
+      .with.property('code', 'TOO_LARGE');
     replica.write('remove', { ws: 1, n: 1 });
     expect(replica.ask(1)).to.include({ kind: 'preparing' });
   });

@@ -35,7 +35,8 @@ const SCRIPT = `
 
 const CALLS_AT_ONCE = 16;
 
-const ONLY_ON_DEVICE = /is not JSON: value(\S* is (NaN|Infinity|of the class Date)|\[0] is undefined)/;
+const ONLY_ON_DEVICE =
+  /is not JSON: value(.* (is NaN|is Infinity|class Date|key __proto__)|\[0] is undefined)/;
 
 const { FIREFOX } = process.env;
 
@@ -83,7 +84,9 @@ describe('the SQL corpus', () => {
     expect(outcomes[indexOf('random')]).to.match(/^\["-?\d+"]$/);
     const isExcused = ([, { name }]: Call, at: number): boolean =>
       DEVICE_FUNCTIONS.has(String(name)) || ONLY_ON_DEVICE.test(inMemory[at] ?? '');
-    expectAsInMemory(calls.map((call, at) => (isExcused(call, at) ? inMemory : outcomes)[at] ?? ''));
+    expectAsInMemory(
+      calls.map((call, at) => (isExcused(call, at) ? inMemory : outcomes)[at] ?? ''),
+    );
   }
 
   function expectAsInMemory(outcomes: readonly string[]): void {

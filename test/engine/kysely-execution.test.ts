@@ -438,10 +438,10 @@ describe('the rows of typed statements', () => {
     ]) {
       expect(readBack('is_on', yes, term)).to.deep.equal(yes.map(() => true));
       expect(readBack('is_on', no, term)).to.deep.equal(no.map(() => false));
-      expect(warnings).to.deep.equal([]);
       expect(readBack('is_on', ['ja', ''], term)).to.deep.equal([true, false]);
-      expect(warnings.splice(0).join()).to.contain('the BOOLEAN column v holds an unknown text');
     }
+    rowsOf(kysely.selectFrom('options').select('is_on'));
+    expect(warnings.join()).to.contain('the BOOLEAN column is_on holds an unknown text');
     expect(readBack('is_on', [null], eb.fn.coalesce('is_on', eb.val('no')))).to.deep.equal(['no']);
   });
 

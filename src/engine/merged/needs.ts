@@ -30,7 +30,8 @@ export const storedOf = (value: unknown): unknown =>
   typeof value === 'boolean' ? Number(value) : value;
 
 /** A service of an earlier release may use a field of this name for its own purpose. */
-export const declaresNeeds = (query: Query | undefined): boolean => typeof query?.needs === 'function';
+export const declaresNeeds = (query: Query | undefined): boolean =>
+  typeof query?.needs === 'function';
 
 export const hasNeeds = ({ queries }: Definition): boolean =>
   Object.values(queries).some(declaresNeeds);

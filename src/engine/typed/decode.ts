@@ -44,10 +44,16 @@ export function decodeRow(row: Row, columns: Columns, mistakes: Set<string>): vo
   }
 }
 
-function decoded(column: string, stored: unknown, encoding: Encoding, mistakes: Set<string>): unknown {
+function decoded(
+  column: string,
+  stored: unknown,
+  encoding: Encoding,
+  mistakes: Set<string>,
+): unknown {
   if (typeof stored === 'number') return decodedNumber(column, stored, encoding);
   // Inside of other JSON, a value may be parsed already.
-  const value = typeof stored === 'string' ? decodedText(column, stored, encoding, mistakes) : stored;
+  const value =
+    typeof stored === 'string' ? decodedText(column, stored, encoding, mistakes) : stored;
   for (const form of encoding)
     if (form.kind === 'extracted' && form.isOfRows)
       return decoded(column, value, [...form.part, ...UNKNOWN], mistakes);
@@ -75,12 +81,19 @@ function decodedNumber(column: string, stored: number, encoding: Encoding): numb
   return stored === 1;
 }
 
-function decodedText(column: string, stored: string, encoding: Encoding, mistakes: Set<string>): unknown {
+function decodedText(
+  column: string,
+  stored: string,
+  encoding: Encoding,
+  mistakes: Set<string>,
+): unknown {
   if (isOnlyBoolean(encoding, stored)) {
     if (FALSE_TEXT.test(stored.trim())) return false;
     // A service of release 0.3.0 may rely on a word such as "ja".
     if (!TRUE_TEXT.test(stored.trim()))
-      mistakes.add(`the BOOLEAN column ${column} holds an unknown text, which counts as true: ${CORRECT_ROW}`);
+      mistakes.add(
+        `the BOOLEAN column ${column} holds an unknown text, which counts as true: ${CORRECT_ROW}`,
+      );
     return true;
   }
   if (!encoding.some(isJsonText)) return stored;

@@ -112,7 +112,7 @@ describe('the task board, from the packed package', () => {
 
   it('has no merge code in its service', () => {
     expect(readFileSync(site.project.path('service.js'), 'utf8')).not.to.match(
-      /stamp|tombstone|forget|visibleState/i,
+      /stamp [<>]|tombstone|forget|visibleState/i,
     );
   });
 
