@@ -10,7 +10,7 @@ import { joinTables, splitTables } from '../../src/wire/carried-tables.js';
 /** In a log, `|` is the no-op of a view, and each letter is another update. */
 function tableOf(log: string): ViewTable {
   const table = new ViewTable();
-  for (const [index, entry] of [...log].entries()) {
+  for (const [index, entry] of log.split('').entries()) {
     if (entry === '|') table.addView(index + 1);
     else table.addUpdate({ session: 'session-1' as SessionId, n: 1, digest: entry });
   }
