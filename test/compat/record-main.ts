@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
+import { sharedBrowser } from '../tools/page/browser.js';
 import { FRAMES_FILE, sampleFrames } from './frames.js';
 import { Installation } from './installation.js';
 import {
@@ -13,7 +14,9 @@ import {
   recordedInterface,
 } from './interface/interface.js';
 import { recorded } from './releases.js';
-import { recordFixtures, recordRows, recordSites } from './stored/record.js';
+import { recordRows } from './stored/record-rows.js';
+import { recordSites } from './stored/record-sites.js';
+import { recordFixtures } from './stored/record.js';
 
 const target = recorded(HEARSAY_VERSION);
 if (existsSync(target)) {
@@ -24,6 +27,7 @@ if (existsSync(target)) {
 }
 
 const facts = [...recordedInterface(), ...(await currentInterface())];
+const browser = await sharedBrowser();
 const installation = new Installation();
 try {
   const folder = installation.path('recorded');
@@ -37,5 +41,5 @@ try {
   writeFileSync(INTERFACE_FILE, asRecord(facts));
   console.log(`wrote ${target} and ${INTERFACE_FILE}`);
 } finally {
-  await installation.close();
+  await Promise.all([installation.close(), browser.close()]);
 }

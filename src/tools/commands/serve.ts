@@ -19,6 +19,16 @@ const SEEDS_USE_TLS: Option<boolean> = {
   write: () => [],
 };
 
+/** The files beside a replica's directory that keep the public keys of its office and of an identity provider. */
+export function keptKeysIn(
+  data: string | null,
+  name: string,
+): Record<'office' | 'provider', KeptFile> {
+  const kept = (what: string): KeptFile =>
+    new KeptFile(data === null ? null : join(data, `${name}.${what}-keys.json`));
+  return { office: kept('office'), provider: kept('provider') };
+}
+
 export const serveCommand = command({
   about: 'runs one replica and one front end in one process',
   notes: [
@@ -65,11 +75,7 @@ export const serveCommand = command({
 
   async run(flags, surroundings) {
     const given = { ...flags, listen: flags.listen ?? BRANCH_LISTEN };
-    const kept = (what: string): KeptFile =>
-      new KeptFile(
-        flags.data === null ? null : join(flags.data, `${flags.name}.${what}-keys.json`),
-      );
-    const keptKeys = { office: kept('office'), provider: kept('provider') };
+    const keptKeys = keptKeysIn(flags.data, flags.name);
     const options = { ...given, ...(await replicaOptions(given, surroundings)), keptKeys };
     const { runBoth } = await import('../../server/process/serve.js');
     return runUnlessRetired(

@@ -1,4 +1,4 @@
-/** Puts a release's IndexedDB into Chromium, and visits the store with today's library. */
+/** Runs today's store in Chromium: on a release's IndexedDB, or to write the IndexedDB of this release. */
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -6,13 +6,29 @@ import type { AddressInfo } from 'node:net';
 import { build } from 'esbuild';
 import { ROOT } from '../../docs/pages.js';
 import { closePages, sharedBrowser } from '../../tools/page/browser.js';
+import type { ServiceChoice } from '../installation.js';
 import type { IndexedDbDump } from './fixture.js';
-import type { Visit } from './visit-store.js';
+import type { Filling, Visit } from './visit-store.js';
+
+const SERVICES = './test/compat/releases/services';
+
+/** With a service, the store holds its rows. Otherwise the store has optimistic functions. */
+function codeFor(service: ServiceChoice | null): string {
+  if (service === null)
+    return `import { optimistic } from '${SERVICES}/optimistic.mjs'; const code = { optimistic };`;
+  const { name, version = 1 } = service;
+  return `
+    import { onDevice } from 'hearsay/device';
+    import { ${name} } from '${SERVICES}/${name}.mjs';
+    const code = { device: onDevice(${name}(${version})) };`;
+}
 
 const PAGE = `
 import { openStore } from 'hearsay/offline';
-import { optimistic } from './test/compat/releases/services/optimistic.mjs';
-import { visitStore } from './test/compat/stored/visit-store.js';
+import { fillStore, visitStore } from './test/compat/stored/visit-store.js';
+
+const resultOf = (request) =>
+  new Promise((onsuccess, onerror) => Object.assign(request, { onsuccess, onerror })).then(() => request.result);
 
 window.visit = async (databases, visit) => {
   for (const { name, version, stores } of databases) {
@@ -23,18 +39,42 @@ window.visit = async (databases, visit) => {
         for (const [key, value] of entries) store.put(value, key);
       }
     };
-    await new Promise((onsuccess, onerror) => Object.assign(request, { onsuccess, onerror }));
-    request.result.close();
+    (await resultOf(request)).close();
   }
-  return visitStore(openStore, { optimistic }, visit);
+  return visitStore(openStore, code, visit);
+};
+
+window.fill = async (filling) => {
+  const id = await fillStore(openStore, code, filling);
+  const databases = [];
+  for (const { name, version } of await indexedDB.databases()) {
+    const database = await resultOf(indexedDB.open(name));
+    const stores = [];
+    for (const name of database.objectStoreNames) {
+      const store = database.transaction(name).objectStore(name);
+      const [keys, values] = await Promise.all([store.getAllKeys(), store.getAll()].map(resultOf));
+      stores.push({ name, autoIncrement: store.autoIncrement, entries: keys.map((key, at) => [key, values[at]]) });
+    }
+    databases.push({ name, version, stores });
+  }
+  return { id, databases };
 };`;
 
-export async function visitInBrowser(
+export const visitInBrowser = (
+  service: ServiceChoice | null,
   databases: readonly IndexedDbDump[],
   visit: Visit,
-): Promise<unknown> {
+): Promise<unknown> => evaluate(service, `visit(...${JSON.stringify([databases, visit])})`);
+
+export const fillInBrowser = (
+  service: ServiceChoice,
+  filling: Filling,
+): Promise<{ id: string; databases: IndexedDbDump[] }> =>
+  evaluate(service, `fill(${JSON.stringify(filling)})`);
+
+async function evaluate<Result>(service: ServiceChoice | null, call: string): Promise<Result> {
   const { outputFiles } = await build({
-    stdin: { contents: PAGE, resolveDir: ROOT },
+    stdin: { contents: codeFor(service) + PAGE, resolveDir: ROOT },
     bundle: true,
     write: false,
   });
@@ -45,7 +85,7 @@ export async function visitInBrowser(
     const page = await browser.newPage();
     await page.goto(`http://127.0.0.1:${(site.address() as AddressInfo).port}/`);
     await page.addScriptTag({ content: outputFiles[0]?.text ?? '' });
-    return await page.evaluate(`visit(...${JSON.stringify([databases, visit])})`);
+    return await page.evaluate<Result>(call);
   } finally {
     await closePages();
     site.close();

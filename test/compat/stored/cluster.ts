@@ -1,6 +1,7 @@
 /** Runs the cluster of a fixture inside this process, at new addresses. */
 
 import { Socket } from 'node:net';
+import { join } from 'node:path';
 import { reservePorts } from '../../../lab/processes/ports.js';
 import type { Service } from '../../../src/engine/contract/define.js';
 import { parseUserClaims } from '../../../src/platform/access/user-claims.js';
@@ -8,9 +9,11 @@ import { withDefaults } from '../../../src/platform/flags/options.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../../src/server/flags.js';
 import { runFrontend } from '../../../src/server/process/frontend.js';
 import { runReplica } from '../../../src/server/process/replica.js';
+import { runBoth } from '../../../src/server/process/serve.js';
 import type { Running } from '../../../src/server/shared/options.js';
+import { keptKeysIn } from '../../../src/tools/commands/serve.js';
 import { until } from '../../tools/cli/hearsay-process.js';
-import type { Fixture } from './fixture.js';
+import { type Fixture, keyFileOf, type Logins } from './fixture.js';
 
 const TEN_YEARS_MS = 3650 * 86_400_000;
 
@@ -26,58 +29,96 @@ export function confineDials(ports: readonly number[], closedPort: number): () =
   return () => void (Socket.prototype.connect = connect);
 }
 
-/** Starts the cluster, runs `use`, and stops the cluster. */
-export type WithCluster = (use: (url: string) => Promise<void>) => Promise<void>;
+type Use = (url: string) => Promise<void>;
+
+/** Each method starts its processes, runs `use`, and stops them. */
+export interface FixtureCluster {
+  /** `beforeBranches` runs while only the members and the front end have started. */
+  whole(use: Use, beforeBranches?: Use): Promise<void>;
+  /** One branch with its own front end, as `hearsay serve` runs it. */
+  branchAlone(logins: Logins, use: Use): Promise<void>;
+}
+
+const CALLBACKS = { onHalt: console.error, onRemoved: () => {} };
 
 export async function clusterOf(
   fixture: Fixture,
   service: Service,
   data: string,
   postgresUrl?: string,
-): Promise<WithCluster> {
+): Promise<FixtureCluster> {
   const names = Object.keys(fixture.states);
   const [closedPort = 0, ...ports] = await reservePorts(names.length + 2);
   const [frontend = '', ...addresses] = ports.map((port) => `127.0.0.1:${port}`);
-  const replicas = names.map((name, index) => ({ name, address: addresses[index] ?? '' }));
-  const isBranch = (name: string): boolean => fixture.branches?.includes(name) === true;
-  const members = replicas.filter(({ name }) => !isBranch(name));
-  const join = members.map(({ address }) => address);
-  const common = {
-    service: service.name,
-    data,
-    clockOffsetMs: fixture.openedAtMs - Date.now(),
-    ...(fixture.isStatic ? { members } : { join }),
-  };
-  const userClaims = fixture.userClaims && parseUserClaims(fixture.userClaims, 'userClaims');
+  const addressOf = (name: string): string => addresses[names.indexOf(name)] ?? '';
+  const { branches = [] } = fixture;
+  const members = names
+    .filter((name) => !branches.includes(name))
+    .map((name) => ({ name, address: addressOf(name) }));
+  const clockOffsetMs = fixture.openedAtMs - Date.now();
+  const common = (name: string) => ({
+    ...{ name, service: service.name, data, clockOffsetMs },
+    ...(fixture.isStatic ? { members } : { join: members.map(({ address }) => address) }),
+    ...(fixture.hasKeys && { clusterKey: join(data, keyFileOf(name, branches.includes(name))) }),
+  });
+  const replicaOptions = (name: string) => ({
+    ...withDefaults(REPLICA_FLAGS, {
+      ...common(name),
+      listen: addressOf(name),
+      state: postgresUrl ?? fixture.states[name] ?? '',
+      init: fixture.identity === undefined && !branches.includes(name),
+      keepHistoryMs: TEN_YEARS_MS,
+    }),
+    ...{ service, branch: branches.includes(name) },
+  });
+  const frontendOptions = (name: string) => ({
+    ...withDefaults(FRONTEND_FLAGS, { ...common(name), listen: frontend }),
+    ...{ service, settings: {} },
+    userClaims: fixture.userClaims && parseUserClaims(fixture.userClaims, 'userClaims'),
+  });
+  const url = `ws://${frontend}`;
+  const untilReady = (running: readonly Running[]): Promise<unknown> =>
+    until('the cluster to be ready', () => running.every((each) => each.isReady()) || null);
 
-  return async (use) => {
-    const release = confineDials(ports, closedPort);
-    const running: Running[] = [];
-    try {
-      for (const { name, address } of replicas) {
-        const flags = withDefaults(REPLICA_FLAGS, {
-          ...common,
-          name,
-          listen: address,
-          state: postgresUrl ?? fixture.states[name] ?? '',
-          init: fixture.identity === undefined,
-          keepHistoryMs: TEN_YEARS_MS,
-        });
-        running.push(
-          await runReplica(
-            { ...flags, service, branch: isBranch(name) },
-            { onHalt: console.error, onRemoved: () => {} },
-          ),
-        );
+  return {
+    async whole(use, beforeBranches) {
+      const release = confineDials(ports, closedPort);
+      const replicas: Running[] = [];
+      let door: Running | undefined;
+      try {
+        for (const { name } of members)
+          replicas.push(await runReplica(replicaOptions(name), CALLBACKS));
+        door = await runFrontend(frontendOptions('fe-1'));
+        await untilReady([door, ...replicas]);
+        await beforeBranches?.(url);
+        for (const name of branches)
+          replicas.push(await runReplica(replicaOptions(name), CALLBACKS));
+        await untilReady(replicas);
+        await use(url);
+      } finally {
+        await door?.close();
+        await Promise.all(replicas.map((each) => each.close()));
+        release();
       }
-      const flags = withDefaults(FRONTEND_FLAGS, { ...common, name: 'fe-1', listen: frontend });
-      running.push(await runFrontend({ ...flags, service, settings: {}, userClaims }));
-      await until('the cluster to be ready', () => running.every((each) => each.isReady()) || null);
-      await use(`ws://${frontend}`);
-    } finally {
-      await running.pop()?.close();
-      await Promise.all(running.map((each) => each.close()));
-      release();
-    }
+    },
+
+    async branchAlone({ branch, identityProvider }, use) {
+      const release = confineDials(ports, closedPort);
+      const replica = replicaOptions(branch);
+      let both: Running | undefined;
+      try {
+        const options = {
+          ...{ ...frontendOptions(branch), ...replica, identityProvider },
+          ...{ tokenKey: replica.clusterKey, keptKeys: keptKeysIn(data, branch) },
+          ...{ clientListen: frontend, clientAdvertise: null },
+        };
+        both = await runBoth(options, CALLBACKS);
+        await untilReady([both]);
+        await use(url);
+      } finally {
+        await both?.close();
+        release();
+      }
+    },
   };
 }

@@ -1,6 +1,8 @@
 /** The format of `releases/RELEASE/NAME.json`: files that a release wrote, and what they must answer. */
 
 import type { PreparedUpdate } from '../../../src/client/api.js';
+import type { ProviderOptions } from '../../../src/platform/access/identity-provider.js';
+import type { Boot } from '../../../src/wire/membership-messages.js';
 import type { Identity } from '../answers.js';
 import type { ServiceChoice } from '../installation.js';
 
@@ -27,7 +29,7 @@ export interface IndexedDbDump {
   readonly stores: readonly {
     readonly name: string;
     readonly autoIncrement: boolean;
-    readonly entries: readonly (readonly [key: number, value: unknown])[];
+    readonly entries: readonly (readonly [key: number | string, value: unknown])[];
   }[];
 }
 
@@ -35,10 +37,26 @@ export interface Device {
   /** The packed folder of a store in Node, or the name of a store in `databases`. */
   readonly storage: string;
   readonly databases?: readonly IndexedDbDump[];
-  /** The store in the folder holds rows, and runs the service's queries on them. */
+  /** The store holds rows, and runs the service's queries on them. */
   readonly hasRows?: boolean;
   readonly users: readonly StoredUser[];
 }
+
+/** Tokens that a branch judges by its stored keys alone. */
+export interface Logins {
+  readonly branch: string;
+  readonly identityProvider: Pick<ProviderOptions, 'jwks' | 'issuer' | 'audience'>;
+  /** The token of each user. */
+  readonly users: Readonly<Record<string, string>>;
+  readonly revoked: Readonly<Record<string, string>>;
+}
+
+/** Some fields of each branch's report, by the branch's name. */
+export type Health = Readonly<Record<string, object>>;
+
+/** The file in the data folder that a replica gets as its `--cluster-key`. */
+export const keyFileOf = (name: string, isBranch: boolean): string =>
+  `${isBranch ? name : 'cluster'}.key`;
 
 /** The test follows the order of these fields. */
 export interface Fixture {
@@ -54,15 +72,27 @@ export interface Fixture {
   readonly states: Readonly<Record<string, string>>;
   /** The replicas that run as branches. */
   readonly branches?: readonly string[];
+  /** The members have a cluster key, and the branches have credentials. */
+  readonly hasKeys?: boolean;
   /** The cluster was formed from `--members`. */
   readonly isStatic?: boolean;
   readonly userClaims?: object;
   /** The servers' clocks start here, so the date of a run does not count. */
   readonly openedAtMs: number;
+  /** A backup, and the branches that its restore with `--refill` awaits. */
+  readonly backup?: { readonly file: string; readonly branches: readonly string[] };
+  /** The history and the misfit note in each branch's directory. */
+  readonly heritage?: Readonly<Record<string, object>>;
+  readonly logins?: Logins;
+  /** What the office reports before the branches start. */
+  readonly storedHealth?: Health;
   readonly identity?: Identity;
   /** A query that has this value once the branches have sent their updates. */
   readonly merged?: Call;
+  /** What the office reports after that. */
+  readonly health?: Health;
   readonly stored: readonly Call[];
+  readonly credentials?: Readonly<Record<'enrolled' | 'revoked', readonly string[]>>;
   /** A `Hearsay-Timestamp` that the release has issued. */
   readonly seen?: string;
   readonly failed?: readonly object[];
@@ -73,4 +103,6 @@ export interface Fixture {
   /** Further calls, after which the cluster restarts. */
   readonly next?: readonly Call[];
   readonly last: readonly Call[];
+  /** The starts of rm-1, which its directory still lists at the end. */
+  readonly starts?: readonly Boot[];
 }

@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import type { LonePostgres } from '../../../bench/beside/lone-postgres.js';
@@ -20,7 +20,9 @@ import { expectKept } from '../expect-kept.js';
 import type { Installation, ServiceChoice } from '../installation.js';
 import { visitInBrowser } from './browser-store.js';
 import { clusterOf } from './cluster.js';
+import { heritageIn, startsIn } from './directory.js';
 import type { Call, Device, Fixture } from './fixture.js';
+import { expectCredentials, expectHealth, expectLogins, expectRefillable } from './open-sites.js';
 import { visitStore } from './visit-store.js';
 
 export interface Site {
@@ -119,7 +121,7 @@ async function expectDevice(
     const { offline, outcomes } = user;
     const visit = { ...user, storage, url, nowhere };
     const found = await (databases
-      ? visitInBrowser(databases, visit)
+      ? visitInBrowser(device.hasRows ? service : null, databases, visit)
       : visitStore(openStore, code, visit));
     expectKept(found, { offline, outcomes, pending: [] }, `the store of ${user.options.user}`);
     const done = Object.keys(outcomes).filter((id) => outcomes[id] === 'done');
@@ -140,7 +142,9 @@ async function expectContents(
       "the branches' updates",
       async () => (await answerOf(client, merged)) === merged[3] || null,
     );
+  if (fixture.health) await expectHealth(client, fixture.health);
   await expectAnswers(url, stored);
+  if (fixture.credentials) await expectCredentials(client, fixture.credentials);
   if (seen && stored[0]) await expectSession(url, seen, stored[0]);
   if (failed)
     expectKept((await client.failedUpdatesAt('rm-1', '')).updates, failed, 'failed updates');
@@ -149,6 +153,12 @@ async function expectContents(
   if (device) await expectDevice(site, url, client, device, fixture.service);
   await expectAnswers(url, next);
 }
+
+/** Lists the folders in which a start has saved damaged files. They move if their identity is archived. */
+const damageIn = (data: string): string[] =>
+  readdirSync(data, { recursive: true, encoding: 'utf8' })
+    .map((file) => basename(file))
+    .filter((name) => name.includes('damaged'));
 
 export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
   const { folder, installation, postgres } = site;
@@ -163,22 +173,30 @@ export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
   if (fixture.postgres)
     await postgres?.ask(gunzipSync(readFileSync(join(folder, fixture.postgres))).toString());
 
-  const withCluster = await clusterOf(fixture, service, data, fixture.postgres && postgres?.url);
+  const { backup, logins, storedHealth, starts } = fixture;
+  if (backup) await expectRefillable(installation, join(folder, backup.file), backup.branches);
+  for (const [name, heritage] of Object.entries(fixture.heritage ?? {}))
+    expectKept(await heritageIn({ data, service: service.name, name }), heritage, name);
+  const recordedDamage = damageIn(data);
+  const cluster = await clusterOf(fixture, service, data, fixture.postgres && postgres?.url);
+  if (logins) await cluster.branchAlone(logins, (url) => expectLogins(url, data, logins));
   let { identity } = fixture;
-  const run = (use: (url: string, client: BackupClient) => Promise<void>): Promise<void> =>
-    withCluster(async (url) => {
-      const client = await connectForCommand([url], { ...PATIENT, user: 'ann' });
-      try {
-        const atStart = await agreedIdentity(client);
-        identity ??= atStart;
-        await use(url, client);
-        expect(await agreedIdentity(client)).to.deep.equal(identity);
-      } finally {
-        await client.close();
-      }
-    });
-  await run((url, client) => expectContents(site, fixture, url, client));
-  await run((url) => expectAnswers(url, fixture.last));
-  const files = readdirSync(data, { recursive: true, encoding: 'utf8' });
-  expect(files.filter((file) => file.includes('damaged'))).to.deep.equal([]);
+  const withClient =
+    (use: (url: string, client: BackupClient) => Promise<void>) => async (url: string) => {
+      await using client = await connectForCommand([url], { ...PATIENT, user: 'ann' });
+      const atStart = await agreedIdentity(client);
+      identity ??= atStart;
+      await use(url, client);
+      expect(await agreedIdentity(client)).to.deep.equal(identity);
+    };
+  await cluster.whole(
+    withClient((url, client) => expectContents(site, fixture, url, client)),
+    storedHealth && withClient((_, client) => expectHealth(client, storedHealth)),
+  );
+  await cluster.whole(withClient((url) => expectAnswers(url, fixture.last)));
+  expect(damageIn(data)).to.deep.equal(recordedDamage);
+  if (starts) {
+    const found = await startsIn({ data, service: service.name, name: 'rm-1' });
+    expect(found.slice(0, starts.length), 'the starts of rm-1').to.deep.equal(starts);
+  }
 }

@@ -56,3 +56,26 @@ export async function visitStore(
   await store.close();
   return { offline, outcomes, pending };
 }
+
+export interface Filling extends Pick<Visit, 'options' | 'query' | 'storage' | 'url' | 'nowhere'> {
+  readonly update: StoredUser['query'];
+}
+
+/**
+ * Downloads the rows of a query, queues an update without a cluster, and returns the update's id.
+ * @public The page in browser-store.ts imports this function.
+ */
+export async function fillStore(
+  open: typeof openStore,
+  code: Pick<StoreOptions, 'device'>,
+  filling: Filling,
+): Promise<string> {
+  const options = { ...filling.options, storage: filling.storage, ...code };
+  let store = await open(filling.url, options);
+  await awaited(store.query(...filling.query), ({ guarantee }) => guarantee === 'fresh');
+  await store.close();
+  store = await open(filling.nowhere, options);
+  const id = await store.update(...filling.update);
+  await store.close();
+  return id;
+}
