@@ -101,7 +101,8 @@ export class ProcessCluster {
   static async start(init: ClusterInit): Promise<ProcessCluster> {
     const cluster = await ProcessCluster.open(init);
     try {
-      await cluster.start(...cluster.names('replica'), ...cluster.names('frontend'));
+      const frontends = init.isServe === true ? [] : cluster.names('frontend');
+      await cluster.start(...cluster.names('replica'), ...frontends);
       // A cluster that is held at an earlier version never leaves epoch 1.
       const canForm = init.replicas > 1 && init.replicaWords?.includes('--versions') !== true;
       if ((init.meet ?? 'members') === 'members' && canForm) await cluster.formed();
@@ -244,7 +245,10 @@ export class ProcessCluster {
   }
 
   urlsOf(frontends: readonly string[]): string[] {
-    if (this.#init.isServe === true) return this.#addresses.frontend.map((at) => this.urlOf(at));
+    if (this.#init.isServe === true) {
+      const names = frontends.length === 0 ? this.names('frontend') : frontends;
+      return names.map((name) => this.urlOf(this.addressOf(name)));
+    }
     const named = frontends.map((name) => this.part(name));
     const all = this.parts.filter(({ role }) => role === 'frontend');
     return (named.length === 0 ? all : named).map(({ address }) => this.urlOf(address));

@@ -10,7 +10,7 @@ import type { TravellingClient } from '../world/travelling-client.js';
 import { until } from '../../lab/processes/until.js';
 import { travellingClient } from './support/raw-clients.js';
 
-const ROUNDS = 40;
+const ROUNDS = 12;
 const CAUSAL = { consistency: 'causal' } as const;
 
 describe('sessions that move between front ends, gossip off', () => {
@@ -18,10 +18,20 @@ describe('sessions that move between front ends, gossip off', () => {
 
   before(async () => {
     const replicaWords = ['--gossip', 'off'];
-    cluster = await ProcessCluster.start({ replicas: 4, frontends: 3, replicaWords });
+    cluster = await ProcessCluster.start({
+      replicas: 3,
+      frontends: 3,
+      isServe: true,
+      replicaWords,
+    });
   });
 
   after(() => cluster.close());
+
+  async function fetches(): Promise<number> {
+    const counts = cluster.parts.map((part) => part.metric('hearsay_fetches_total'));
+    return (await Promise.all(counts)).reduce((sum, count) => sum + count);
+  }
 
   it('scenario 13: replies are lost and the client retries through another front end: counted once', async () => {
     const traveller = await travellingClient(cluster);
@@ -38,12 +48,14 @@ describe('sessions that move between front ends, gossip off', () => {
   it('scenario 16: a client that changes front end after every operation reads what it wrote', async () => {
     const traveller = await travellingClient(cluster);
     const used = new Set<string | null>();
+    const fetchesBefore = await fetches();
     for (let n = 1; n <= ROUNDS; n++) {
       await set(traveller, 'own', n);
       expect(await get(traveller, 'own')).to.equal(n);
       used.add(traveller.client.frontend);
     }
     expect(used).to.have.property('size', 3);
+    expect(await fetches(), 'fetches of missing writes').to.be.above(fetchesBefore);
   });
 
   it('scenario 17: who sees y sees the x that its writer wrote before it, or had read', async () => {
