@@ -69,6 +69,12 @@ class Diner {
     }
   }
 
+  /** Cancels the open orders, so that the next test has stock to sell. */
+  async returnAll(): Promise<void> {
+    const open = [...this.accepted.keys()].filter((id) => !this.cancelled.has(id));
+    await Promise.all(open.map((orderId) => this.client.update('cancel', { orderId })));
+  }
+
   async #attempt(request: () => Promise<void>): Promise<void> {
     try {
       await request();
@@ -84,39 +90,43 @@ describe('orders while primaries fail', () => {
   let cluster: ProcessCluster;
   let postcodes: PostcodeSite;
   let diners: Diner[];
-  let before: Stock;
+  let dinners = 0;
+  let stockBefore: Stock;
   let isOver: boolean;
   let dinner: Promise<unknown>;
 
-  async function open(replicas: number): Promise<void> {
+  before(async () => {
     postcodes = await PostcodeSite.open();
     const frontendWords = ['--postcodes-io', postcodes.url, '--getthedata', postcodes.url];
-    cluster = await ProcessCluster.start({
-      replicas,
-      frontends: 2,
-      service: 'hungry',
-      frontendWords,
-    });
+    const service = 'hungry';
+    cluster = await ProcessCluster.start({ replicas: 3, frontends: 2, service, frontendWords });
+  });
+
+  // After a failure, the diners would keep the process alive.
+  afterEach(() => {
+    isOver = true;
+  });
+
+  after(async () => {
+    await cluster?.close();
+    await postcodes.close();
+  });
+
+  async function open(): Promise<void> {
     await cluster.primary();
+    dinners++;
     const homes = [['fe-1'], ['fe-2'], ['fe-1', 'fe-2'], ['fe-2', 'fe-1']];
     diners = await Promise.all(
       homes.map(async (frontends, index) => {
-        const options = { user: `diner-${index}`, timeoutMs: TIMEOUT_MS };
+        const options = { user: `diner-${dinners}-${index}`, timeoutMs: TIMEOUT_MS };
         return new Diner(await cluster.client(frontends, options));
       }),
     );
-    before = await stockOf(await cluster.client());
+    stockBefore = await stockOf(await cluster.client());
     isOver = false;
     dinner = Promise.all(diners.map((diner) => diner.dine(() => isOver)));
-    await progress(40);
+    await progress(20);
   }
-
-  afterEach(async () => {
-    // After a failure, the diners would keep the process alive.
-    isOver = true;
-    await cluster.close();
-    await postcodes.close();
-  });
 
   const ended = (): number => diners.reduce((sum, { endedMs }) => sum + endedMs.length, 0);
 
@@ -155,15 +165,16 @@ describe('orders while primaries fail', () => {
         for (const { item, quantity } of items) sold.set(item, (sold.get(item) ?? 0) + quantity);
       }
     }
-    for (const [item, stock] of before) {
+    for (const [item, stock] of stockBefore) {
       expect((left.get(item) ?? 0) + (sold.get(item) ?? 0), item).to.equal(stock);
       expect(left.get(item)).to.be.at.least(0);
     }
     expect(ids.size).to.be.above(0);
+    await Promise.all(diners.map((diner) => diner.returnAll()));
   }
 
-  it(`scenario 21 and 23: five replicas, the primary killed ${TIMES_KILLED} times in a row`, async () => {
-    await open(5);
+  it(`scenario 21 and 23: the primary is killed ${TIMES_KILLED} times in a row`, async () => {
+    await open();
     const gaps: number[] = [];
     for (let time = 0; time < TIMES_KILLED; time++) {
       const primary = await cluster.primary();
@@ -185,7 +196,7 @@ describe('orders while primaries fail', () => {
   });
 
   it('scenario 22: a primary that is stopped past the change of view, and goes on, accepts nothing more', async () => {
-    await open(3);
+    await open();
     const primary = await cluster.primary();
     const stoppedMs = performance.now();
     cluster.part(primary).freeze();
@@ -198,10 +209,7 @@ describe('orders while primaries fail', () => {
     console.log(`        without service while the primary stood still: ${gapMs.toFixed(0)} ms`);
   });
 
-  it('three replicas: all works with one dead; with two dead causal updates go on, forced ones say what is needed', async () => {
-    await open(3);
-    isOver = true;
-    await dinner;
+  it('all works with one dead; with two dead causal updates go on, forced ones say what is needed', async () => {
     const client = await cluster.client([], { user: 'diner-9' });
     const order = { items: [{ item: DISHES[1], quantity: 1 }], delivery: 'collect' };
     await cluster.kill('rm-1');

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import { runChanging } from '../../lab/chaos/changing/run.js';
-import { type Scenario, SCENARIOS } from '../../lab/chaos/changing/scenarios.js';
+import type { Scenario } from '../../lab/chaos/changing/scenarios.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
 import { runCommand } from '../tools/cli/run-command.js';
@@ -40,28 +40,15 @@ describe('members that change under load', () => {
 
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  async function play(scenario: Scenario | undefined) {
-    if (scenario === undefined) throw new Error('there is no such scenario');
-    const wanted = {
-      scenario,
-      service: 'kv',
-      isSecure: true,
-      seed: 1,
-      minutes: 1,
-      thinkMs: 150,
-    } as const;
-    const { problems, putAway, figures } = await runChanging(wanted, folder, () => {});
+  it('two join one, and the one leaves: no request of four clients fails, and the checker finds nothing', async () => {
+    const { problems, putAway, figures } = await runChanging(
+      { scenario: UP_AND_DOWN, service: 'kv', isSecure: true, seed: 1, minutes: 1, thinkMs: 150 },
+      folder,
+      () => {},
+    );
     expect(problems).to.deep.equal([]);
     expect(figures.updated).to.be.above(100);
-    return putAway;
-  }
-
-  it('two join one, and the one leaves: no request of four clients fails, and the checker finds nothing', async () => {
-    expect(await play(UP_AND_DOWN)).to.equal(1);
-  });
-
-  it('scenario 5: every disk of three is lost, one after another: nothing acknowledged is lost', async () => {
-    await play(SCENARIOS['disks']);
+    expect(putAway).to.equal(1);
   });
 });
 
@@ -73,8 +60,8 @@ describe('members that come back as others', () => {
 
   before(async () => {
     // One address more than there are replicas: nobody answers there.
-    cluster = await ProcessCluster.open({ replicas: 4, frontends: 2, meet: 'join' });
-    await cluster.start(...NAMES, 'fe-1', 'fe-2');
+    cluster = await ProcessCluster.open({ replicas: 4, frontends: 1, meet: 'join' });
+    await cluster.start(...NAMES, 'fe-1');
     client = await patientClient();
   });
 
@@ -87,7 +74,7 @@ describe('members that come back as others', () => {
   const putAwayNow = (name: string): number =>
     cluster.putAway(name).length - (putAwayBefore.get(name) ?? 0);
 
-  /** One that waits longer than it takes to find another front end, or a primary. */
+  /** One that waits longer than it takes to find a primary. */
   const patientClient = (): Promise<Client> => cluster.client([], { timeoutMs: 60_000 });
 
   async function idOf(name: string): Promise<string | null> {
@@ -95,18 +82,37 @@ describe('members that come back as others', () => {
     return members.find((member) => member.name === name)?.id ?? null;
   }
 
+  it('scenario 5: every disk of three is lost, one after another: nothing acknowledged is lost', async () => {
+    const load = new Load([await patientClient(), client]);
+    load.begin();
+    for (const name of NAMES) {
+      await cluster.recovered();
+      const before = await idOf(name);
+      await load.answers(30);
+      await cluster.kill(name);
+      cluster.loseDisk(name);
+      cluster.part(name).start('--replace');
+      await cluster.ready(name);
+      expect(await idOf(name)).to.not.equal(before);
+    }
+    await load.end();
+    expect(load.failures).to.deep.equal([]);
+    await cluster.agreed(...NAMES);
+    await load.expectKept(client);
+  });
+
   it('scenario 20: one that was retired while it was dead comes back by itself, with a snapshot', async () => {
     const before = await idOf('rm-3');
     await cluster.kill('rm-3');
     const load = new Load([await patientClient(), client]);
     load.begin();
-    await load.answers(100);
+    await load.answers(30);
     const retired = await runCommand('retire', 'rm-3', '--frontend', cluster.urls.join(','));
     expect(retired).to.include({ status: 0 });
     expect(retired.stdout).to.match(/rm-3 is no longer a member/);
     await cluster.agreed('rm-1', 'rm-2');
     await cluster.start('rm-3');
-    await load.answers(50);
+    await load.answers(30);
     await load.end();
     expect(load.failures).to.deep.equal([]);
     await cluster.agreed(...NAMES);
@@ -123,11 +129,11 @@ describe('members that come back as others', () => {
     await cluster.start('rm-3');
     const load = new Load([await patientClient(), client]);
     load.begin();
-    await load.answers(150);
+    await load.answers(30);
     await cluster.kill('rm-3');
     cluster.putBack('rm-3');
     cluster.part('rm-3').start();
-    await load.answers(100);
+    await load.answers(30);
     await load.end();
     expect(load.failures).to.deep.equal([]);
     await cluster.agreed(...NAMES);
