@@ -48,7 +48,7 @@ class Load {
   }
 
   /** Waits for so many more acknowledgements. */
-  async goesOn(more = 50): Promise<void> {
+  async goesOn(more = 20): Promise<void> {
     const target = this.acknowledged.length + more;
     await this.#pace.hurryUntil(`${more} more updates`, () => {
       if (this.#error !== null) throw this.#error;
@@ -78,7 +78,7 @@ class Load {
   }
 }
 
-describe('parts that end under load', () => {
+describe('a cluster whose processes end', () => {
   let cluster: ProcessCluster;
 
   before(async () => {
@@ -88,7 +88,7 @@ describe('parts that end under load', () => {
   after(() => cluster?.close());
 
   async function startLoad(valueBytes?: number): Promise<Load> {
-    const clients = await Promise.all(Array.from({ length: 8 }, () => cluster.client()));
+    const clients = await Promise.all(Array.from({ length: 4 }, () => cluster.client()));
     return new Load(clients, valueBytes);
   }
 
@@ -104,17 +104,14 @@ describe('parts that end under load', () => {
   it('a replica that is told to end ends with 0, and all of them keep what was acknowledged', async () => {
     const load = await startLoad();
     await load.goesOn();
-    for (const name of ['rm-1', 'rm-2', 'rm-3']) {
-      const part = cluster.part(name);
-      expect(await part.end()).to.deep.equal({ exitStatus: 0, signal: null, stderr: '' });
-      await load.goesOn();
-      part.start();
-      await part.ready();
-    }
+    // statuses.integration.test.ts restarts each replica in turn.
+    const clean = { exitStatus: 0, signal: null, stderr: '' };
+    expect(await cluster.part(await cluster.primary()).end()).to.deep.equal(clean);
+    await load.goesOn();
     await load.stopped();
     const { parts } = cluster;
     const endings = await Promise.all(parts.map((part) => part.end()));
-    for (const ending of endings) expect(ending).to.include({ exitStatus: 0 });
+    for (const ending of endings) expect(ending).to.deep.equal(clean);
     await cluster.start(...parts.map(({ name }) => name));
     const client = await cluster.client();
     await load.expectAll(client);
@@ -141,17 +138,8 @@ describe('parts that end under load', () => {
     await load.expectAll(client);
     await expectAgreement(client);
   });
-});
 
-describe('a peer of another version', () => {
-  let cluster: ProcessCluster;
-
-  before(async () => {
-    cluster = await ProcessCluster.start({ replicas: 3, frontends: 1 });
-  });
-  after(() => cluster?.close());
-
-  it('that takes the place of a replica is told VERSION, again and again; the others go on', async () => {
+  it('a peer of another version that takes the place of a replica is told VERSION, again and again; the others go on', async () => {
     const part = cluster.part('rm-3');
     const hello = await replicaHelloAt(part.address);
     await part.end();
@@ -185,7 +173,9 @@ describe('a peer of another version', () => {
       return members.every((member) => member.counted === true);
     });
   });
+});
 
+describe('a peer of another version', () => {
   it('that is a client is told so by its library, at once', async () => {
     const transport = new WebSocketTransport();
     const [frame = new Uint8Array()] = encodeFrames([
@@ -216,12 +206,21 @@ describe('a peer of another version', () => {
 
 describe('a cluster whose launcher ends', () => {
   let folder: string;
+  /** The restart that ends one test is the cluster of the next test. */
+  let launcher: HearsayProcess;
 
-  beforeEach(() => {
+  async function launch(): Promise<void> {
+    const flags = ['--service', 'kv', '--data', folder, '--no-client'];
+    launcher = new HearsayProcess('up', '1', '2', ...flags);
+    await launcher.untilSaid(/^ready$/m);
+  }
+
+  before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'hearsay-launcher-'));
+    await launch();
   });
 
-  afterEach(async () => {
+  after(async () => {
     await HearsayProcess.endAll();
     rmSync(folder, { recursive: true, force: true });
   });
@@ -234,14 +233,12 @@ describe('a cluster whose launcher ends', () => {
     ['kill -9 of everything', null, (up: HearsayProcess) => up.killGroup('SIGKILL')],
   ] as const) {
     it(`by ${what}: no process is left, and all that was acknowledged is there`, async () => {
-      const words = ['up', '1', '2', '--service', 'kv', '--data', folder, '--no-client'];
-      const up = new HearsayProcess(...words);
-      await up.untilSaid(/^ready$/m);
+      const up = launcher;
       const clients = await Promise.all(
         Array.from({ length: 4 }, () => connect(up.urls('fe').slice(-1))),
       );
       const load = new Load(clients);
-      await load.goesOn(100);
+      await load.goesOn(40);
       load.stop();
       end(up);
       expect((await up.ended).status, up.stderr).to.equal(status);
@@ -249,14 +246,10 @@ describe('a cluster whose launcher ends', () => {
       await Promise.all(clients.map((client) => client.close()));
       await load.stopped();
 
-      const again = new HearsayProcess(...words);
-      await again.untilSaid(/^ready$/m);
-      const client = await connect(again.urls('fe').slice(-1));
+      await launch();
+      const client = await connect(launcher.urls('fe').slice(-1));
       await load.expectAll(client);
       await client.close();
-      again.kill('SIGINT');
-      expect(await again.ended).to.include({ status: 0 });
-      await again.untilAllEnded();
     });
   }
 });

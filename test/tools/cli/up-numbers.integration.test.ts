@@ -10,15 +10,15 @@ import { runCommand } from './run-command.js';
 
 describe('hearsay up on data of before', () => {
   let folder: string;
+  const parent = mkdtempSync(join(tmpdir(), 'hearsay-up-'));
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'hearsay-up-'));
+    folder = mkdtempSync(join(parent, 'data-'));
   });
 
-  afterEach(async () => {
-    await HearsayProcess.endAll();
-    rmSync(folder, { recursive: true, force: true });
-  });
+  afterEach(() => HearsayProcess.endAll());
+
+  after(() => rmSync(parent, { recursive: true, force: true }));
 
   const up = (replicas: number, ...words: string[]): HearsayProcess =>
     new HearsayProcess(
@@ -55,47 +55,55 @@ describe('hearsay up on data of before', () => {
       .map((name) => name.replace(/(\.retired-).*/, '$1'))
       .sort();
 
-  it('grows, and shrinks to the lowest numbers, with all that was written', async () => {
-    expect((await answers(2, 'set key=a value=1\n')).answered).to.equal('null\n');
-    const grown = await answers(4, 'get key=a\nset key=b value=2\n');
-    expect(grown.answered).to.equal('1\nnull\n');
-    expect(grown.parts).to.deep.equal(['fe-1', 'rm-1', 'rm-2', 'rm-3', 'rm-4']);
-    const shrunk = await answers(2, 'get key=a\nget key=b\n');
-    expect(shrunk.answered).to.equal('1\n2\n');
-    expect(shrunk.stderr).to.match(
-      /holds 4 replicas[^]*^rm-4 is out of the cluster[^]*^rm-3 is out of the cluster[^]*^ready$/m,
-    );
-    expect(replicaFolders()).to.deep.equal([...['rm-1', 'rm-2', 'rm-3.retired-', 'rm-4.retired-']]);
-    const after = await answers(2, 'get key=b\n');
-    expect(after.parts).to.deep.equal(['fe-1', 'rm-1', 'rm-2']);
-    expect(after.answered).to.equal('2\n');
+  describe('that the tests share in this order', () => {
+    beforeEach(() => {
+      folder = join(parent, 'shared');
+    });
+
+    it('grows, with all that was written', async () => {
+      expect((await answers(1, 'set key=a value=1\n')).answered).to.equal('null\n');
+      const grown = await answers(3, 'get key=a\nset key=b value=2\n');
+      expect(grown.answered).to.equal('1\nnull\n');
+      expect(grown.parts).to.deep.equal(['fe-1', 'rm-1', 'rm-2', 'rm-3']);
+    });
+
+    for (const lost of ['rm-1', 'rm-3']) {
+      it(`brings ${lost} back, whose folder is gone, with what the others have`, async () => {
+        const founded = readFileSync(join(folder, 'cluster.json'), 'utf8');
+        rmSync(join(folder, lost), { recursive: true });
+        const again = await answers(3, 'get key=a\n');
+        expect(again.answered).to.equal('1\n');
+        expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2', 'rm-3']);
+        expect(readFileSync(join(folder, 'cluster.json'), 'utf8')).to.equal(founded);
+      });
+    }
+
+    it('shrinks to the lowest numbers, with all that was written', async () => {
+      const shrunk = await answers(1, 'get key=a\nget key=b\n');
+      expect(shrunk.answered).to.equal('1\n2\n');
+      expect(shrunk.stderr).to.match(
+        /holds 3 replicas[^]*^rm-3 is out of the cluster[^]*^rm-2 is out of the cluster[^]*^ready$/m,
+      );
+      expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2.retired-', 'rm-3.retired-']);
+      const after = await answers(1, 'get key=b\n');
+      expect(after.parts).to.deep.equal(['fe-1', 'rm-1']);
+      expect(after.answered).to.equal('2\n');
+    });
   });
 
-  for (const lost of ['rm-1', 'rm-3']) {
-    it(`brings ${lost} back, whose folder is gone, with what the others have`, async () => {
-      await answers(3, 'set key=a value=1\n');
-      const founded = readFileSync(join(folder, 'cluster.json'), 'utf8');
-      rmSync(join(folder, lost), { recursive: true });
-      const again = await answers(3, 'get key=a\n');
-      expect(again.answered).to.equal('1\n');
-      expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2', 'rm-3']);
-      expect(readFileSync(join(folder, 'cluster.json'), 'utf8')).to.equal(founded);
-    });
-  }
-
   it('leaves a replica alone that an operator has retired', async () => {
-    const running = up(3, '--no-client');
+    const running = up(2, '--no-client');
     await running.untilSaid(/^ready$/m);
     const [frontend = ''] = running.urls('fe');
-    const { status, stderr } = await runCommand('retire', 'rm-3', '--frontend', frontend);
+    const { status, stderr } = await runCommand('retire', 'rm-2', '--frontend', frontend);
     expect(status, stderr).to.equal(0);
-    await running.untilSaid(/^rm-3 is out of the cluster; it is not started again$/m);
+    await running.untilSaid(/^rm-2 is out of the cluster; it is not started again$/m);
     const looked = await runCommand('status', '--json', '--frontend', frontend);
     const { members } = JSON.parse(looked.stdout) as { members: { name: string }[] };
-    expect(members.map(({ name }) => name)).to.have.members(['rm-1', 'rm-2']);
+    expect(members.map(({ name }) => name)).to.have.members(['rm-1']);
     running.kill('SIGINT');
     expect((await running.ended).status).to.equal(0);
-    expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2', 'rm-3.retired-']);
+    expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2.retired-']);
   });
 
   it('goes on with members that --members gave', async () => {
