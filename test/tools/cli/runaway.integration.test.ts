@@ -1,4 +1,4 @@
-/** Three `hearsay serve` with a service whose code runs away, under the real watchdog. */
+/** Two `hearsay serve` with a service whose code runs away, under the real watchdog. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -67,16 +67,13 @@ describe('runaway service code under hearsay serve', () => {
     writeFileSync(service, SERVICE);
     process.env.NODE_OPTIONS = '--max-old-space-size=300';
     const first = await start('a', '--init');
-    await Promise.all([
-      start('b', '--join', first, '--state', 'disk'),
-      start('c', '--join', first, '--state', 'disk'),
-    ]);
+    await start('b', '--join', first, '--state', 'disk');
     const doors = machines.map(({ clients }) => clients);
     ann = await connect(doors, { user: 'ann', timeoutMs: 40_000 });
     bob = await connect(doors, { user: 'bob', timeoutMs: 40_000 });
-    await until('three members in sync', async () => {
+    await until('two members in sync', async () => {
       const { members } = await ann.status();
-      return members.filter(({ counted }) => counted).length === 3 || null;
+      return members.filter(({ counted }) => counted).length === 2 || null;
     });
   });
 

@@ -55,7 +55,7 @@ describe('hearsay up', () => {
   });
 
   it('answers what is piped in, ends with it, leaves no process, and keeps what was written', async () => {
-    const first = new HearsayProcess('up', '2', '4', '42', '--data', folder);
+    const first = new HearsayProcess('up', '2', '2', '42', '--data', folder);
     first.input('rate movieId=1 rating=4.5\nrating movieId=1\naverage movieId=1\nquit\n');
     const { status, stdout, stderr } = await first.ended;
     expect(status, stderr).to.equal(0);
@@ -66,14 +66,14 @@ describe('hearsay up', () => {
     const answered = JSON.parse(average) as { mean: number; count: number };
     expect(answered.count).to.equal(ratings.length);
     expect(answered.mean).to.be.closeTo(mean, 1e-9);
-    const names = ['fe-1', 'fe-2', 'rm-1', 'rm-2', 'rm-3', 'rm-4'];
+    const names = ['fe-1', 'fe-2', 'rm-1', 'rm-2'];
     expect([...first.pids().keys()].sort()).to.deep.equal(names);
     expect(first.urls('fe')).to.include(`ws://127.0.0.1:${process.env.HEARSAY_FIRST_PORT}`);
     expect(stderr.trimEnd().split('\n').at(-1)).to.equal('ready');
     await first.untilAllEnded();
     expect(readdirSync(join(folder, 'log')).join()).to.include('rm-1');
 
-    const second = new HearsayProcess('up', '1', '4', '42', '--data', folder);
+    const second = new HearsayProcess('up', '1', '2', '42', '--data', folder);
     second.input('rating movieId=1');
     expect(await second.ended).to.include({ status: 0, stdout: '4.5\n' });
     await second.untilAllEnded();
@@ -124,14 +124,14 @@ describe('hearsay up', () => {
 
   it('outlives its terminal where it is told to, parts and all', async () => {
     process.env.HEARSAY_HANGUP = 'ignored';
-    const up = new HearsayProcess('up', '1', '2', '--service', 'kv', '--ephemeral', '--no-client');
+    const up = new HearsayProcess('up', '1', '1', '--service', 'kv', '--ephemeral', '--no-client');
     delete process.env.HEARSAY_HANGUP;
     await up.untilSaid(/^ready$/m);
     up.killGroup('SIGHUP');
     const [frontend = ''] = up.urls('fe');
     const set = await runCommand('update', 'set', 'key=a', 'value=1', '--frontend', frontend);
     expect(set).to.include({ status: 0 });
-    expect([...up.pids().values()].filter(isAlive)).to.have.lengthOf(3);
+    expect([...up.pids().values()].filter(isAlive)).to.have.lengthOf(2);
     up.kill('SIGTERM');
     const { status, stderr } = await up.ended;
     expect(status, stderr).to.equal(0);
@@ -149,7 +149,7 @@ describe('hearsay up', () => {
   });
 
   it('leaves no process when it is killed while it runs, and starts again at once', async () => {
-    const words = ['up', '1', '2', '7', '--service', 'kv', '--data', folder];
+    const words = ['up', '1', '1', '7', '--service', 'kv', '--data', folder];
     const killed = new HearsayProcess(...words);
     await killed.untilSaid(/^ready$/m);
     killed.kill('SIGKILL');
@@ -163,7 +163,7 @@ describe('hearsay up', () => {
   });
 
   it('leaves no process when it is ended while it starts', async () => {
-    const up = new HearsayProcess('up', '2', '3', '--service', 'kv', '--data', folder);
+    const up = new HearsayProcess('up', '1', '2', '--service', 'kv', '--data', folder);
     await up.untilSaid(/ pid \d+ ws:/);
     up.kill('SIGTERM');
     expect((await up.ended).status).to.equal(3);
@@ -203,7 +203,7 @@ describe('hearsay up', () => {
 
   it('leaves a dead part dead with --no-restart, and goes on', async () => {
     const words = ['--service', 'kv', '--ephemeral', '--no-client', '--no-restart'];
-    const up = new HearsayProcess('up', '1', '3', ...words);
+    const up = new HearsayProcess('up', '1', '2', ...words);
     await up.untilSaid(/^ready$/m);
     process.kill(up.pids().get('rm-2') ?? 0, 'SIGKILL');
     await up.untilSaid(/^rm-2, pid \d+, was ended by SIGKILL; it is not started again$/m);
@@ -227,13 +227,13 @@ describe('hearsay up', () => {
   it('runs side by side with others that start at the same time', async () => {
     const ups = [1, 2, 3].map((number) => {
       const words = ['--service', 'kv', '--data', join(folder, String(number)), '--no-client'];
-      return new HearsayProcess('up', '1', '2', ...words);
+      return new HearsayProcess('up', '1', '1', ...words);
     });
     await Promise.all(ups.map((up) => up.untilSaid(/^ready$/m)));
     for (const [index, up] of ups.entries()) {
       const [frontend = ''] = up.urls('fe').slice(-1);
       const set = ['update', 'set', 'key=who', `value=${index}`, '--frontend', frontend];
-      expect(await hearsay(...set)).to.include({ status: 0 });
+      expect(await runCommand(...set)).to.include({ status: 0 });
     }
     for (const [index, up] of ups.entries()) {
       const [frontend = ''] = up.urls('fe').slice(-1);

@@ -1,4 +1,4 @@
-/** `hearsay up --watch` on TypeScript in a folder without packages. The tests share one cluster, and run in order. */
+/** `hearsay up --watch` on TypeScript in a folder without packages. The tests run in order, and share their clusters. */
 
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -100,7 +100,7 @@ describe('hearsay up --watch', () => {
     save('tally.ts', sourceOf({}));
     saveStep(1);
     save('users.json', '{}');
-    await start('--watch');
+    await start('1', '3', '--watch');
   });
 
   after(async () => {
@@ -132,15 +132,6 @@ describe('hearsay up --watch', () => {
     );
   });
 
-  it('follows the file of --user-claims, and keeps running while that file is broken', async () => {
-    await printedAfter(() => save('users.json', '{"ann":'), /--user-claims .*\n.*keeps running/);
-    await printedAfter(() => saveStep(20), /--user-claims .*\n.*keeps running; save a fix$/m);
-    await printedAfter(() => saveStep(10), /keeps running/);
-    expect(await ask('role')).to.equal('none');
-    await printedAfter(() => save('users.json', '{"ann":{"role":"chief"}}'), /^reloaded/m);
-    expect(await ask('role')).to.equal('chief');
-  });
-
   it('keeps the last good version while the file is broken, also in a restarted replica', async () => {
     await edit({ top: 'const a: = 1;' }, /tally\.ts:1:10: Unexpected "="\n.*keeps running/);
     await edit(
@@ -155,6 +146,38 @@ describe('hearsay up --watch', () => {
     expect(await ask('sums')).to.deep.equal([11, 11]);
   });
 
+  it('replays the log of a crashed run with the code of that run', async () => {
+    await client.update('add', {});
+    await client.update('append', {});
+    await client.close();
+    up.killGroup('SIGKILL');
+    await up.ended;
+    save('tally.ts', sourceOf({}));
+    saveStep(100);
+    await start('1', '3', '--watch');
+    expect([await ask('step'), await ask('sums')]).to.deep.equal([100, [21, 21]]);
+    await expectEqualReplicas();
+  });
+
+  // Each reload restarts every process, so the remaining tests use one replica.
+  it('stops at Ctrl-C, and starts without data with --reset', async () => {
+    await client.close();
+    up.killGroup('SIGINT');
+    expect((await up.ended).status).to.equal(0);
+    expect(existsSync(join(folder, 'data/running.compiled.json'))).to.equal(false);
+    await start('1', '1', '--watch', '--reset');
+    expect(await ask('sums')).to.deep.equal([null]);
+  });
+
+  it('follows the file of --user-claims, and keeps running while that file is broken', async () => {
+    await printedAfter(() => save('users.json', '{"ann":'), /--user-claims .*\n.*keeps running/);
+    await printedAfter(() => saveStep(20), /--user-claims .*\n.*keeps running; save a fix$/m);
+    await printedAfter(() => saveStep(100), /keeps running/);
+    expect(await ask('role')).to.equal('none');
+    await printedAfter(() => save('users.json', '{"ann":{"role":"chief"}}'), /^reloaded/m);
+    expect(await ask('role')).to.equal('chief');
+  });
+
   it('follows a new import whose file comes later, and warns of its SQL', async () => {
     await edit({ top: "import './lib/more.js';" }, /Could not resolve "\.\/lib\/more\.js"/);
     mkdirSync(join(folder, 'lib'));
@@ -166,12 +189,14 @@ describe('hearsay up --watch', () => {
   });
 
   it('prints the migration for changed tables, and goes back if it fails on the rows', async () => {
+    await client.update('add', {});
+    await Promise.all([client.update('append', {}), client.update('append', {})]);
     const columns = ', m TEXT';
     const printed = await edit({ columns }, /type "reset"/);
     const [, version, migrations] = /takes `(.*?)` and `(.*)`/.exec(printed) ?? [];
     const failing = `${version}, ${migrations?.replace("' }", "; UPDATE forced SET k = 0' }")}`;
     await edit({ columns, header: failing }, /UNIQUE constraint failed[^]*keeps running/);
-    expect(await ask('sums')).to.deep.equal([11, 11]);
+    expect(await ask('sums')).to.deep.equal([100, 200]);
     const browser = executablePath && (await sharedBrowser());
     try {
       const page = browser ? await browser.newPage() : null;
@@ -185,7 +210,7 @@ describe('hearsay up --watch', () => {
     } finally {
       await closePages();
     }
-    expect(await ask('sums')).to.deep.equal([11, 11]);
+    expect(await ask('sums')).to.deep.equal([100, 200]);
   });
 
   it('resets the data on request, at the same address', async () => {
@@ -195,27 +220,6 @@ describe('hearsay up --watch', () => {
     client = await connectTo(up);
     expect(await ask('sums')).to.deep.equal([null]);
     expect(existsSync(join(folder, 'data/before-reset/rm-1/hearsay.json'))).to.equal(true);
-  });
-
-  it('replays the log of a crashed run with the code of that run', async () => {
-    await client.update('add', {});
-    await client.update('append', {});
-    await client.close();
-    up.killGroup('SIGKILL');
-    await up.ended;
-    saveStep(100);
-    await start('--watch');
-    expect([await ask('step'), await ask('sums')]).to.deep.equal([100, [10, 10]]);
-    await expectEqualReplicas();
-  });
-
-  it('stops at Ctrl-C, and starts without data with --reset', async () => {
-    await client.close();
-    up.killGroup('SIGINT');
-    expect((await up.ended).status).to.equal(0);
-    expect(existsSync(join(folder, 'data/running.compiled.json'))).to.equal(false);
-    await start('1', '1', '--watch', '--reset');
-    expect(await ask('sums')).to.deep.equal([null]);
   });
 
   it('replays the log of a crashed run with the code of that run, also without --watch', async () => {
