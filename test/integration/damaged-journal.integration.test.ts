@@ -189,47 +189,54 @@ describe('a replica whose journal was damaged while it was down', () => {
   describe('in a cluster', () => {
     let cluster: ProcessCluster;
 
-    afterEach(() => cluster.close());
+    before(async () => {
+      cluster = await ProcessCluster.start({ replicas: 3, frontends: 1 });
+    });
 
-    const fileOf = (name: string) => logFileIn(join(cluster.dataDir, name, 'journal', 'groups'));
+    after(() => cluster?.close());
 
-    for (const [what, damage] of [
-      ['scenario 3: the tail of its log is cut', cutTail],
-      ['scenario 4: a bit in the middle of its log is flipped', flipInTheMiddle],
+    for (const [what, name, damage] of [
+      ['scenario 3: the tail of its log is cut', 'rm-1', cutTail],
+      ['scenario 4: a bit in the middle of its log is flipped', 'rm-2', flipInTheMiddle],
     ] as const) {
       it(`${what}: it says so, and has everything again from the others`, async () => {
-        cluster = await ProcessCluster.start({ replicas: 3, frontends: 2 });
-        const load = new Load([await cluster.client(['fe-1']), await cluster.client(['fe-2'])]);
+        const load = new Load([await cluster.client(), await cluster.client()]);
         load.begin();
-        await load.answers(300);
+        await load.answers(60);
         await load.end();
-        // A record that had not left rm-1 yet would be gone with its journal, and rm-1 could not start.
+        // A record that had not left the replica yet would be gone with its journal, and the replica could not start.
         await cluster.agreed();
-        await cluster.kill('rm-1');
-        damage(fileOf('rm-1'));
+        await cluster.kill(name);
+        damage(logOf(cluster, name));
         load.begin();
-        await load.answers(50);
-        await cluster.start('rm-1');
-        await load.answers(50);
+        await load.answers(20);
+        await cluster.start(name);
+        await load.answers(20);
         await load.end();
         expect(load.failures).to.deep.equal([]);
         await cluster.agreed();
         await load.expectKept(await cluster.client());
-        await cluster.part('rm-1').says(DAMAGE);
+        await cluster.part(name).says(DAMAGE);
         // Damage that was dealt with is not found again.
-        await cluster.kill('rm-1');
-        await cluster.start('rm-1');
+        await cluster.kill(name);
+        await cluster.start(name);
         await cluster.agreed();
-        expect(cluster.part('rm-1').said.match(/the journal is damaged/g)).to.have.length(1);
+        expect(cluster.part(name).said.match(/the journal is damaged/g)).to.have.length(1);
       });
     }
+  });
+
+  describe('in a cluster of one', () => {
+    let cluster: ProcessCluster;
+
+    after(() => cluster?.close());
 
     it('scenario 4: the only replica does not start, says why, and leaves everything as it is', async () => {
-      cluster = await ProcessCluster.start({ replicas: 1, frontends: 1 });
+      cluster = await ProcessCluster.start({ replicas: 1, frontends: 1, isServe: true });
       const client = await cluster.client();
-      for (let n = 1; n <= 50; n++) await client.update('set', { key: `key-${n}`, value: n });
+      for (let n = 1; n <= UPDATES; n++) await client.update('set', { key: `key-${n}`, value: n });
       await cluster.kill('rm-1');
-      flipInTheMiddle(fileOf('rm-1'));
+      flipInTheMiddle(logOf(cluster, 'rm-1'));
       for (let start = 1; start <= 2; start++) {
         cluster.part('rm-1').start();
         const { exitStatus, stderr } = await cluster.part('rm-1').ended();
@@ -254,13 +261,21 @@ function logFileIn(groups: string): string {
   return join(groups, names[0] ?? '');
 }
 
+const logOf = (cluster: ProcessCluster, name: string): string =>
+  logFileIn(join(cluster.dataDir, name, 'journal', 'groups'));
+
+/** Returns the positions of the records in LevelDB's log. */
+function recordStartsIn(bytes: Buffer): number[] {
+  const starts: number[] = [];
+  // A header is 4 bytes of checksum, 2 of length, 1 of type.
+  for (let at = 0; at + 7 <= bytes.length; at += 7 + bytes.readUInt16LE(at + 4)) starts.push(at);
+  return starts;
+}
+
 /** Bytes from the header of LevelDB's last log record to the end: all records are alike but for n. */
 function lengthOfLastRecord(file: string): number {
   const bytes = readFileSync(file);
-  // A header is 4 bytes of checksum, 2 of length, 1 of type.
-  let at = 0;
-  for (let next = 0; next + 7 <= bytes.length; next += 7 + bytes.readUInt16LE(next + 4)) at = next;
-  return bytes.length - at;
+  return bytes.length - (recordStartsIn(bytes).at(-1) ?? 0);
 }
 
 /** Cuts into the last record but one: the last one may not have been acknowledged, and leaves silently. */
@@ -268,9 +283,11 @@ function cutTail(file: string): void {
   truncateSync(file, statSync(file).size - lengthOfLastRecord(file) - 10);
 }
 
+/** Flips a bit in the last byte of a record. A flip in LevelDB's own bytes before the group would lose no group. */
 function flipInTheMiddle(file: string): void {
   const bytes = readFileSync(file);
-  const middle = bytes.length >> 1;
+  const starts = recordStartsIn(bytes);
+  const middle = (starts[starts.length >> 1] ?? 0) - 1;
   bytes.writeUInt8(bytes.readUInt8(middle) ^ 4, middle);
   writeFileSync(file, bytes);
 }

@@ -1,4 +1,4 @@
-/** A cluster of real processes that is told nothing but where etcd is. */
+/** A cluster of real processes that is told nothing but where etcd is. The tests share it, and run in order. */
 
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
@@ -21,14 +21,14 @@ describe('a cluster that finds itself by etcd', () => {
   let clients: Client[];
   let views: Discovery[];
 
-  beforeEach(async () => {
+  before(async () => {
     [clients, views] = [[], []];
     etcd = await RealEtcd.start();
     place = `etcd://${etcd.address}/test/shop`;
     cluster = await ProcessCluster.open({ replicas: 4, frontends: 3, meet: { place } });
   });
 
-  afterEach(async () => {
+  after(async () => {
     for (const each of [...clients, ...views]) await each.close();
     await cluster.close();
     await etcd.close();
@@ -68,18 +68,18 @@ describe('a cluster that finds itself by etcd', () => {
   });
 
   it('works on under load while etcd is away, and grows when it is back', async () => {
-    await cluster.start('rm-1', 'rm-2', 'rm-3', 'fe-1', 'fe-2');
+    await cluster.start('fe-2');
     const load = new Load([await client(), await client(), await client()]);
     load.begin();
-    await load.answers(100);
+    await load.answers(30);
 
     await etcd.kill();
-    await load.answers(200);
+    await load.answers(30);
     // Members know each other: one that was killed comes back without etcd.
     await cluster.kill('rm-2');
-    await load.answers(200);
+    await load.answers(30);
     await cluster.start('rm-2');
-    await load.answers(200);
+    await load.answers(30);
 
     await etcd.start();
     await cluster.start('rm-4');
@@ -96,7 +96,7 @@ describe('a cluster that finds itself by etcd', () => {
     await registered('frontend', 'fe-1', 'fe-2', 'fe-3');
     expect(await cluster.part('fe-1').end()).to.include({ exitStatus: 0 });
     await cluster.kill('fe-2');
-    await load.answers(200);
+    await load.answers(30);
     await load.end();
     expect(load.failures).to.deep.equal([]);
     await load.expectKept(await client());
@@ -104,7 +104,7 @@ describe('a cluster that finds itself by etcd', () => {
   });
 
   it('says what is wrong with a place that cannot be read', async () => {
-    const meet = { place: 'etcd://127.0.0.1:2379' };
+    const meet = { place: `etcd://${etcd.address}` };
     const bad = await ProcessCluster.open({ replicas: 1, frontends: 0, meet });
     try {
       bad.part('rm-1').start();

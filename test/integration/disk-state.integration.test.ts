@@ -3,12 +3,15 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync, watch } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client } from '../../src/client/api.js';
 import { PROGRAM } from '../../src/tools/cli/package.js';
 
 const ON_DISK = ['--state', 'disk'];
+/** Short enough that several updates arrive while the joiner receives the state. */
+const LOAD_PAUSE_MS = 30;
 const valueOf = (n: number): string => `${n}`.padEnd(60_000, '.');
 
 describe('a replica with --state disk', () => {
@@ -93,7 +96,10 @@ describe('a replica with --state disk', () => {
   it('gives its state to a replica that joins under load', async () => {
     const joiner = { isReady: false };
     const joining = start('rm-2', ...ON_DISK).finally(() => (joiner.isReady = true));
-    for (let n = 0; !joiner.isReady; n++) await client.update('add', { key: `c${n}`, amount: 1 });
+    for (let n = 0; !joiner.isReady; n++) {
+      await client.update('add', { key: `c${n}`, amount: 1 });
+      await sleep(LOAD_PAUSE_MS);
+    }
     await joining;
     await cluster.agreed('rm-1', 'rm-2');
   });

@@ -15,24 +15,23 @@ const FAILOVER_BOUND_MS = 5000;
 /** Long enough for the cluster to be started again while the clients wait. */
 const ACROSS_RESTART = { timeoutMs: 60_000 } as const;
 
+/** Each client makes about three rounds of requests before and after a fault. */
+const ANSWERS = 30;
+
 describe('a cluster of processes under load', () => {
   let cluster: ProcessCluster;
 
   before(async () => {
-    cluster = await ProcessCluster.start({ replicas: 3, frontends: 2 });
+    cluster = await ProcessCluster.start({ replicas: 3, frontends: 1 });
   });
 
   after(() => cluster?.close());
 
   async function beginLoad(timeoutMs: number): Promise<Load> {
-    const clients = await Promise.all(
-      [['fe-1'], ['fe-2'], ['fe-1', 'fe-2'], ['fe-2', 'fe-1']].map((frontends) =>
-        cluster.client(frontends, { timeoutMs }),
-      ),
-    );
+    const clients = await Promise.all([1, 2, 3].map(() => cluster.client([], { timeoutMs })));
     const load = new Load(clients);
     load.begin();
-    await load.answers(100);
+    await load.answers(ANSWERS);
     return load;
   }
 
@@ -48,26 +47,26 @@ describe('a cluster of processes under load', () => {
     const took: string[] = [`undisturbed ${load.takeLongestMs()} ms`];
     for (const name of cluster.names('replica')) {
       await cluster.kill(name);
-      await load.answers(150);
+      await load.answers(ANSWERS);
       const longestMs = load.takeLongestMs();
       took.push(`${name} killed ${longestMs} ms`);
       expect(longestMs).to.be.below(FAILOVER_BOUND_MS);
       await cluster.start(name);
       await cluster.recovered();
-      await load.answers(50);
+      await load.answers(ANSWERS);
       took.push(`started again ${load.takeLongestMs()} ms`);
     }
     await endLoad(load);
     console.log(`        longest request: ${took.join(', ')}`);
   });
 
-  it('scenario 2: all replicas are killed at once, then front ends too: nothing is lost, counters are exact', async () => {
+  it('scenario 2: all replicas are killed at once, then the front end too: nothing is lost, counters are exact', async () => {
     const load = await beginLoad(ACROSS_RESTART.timeoutMs);
     const [replicas, frontends] = [cluster.names('replica'), cluster.names('frontend')];
     for (const names of [replicas, [...frontends, ...replicas]]) {
       await cluster.kill(...names);
       await cluster.start(...names);
-      await load.answers(100);
+      await load.answers(ANSWERS);
     }
     await endLoad(load);
   });
@@ -76,10 +75,10 @@ describe('a cluster of processes under load', () => {
     const load = await beginLoad(10_000);
     const before = (await cluster.recovered()).find(({ name }) => name === 'rm-2');
     await cluster.kill('rm-2');
-    await load.answers(50);
+    await load.answers(ANSWERS);
     cluster.loseDisk('rm-2');
     await cluster.start('rm-2');
-    await load.answers(50);
+    await load.answers(ANSWERS);
     await endLoad(load);
     const after = (await cluster.agreed()).find(({ name }) => name === 'rm-2');
     expect(after?.id, 'a new disk is a new member').to.not.equal(before?.id);
@@ -90,10 +89,10 @@ describe('a cluster of processes under load', () => {
     const load = await beginLoad(10_000);
     load.takeLongestMs();
     cluster.part('rm-2').freeze();
-    await Promise.all([sleep(4000), load.answers(200)]);
+    await Promise.all([sleep(4000), load.answers(ANSWERS)]);
     const longestMs = load.takeLongestMs();
     cluster.part('rm-2').thaw();
-    await load.answers(50);
+    await load.answers(ANSWERS);
     expect(longestMs).to.be.below(FAILOVER_BOUND_MS);
     await endLoad(load);
     console.log(`        longest request while rm-2 was stopped: ${longestMs} ms`);

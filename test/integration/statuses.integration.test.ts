@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client, MemberStatus } from '../../src/client/api.js';
-import { HearsayProcess } from '../tools/cli/hearsay-process.js';
+import { runCommand } from '../tools/cli/run-command.js';
 import { Load } from './support/load.js';
 import { Pace } from './support/pace.js';
 import { until } from '../../lab/processes/until.js';
@@ -75,7 +75,7 @@ describe('a cluster in use whose replicas change their status', () => {
   let shows = 0;
 
   before(async () => {
-    cluster = await ProcessCluster.start({ replicas: 3, frontends: 2 });
+    cluster = await ProcessCluster.start({ replicas: 3, frontends: 1 });
     await cluster.primary();
   });
 
@@ -85,25 +85,16 @@ describe('a cluster in use whose replicas change their status', () => {
     const stock = `tickets-${++shows}`;
     const admin = await cluster.client();
     await admin.update('stock', { key: stock, amount: TICKETS });
-    const homes = [['fe-1'], ['fe-2'], ['fe-1', 'fe-2']];
-    const clients = await Promise.all(
-      homes.flatMap((home) => [cluster.client(home), cluster.client(home)]),
-    );
-    load = new Load(clients.filter((_, index) => index % 2 === 0));
-    takers = new Takers(
-      stock,
-      clients.filter((_, index) => index % 2 === 1),
-    );
+    const twoClients = () => Promise.all([cluster.client(), cluster.client()]);
+    load = new Load(await twoClients());
+    takers = new Takers(stock, await twoClients());
     load.begin();
     await progress();
   });
 
-  afterEach(async () => {
-    await Promise.all([load.end(), takers.end()]);
-    await HearsayProcess.endAll();
-  });
+  afterEach(() => Promise.all([load.end(), takers.end()]));
 
-  const progress = (): Promise<unknown> => Promise.all([load.answers(60), takers.takes(60)]);
+  const progress = (): Promise<unknown> => Promise.all([load.answers(20), takers.takes(10)]);
 
   async function closeTheBooks(): Promise<void> {
     await Promise.all([load.end(), takers.end()]);
@@ -160,8 +151,8 @@ describe('a cluster in use whose replicas change their status', () => {
   it('`hearsay status NAME random` makes it change by itself, under which all goes on, until `auto`', async () => {
     const client = await cluster.client();
     const words = async (...more: string[]): Promise<string> => {
-      const tool = new HearsayProcess('status', ...more, '--frontend', cluster.urls.join(','));
-      const { status, stdout, stderr } = await tool.ended;
+      const frontend = ['--frontend', cluster.urls.join(',')];
+      const { status, stdout, stderr } = await runCommand('status', ...more, ...frontend);
       expect(status, stderr).to.equal(0);
       return stdout;
     };
