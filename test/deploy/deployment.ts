@@ -35,6 +35,8 @@ export interface Supervised {
   /** The exit statuses so far. */
   readonly exits: readonly number[];
   stderr(): string;
+  /** Whether the current process has logged that it is ready. */
+  readonly claimsReadiness: () => boolean;
   /** Kills the process, and resolves when it has ended. The restart policy applies. */
   crash(): Promise<void>;
   /** Sends SIGTERM, and resolves when the process has ended. It is not restarted. */
@@ -90,6 +92,7 @@ export class Deployment {
   start(workload: Workload): Supervised {
     const exits: number[] = [];
     let stderr = '';
+    let lengthAtExit = 0;
     let isStopped = false;
     const launch = () => {
       const command = confine(workload, this.#folder);
@@ -100,6 +103,7 @@ export class Deployment {
       });
       return started.once('close', (status) => {
         exits.push(status ?? 137);
+        lengthAtExit = stderr.length;
         if (workload.restartsAfter(status ?? 137)) setTimeout(restart, RESTART_MS);
       });
     };
@@ -116,6 +120,7 @@ export class Deployment {
       workload,
       exits,
       stderr: () => stderr,
+      claimsReadiness: () => stderr.includes('is ready', lengthAtExit),
       crash: () => end('SIGKILL'),
       stop: () => {
         isStopped = true;
@@ -125,7 +130,9 @@ export class Deployment {
   }
 
   async healthy(...all: readonly Supervised[]): Promise<void> {
-    for (const { workload } of all) {
+    for (const { workload, claimsReadiness } of all) {
+      // Each probe starts a sandbox, and reading the log is free.
+      await until(`the start on machine ${workload.machine}`, async () => claimsReadiness(), 50);
       for (const probe of workload.probes) {
         const passes = () =>
           this.exec(workload, probe).then(

@@ -46,9 +46,9 @@ describe('the operating pages (left out without one of their programs)', () => {
 
     const follow = (page: string, text: string): Promise<string> => site.run(block(page, text));
     const valueAt = (machine: number): Promise<string> =>
-      site.shell(`hearsay query get key=a --consistency fresh --frontend 10.0.0.${machine}:7100`);
+      site.hearsay(`query get key=a --consistency fresh --frontend 10.0.0.${machine}:7100`);
     const members = async (): Promise<string[]> => {
-      const status = await site.shell(`hearsay status --json ${FRONTEND}`);
+      const status = await site.hearsay(`status --json ${FRONTEND}`);
       const { members: all } = JSON.parse(status) as { members: { name: string }[] };
       return all.map(({ name }) => name).sort();
     };
@@ -70,7 +70,7 @@ describe('the operating pages (left out without one of their programs)', () => {
       site.environment['HEARSAY_TOKEN_KEY'] = site.environment['HEARSAY_CLUSTER_KEY'];
       await follow('deploy', '--name rm-3');
       expect((await follow('deploy', 'HEARSAY_TOKEN=')).match(/ACTIVE/g)).to.have.length(3);
-      await site.shell(`hearsay update set key=a value=precious ${FRONTEND}`);
+      await site.hearsay(`update set key=a value=precious ${FRONTEND}`);
     });
 
     it('start Prometheus, and check the health', async () => {
@@ -85,7 +85,8 @@ describe('the operating pages (left out without one of their programs)', () => {
 
     it('make and revoke a token', async () => {
       expect(await follow('security', 'token revoke')).to.include('"precious"');
-      const ask = () => site.shell(`hearsay status ${FRONTEND} --token 42.token`).catch(String);
+      const token = join(site.folder, '42.token');
+      const ask = () => site.hearsay(`status ${FRONTEND} --token ${token}`).catch(String);
       await until('the revocation', async () => (await ask()).includes('was revoked'));
     });
 
@@ -108,12 +109,12 @@ describe('the operating pages (left out without one of their programs)', () => {
 
     it('archive a mistake, and export the state before it', async () => {
       expect(await follow('backup', 'hearsay archive')).to.include('restores any time');
-      await site.shell(`hearsay update set key=a value=newer ${FRONTEND}`);
-      await site.shell(`hearsay update delete key=a ${FRONTEND}`);
+      await site.hearsay(`update set key=a value=newer ${FRONTEND}`);
+      await site.hearsay(`update delete key=a ${FRONTEND}`);
       await site.shell(`hearsay update set key=b "value=it's \\"good\\"" ${FRONTEND}`);
       const deletedTime = new Date().toISOString();
       await until('the end of the archive', async () => {
-        const report = await site.shell('hearsay verify kv-archive --json');
+        const report = await site.hearsay(`verify ${join(site.folder, 'kv-archive')} --json`);
         return (JSON.parse(report) as { until: string }).until > deletedTime;
       });
       const { timeMs } = JSON.parse(await follow('backup', 'hearsay changes')) as {
@@ -150,10 +151,10 @@ describe('the operating pages (left out without one of their programs)', () => {
     });
 
     it('repeat the good updates', async () => {
-      const get = `hearsay query get key=b ${FRONTEND}`;
-      expect(await site.shell(get)).to.equal('null\n');
+      const get = `query get key=b ${FRONTEND}`;
+      expect(await site.hearsay(get)).to.equal('null\n');
       await site.shell(block('backup', 'while read'));
-      expect(JSON.parse(await site.shell(get))).to.equal('it\'s "good"');
+      expect(JSON.parse(await site.hearsay(get))).to.equal('it\'s "good"');
       expect(await valueAt(1)).to.equal('"newer"\n');
     });
 
@@ -262,7 +263,7 @@ describe('the operating pages (left out without one of their programs)', () => {
 
     it('start separate processes', async () => {
       await site.run(block('deploy', 'hearsay frontend'));
-      expect(await site.shell(`hearsay query get key=a ${FRONTEND}`)).to.equal('null\n');
+      expect(await site.hearsay(`query get key=a ${FRONTEND}`)).to.equal('null\n');
     });
 
     it('discover a cluster in etcd', async () => {

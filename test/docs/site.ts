@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 import { PROGRAM } from '../tools/cli/hearsay-process.js';
+import { runCommandIn } from '../tools/cli/run-command.js';
 
 const ADDRESS = /\b10\.0\.0\.\d:\d+/g;
 const DATA = '/var/lib/hearsay';
@@ -79,6 +80,14 @@ export class Site {
     const ended = promisify(execFile)('bash', await this.#wordsOf(script, machine), this.#options);
     ended.child.stdin?.on('error', () => {}).end(input);
     return (await ended).stdout;
+  }
+
+  /** Runs a test's own `hearsay` command without a process, and returns its stdout. Rejects if it fails. */
+  async hearsay(line: string): Promise<string> {
+    const words = (await this.localize(line)).split(' ');
+    const { status, stdout, stderr } = await runCommandIn(this.environment, words);
+    if (status !== 0) throw new Error(`hearsay ${line} has failed: ${stderr}`);
+    return stdout;
   }
 
   /** Ends the servers whose command contains `text`. */

@@ -13,11 +13,17 @@ import type { Surroundings } from '../../../src/tools/cli/surroundings.js';
 import { COMMANDS } from '../../../src/tools/commands/index.js';
 import type { Ended } from './hearsay-process.js';
 
-export async function runCommand(...words: readonly string[]): Promise<Ended> {
+export const runCommand = (...words: readonly string[]): Promise<Ended> =>
+  runCommandIn(process.env, words);
+
+export async function runCommandIn(
+  environment: NodeJS.ProcessEnv,
+  words: readonly string[],
+): Promise<Ended> {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const printed = { stdout: text(stdout), stderr: text(stderr) };
   const surroundings: Surroundings = {
-    ...{ stdin: new PassThrough().end(), stdout, stderr, environment: process.env },
+    ...{ stdin: new PassThrough().end(), stdout, stderr, environment },
     ...{ scheduler: new RealScheduler(), random: new SystemRandom(), launcher: null },
     ...{ troubleAt, onEndSignal: () => {}, onOutputClosed: () => {} },
     runningClusters: async () => runningClusters(),

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { drawPlan } from '../../../lab/sim/plan.js';
-import { HearsayProcess } from './hearsay-process.js';
+import { type Ended, HearsayProcess } from './hearsay-process.js';
 
 /** The seed of a small kv cluster. test/sim/seeds.test.ts plays large ones. */
 const SEED = '1101';
@@ -24,16 +24,20 @@ const run = (...words: string[]) => new HearsayProcess(...words).ended;
 
 describe('hearsay sim', () => {
   let folder: string;
+  let history: string;
+  let played: Ended;
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'hearsay-sim-'));
+    history = join(folder, 'history.jsonl');
+    played = await run('sim', '--seed', SEED, '--history', history);
   });
   after(async () => {
     await HearsayProcess.endAll();
     await rm(folder, { recursive: true });
   });
 
-  it('plays one seed and says what it was and what came of it', async () => {
-    const { status, stdout } = await run('sim', '--seed', SEED);
+  it('plays one seed and says what it was and what came of it', () => {
+    const { status, stdout } = played;
     expect(status).to.equal(0);
     expect(stdout).to.match(/^seed 1101: \d replicas?( \(founded\))?, .* faults: /);
     expect(stdout).to.match(/\ndigest [0-9a-f]{32}\n$/);
@@ -67,22 +71,20 @@ describe('hearsay sim', () => {
   });
 
   it('writes what clients saw, and check judges it', async () => {
-    const file = join(folder, 'history.jsonl');
-    expect(await run('sim', '--seed', SEED, '--history', file)).to.have.property('status', 0);
-    const good = await run('check', file);
+    const good = await run('check', history);
     expect(good.status).to.equal(0);
     expect(good.stdout).to.match(/\nall promises held\n$/);
 
     // One answer is made to show a value that nobody wrote.
-    const lines = (await readFile(file, 'utf8')).split('\n');
+    const lines = (await readFile(history, 'utf8')).split('\n');
     const index = lines.findIndex((line) => /"operation":"get".*"value":"/.test(line));
     expect(index).to.be.greaterThan(0);
     lines[index] = (lines[index] ?? '').replace(/"value":"[^"]*"/, '"value":"made up"');
-    await writeFile(file, lines.join('\n'));
-    const bad = await run('check', file);
+    await writeFile(history, lines.join('\n'));
+    const bad = await run('check', history);
     expect(bad.status).to.equal(1);
     expect(bad.stdout).to.match(/no thin air: .*made up/);
-    const json = JSON.parse((await run('check', file, '--json')).stdout) as {
+    const json = JSON.parse((await run('check', history, '--json')).stdout) as {
       violations: { promise: string }[];
     };
     expect(json.violations.map(({ promise }) => promise)).to.include('no thin air');
