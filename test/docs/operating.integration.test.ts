@@ -350,7 +350,7 @@ describe('the operating pages (left out without one of their programs)', () => {
         absentMs: 0,
         relay: 'office',
         serviceVersion: 2,
-        hearsayVersion: '0.3.0',
+        hearsayVersion: '0.4.0',
         unreached: [],
         catchUp: null,
       };
