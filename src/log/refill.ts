@@ -4,6 +4,7 @@
  */
 
 import {
+  isReservedOrigin,
   markOfCluster,
   type MemberId,
   memberIdOf,
@@ -57,7 +58,9 @@ interface BackedUp {
 /** Returns the part of the first membership that describes the backup. */
 export function membershipAfter(backup: BackedUp): KeptMembership {
   const { clusterId, valueTimestamp, membership, ordered, views } = backup;
-  const counts = new Map(membership.dropped.map(({ origin, final }) => [origin, final]));
+  // A recovery drops the forced log's origin, which the new cluster uses again.
+  const dropped = membership.dropped.filter(({ origin }) => !isReservedOrigin(origin));
+  const counts = new Map(dropped.map(({ origin, final }) => [origin, final]));
   for (const [origin, count] of causalPart(valueTimestamp)) counts.set(origin, count);
   counts.set(forcedOriginOf(clusterId), ordered);
   for (const [mark, end] of views.ends(ordered)) counts.set(viewOriginOf(mark), end);

@@ -8,8 +8,10 @@ import { digestOf } from '../base/digest.js';
 import { LIMITS } from '../base/limits.js';
 import { keyOf, type UpdateId } from './record.js';
 
-/** The position of a view's no-op, and the view's mark. The mark is null until the view has executed an update. */
+/** The position of a view's no-op or recovery, and the view's mark. The mark is null until the view has executed an update. */
 export type KeptView = readonly [seq: number, mark: string | null];
+
+export type ViewEnd = readonly [mark: string, seq: number];
 
 /** An origin's start has this many characters at most. */
 const MARK_LENGTH = 16;
@@ -21,10 +23,6 @@ export class ViewTable {
     this.#views = [...kept];
   }
 
-  get marks(): string[] {
-    return this.#views.flatMap(([, mark]) => mark ?? []);
-  }
-
   /** Views without an update share the row of the next view, so failed elections push no mark out. */
   addView(seq: number): void {
     if (this.#views.at(-1)?.[1] === null) return;
@@ -32,14 +30,15 @@ export class ViewTable {
     if (this.#views.length > LIMITS.markedViews) this.#views.shift();
   }
 
-  addUpdate(id: UpdateId): void {
+  addUpdate(seq: number, id: UpdateId): void {
     const last = this.#views.at(-1);
     if (last?.[1] !== null) return;
-    this.#views[this.#views.length - 1] = [last[0], digestOf(keyOf(id)).slice(0, MARK_LENGTH)];
+    const mark = digestOf(`${seq} ${keyOf(id)}`).slice(0, MARK_LENGTH);
+    this.#views[this.#views.length - 1] = [last[0], mark];
   }
 
   /** Returns each mark with the position at which its view ends. `ordered` is the end of the log. */
-  ends(ordered: number): [mark: string, end: number][] {
+  ends(ordered: number): ViewEnd[] {
     return this.#views.flatMap(([, mark], index) => {
       const [nextSeq = Infinity] = this.#views[index + 1] ?? [];
       return mark === null ? [] : [[mark, Math.min(ordered, nextSeq - 1)]];

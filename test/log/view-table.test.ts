@@ -12,7 +12,7 @@ function tableOf(log: string): ViewTable {
   const table = new ViewTable();
   for (const [index, entry] of log.split('').entries()) {
     if (entry === '|') table.addView(index + 1);
-    else table.addUpdate({ session: 'session-1' as SessionId, n: 1, digest: entry });
+    else table.addUpdate(index + 1, { session: 'session-1' as SessionId, n: 1, digest: entry });
   }
   return table;
 }
@@ -21,7 +21,8 @@ function tableOf(log: string): ViewTable {
 function lostOf(branch: string, backup: string): string | null {
   const ends = new Map(tableOf(backup).ends(backup.length));
   const end = tableOf(branch)
-    .marks.flatMap((mark) => ends.get(mark) ?? [])
+    .ends(branch.length)
+    .flatMap(([mark, own]) => (ends.has(mark) ? Math.min(own, ends.get(mark) ?? 0) : []))
     .at(-1);
   return end === undefined ? null : branch.slice(end).replaceAll('|', '');
 }

@@ -109,7 +109,7 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
         membershipAfter: (real) => (backup) => real({ ...backup, views: new ViewTable() }),
       }),
     ],
-    test: { file, title: 'lists the lost forced updates days later' },
+    test: { file, title: 'that it made at the copy' },
   },
   {
     id: 'every-restore-is-refilled',

@@ -333,6 +333,24 @@ describe('the way back', function () {
       });
     }
 
+    it('lists the forced updates that it made at the copy, if the office has returned to its original disk', async () => {
+      await start({ branches: 1 });
+      await put('br-1', 'kept');
+      const copy = world.replicas.map(imageOf);
+      await world.until(shop.shutDown());
+      await put('rm-1', 1, 2, 3, 4);
+      const original = world.replicas.map(imageOf);
+      await putOfficeBack(copy);
+      await startAll();
+      await put('br-1', 'lost');
+      await putOfficeBack(original);
+      await passDays(2);
+      await put('rm-1', 5);
+      await restore(await takeBackup());
+      await untilBack(shop);
+      expect(await unsettledValues()).to.deep.equal(['lost']);
+    });
+
     it('is refused if three members have returned to one moment', async () => {
       await start({ replicas: 3 });
       const images = world.replicas.map(imageOf);
@@ -458,6 +476,36 @@ describe('the way back', function () {
       await untilBack(shop);
       expect(await unsettledValues()).to.deep.equal([]);
       expect(said('cannot be compared')).to.deep.equal([]);
+    });
+
+    it('lists the forced update that a recovery has lost, and counts the forced updates of the new cluster', async () => {
+      await start({ replicas: 3, branches: 1 });
+      // Another member becomes the primary, so that the view outlasts rm-1.
+      await world.until(world.replica('rm-1').shutDown());
+      await put('br-1', 'first');
+      await startAll();
+      await put('br-1', 'kept');
+      await world.run(5000);
+      await world.until(world.replica('rm-1').shutDown());
+      await put('br-1', 'lost');
+      await world.until(shop.shutDown());
+      const lost = ['rm-2', 'rm-3'];
+      const hosts = lost.map((name) => world.replica(name));
+      for (const host of hosts) await world.until(host.crash());
+      for (const host of hosts) world.forget(host);
+      world.acceptLoss(hosts);
+      world.suspendAudits();
+      await world.until(world.replica('rm-1').start());
+      await world.run(10_000);
+      await atSite('rm-1', (client) => client.recover({ plan: 'fire', survivors: ['rm-1'], lost }));
+      await put('rm-1', 1, 2, 3);
+      await passDays(2);
+      await put('rm-1', 4);
+      await restore(await takeBackup());
+      await untilBack(shop);
+      expect(await unsettledValues()).to.deep.equal(['lost']);
+      await put('rm-1', 5);
+      expect(scene.report('rm-1')['valueTS']).to.have.property('!0');
     });
 
     it('warns if it shares no view with the backup, and so cannot compare its old forced updates', async () => {

@@ -240,7 +240,7 @@ export class ReplicaDriver {
       history: () => feed.records(),
       unshared: () => inheritance(state, { reason: 'retired', finals: [] }, this.#stored),
       held: () => state.received.value(),
-      viewMarks: () => state.forced.views.marks,
+      views: () => state.forced.views.ends(state.forced.executed),
       historyGap: (counts) => feed.gapAfter(counts),
       hearTime: (membersMs) => this.#readClock({ membersMs }),
       stop: () => this.#stop('this replica switches to its new identity'),

@@ -14,7 +14,6 @@ import { ExecutedTable } from '../../../log/executed-table.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import { type ForcedResult, ResultsTable } from '../../../log/results-table.js';
 import { StoreTable } from '../../../log/store-table.js';
-import { ViewTable } from '../../../log/view-table.js';
 import type { KeptState, StateDatabase } from '../../../platform/ports/database.js';
 import type { Watchdog } from '../../../platform/ports/watchdog.js';
 import { DEFAULT_TUNING, type SnapshotState } from '../../../replica/state.js';
@@ -54,8 +53,6 @@ export class Replay {
   readonly #executed: ExecutedTable;
   readonly #results: ResultsTable;
   readonly #stores: StoreTable;
-  /** The feed shows no change of view, so the backup's last view covers all replayed updates. */
-  readonly #views: ViewTable;
   #latest: Stamp;
   #floorMs: number;
   #recovering: { resolve(): void; reject(error: unknown): void } | null = null;
@@ -81,7 +78,6 @@ export class Replay {
     this.#executed = new ExecutedTable(state.executed);
     this.#results = new ResultsTable(resultTtlMs, state.results);
     this.#stores = new StoreTable(state);
-    this.#views = new ViewTable(state.views);
     this.#latest = state.latest;
     this.#floorMs = state.forced?.floorMs ?? 0;
   }
@@ -119,7 +115,8 @@ export class Replay {
         executed: this.#executed.entries(),
         results: this.#results.kept(),
         stores: this.#stores.kept(),
-        views: this.#views.kept(),
+        // The feed shows no change of view, so the backup's views prove nothing about the replayed updates (rule L6).
+        views: [],
         latest: this.#latest,
         forced: state.forced && { ...state.forced, floorMs: this.#floorMs },
       },
@@ -182,7 +179,6 @@ export class Replay {
   #noteResult({ body, answered = 0 }: FeedUpdate, outcome: ForcedResult): void {
     this.#results.add({ body, answered }, { outcome, timestamp: VectorTimestamp.zero });
     this.#stores.addForced(body, outcome, 0, answered);
-    this.#views.addUpdate(body);
     this.#latest = laterStamp(this.#latest, body.stamp);
   }
 

@@ -3,6 +3,7 @@
 import { isReservedOrigin, type MemberId, memberOf, type Origin } from '../../../base/ids.js';
 import { keyOf, type LogRecord, type UpdateBody, updatesIn } from '../../../log/record.js';
 import { isRefilling } from '../../../log/refill.js';
+import type { ViewEnd } from '../../../log/view-table.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import { awaitsRoom } from '../../../replica/gossip/compaction.js';
@@ -26,7 +27,7 @@ export interface Testator {
   readonly memberId: MemberId;
   readonly clusterId: string;
   readonly note: MisfitNote;
-  readonly viewMarks: readonly string[];
+  readonly views: readonly ViewEnd[];
 }
 
 /** The successor has stopped, or is no longer listed. The next successor starts again. */

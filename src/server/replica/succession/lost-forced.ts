@@ -2,11 +2,12 @@
 
 import { keyOf, type UpdateBody } from '../../../log/record.js';
 import { forcedOriginOf, viewOriginOf } from '../../../log/refill.js';
+import type { ViewEnd } from '../../../log/view-table.js';
 import type { ReplicaState } from '../../../replica/state.js';
 
 interface EarlierLog {
   readonly clusterId: string;
-  readonly viewMarks: readonly string[];
+  readonly views: readonly ViewEnd[];
 }
 
 export class LostForced {
@@ -19,9 +20,12 @@ export class LostForced {
   /** Whether the backup has all entries up to that position. */
   readonly #isProven: boolean;
 
-  constructor(state: ReplicaState, { clusterId, viewMarks }: EarlierLog) {
+  constructor(state: ReplicaState, { clusterId, views }: EarlierLog) {
     const { dropped } = state.membership;
-    const ends = viewMarks.flatMap((mark) => dropped.get(viewOriginOf(mark)) ?? []);
+    const ends = views.flatMap(([mark, own]) => {
+      const backedUp = dropped.get(viewOriginOf(mark));
+      return backedUp === undefined ? [] : Math.min(own, backedUp);
+    });
     this.#state = state;
     this.#end = ends.at(-1) ?? dropped.get(forcedOriginOf(clusterId)) ?? 0;
     this.#isProven = ends.length > 0;
