@@ -9,7 +9,7 @@ import { intercepted, type Method, replaceMember, undoAll } from '../environment
 import { replaceCaptureCallback } from './capture-callback.js';
 
 /** Runs `work`. No value of an `AsyncLocalStorage` outlives it. After a stop inside it, call `emptyAsyncStack`. */
-export const inAsyncScope = (work: () => void): void =>
+export const inAsyncScope = <Result>(work: () => Result): Result =>
   new AsyncResource('HearsayCalls').runInAsyncScope(work);
 
 /**

@@ -106,11 +106,15 @@ class ThreadWatchdog implements Watchdog {
     this.#batch = batch;
     this.#onEnded = onEnded;
     this.#isArmed = true;
-    this.#session.post('Runtime.evaluate', this.#call);
-    this.#isArmed = false;
-    // The repair of the stack sets a timer, which would wait for another stop if the phase stayed.
-    const hasEnded = phaseOf(Atomics.exchange(signals, STATE, this.#run | IDLE)) !== STOPPING;
-    if (!hasEnded) emptyAsyncStack();
+    // A stop skips the end of the batch's own scope. On newer Node.js, only this outer scope then restores the context.
+    const hasEnded = inAsyncScope(() => {
+      this.#session.post('Runtime.evaluate', this.#call);
+      this.#isArmed = false;
+      // The repair of the stack sets a timer, which would wait for another stop if the phase stayed.
+      const isStopped = phaseOf(Atomics.exchange(signals, STATE, this.#run | IDLE)) === STOPPING;
+      if (isStopped) emptyAsyncStack();
+      return !isStopped;
+    });
     const thrown = this.#thrown;
     this.#thrown = null;
     if (thrown !== null) throw thrown.error;
