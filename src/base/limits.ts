@@ -114,8 +114,6 @@ export const LIMITS = {
   branchHistoryMs: 8 * 24 * 3_600_000,
   /** Least wait of a refilled cluster for branches that opened after its backup (rule L6). Beyond: their old updates are unsettled or lost. */
   refillMs: 35 * 24 * 3_600_000,
-  /** Views of the forced log by which a branch finds the forced updates that an older office has lost (rule L6). Beyond: the branch warns. */
-  markedViews: 256,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
   resultsBytes: 64 * 1024 * 1024,
   /** Disk space reserved for the write-ahead log, at most a quarter of the disk. Beyond: TOO_LARGE. */

@@ -23,7 +23,6 @@ import {
   type Membership,
   SESSIONS_CONTINUE,
 } from './membership.js';
-import type { ViewTable } from './view-table.js';
 
 const RESTORED = 'restored';
 
@@ -34,10 +33,11 @@ export const OTHER_BRANCHES = memberIdOf('other-branches' as Name, RESTORED);
 export const forcedOriginOf = (clusterId: string): Origin =>
   originOf(OTHER_BRANCHES, markOfCluster(clusterId));
 
-/** Counts the forced updates of an earlier cluster until the end of one view. */
-export const viewOriginOf = (mark: string): Origin => originOf(OTHER_BRANCHES, mark);
-
 export const isRefilling = (membership: Membership): boolean => membership.isAbsent(OTHER_BRANCHES);
+
+/** Whether the horizon is still the backup's, and has waited for this branch of the earlier cluster. */
+export const hasWaitedFor = (membership: Membership, branch: Name): boolean =>
+  isRefilling(membership) && membership.isRetired(memberIdOf(branch, RESTORED));
 
 /** The absences of real replicas. */
 export const absentReplicas = ({ absent = [] }: Membership): Absence[] =>
@@ -49,7 +49,6 @@ interface BackedUp {
   readonly membership: KeptMembership;
   /** The last entry of the forced log that the backup reflects. */
   readonly ordered: number;
-  readonly views: ViewTable;
   readonly branches: readonly Name[];
   /** The retired replicas whose updates the cluster awaited (rule D10). */
   readonly awaited: readonly Name[];
@@ -57,13 +56,12 @@ interface BackedUp {
 
 /** Returns the part of the first membership that describes the backup. */
 export function membershipAfter(backup: BackedUp): KeptMembership {
-  const { clusterId, valueTimestamp, membership, ordered, views } = backup;
+  const { clusterId, valueTimestamp, membership, ordered } = backup;
   // A recovery drops the forced log's origin, which the new cluster uses again.
   const dropped = membership.dropped.filter(({ origin }) => !isReservedOrigin(origin));
   const counts = new Map(dropped.map(({ origin, final }) => [origin, final]));
   for (const [origin, count] of causalPart(valueTimestamp)) counts.set(origin, count);
   counts.set(forcedOriginOf(clusterId), ordered);
-  for (const [mark, end] of views.ends(ordered)) counts.set(viewOriginOf(mark), end);
   const awaited = backup.branches.map((name) => memberIdOf(name, RESTORED));
   const retired = [...completeIdentities(backup), ...awaited, OTHER_BRANCHES];
   const first = founded([], membership.configuration.version);

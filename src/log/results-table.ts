@@ -11,6 +11,7 @@ import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { type Interval, Intervals } from './executed-table.js';
 import { type ForcedEntry, orderedIn } from './forced-log.js';
+import type { IdTable } from './id-table.js';
 import type { UpdateId } from './record.js';
 
 /** The result of an operation: its value, or a refusal at its position in the order. */
@@ -69,6 +70,7 @@ const LARGE_BYTES = 512;
 
 export class ResultsTable {
   readonly #ttlMs: number;
+  readonly #ids: IdTable | undefined;
   readonly #sessions = new Map<SessionId, Session>();
   /** The sizes of the large results, oldest first. */
   readonly #large = new MeasuredMap<KeptResult, number>((bytes) => bytes);
@@ -76,9 +78,14 @@ export class ResultsTable {
   #latest: Stamp;
   #untilSweep = SWEEP_EVERY;
 
-  /** `ttlMs` is how long results are kept, measured by stamps. */
-  constructor(ttlMs: number, kept: KeptResults = { latest: ZERO_STAMP, sessions: [] }) {
+  /** `ttlMs` is how long results are kept, measured by stamps. `ids` receives the sessions that have expired. */
+  constructor(
+    ttlMs: number,
+    kept: KeptResults = { latest: ZERO_STAMP, sessions: [] },
+    ids?: IdTable,
+  ) {
     this.#ttlMs = ttlMs;
+    this.#ids = ids;
     this.#latest = kept.latest;
     for (const [session, latest, executed, results] of kept.sessions) {
       this.#sessions.set(session, {
@@ -120,6 +127,11 @@ export class ResultsTable {
     const kept = found.results.get(n);
     if (kept !== undefined) return kept;
     return { outcome: { kind: 'repeated' }, timestamp: VectorTimestamp.zero, digest: null };
+  }
+
+  /** Whether the table holds an id, even in a session that has expired. Replicas differ in that until their sweeps. */
+  has({ session, n }: UpdateId): boolean {
+    return this.#sessions.get(session)?.executed.has(n) ?? false;
   }
 
   /** The highest executed number of a session, or 0. */
@@ -183,7 +195,10 @@ export class ResultsTable {
   }
 
   #forget(id: SessionId): void {
-    for (const result of this.#sessions.get(id)?.results.values() ?? []) this.#large.delete(result);
+    const session = this.#sessions.get(id);
+    if (session === undefined) return;
+    for (const result of session.results.values()) this.#large.delete(result);
+    this.#ids?.addExpired(id, session.latest, session.executed.entries());
     this.#sessions.delete(id);
   }
 

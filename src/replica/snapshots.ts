@@ -104,7 +104,8 @@ function stateOf(state: ReplicaState): Omit<SnapshotState, 'forced' | 'log'> {
     stores: state.stores.kept(),
     latest,
     results: forced.results.kept(),
-    views: forced.views.kept(),
+    ids: state.ids.kept(),
+    lastRecords: state.lastRecords.kept(),
     membership: membership.isForming ? null : membership.kept(),
   };
 }

@@ -8,8 +8,7 @@ import { LIMITS } from '../base/limits.js';
 import type { Random } from '../base/random.js';
 import { type KeptOrder, NO_FORCED } from '../log/forced-log.js';
 import { founded, type KeptMembership, Membership } from '../log/membership.js';
-import type { KeptResults } from '../log/results-table.js';
-import type { KeptView } from '../log/view-table.js';
+import { type KeptResults, ResultsTable } from '../log/results-table.js';
 import { NOTHING_COMPACTED } from '../log/update-log.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
@@ -43,7 +42,6 @@ export type ReplicaTurn = Turn<ReplicaState>;
 /** The part of a snapshot that is the core's; the database is the driver's (rule A14). */
 export interface SnapshotState extends GossipSnapshot {
   readonly results: KeptResults;
-  readonly views?: readonly KeptView[];
   /** Null: the members are those that the replica is started with. */
   readonly membership: KeptMembership | null;
   /** The forced log as it was; null: the journal has all of it. */
@@ -85,18 +83,15 @@ export function emptyState(
 ): ReplicaState {
   const membership = new Membership(snapshot.membership ?? formingMembership(self));
   const others = membership.configuration.members.filter(({ name }) => name !== self.name);
+  const gossipState = emptyGossipState(membership, snapshot);
+  const results = new ResultsTable(tuning.resultTtlMs, snapshot.results, gossipState.ids);
   const state: ReplicaState = {
     self,
     tuning,
     gossip: tuning.gossip,
     random,
-    ...emptyGossipState(membership, snapshot),
-    forced: new ForcedState(
-      tuning.resultTtlMs,
-      snapshot.results,
-      snapshot.forced ?? NO_FORCED,
-      snapshot.views,
-    ),
+    ...gossipState,
+    forced: new ForcedState(results, snapshot.forced ?? NO_FORCED),
     ...emptyMembersState(),
     peers: new Map(others.map(({ name, address }) => [name, new MemberPeer(name, address)])),
     peerByLink: new Map(),

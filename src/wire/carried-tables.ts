@@ -1,38 +1,46 @@
 /**
- * Carries the tables of stores (rule A39) and views (L6) among the results of a snapshot, so that earlier releases still read
- * snapshots and backups. Each table is a session without executed numbers, which no client can create. An empty session of
- * the same id follows. An earlier release keeps only that second session, and so never passes on an outdated table.
+ * Carries the tables of stores (rule A39), ids (L6) and last records (L5) among the results of a snapshot, so that earlier
+ * releases still read snapshots and backups. Each table is a session without executed numbers, which no client can create. An empty
+ * session of the same id follows. An earlier release keeps only that second session, and so never passes on an outdated table.
  */
 
 import { digestOf } from '../base/digest.js';
 import type { SessionId } from '../base/ids.js';
+import type { KeptIds } from '../log/id-table.js';
+import type { LastRecord } from '../log/last-records.js';
 import type { KeptResults, KeptSession } from '../log/results-table.js';
 import type { KeptStores } from '../log/store-table.js';
-import type { KeptView } from '../log/view-table.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { malformed } from './unpack.js';
 
 const STORES = 'hearsay-stores-1' as SessionId;
-const VIEWS = 'hearsay-views-1' as SessionId;
+const IDS = 'hearsay-ids-1' as SessionId;
+const LAST = 'hearsay-last-1' as SessionId;
 const RECORDS_A_TEXT = 64;
 
 interface Tables {
   readonly results: KeptResults;
   readonly stores?: KeptStores;
-  readonly views?: readonly KeptView[];
+  readonly ids?: KeptIds | undefined;
+  readonly lastRecords?: readonly LastRecord[];
 }
 
-export function joinTables({ results, stores, views = [] }: Tables): KeptResults {
+interface WithRecords {
+  readonly records: readonly string[];
+}
+
+export function joinTables({ results, stores, ids, lastRecords = [] }: Tables): KeptResults {
   const sessions = [
-    ...(stores === undefined ? [] : carriersOf(STORES, textsOfStores(stores))),
-    ...(views.length === 0 ? [] : carriersOf(VIEWS, [JSON.stringify(views)])),
+    ...(stores === undefined ? [] : carriersOf(STORES, textsOf(stores))),
+    ...(ids === undefined ? [] : carriersOf(IDS, textsOf(ids))),
+    ...(lastRecords.length === 0 ? [] : carriersOf(LAST, [JSON.stringify(lastRecords)])),
     ...results.sessions,
   ];
   return { latest: results.latest, sessions };
 }
 
-function textsOfStores({ records, ...head }: KeptStores): string[] {
+function textsOf({ records, ...head }: WithRecords): string[] {
   const texts = [JSON.stringify(head)];
   for (let at = 0; at < records.length; at += RECORDS_A_TEXT)
     texts.push(records.slice(at, at + RECORDS_A_TEXT).join('\n'));
@@ -51,20 +59,24 @@ function carriersOf(id: SessionId, texts: readonly string[]): KeptSession[] {
 }
 
 const isCarrier = ([session, , executed]: KeptSession): boolean =>
-  (session === STORES || session === VIEWS) && executed.length === 0;
+  executed.length === 0 && [STORES, IDS, LAST].includes(session);
 
 export function splitTables({ latest, sessions }: KeptResults): Tables {
   const carriers = sessions.filter(isCarrier);
-  const [head, ...texts] = textsIn(carriers, STORES);
-  const [views] = textsIn(carriers, VIEWS);
-  const records = texts.flatMap((text) => text.split('\n'));
+  const stores = tableOf(textsIn(carriers, STORES), 'stores') as KeptStores | undefined;
+  const ids = tableOf(textsIn(carriers, IDS), 'ids') as KeptIds | undefined;
+  const [last] = textsIn(carriers, LAST);
   return {
     results: { latest, sessions: sessions.filter((session) => !isCarrier(session)) },
-    ...(head && {
-      stores: { ...(parsed(head, 'stores') as Omit<KeptStores, 'records'>), records },
-    }),
-    ...(views && { views: parsed(views, 'views') as KeptView[] }),
+    ...(stores && { stores }),
+    ...(ids && { ids }),
+    ...(last && { lastRecords: parsed(last, 'last records') as LastRecord[] }),
   };
+}
+
+function tableOf([head, ...texts]: readonly string[], name: string): WithRecords | undefined {
+  if (head === undefined) return undefined;
+  return { ...(parsed(head, name) as object), records: texts.flatMap((text) => text.split('\n')) };
 }
 
 function textsIn(carriers: readonly KeptSession[], id: SessionId): string[] {

@@ -6,10 +6,12 @@ import {
   isMemberId,
   isName,
   isOrigin,
+  isSessionId,
   isZone,
   type MemberId,
   type Name,
   type Origin,
+  type SessionId,
 } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
@@ -33,6 +35,10 @@ const memberId = z.custom<MemberId>(
   'not a member id',
 );
 const origin = z.custom<Origin>((raw) => typeof raw === 'string' && isOrigin(raw), 'not an origin');
+const session = z.custom<SessionId>(
+  (raw) => typeof raw === 'string' && isSessionId(raw),
+  'not a session',
+);
 /** Processes of one zone may be lost together (rule A21). */
 const zone = z.string().refine(isZone, 'not a zone');
 
@@ -132,6 +138,15 @@ const frontend = z.object({
 
 const boot = z.object({ number: whole, nonce: text });
 
+const lastRecord = z.object({
+  origin,
+  seq: whole,
+  digest: text,
+  session,
+  n: whole,
+  stamp: z.object({ physicalMs: whole, logical: whole }),
+});
+
 const witness = z.object({
   starts: z.array(z.object({ member: memberId, boot })).max(64),
   /** The last committed entry of the forced log, and the view that first ordered it. */
@@ -172,6 +187,8 @@ const replica = z.object({
   rememberedFromMs: whole.optional(),
   /** From a branch: what it has seen of the members. That exposes an office which runs on an older copy (rule L5). */
   witness: witness.optional(),
+  /** Between a branch and a member: the last executed records of the other side, and the last forced update (rule L5). */
+  lastRecords: z.array(lastRecord).max(128).optional(),
   signature: signature.optional(),
   known: knownSignatures.optional(),
   /** How the sender's machine rounds (rule A35). */

@@ -2,11 +2,11 @@
 
 import type * as ids from '../../src/base/ids.js';
 import type * as refill from '../../src/log/refill.js';
-import { ViewTable } from '../../src/log/view-table.js';
 import type * as fence from '../../src/replica/members/fence.js';
+import type * as past from '../../src/server/replica/disk/restored-past.js';
 import type * as heritage from '../../src/server/replica/succession/heritage.js';
 import type * as note from '../../src/server/replica/succession/misfit-note.js';
-import type * as office from '../../src/server/replica/succession/older-office.js';
+import type * as copy from '../../src/server/replica/succession/older-copy.js';
 import type * as stored from '../../src/server/replica/succession/stored-updates.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
@@ -85,7 +85,7 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     rule: 'L5',
     about: 'a member on an older copy accepts a branch that knows more',
     wrappers: [
-      wrap<typeof office>(`${FOLDER}/older-office.ts`, { refusalOfWitness: () => () => null }),
+      wrap<typeof copy>(`${FOLDER}/older-copy.ts`, { refusalOfWitness: () => () => null }),
     ],
     test: { file, title: 'has forgotten entries' },
   },
@@ -101,15 +101,22 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     test: { file, title: 'also those that a backup has forgotten' },
   },
   {
-    id: 'refill-ignores-views',
+    id: 'refill-trusts-positions',
     rule: 'L6',
-    about: 'a branch believes that the backup has every forced update up to its position',
+    about: 'a branch believes that the backup has every update up to its position',
     wrappers: [
-      wrap<typeof refill>('src/log/refill.ts', {
-        membershipAfter: (real) => (backup) => real({ ...backup, views: new ViewTable() }),
+      wrap<typeof past>('src/server/replica/disk/restored-past.ts', {
+        pastOf: (real) => (state, after) => real({ ...state, ids: undefined }, after),
       }),
     ],
-    test: { file, title: 'that it made at the copy' },
+    test: { file, title: 'replaced records' },
+  },
+  {
+    id: 'resumed-copy-is-accepted',
+    rule: 'L5',
+    about: 'nothing exposes a branch that has resumed with its memory',
+    wrappers: [wrap<typeof copy>(`${FOLDER}/older-copy.ts`, { lastRecordsFor: () => () => [] })],
+    test: { file, title: 'takes 5 sales of a branch that has resumed' },
   },
   {
     id: 'every-restore-is-refilled',

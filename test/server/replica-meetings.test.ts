@@ -60,6 +60,7 @@ describe('meetings of a replica whose members are lost', () => {
       ...{ transport, scheduler, service: kv },
       seeds: { addresses: () => addresses, refresh: () => {} },
       onLinkUp: () => {},
+      onOlderCopy: () => {},
     });
     const follow = (): void => {
       made.follow();

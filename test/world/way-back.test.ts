@@ -21,7 +21,7 @@ async function start(init: Partial<WorldInit> = {}): Promise<void> {
   scene = new BranchScene({ replicas: 1, snapshotEvery: 10, ...init });
   ({ world } = scene);
   await world.start();
-  shop = world.replica('br-1');
+  if (init.branches !== 0) shop = world.replica('br-1');
 }
 
 async function atSite<Result>(site: string, use: (client: Client) => Promise<Result>) {
@@ -101,6 +101,39 @@ async function untilBack(host: ReplicaHost): Promise<void> {
     host.memberId !== old && host.isMember && host.frontend?.reachableReplicas === 1;
   await scene.await(`the next identity of ${host.name}`, 60_000, isBack);
 }
+
+/**
+ * Lets a machine resume with its memory. Two worlds run alike until `original` runs in the first one. The second world
+ * continues from that moment, and the other site gets its disk from the first world.
+ */
+async function resumeWithMemory(
+  other: string,
+  original: () => Promise<void>,
+  init: Partial<WorldInit> = {},
+): Promise<void> {
+  const untilSnapshot = async () => {
+    await start({ branches: 1, ...init });
+    await put('br-1', 'kept');
+    await sell('br-1', 1);
+    await sell('rm-1', 1);
+    await world.run(10_000);
+  };
+  await untilSnapshot();
+  await original();
+  await world.run(10_000);
+  const image = imageOf(world.replica(other));
+  await world.close();
+  await untilSnapshot();
+  await world.until(world.replica(other).crash());
+  world.suspendAudits();
+  world.replica(other).putBack(image);
+  await world.run(20_000);
+}
+
+/** Later clients then have other sessions than the first world's. */
+const skipSessions = async (): Promise<void> => {
+  for (let left = 3; left > 0; left--) await world.until(world.newClient().client.close());
+};
 
 describe('the way back', function () {
   this.timeout(120_000);
@@ -271,6 +304,29 @@ describe('the way back', function () {
       ]);
     });
 
+    for (const sales of [2, 5]) {
+      it(`takes ${sales} sales of a branch that has resumed with its memory, after 3 of its original`, async () => {
+        await resumeWithMemory('rm-1', () => sell('br-1', 3));
+        await skipSessions();
+        await sell('br-1', sales);
+        await startAll();
+        await untilBack(shop);
+        await scene.expectVisits(2 + 3 + sales);
+        expect(said('are lost')).to.deep.equal([]);
+      });
+    }
+
+    it('reports the sales of a till that has resumed with the branch, and repeats the ids of its original', async () => {
+      await resumeWithMemory('rm-1', () => sell('br-1', 3));
+      const till = await scene.clientAt('br-1');
+      await sell('br-1', 4);
+      await scene.visit(till, 5);
+      await startAll();
+      await untilBack(shop);
+      await scene.expectVisits(2 + 4 + 5);
+      expect(said('an estimated 3 updates are lost')).to.have.length(1);
+    });
+
     it('costs the real shop no sale, while a clone has its name', async () => {
       await start();
       await sell('br-1', 3);
@@ -350,6 +406,39 @@ describe('the way back', function () {
       await untilBack(shop);
       expect(await unsettledValues()).to.deep.equal(['lost']);
     });
+
+    for (const [what, original, sales, lost] of [
+      ['entries', () => put('br-1', 'lost', 'lost too'), 0, ['lost', 'lost too']],
+      ['records', () => sell('rm-1', 2), 2, []],
+    ] as const) {
+      it(`is refused if the office has resumed with its memory and replaced ${what}, and refills it days later`, async () => {
+        await resumeWithMemory('br-1', original);
+        await skipSessions();
+        await put('rm-1', 1, 2, 3);
+        await sell('rm-1', 3);
+        await startAll();
+        await world.run(5000);
+        expect(said('br-1 has seen another update at')).to.not.be.empty;
+        await passDays(2);
+        await put('rm-1', 4);
+        await restore(await takeBackup());
+        await untilBack(shop);
+        await scene.expectVisits(2 + sales + 3);
+        expect(await unsettledValues()).to.deep.equal(lost);
+        expect(said('cannot be compared')).to.deep.equal([]);
+      });
+
+      it(`is refused if the office has moved the other ${what} to its backlog`, async () => {
+        await resumeWithMemory('br-1', original, { tuning: { logLimit: 20 } });
+        await skipSessions();
+        await put('rm-1', ...Array.from({ length: 60 }, (_, index) => index));
+        await sell('rm-1', 60);
+        await world.run(5000);
+        await startAll();
+        await world.run(5000);
+        expect(said('br-1 has seen another update at')).to.not.be.empty;
+      });
+    }
 
     it('is refused if three members have returned to one moment', async () => {
       await start({ replicas: 3 });
@@ -508,14 +597,30 @@ describe('the way back', function () {
       expect(scene.report('rm-1')['valueTS']).to.have.property('!0');
     });
 
-    it('warns if it shares no view with the backup, and so cannot compare its old forced updates', async () => {
+    it('lists no old forced update that the horizon has passed', async () => {
       await start({ branches: 1 });
+      await put('br-1', 1, 2);
+      await passDays(3);
+      await put('br-1', 3);
+      await world.run(150_000);
+      await restore(await takeBackup());
+      await untilBack(shop);
+      expect(await unsettledValues()).to.deep.equal([]);
+      expect(said('cannot be compared')).to.deep.equal([]);
+    });
+
+    it('warns of its old forced updates if the office was copied before it joined, and so has not waited for it', async () => {
+      await start({ branches: 0 });
       const images = world.replicas.map(imageOf);
+      shop = world.addBranch();
+      await world.until(shop.start());
+      await scene.await('the new branch', 10_000, () => shop.isMember);
       await put('br-1', 'lost');
       await putOfficeBack(images);
-      await put('rm-1', 1, 2);
+      await put('rm-1', 1, 2, 3, 4, 5, 6);
       await passDays(2);
-      await put('rm-1', 3);
+      await put('rm-1', 7);
+      await world.run(150_000);
       await restore(await takeBackup());
       await untilBack(shop);
       expect(said('1 older forced updates cannot be compared')).to.have.length(1);

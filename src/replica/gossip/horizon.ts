@@ -158,6 +158,7 @@ export function forgetOld(turn: Turn): void {
   compaction.horizonMs = beforeMs;
   compaction.rememberedFromMs = Math.max(compaction.rememberedFromMs, floorMs);
   executed.forgetBefore(beforeMs);
+  state.ids.forgetBefore(beforeMs, state.latest);
   state.stores.forgetIdle(beforeMs);
   turn.effects.push({ kind: 'forget', beforeMs });
 }

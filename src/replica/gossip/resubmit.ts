@@ -17,8 +17,11 @@ export function isInCluster(
   seq: number,
   body: UpdateBody,
 ): boolean {
-  const { received, executed, log, membership } = state;
-  if (seq <= Math.max(received.get(origin), membership.finalOf(origin) ?? 0)) return true;
+  const { received, value, executed, ids, log, membership } = state;
+  const isCovered = seq <= Math.max(received.get(origin), membership.finalOf(origin) ?? 0);
+  const isExecuted = seq <= Math.max(value.get(origin), membership.dropped.get(origin) ?? 0);
+  // A copy may have given the position to another update, so the position counts only if the id cannot (rule L6).
+  if (isCovered && !(isExecuted && ids.isComplete(body.stamp))) return true;
   return executed.has(body.session, body.n) || log.holding(body).length > 0;
 }
 

@@ -49,6 +49,7 @@ export function executeStable(turn: Turn): Ticket[] {
 function execute(turn: Turn, record: LogRecord): void {
   const { state } = turn;
   const held = state.log.heldBy(record.origin, record.seq);
+  state.lastRecords.note(record.origin, record.seq, record.body);
   const repeats: UpdateBody[] | null = state.tuning.keepsHistory ? [] : null;
   if (repeats !== null)
     turn.effects.push({ kind: 'history', record, repeats: held.executed ? 'body' : repeats });

@@ -16,6 +16,8 @@ import type { MemberId, Name, Origin } from '../../base/ids.js';
 import { CausalQueue } from '../../log/causal-queue.js';
 import { type ExecutedEntries, ExecutedTable } from '../../log/executed-table.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
+import { IdTable, type KeptIds } from '../../log/id-table.js';
+import { type LastRecord, LastRecords } from '../../log/last-records.js';
 import { type KeptStores, StoreTable } from '../../log/store-table.js';
 import type { Membership } from '../../log/membership.js';
 import {
@@ -282,6 +284,8 @@ export interface GossipState {
   readonly unexecuted: CausalQueue<LogRecord>;
   readonly executed: ExecutedTable;
   readonly stores: StoreTable;
+  readonly ids: IdTable;
+  readonly lastRecords: LastRecords;
   /** The greatest stamp applied. */
   latest: Stamp;
   readonly waiting: WaitIndex<Ticket>;
@@ -333,8 +337,10 @@ export interface GossipState {
 export interface GossipSnapshot {
   readonly valueTimestamp: VectorTimestamp;
   readonly executed: ExecutedEntries;
-  /** Absent in a snapshot of an earlier release. */
+  /** A snapshot of an earlier release lacks these three tables. */
   readonly stores?: KeptStores;
+  readonly ids?: KeptIds | undefined;
+  readonly lastRecords?: readonly LastRecord[];
   readonly latest: Stamp;
   /** The start of the update log. The journal has the rest. */
   readonly log: KeptLog;
@@ -366,6 +372,8 @@ export function emptyGossipState(
     unexecuted: new CausalQueue(value),
     executed: new ExecutedTable(snapshot.executed),
     stores: new StoreTable(snapshot),
+    ids: new IdTable(snapshot),
+    lastRecords: new LastRecords(snapshot.lastRecords),
     latest: snapshot.latest,
     waiting: new WaitIndex(),
     waitingById: new MeasuredMap(([ticket]) => (ticket ? bytesOfWaiting(ticket.waiting) : 0)),

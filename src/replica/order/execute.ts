@@ -35,7 +35,6 @@ export function executeForced(turn: OrderTurn): Ticket[] {
     if (!entry.prev.leq(state.value)) break;
     if (entry.kind === 'no-op') {
       forced.executedView = entry.born;
-      forced.views.addView(entry.seq);
       woken.push(...finish(turn, entry));
       continue;
     }
@@ -44,7 +43,6 @@ export function executeForced(turn: OrderTurn): Ticket[] {
       if (isCounted(entry) && forced.durable.commit < entry.seq) break;
       // Other changes took effect when they were committed.
       if (entry.change.kind === 'drop') bringIntoForce(state, entry.seq, entry.change);
-      if (entry.change.kind === 'recover') forced.views.addView(entry.seq);
       if (isCounted(entry)) countDrop(turn, entry);
       woken.push(...finish(turn, entry));
       continue;
@@ -93,7 +91,7 @@ export function onExecuted(turn: OrderTurn, result: ForcedResult): Ticket[] {
   forced.executing = 0;
   const answer = { outcome: result, timestamp: placeOf(state, entry) };
   forced.results.add(entry, answer);
-  forced.views.addUpdate(entry.seq, entry.body);
+  state.lastRecords.note(state.membership.orderAt(entry.seq), entry.seq, entry.body);
   state.stores.addForced(entry.body, result, entry.seq, entry.answered);
   state.latest = laterStamp(state.latest, entry.body.stamp);
   return conclude(turn, entry, answer, true);

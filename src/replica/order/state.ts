@@ -14,8 +14,7 @@ import {
 } from '../../log/forced-log.js';
 import type { MembershipChange } from '../../log/membership.js';
 import type { UpdateBody } from '../../log/record.js';
-import { type KeptResults, ResultsTable } from '../../log/results-table.js';
-import { type KeptView, ViewTable } from '../../log/view-table.js';
+import type { ResultsTable } from '../../log/results-table.js';
 import { WaitIndex } from '../../log/wait-index.js';
 import { type Ballot, ZERO_BALLOT } from '../../timestamp/ballot.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
@@ -148,7 +147,6 @@ export class ForcedState {
   /** The entry that the service is executing, or 0. */
   executing = 0;
   readonly results: ResultsTable;
-  readonly views: ViewTable;
   /** Updates of the log that were not executed, by session and number. */
   readonly unexecuted: Map<string, Extract<ForcedEntry, { kind: 'update' }>> = new Map();
   readonly pending: MeasuredMap<string, PendingForced> = new MeasuredMap(({ body }) =>
@@ -175,11 +173,10 @@ export class ForcedState {
   savedUpTo = 0;
   givenUpTo = 0;
 
-  constructor(ttlMs: number, results: KeptResults, log: KeptForced, views?: readonly KeptView[]) {
+  constructor(results: ResultsTable, log: KeptForced) {
     this.log = new ForcedLog(log);
     this.durable = new ForcedLog(log);
-    this.results = new ResultsTable(ttlMs, results);
-    this.views = new ViewTable(views);
+    this.results = results;
   }
 }
 

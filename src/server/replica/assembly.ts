@@ -87,6 +87,8 @@ export function assemble(
       if (counterpart.role === 'replica') feed.onPeerUp();
       else eventRelay.onFrontendUp(link, counterpart.name);
     },
+    onOlderCopy: (message) =>
+      loop.handle({ kind: 'misfit', reason: 'rolled-back', message, nowMs: loop.nowMs() }),
     onStranger: init.onStranger,
   });
   const updates = { executed: 0 };

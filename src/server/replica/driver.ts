@@ -4,7 +4,7 @@
  */
 
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import type { Name } from '../../base/ids.js';
+import type { Name, Origin } from '../../base/ids.js';
 import { STARTED } from '../../platform/observe/trace.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Listener } from '../../platform/ports/transport.js';
@@ -232,6 +232,13 @@ export class ReplicaDriver {
     this.#loop.handle({ kind: 'misfit', ...cause, nowMs: this.#loop.nowMs() });
   }
 
+  /** This start's origin, and how many of its records a member has reported. */
+  get confirmed(): readonly [Origin, number] {
+    const { self, peers } = this.#replica.state;
+    const counts = [...peers.values()].map(({ timestamp }) => timestamp.get(self.origin));
+    return [self.origin, Math.max(0, ...counts)];
+  }
+
   /** Gives a successor access to the records of this identity, which stands in (rule L2). */
   get asPredecessor(): Predecessor {
     const { state, journal, feed } = this.#replica;
@@ -240,7 +247,6 @@ export class ReplicaDriver {
       history: () => feed.records(),
       unshared: () => inheritance(state, { reason: 'retired', finals: [] }, this.#stored),
       held: () => state.received.value(),
-      views: () => state.forced.views.ends(state.forced.executed),
       historyGap: (counts) => feed.gapAfter(counts),
       hearTime: (membersMs) => this.#readClock({ membersMs }),
       stop: () => this.#stop('this replica switches to its new identity'),

@@ -23,7 +23,7 @@ import type {
 } from '../../wire/messages.js';
 import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
 import { clusterMismatch, isForming, serviceMismatch } from '../shared/handshake.js';
-import { refusalOfWitness, witnessOf } from './succession/older-office.js';
+import { lastRecordsFor, refusalOfWitness, witnessOf } from './succession/older-copy.js';
 
 /** What a replica needs to write its hello and to check the hellos of peers. */
 export interface ReplicaIntroduction {
@@ -46,10 +46,12 @@ export interface ReplicaIntroduction {
   readonly hasDialled: (name: Name) => boolean;
 }
 
-export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
+/** `answered` is the hello of the peer that has dialled. */
+export function replicaHello(introduction: ReplicaIntroduction, answered?: Hello): ReplicaHello {
   const { state, cluster, initialHash, listed, address, zone, arithmetic } = introduction;
   const { name, memberId, origin, boot, versions, joins, branch } = state.self;
   const witness = branch === undefined ? undefined : witnessOf(state);
+  const lastRecords = lastRecordsFor(state, answered);
   return {
     kind: 'hello',
     role: 'replica',
@@ -67,6 +69,7 @@ export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
     ...(branch === undefined
       ? { rememberedFromMs: Math.floor(state.compaction.rememberedFromMs) }
       : { branch, ...(witness && { witness }) }),
+    ...(lastRecords.length > 0 && { lastRecords }),
     replicaTimestamp: state.durable.value(),
     ...introduction.signatures(),
   };

@@ -25,7 +25,7 @@ import {
   type ReplicaIntroduction,
   retirementOf,
 } from './handshake.js';
-import { isAhead, refusalOfWitness } from './succession/older-office.js';
+import { isAhead, ownOlderCopy, refusalOfWitness } from './succession/older-copy.js';
 import { QuietLinks } from './quiet-links.js';
 
 /**
@@ -50,6 +50,8 @@ export interface ReplicaMeetingsInit {
   /** Replicas to ask for the addresses of lost members. */
   readonly seeds: AddressSource;
   readonly onLinkUp: (link: LinkId, counterpart: Counterpart) => void;
+  /** Called if a member's hello shows that this branch is an older copy. */
+  readonly onOlderCopy: (message: string) => void;
   /** Receives the hello of a replica of another cluster. */
   readonly onStranger?: ((hello: Hello) => void) | undefined;
 }
@@ -227,8 +229,14 @@ export class ReplicaMeetings {
       if (isStranger) this.#init.onStranger?.(hello);
       return refusal;
     }
+    // The core must not take the member's counts for a report on this copy's records.
+    const olderCopy = hello.role === 'replica' ? ownOlderCopy(state, hello) : null;
+    if (olderCopy !== null) {
+      this.#init.onOlderCopy(olderCopy);
+      return new HearsayError('UNAVAILABLE', `${state.self.name} is rejoining`);
+    }
     // The side that dialled has already sent its hello.
-    if (expected === null) links.send(link, replicaHello(this.#introduction));
+    if (expected === null) links.send(link, replicaHello(this.#introduction, hello));
     if (hello.role === 'client' || hello.role === 'joiner') return null;
     if (hello.role === 'replica') {
       const retirement = retirementOf(state, hello);

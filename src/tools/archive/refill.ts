@@ -11,7 +11,6 @@ import {
 } from '../../base/ids.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { membershipAfter } from '../../log/refill.js';
-import { ViewTable } from '../../log/view-table.js';
 import type { DecodedSnapshot } from '../../server/replica/disk/snapshot.js';
 import type { BackupHeader } from '../../server/storage/backup-file.js';
 import type { Restored } from '../../server/storage/initial-state.js';
@@ -57,7 +56,6 @@ export function restoredFrom(
   const after = membershipAfter({
     ...{ clusterId, valueTimestamp, membership, awaited },
     ordered: orderedIn(valueTimestamp),
-    views: new ViewTable(state.views),
     branches: [...names].filter((name) => !members.has(name)),
   });
   // The branches of an earlier cluster can still return, if the horizon has waited for them until the backup.

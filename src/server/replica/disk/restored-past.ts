@@ -14,7 +14,7 @@ import { decodeSnapshot, encodeSnapshot } from './snapshot.js';
 
 /** Encodes the history for the initial state of the new cluster. */
 export function pastOf(
-  { executed, latest, results, stores, forced, membership }: SnapshotState,
+  { executed, latest, results, stores, ids, forced, membership }: SnapshotState,
   refill: KeptMembership | null = null,
 ): Uint8Array {
   const sessions = results.sessions.map(
@@ -30,6 +30,7 @@ export function pastOf(
     ...EMPTY_SNAPSHOT,
     ...{ executed, latest, results: { latest: results.latest, sessions } },
     ...(stores && { stores }),
+    ...(refill && ids && { ids }),
     membership: withCredentials(refill ?? founded([], 1), membership) ?? refill,
     forced: {
       ...{ ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT },
@@ -42,7 +43,7 @@ export function pastOf(
 
 /** The first state of a cluster, with the past of the earlier one. */
 export function withPast(begun: SnapshotState, past: Uint8Array, wallMs: number): SnapshotState {
-  const { executed, latest, results, stores, forced, membership } = decodeSnapshot(past).state;
+  const { executed, latest, results, stores, ids, forced, membership } = decodeSnapshot(past).state;
   const floorMs = forced?.floorMs ?? 0;
   // Without a refill, the past's membership only carries the credentials.
   const first =
@@ -50,7 +51,7 @@ export function withPast(begun: SnapshotState, past: Uint8Array, wallMs: number)
       ? begun.membership
       : refilled(begun.membership, membership, wallMs);
   return {
-    ...{ ...begun, executed, latest, results },
+    ...{ ...begun, executed, latest, results, ids },
     ...(stores && { stores }),
     membership: withCredentials(first, membership) ?? first,
     forced: begun.forced === null ? null : { ...begun.forced, floorMs },

@@ -558,7 +558,7 @@ export class ReplicaLife {
     others: IdentityEnd['others'],
   ): Promise<void> {
     const driver = this.#driver;
-    const note = stored ?? newNote(reason, message);
+    const note = stored ?? newNote(reason, message, driver?.confirmed);
     try {
       if (stored === null && this.#init.branch === true) await writeNote(journal, note);
     } catch (error) {

@@ -151,7 +151,7 @@ export class WayBack {
     this.#successor = successor;
     const driver = await this.#established(successor, cluster);
     const { clusterId } = this.#init.cluster;
-    const handIn = driver.handIn({ memberId, note, clusterId, views: predecessor.views() });
+    const handIn = driver.handIn({ memberId, note, clusterId });
     const heritage = new Heritage(predecessor, memberId, note);
     this.#handIn = handIn;
     await this.#unlessReplaced(cluster, async () => {

@@ -11,6 +11,7 @@ import { LIMITS } from '../../../base/limits.js';
 import { isForcedFailure, leftWrites } from '../../../compat/stored-errors.js';
 import type { FeedUpdate } from '../../../wire/history/batch.js';
 import { ExecutedTable } from '../../../log/executed-table.js';
+import { IdTable } from '../../../log/id-table.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import { type ForcedResult, ResultsTable } from '../../../log/results-table.js';
 import { StoreTable } from '../../../log/store-table.js';
@@ -52,6 +53,7 @@ export class Replay {
   readonly #engine: Engine;
   readonly #executed: ExecutedTable;
   readonly #results: ResultsTable;
+  readonly #ids: IdTable | undefined;
   readonly #stores: StoreTable;
   #latest: Stamp;
   #floorMs: number;
@@ -76,7 +78,8 @@ export class Replay {
     };
     this.#engine = new Engine({ service, database, supervision });
     this.#executed = new ExecutedTable(state.executed);
-    this.#results = new ResultsTable(resultTtlMs, state.results);
+    this.#ids = init.keepsSessions === true ? new IdTable(state) : undefined;
+    this.#results = new ResultsTable(resultTtlMs, state.results, this.#ids);
     this.#stores = new StoreTable(state);
     this.#latest = state.latest;
     this.#floorMs = state.forced?.floorMs ?? 0;
@@ -115,8 +118,7 @@ export class Replay {
         executed: this.#executed.entries(),
         results: this.#results.kept(),
         stores: this.#stores.kept(),
-        // The feed shows no change of view, so the backup's views prove nothing about the replayed updates (rule L6).
-        views: [],
+        ids: this.#ids?.kept(),
         latest: this.#latest,
         forced: state.forced && { ...state.forced, floorMs: this.#floorMs },
       },

@@ -3,7 +3,6 @@
 import { isReservedOrigin, type MemberId, memberOf, type Origin } from '../../../base/ids.js';
 import { keyOf, type LogRecord, type UpdateBody, updatesIn } from '../../../log/record.js';
 import { isRefilling } from '../../../log/refill.js';
-import type { ViewEnd } from '../../../log/view-table.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import { awaitsRoom } from '../../../replica/gossip/compaction.js';
@@ -12,7 +11,7 @@ import { isInCluster } from '../../../replica/gossip/resubmit.js';
 import type { ReplicaContext } from '../components.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import { LostForced } from './lost-forced.js';
-import { isDoubted, type MisfitNote } from './misfit-note.js';
+import { isContested, isDoubted, type MisfitNote } from './misfit-note.js';
 
 /** One turn of the event loop logs this many updates at most, so that the predecessor's clients get their turns. */
 const UPDATES_A_TURN = 500;
@@ -27,7 +26,6 @@ export interface Testator {
   readonly memberId: MemberId;
   readonly clusterId: string;
   readonly note: MisfitNote;
-  readonly views: readonly ViewEnd[];
 }
 
 /** The successor has stopped, or is no longer listed. The next successor starts again. */
@@ -40,6 +38,8 @@ export class HandIn {
   logged = 0;
   readonly #tooOld = new Map<string, UpdateBody>();
   readonly #tooOldToList = new Set<string>();
+  /** Whether the cluster provably lacked an update whose id an original may have used. */
+  readonly #contested = new Map<string, boolean>();
   readonly #context: ReplicaContext;
   readonly #writer: JournalWriter;
   readonly #from: Testator;
@@ -106,15 +106,22 @@ export class HandIn {
     return [...this.#tooOld.values()].filter(({ session, n }) => !executed.has(session, n));
   }
 
-  /** Counts own updates that the earlier cluster had, and that this cluster may have executed and forgotten. */
+  /** Counts own updates that the cluster may lack, and that might take effect twice if they were logged. */
   get unprovable(): number {
-    return [...this.#tooOldToList].filter((key) => !this.#tooOld.has(key)).length;
+    const forgotten = [...this.#tooOldToList].filter((key) => !this.#tooOld.has(key));
+    return forgotten.length + [...this.#contested.values()].filter((lacked) => !lacked).length;
   }
 
   #isLacking({ origin, seq, body }: LogRecord & { readonly body: UpdateBody }): boolean {
-    if (!isReservedOrigin(origin)) return !isInCluster(this.#context.state, origin, seq, body);
-    if (this.isRefill) this.lostForced.check(seq, body);
-    return false;
+    if (isReservedOrigin(origin)) {
+      if (this.isRefill) this.lostForced.check(seq, body);
+      return false;
+    }
+    const isLacking = !isInCluster(this.#context.state, origin, seq, body);
+    // A client that was copied with the branch repeats the original's ids, so a known id proves nothing here.
+    if (isContested(this.#from.note, origin, seq, this.finalOf(origin)))
+      this.#contested.set(keyOf(body), isLacking || this.#contested.get(keyOf(body)) === true);
+    return isLacking;
   }
 
   #mayLog({ origin, seq, body }: LogRecord & { readonly body: UpdateBody }, pass: Pass): boolean {

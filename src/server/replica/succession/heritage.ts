@@ -3,7 +3,6 @@
 import { type MemberId, memberOf, type Origin } from '../../../base/ids.js';
 import { Intervals } from '../../../log/executed-table.js';
 import { isAlias, keyOf, type LogRecord, updatesIn } from '../../../log/record.js';
-import type { ViewEnd } from '../../../log/view-table.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import type { Residence } from '../../../platform/ports/replica-place.js';
 import type { SegmentStore } from '../../../platform/ports/segment-store.js';
@@ -26,8 +25,6 @@ export interface Predecessor {
   unshared(): Parts;
   /** All records that the identity holds, or null if it does not run. */
   held(): VectorTimestamp | null;
-  /** The last views of the forced log, or none if the identity does not run. */
-  views(): readonly ViewEnd[];
   /** Returns the time at which the history begins, if it lacks earlier records than these. */
   historyGap(counts: ReadonlyMap<Origin, number>): number | null;
   /** Passes on the time that the members have reported to the successor (rule K10). */
@@ -61,7 +58,6 @@ export const predecessorInFiles = ({ journal, history, backlog }: Residence): Pr
       yield decodeGroup(bytes).records.flatMap((record) => (isAlias(record) ? [] : [record]));
   },
   held: () => null,
-  views: () => [],
   historyGap: () => null,
   hearTime() {},
   stop() {},

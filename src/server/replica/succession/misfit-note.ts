@@ -18,11 +18,19 @@ export interface MisfitNote {
   readonly counts: readonly (readonly [Origin, number])[];
   /** Unreadable writes that follow the last readable record of an origin. Each may have held a further record. */
   readonly unreadable: readonly (readonly [after: Origin | null, writes: number])[];
+  /** An older copy's running origin, and its confirmed records. The original may have used the later positions (rule L5). */
+  readonly confirmed?: readonly [Origin, number];
 }
 
-export const newNote = (reason: Misfit, message: string): MisfitNote => ({
+export const newNote = (
+  reason: Misfit,
+  message: string,
+  confirmed?: MisfitNote['confirmed'],
+): MisfitNote => ({
   ...{ reason, message, counts: [], unreadable: [] },
-  doubted: reason === 'rolled-back' ? 'all' : [],
+  ...(reason === 'rolled-back'
+    ? { doubted: 'all', ...(confirmed && { confirmed }) }
+    : { doubted: [] }),
 });
 
 export async function readNote(journal: Journal): Promise<MisfitNote | null> {
@@ -51,3 +59,11 @@ export function withStart(note: MisfitNote, origin: Origin): MisfitNote {
 
 export const isDoubted = ({ doubted }: MisfitNote, origin: Origin): boolean =>
   doubted === 'all' || doubted.includes(origin);
+
+/** Whether an original may have continued this origin from before this record. The cluster has `final` of its records. */
+export const isContested = (
+  { confirmed }: MisfitNote,
+  origin: Origin,
+  seq: number,
+  final: number,
+): boolean => confirmed?.[0] === origin && Math.min(seq, final) > confirmed[1];

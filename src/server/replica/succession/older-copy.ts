@@ -1,16 +1,17 @@
 /**
- * Detects that a member runs on an older copy of its disk, from what a branch has seen (rule L5). Other members fence
- * such a copy (rules E), but an office may have only one member, or may be put back as a whole.
+ * Detects an older copy of a member or a branch, from what the other side has seen (rule L5). Fences (rules E) miss an
+ * office that has one member or is put back as a whole. They also miss a copy that resumes with its memory.
  */
 
 import { HearsayError } from '../../../base/errors.js';
-import { memberOf } from '../../../base/ids.js';
+import { isReservedOrigin, memberOf, type Origin } from '../../../base/ids.js';
 import type { ForcedLog } from '../../../log/forced-log.js';
+import type { LastRecord } from '../../../log/last-records.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import { type Ballot, compareBallots, isSameBallot } from '../../../timestamp/ballot.js';
 import type { Witness } from '../../../wire/hello-messages.js';
 import type { Boot } from '../../../wire/membership-messages.js';
-import type { ReplicaHello } from '../../../wire/messages.js';
+import type { Hello, ReplicaHello } from '../../../wire/messages.js';
 
 const bornAt = (log: ForcedLog, seq: number): Ballot | undefined =>
   seq === log.base ? log.kept().baseBorn : log.at(seq)?.born;
@@ -22,6 +23,25 @@ export function witnessOf({ forced: { durable }, membership }: ReplicaState): Wi
   });
   const born = bornAt(durable, durable.commit);
   return born && { starts, commit: durable.commit, born };
+}
+
+/** A branch names the members' last records, and a member answers with the last record of that branch. */
+export function lastRecordsFor(state: ReplicaState, answered: Hello | undefined): LastRecord[] {
+  const { self, lastRecords, membership } = state;
+  if (self.branch !== undefined)
+    return lastRecords.of([null, ...membership.configuration.members.map(({ id }) => id)]);
+  const isBranch = answered?.role === 'replica' && answered.branch !== undefined;
+  return isBranch ? lastRecords.of([answered.memberId]) : [];
+}
+
+/** Describes why this branch is an older copy, or returns null. */
+export function ownOlderCopy(state: ReplicaState, hello: ReplicaHello): string | null {
+  const { self, membership } = state;
+  if (self.branch === undefined || hello.cluster.generation !== membership.generation) return null;
+  const counts = (hello.lastRecords ?? []).map(({ origin, seq }) => [origin, seq] as const);
+  const proof = unknownRecord(state, counts) ?? replacedRecord(state, hello);
+  if (proof === null) return null;
+  return `the data directory of ${self.name} is an older copy (${hello.name} has seen ${proof}); this replica rejoins as a new member, and resubmits the updates that only it holds`;
 }
 
 export const isAhead = ({ forced }: ReplicaState, { witness }: ReplicaHello): boolean =>
@@ -38,7 +58,10 @@ export function refusalOfWitness(
   if (hello.branch === undefined || mustRecover !== null || !forced.log.mayVote) return null;
   if (hello.cluster.generation !== membership.generation) return null;
   const proof =
-    unknownStart(state, starts, hello) ?? unknownEntry(state, hello) ?? unknownRecord(state, hello);
+    unknownStart(state, starts, hello) ??
+    unknownEntry(state, hello) ??
+    unknownRecord(state, hello.replicaTimestamp) ??
+    replacedRecord(state, hello);
   if (proof === null) return null;
   const remedy =
     'to merge the updates of the branches, take a backup there, and restore it with --refill';
@@ -76,15 +99,39 @@ function unknownEntry(
   return mustHold || commit <= log.commit ? `another entry ${commit} of the forced log` : null;
 }
 
-/** A member sends its records only once they are durable (rule A2). */
+/** A replica sends its records only once they are durable (rule A2). */
 function unknownRecord(
   { self, received, membership }: ReplicaState,
-  { replicaTimestamp }: ReplicaHello,
+  counts: Iterable<readonly [Origin, number]>,
 ): string | null {
-  for (const [origin, count] of replicaTimestamp) {
+  for (const [origin, count] of counts) {
     if (memberOf(origin) !== self.memberId) continue;
     const held = Math.max(received.get(origin), membership.finalOf(origin) ?? 0);
     if (count > held) return `${count} records of ${origin}, and this disk has ${held}`;
   }
   return null;
+}
+
+function replacedRecord(state: ReplicaState, { lastRecords = [] }: ReplicaHello): string | null {
+  for (const last of lastRecords) {
+    const isForced = isReservedOrigin(last.origin);
+    if (!isForced && memberOf(last.origin) !== state.self.memberId) continue;
+    if (isForced ? isOtherEntry(state, last) : isOtherRecord(state, last))
+      return `another update at ${last.origin}:${last.seq} (if the copy has resumed with its memory, updates of clients that resumed with it cannot be merged)`;
+  }
+  return null;
+}
+
+/** A digest also tells apart the updates of a copied client. The id serves once the entry has moved to the backlog. */
+function isOtherEntry({ forced, ids }: ReplicaState, last: LastRecord): boolean {
+  if (last.seq > forced.log.commit) return false;
+  const entry = forced.log.at(last.seq);
+  if (entry !== undefined) return entry.kind !== 'update' || entry.body.digest !== last.digest;
+  return ids.isComplete(last.stamp) && !forced.results.has(last) && !ids.hasExpired(last);
+}
+
+function isOtherRecord({ log, value, ids, executed }: ReplicaState, last: LastRecord): boolean {
+  const { origin, seq, digest, session, n, stamp } = last;
+  if (log.contains(origin, seq)) return log.heldBy(origin, seq).body.digest !== digest;
+  return seq <= value.get(origin) && ids.isComplete(stamp) && !executed.has(session, n);
 }
