@@ -4,12 +4,13 @@ import type * as ids from '../../src/base/ids.js';
 import type * as refill from '../../src/log/refill.js';
 import type * as fence from '../../src/replica/members/fence.js';
 import type * as past from '../../src/server/replica/disk/restored-past.js';
+import type * as history from '../../src/server/replica/history/history.js';
 import type * as heritage from '../../src/server/replica/succession/heritage.js';
 import type * as note from '../../src/server/replica/succession/misfit-note.js';
 import type * as copy from '../../src/server/replica/succession/older-copy.js';
 import type * as stored from '../../src/server/replica/succession/stored-updates.js';
 import type { Mutant } from './mutant.js';
-import { wrap } from './wrappers.js';
+import { override, wrap } from './wrappers.js';
 
 const file = 'test/world/way-back.test.ts';
 const FOLDER = 'src/server/replica/succession';
@@ -88,6 +89,17 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
       wrap<typeof copy>(`${FOLDER}/older-copy.ts`, { refusalOfWitness: () => () => null }),
     ],
     test: { file, title: 'has forgotten entries' },
+  },
+  {
+    id: 'history-fills-disk',
+    rule: 'L6',
+    about: "a branch's history keeps the space that its updates need",
+    wrappers: [
+      wrap<typeof history>('src/server/replica/history/history.ts', {
+        History: (real) => override(real, { free() {} }),
+      }),
+    ],
+    test: { file, title: 'before that history fills its disk' },
   },
   {
     id: 'refill-ignores-position',

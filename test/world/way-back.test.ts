@@ -5,13 +5,16 @@ import { shopService } from '../../lab/sim/calendar/shop-service.js';
 import type { ReplicaHost } from '../../lab/sim/replica-host.js';
 import { type Backup, backUp } from '../../lab/sim/restore.js';
 import type { WorldInit } from '../../lab/sim/world.js';
+import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient, Client } from '../../src/client/api.js';
+import type { DiskReading } from '../../src/server/replica/disk/disk-reserve.js';
 import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { BranchScene, VISIT } from './branch-scene.js';
 import type { World } from './world.js';
 
 const DAY_MS = 24 * 3_600_000;
+const GIB = 2 ** 30;
 
 let scene: BranchScene;
 let world: World;
@@ -536,6 +539,42 @@ describe('the way back', function () {
       await restore(backup);
       await scene.expectVisits(25);
     });
+
+    for (const [keepHistoryMs, outcome] of [
+      [undefined, 'drops its oldest history, before that history fills its disk'],
+      [1000, 'drops the expired history that it keeps without a link, if its disk fills'],
+      [DAY_MS, 'keeps the history that --keep-history asks for, although its disk fills'],
+    ] as const) {
+      it(outcome, async () => {
+        await start({ branches: 1, ...(keepHistoryMs && { keepHistoryMs }) });
+        await scene.cutOff('br-1');
+        await sell('br-1', 100);
+        await world.run(2000);
+        const historyBytes = (): number =>
+          [...(shop.disk?.segments.values() ?? [])].reduce(
+            (sum, { content }) => sum + content.length,
+            0,
+          );
+        const heldBytes = historyBytes();
+        const space = { freeBytes: 4 * GIB, sizeBytes: 8 * GIB, snapshotBytes: GIB };
+        shop.space = space;
+        await world.run(2000);
+        const { reserveBytes } = scene.report('br-1')['disk'] as DiskReading;
+        const neededBytes = reserveBytes + LIMITS.diskMarginBytes;
+        shop.space = {
+          ...space,
+          get freeBytes(): number {
+            return neededBytes + heldBytes / 2 - historyBytes();
+          },
+        };
+        await world.run(5000);
+        const isAskedFor = keepHistoryMs === DAY_MS;
+        if (isAskedFor) expect(historyBytes()).to.equal(heldBytes);
+        else expect(historyBytes()).to.be.within(heldBytes / 4, heldBytes / 2);
+        expect(said('drops the oldest updates')).to.have.length(isAskedFor ? 0 : 1);
+        await scene.expectVisits(100);
+      });
+    }
 
     it('lists the forced updates that cannot run again', async () => {
       await start({ branches: 1 });

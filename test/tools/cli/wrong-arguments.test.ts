@@ -107,4 +107,11 @@ describe('reading a wrong command line', () => {
       expect(await refusalOf(optionsOf(line))).to.include(message);
     });
   }
+
+  it('refuses --history-size without --keep-history, except at a branch, which always keeps a history', async () => {
+    const line =
+      'serve --name a --listen h:1 --client-listen h:2 --data d --join h:3 --service kv --history-size 1MiB';
+    expect(await refusalOf(optionsOf(line))).to.include('--history-size needs --keep-history');
+    expect(await optionsOf(`${line} --branch`)).to.include({ historyBytes: 2 ** 20 });
+  });
 });

@@ -78,6 +78,12 @@ export class DiskReserve {
     return diskMarginOf(reading.sizeBytes) * SNAPSHOT_SHARE;
   }
 
+  /** The bytes that optional files must free. The journal grows in bursts, so the room must fit a second margin. */
+  get shortfallBytes(): number {
+    const reading = this.#reading;
+    return reading === null ? 0 : Math.max(0, diskMarginOf(reading.sizeBytes) - this.#roomBytes);
+  }
+
   eachSecond(): void {
     this.#measureIfDue();
     this.#assess();

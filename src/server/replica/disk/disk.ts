@@ -63,6 +63,7 @@ export class ReplicaDisk implements DriverPart {
   readonly backlog: Backlog;
   readonly #snapshots: SnapshotSaver;
   readonly #reclaimer: SpaceReclaimer;
+  readonly #history: History | null;
   #isSnapshotRequested = false;
   #lastTaken: Reflected;
   #savedFailures = { count: 0, atMs: Number.NEGATIVE_INFINITY };
@@ -86,6 +87,7 @@ export class ReplicaDisk implements DriverPart {
     } = context;
     const { place, end, lastGroup, marks } = recovered;
     this.#context = context;
+    this.#history = history;
     this.lock = new SnapshotLock({
       ...{ name: state.self.name, scheduler, links },
       peers: () => linksAmongMembers(state),
@@ -241,6 +243,7 @@ export class ReplicaDisk implements DriverPart {
     this.donor.serve();
     try {
       this.reserve.eachSecond();
+      this.#history?.free(this.reserve.shortfallBytes);
       this.backlog.eachSecond();
       this.#reclaimer.eachSecond();
     } catch (error) {

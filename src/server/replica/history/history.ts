@@ -37,6 +37,7 @@ export class History {
   readonly #keepMs: number;
   /** The size of the history when the disk became full. */
   #frozenBytes = Number.POSITIVE_INFINITY;
+  #hasLoggedShortage = false;
   #positions = new Positions(new Map());
   /** The open segment. */
   #entries: HistoryEntry[] = [];
@@ -137,6 +138,22 @@ export class History {
       this.#frozenBytes = Math.max(this.closed.bytes, SEGMENT_BYTES);
   }
 
+  /** Removes old segments that `--keep-history` does not ask for, so that a branch's disk keeps room for updates (rule L6). */
+  free(bytes: number): void {
+    const { init, sink } = this.#context;
+    if (init.branch !== true) return;
+    const { closed } = this;
+    const beforeBytes = closed.bytes;
+    const isOptional = ({ closedMs }: SegmentHead): boolean =>
+      init.keepHistoryMs === undefined || this.#ageMs(closedMs) > init.keepHistoryMs;
+    while (closed.all.length > 1 && beforeBytes - closed.bytes < bytes && isOptional(this.oldest))
+      closed.removeOldest();
+    if (closed.bytes === beforeBytes || this.#hasLoggedShortage) return;
+    this.#hasLoggedShortage = true;
+    const loss = 'the oldest updates of its history, which a restored office may need';
+    sink.say('warn', `lacks disk space, and drops ${loss}; free space or enlarge the disk`);
+  }
+
   get #keepBytes(): number {
     return Math.min(this.#context.init.historyBytes ?? LIMITS.historyBytes, this.#frozenBytes);
   }
@@ -157,7 +174,11 @@ export class History {
   #isExpired({ closedMs }: SegmentHead): boolean {
     const { self, peerByLink } = this.#context.state;
     const isCutOff = self.branch !== undefined && peerByLink.size === 0;
-    return !isCutOff && Math.min(...this.#timesMs) - closedMs > this.#keepMs;
+    return !isCutOff && this.#ageMs(closedMs) > this.#keepMs;
+  }
+
+  #ageMs(closedMs: number): number {
+    return Math.min(...this.#timesMs) - closedMs;
   }
 
   #head(): SegmentHead {
