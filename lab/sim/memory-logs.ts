@@ -1,6 +1,6 @@
 /** All storage of one simulated device: the store's own log, its rows, and the logs of rows of release 0.3.0. */
 
-import type { RowPlatform } from '../../src/offline/stored-rows.js';
+import { type RowPlatform, TEXTS_SLOT } from '../../src/offline/stored-rows.js';
 import type { TextExchange } from '../../src/platform/ports/text-store.js';
 import { MemoryDevice, type StorageHooks } from './memory-log.js';
 
@@ -12,7 +12,7 @@ export class MemoryLogs {
   /** Returns one tab's access to the rows. */
   rows(hooksOf: (storage: string) => StorageHooks = () => ({})): RowPlatform {
     return {
-      hasLog: async (storage) => storage.endsWith('/all') || this.#logs.has(storage),
+      hasLog: async (storage) => storage.endsWith(`/${TEXTS_SLOT}`) || this.#logs.has(storage),
       openTexts: async (storage) => ({
         exchange: (request) => this.#exchange(request, hooksOf(storage)),
         close: async () => {},

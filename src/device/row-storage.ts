@@ -44,8 +44,8 @@ export class RowStorage {
   readonly #host: Pick<DeviceHost, 'context' | 'files'>;
   readonly #slots: RowSlots;
   #texts: Promise<TextStore> | null = null;
-  /** Whether release 0.3.0 can find the open text store at a logout. */
-  #isListed = false;
+  /** Whether this tab has kept release 0.3.0 from using the slot of the open text store. */
+  #isReserved = false;
   #pausedUntilMs = -Infinity;
   #queue: Promise<unknown> = Promise.resolve();
   /** The last task of the queue, while further requests may join it. */
@@ -54,7 +54,7 @@ export class RowStorage {
 
   constructor(host: Pick<DeviceHost, 'context' | 'files'>) {
     this.#host = host;
-    this.#slots = new RowSlots(host.files);
+    this.#slots = new RowSlots(host.files, (request) => this.#exchange(request));
   }
 
   get mayWrite(): boolean {
@@ -157,9 +157,9 @@ export class RowStorage {
   }
 
   async #exchange(request: TextExchange): Promise<Found> {
-    if (!this.#isListed && request.changes?.some((change) => 'text' in change) === true) {
-      await this.#slots.listLaterRows();
-      this.#isListed = true;
+    if (!this.#isReserved && request.changes?.some((change) => 'text' in change) === true) {
+      await this.#slots.reserveTextsSlot();
+      this.#isReserved = true;
     }
     return (await (this.#texts ??= this.#host.files.openTexts())).exchange(request);
   }
@@ -183,7 +183,7 @@ export class RowStorage {
   async #closeTexts(): Promise<void> {
     const texts = this.#texts;
     this.#texts = null;
-    this.#isListed = false;
+    this.#isReserved = false;
     await texts?.then((open) => open.close()).catch(() => {});
   }
 }

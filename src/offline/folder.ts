@@ -8,12 +8,10 @@ import { makeDirectory, syncDirectory } from '../platform/files/atomic-file.js';
 import { isOpenInThisProcess, type Level, openLevel } from '../platform/journal/level-database.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
 import type { UnsentOptions } from './api.js';
+import { FIRST, keyAt, positionOf } from './folder-keys.js';
 import { FolderTexts } from './folder-texts.js';
 import type { RowPlatform } from './stored-rows.js';
 import type { OpenUserLog } from './unsent.js';
-
-/** Holds the first position. LevelDB drops damaged blocks silently, so each opening looks for gaps. */
-const FIRST = keyAt(0);
 
 /** A user's name may be no valid file name, or differ from another name only in case. */
 const folderOf = (user: string): string =>
@@ -31,7 +29,7 @@ const hasFolder = (storage: string, user: string): Promise<boolean> =>
 export const FOLDER_ROWS: RowPlatform = {
   hasLog: hasFolder,
   openTexts: (storage, user) =>
-    openAt(join(storage, folderOf(user)), async (level) => new FolderTexts(level)),
+    openAt(join(storage, folderOf(user)), (level) => FolderTexts.open(level)),
 };
 
 /** Lists the logs of all users but one. */
@@ -84,12 +82,6 @@ async function positionsIn(level: Level): Promise<Positions> {
       `${level.location} is damaged: save a copy, then delete that folder, which loses its unsent updates`,
     );
   return { first, last: first + keys.length - 1 };
-}
-
-function keyAt(position: number): Buffer {
-  const key = Buffer.alloc(6);
-  key.writeUIntBE(position, 0, key.length);
-  return key;
 }
 
 type Change = { type: 'put'; key: Buffer; value: Buffer } | { type: 'del'; key: Buffer };
@@ -149,7 +141,7 @@ class FolderLog implements SharedLog {
       const range = { gt: keyAt(position), lte: keyAt(this.#last) };
       const stored = await this.#level.iterator(range).all();
       return stored.map(([key, text]) => ({
-        position: key.readUIntBE(0, key.length),
+        position: positionOf(key),
         text: text.toString(),
       }));
     } catch (cause) {

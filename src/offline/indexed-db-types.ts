@@ -41,5 +41,5 @@ export interface IdbObjectStore {
 export interface IdbKeyRanges {
   bound(lower: string, upper: string): object;
   lowerBound(key: number, isOpen: boolean): object;
-  upperBound(key: number, isOpen: boolean): object;
+  upperBound(key: number | string, isOpen: boolean): object;
 }

@@ -5,7 +5,12 @@
 
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
-import { KEY_END, type TextExchange, type TextStore } from '../platform/ports/text-store.js';
+import {
+  KEY_END,
+  LOG_ENTRIES,
+  type TextExchange,
+  type TextStore,
+} from '../platform/ports/text-store.js';
 import type { UnsentOptions } from './api.js';
 import type {
   IdbDatabase,
@@ -36,7 +41,6 @@ export const openIndexedDb = (storage: string, user: string): Promise<SharedLog>
 
 export const INDEXED_DB_ROWS: RowPlatform = {
   hasLog: hasIndexedDb,
-  isClearedAsLog: true,
   openTexts: async (storage, user) =>
     new IndexedDbTexts(await Connection.open(nameOf(storage, user))),
 };
@@ -145,7 +149,11 @@ class IndexedDbTexts implements TextStore {
   }
 
   async exchange({ changes = [], reads = [] }: TextExchange): Promise<Map<string, string>[]> {
-    const rangeOf = (prefix: string): object => IDBKeyRange.bound(prefix, prefix + KEY_END);
+    // The keys of a log are numbers, which sort before all strings.
+    const rangeOf = (prefix: string): object =>
+      prefix === LOG_ENTRIES
+        ? IDBKeyRange.upperBound('', true)
+        : IDBKeyRange.bound(prefix, prefix + KEY_END);
     const results = await this.#connection.transact<string[][]>(changes.length > 0, (entries) => {
       for (const change of changes) {
         if ('key' in change) entries.put(change.text, change.key);

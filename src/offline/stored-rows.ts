@@ -22,35 +22,34 @@ export interface LiveQuery {
 /** How a platform stores rows. They are apart from the store's log, so their failures cannot reach the outbox. */
 export interface RowPlatform {
   readonly hasLog: HasLog;
-  /** The database of a text store also opens as a log, whose `clear` deletes the texts. */
-  readonly isClearedAsLog?: true;
+  /** The same database also opens as a log, whose `clear` deletes the texts. */
   readonly openTexts: (storage: string, user: string) => Promise<TextStore>;
 }
 
 /** Release 0.3.0 has a log for each of so many scopes, and the log `slots`. */
 export const SLOTS = 16;
 
-/** `all` is the text store of later releases. */
-export type RowLogName = number | 'slots' | 'all';
+/** Release 0.3.0 clears each slot at a logout. So the text store is in the slot that 0.3.0 takes last. */
+export const TEXTS_SLOT = SLOTS - 1;
+
+export type RowLogName = number | 'slots';
 
 /** The databases with the rows of one user. */
 export interface RowFiles {
-  readonly isClearedAsLog: boolean;
   readonly has: (name: RowLogName) => Promise<boolean>;
   readonly openTexts: () => Promise<TextStore>;
   readonly openLog: (name: RowLogName) => Promise<SharedLog>;
 }
 
 export function rowFilesOf(
-  { hasLog, openTexts, isClearedAsLog }: RowPlatform,
+  { hasLog, openTexts }: RowPlatform,
   openLog: OpenLog,
   storage: string,
   user: string,
 ): RowFiles {
   return {
-    isClearedAsLog: isClearedAsLog === true,
     has: (name) => hasLog(`${storage}/rows/${name}`, user),
-    openTexts: () => openTexts(`${storage}/rows/all`, user),
+    openTexts: () => openTexts(`${storage}/rows/${TEXTS_SLOT}`, user),
     openLog: (name) => openLog(`${storage}/rows/${name}`, user),
   };
 }
@@ -90,7 +89,7 @@ export async function closing<Result>(
 /** Deletes a user's rows. A page without `hearsay/device` must do that too, because it may be the page that logs out. */
 export async function clearRows(files: RowFiles): Promise<void> {
   const clearTexts = async (): Promise<void> => {
-    if (!(await files.has('all'))) return;
+    if (!(await files.has(TEXTS_SLOT))) return;
     const texts = await files.openTexts();
     await closing(texts, texts.exchange({ changes: [{ deleted: '' }], erases: true }));
   };
@@ -99,7 +98,7 @@ export async function clearRows(files: RowFiles): Promise<void> {
     const log = await files.openLog(name);
     await closing(log, log.clear());
   };
-  const slots = Array.from({ length: SLOTS }, (_, slot) => clearLog(slot));
+  const slots = Array.from({ length: TEXTS_SLOT }, (_, slot) => clearLog(slot));
   // One failure must not keep the other databases.
   const results = await Promise.allSettled([clearTexts(), ...slots, clearLog('slots')]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;

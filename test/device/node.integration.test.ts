@@ -14,8 +14,13 @@ import {
   type Service,
   startCluster,
 } from '../../src/index.js';
+import { FOLDER_ROWS, openFolder } from '../../src/offline/folder.js';
+import { keyAt } from '../../src/offline/folder-keys.js';
+import { openLevel } from '../../src/platform/journal/level-database.js';
+import { closing } from '../../src/offline/stored-rows.js';
 import { openStore, type QueryState, type Store } from '../../src/offline-node.js';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
+import type { TextExchange } from '../../src/platform/ports/text-store.js';
 import { errorOf } from '../offline/scene.js';
 
 describe('rows in a folder', () => {
@@ -90,6 +95,45 @@ describe('rows in a folder', () => {
     await issueOnce(store, ({ error }) => error?.code === 'UNAUTHORIZED');
     await store.close();
     expect(filesWith('Tuesday')).to.deep.equal([]);
+  });
+
+  it('leave the files at a logout by release 0.3.0, which clears only its own logs', async () => {
+    const service = trackerOf(defineService);
+    await using cluster = await startCluster({ service, replicas: 1 });
+    const store = await openStore(cluster.frontends, {
+      storage,
+      user: 'bob',
+      device: onDevice(service),
+    });
+    await store.update('fill', { ws: 'w', from: 0, count: 3 });
+    await issueOnce(store, isConfirmed);
+    await store.close();
+    expect(filesWith('Tuesday')).to.not.deep.equal([]);
+    for (const name of [...Array(16).keys(), 'slots']) {
+      const log = await openFolder(`${storage}/rows/${name}`, 'bob');
+      await closing(log, log.clear());
+    }
+    expect(filesWith('Tuesday')).to.deep.equal([]);
+  });
+
+  it('stay a log without gaps through deletions and damage', async () => {
+    const folder = join(root, 'texts');
+    const exchange = async (request: TextExchange) => {
+      const texts = await FOLDER_ROWS.openTexts(folder, 'ann');
+      return closing(texts, texts.exchange(request));
+    };
+    const put = (key: string) => ({ key, text: `é\n${key}` });
+    await exchange({ changes: ['b1', 'a2', 'a1', 'c', 'b2'].map(put) });
+    await exchange({ changes: [{ deleted: 'a' }, put('a3')] });
+    const level = await openLevel(join(folder, ...readdirSync(folder)), false);
+    await closing(level, level.del(keyAt(4)));
+    const [found = []] = await exchange({
+      changes: [put('d')],
+      reads: [{ prefix: '', hasTexts: true }],
+    });
+    expect([...found]).to.deep.equal(['a3', 'b1', 'b2', 'd'].map((key) => [key, put(key).text]));
+    const log = await openFolder(folder, 'ann');
+    expect(await closing(log, log.exchange(0, []))).to.have.length(5);
   });
 
   it('need a service with scopes, passed through onDevice', async () => {

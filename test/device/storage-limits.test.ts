@@ -92,7 +92,7 @@ describe('the limits of a device', function () {
       expectStored('a'),
     ));
 
-  it('delete the rows that a logout by release 0.3.0 has left', () =>
+  it('delete the rows that a logout by release 0.2.0 has left', () =>
     RowScene.play(visit('a'), async (rows) => {
       const left = [...rows.logs.texts];
       await (await rows.open({ service: null })).store.erase();

@@ -21,6 +21,9 @@ export interface TextExchange {
 /** Sorts after every character of a key. */
 export const KEY_END = '\x7f';
 
+/** Release 0.3.0 may have used the same database as a log. Its entries have this prefix, and are read in their order. */
+export const LOG_ENTRIES = 'r';
+
 export interface TextStore {
   /**
    * Makes the changes durable, and then does the reads, in one atomic step. Resolves with the texts of each read by
