@@ -210,8 +210,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly floorAheadMs?: number;
   /** How far the latest write time in its data is ahead of the clocks, ms; 0 up to a minute. */
   readonly stampsAheadMs?: number;
-  /** The primary orders forced updates. */
-  readonly role: 'primary' | 'backup' | null;
+  /** The primary orders forced updates. Only `ClusterStatus.branch` has the role `branch`. */
+  readonly role: 'primary' | 'backup' | 'branch' | null;
   /** The latest view that the member knows, or null. */
   readonly view: { readonly n: number; readonly owner: string } | null;
   /** False while the member may have forgotten an earlier vote. */
@@ -271,8 +271,7 @@ export interface ClusterStatus {
   readonly branches?: readonly BranchStatus[];
   /** Present if the front end of a branch answered: the report of that branch, or null if it sent none. */
   readonly branch?:
-    | (Omit<MemberStatus, 'role'> & {
-        readonly role: MemberStatus['role'] | 'branch';
+    | (MemberStatus & {
         /** Why the branch receives no updates until it is upgraded, or null. */
         readonly outdated?: string | null;
       })
@@ -286,6 +285,11 @@ export interface ClusterStatus {
     /** As for a member. Present only for the front end that answered, while its limits are off. */
     readonly limitsOff?: string;
   })[];
+}
+
+/** The result of `status`. Its type shows that no member is a branch, so code for release 0.2.0 still handles each role. */
+export interface ReportedStatus extends ClusterStatus {
+  readonly members: readonly (MemberStatus & { readonly role: 'primary' | 'backup' | null })[];
 }
 
 /** The injected faults that are in effect in a local cluster. */
@@ -365,7 +369,13 @@ export interface Client {
   changes(options?: ChangesOptions): AsyncIterableIterator<Change>;
 
   /** Returns the status of the cluster. `hash` also computes the state hashes. */
-  status(options?: { readonly hash?: boolean }): Promise<ClusterStatus>;
+  status<Status extends ReportedStatus = ReportedStatus>(options?: {
+    readonly hash?: boolean;
+  }): Promise<Status>;
+  /** Lets a program's own client return any `ClusterStatus`, because TypeScript ignores the type parameters of overloads. */
+  status<_Status extends ReportedStatus = ReportedStatus>(options?: {
+    readonly hash?: boolean;
+  }): Promise<ClusterStatus>;
   setStatus(
     name: string,
     value: 'ACTIVE' | 'OVERLOADED' | 'OFFLINE' | 'random' | 'auto',

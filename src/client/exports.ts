@@ -14,6 +14,7 @@ export type {
   ConnectOptions,
   MembersChange,
   MemberStatus,
+  ReportedStatus,
   PlainTimestamp,
   PreparedUpdate,
   PrepareOptions,

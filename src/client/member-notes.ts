@@ -7,25 +7,22 @@ import { doubtedClockNote } from '../base/doubted-clock.js';
 import { span } from '../base/phrases.js';
 import { LIMITS } from '../base/limits.js';
 import { recoveryCommand } from '../base/recovery-command.js';
-import type { ClusterStatus } from './api.js';
+import type { ClusterStatus, MemberStatus } from './api.js';
 
 /** A clock that is further than this from the others' is wrong. */
 const CLOCK_WRONG_MS = 10_000;
 
-/** The status of a replica. A branch's type covers a member's, because it only adds a role and an optional field. */
-export type MemberOrBranch = NonNullable<ClusterStatus['branch']>;
-
 /** Lists the members, and the branch whose front end has answered. */
-export const replicasOf = ({ members, branch }: ClusterStatus): readonly MemberOrBranch[] =>
+export const replicasOf = ({ members, branch }: ClusterStatus): readonly MemberStatus[] =>
   branch == null ? members : [...members, branch];
 
 /** Lists the replicas that the asked front end can operate: its own branch, or else the members (rule M1). */
-export const operableIn = ({ members, branch }: ClusterStatus): readonly MemberOrBranch[] =>
+export const operableIn = ({ members, branch }: ClusterStatus): readonly MemberStatus[] =>
   branch === undefined ? members : branch === null ? [] : [branch];
 
 /** Describes awaited replicas, returning sites, unsettled updates and long timestamps (rules D10 to D13). */
 export const absenceNotes = (
-  members: readonly MemberOrBranch[],
+  members: readonly MemberStatus[],
   branches: ClusterStatus['branches'] = [],
 ): string[] => [
   ...[...new Set(members.flatMap(({ awaited = [] }) => awaited))].map((name) =>
@@ -50,7 +47,7 @@ export const absenceNotes = (
 export const awaitedNote = (name: string): string =>
   `${name} was retired in its absence, and the cluster keeps its tombstones until ${name} returns with its updates; to give those updates up, run: hearsay retire ${name} --force`;
 
-function refillNotes(members: readonly MemberOrBranch[]): string[] {
+function refillNotes(members: readonly MemberStatus[]): string[] {
   const forMs = Math.max(0, ...members.map(({ refillsForMs = 0 }) => refillsForMs));
   if (forMs === 0) return [];
   return [
@@ -58,7 +55,7 @@ function refillNotes(members: readonly MemberOrBranch[]): string[] {
   ];
 }
 
-function originNotes(members: readonly MemberOrBranch[]): string[] {
+function originNotes(members: readonly MemberStatus[]): string[] {
   const count = Math.max(0, ...members.map(({ valueTS }) => Object.keys(valueTS ?? {}).length));
   if (count <= LIMITS.openOrigins / 5) return [];
   return [
@@ -85,16 +82,16 @@ export function majorityNotes({ members, branch }: ClusterStatus): string[] {
   ];
 }
 
-const namesOf = (members: readonly MemberOrBranch[]): string[] => members.map(({ name }) => name);
+const namesOf = (members: readonly MemberStatus[]): string[] => members.map(({ name }) => name);
 
 /** Names the voting members that run but lack a connection, which is typical of sites behind NAT. */
 export function connectionNotes({ members, branch }: ClusterStatus): string[] {
-  const isSilent = ({ status }: MemberOrBranch): boolean => status.value === 'UNREACHABLE';
+  const isSilent = ({ status }: MemberStatus): boolean => status.value === 'UNREACHABLE';
   const running = members.filter(
     (member) =>
       member.isMember !== false && (!isSilent(member) || member.connectedTo !== undefined),
   );
-  const lacks = ({ peerLags = [] }: MemberOrBranch, peer: MemberOrBranch): boolean =>
+  const lacks = ({ peerLags = [] }: MemberStatus, peer: MemberStatus): boolean =>
     peerLags.some(({ name, absentSinceMs }) => name === peer.name && absentSinceMs !== null);
   const apart = running.flatMap((member, index) => {
     const peers = running
@@ -118,14 +115,14 @@ const CONNECTION_REMEDY =
   'voting members must reach each other: if this lasts, check firewalls and --advertise; a site behind NAT needs "hearsay serve --branch" (docs/operating/branches.md)';
 
 /** A replica with a new disk serves nothing until it is a member, whatever its load. */
-export const statusOf = ({ status, isMember }: MemberOrBranch): string =>
+export const statusOf = ({ status, isMember }: MemberStatus): string =>
   isMember === false && status.value === 'ACTIVE' ? 'JOINING' : status.value;
 
-export function clockWarnings(members: readonly MemberOrBranch[]): string[] {
+export function clockWarnings(members: readonly MemberStatus[]): string[] {
   return [...members.flatMap(wrongClock), ...floorsAhead(members), ...stampsAhead(members)];
 }
 
-function wrongClock({ name, clockAheadMs, clockDoubtedMs = 0 }: MemberOrBranch): string[] {
+function wrongClock({ name, clockAheadMs, clockDoubtedMs = 0 }: MemberStatus): string[] {
   if (clockDoubtedMs !== 0) return [doubtedClockNote(name, clockDoubtedMs)];
   if (clockAheadMs === null || Math.abs(clockAheadMs) <= CLOCK_WRONG_MS) return [];
   const side = clockAheadMs > 0 ? 'ahead of' : 'behind';
@@ -134,7 +131,7 @@ function wrongClock({ name, clockAheadMs, clockDoubtedMs = 0 }: MemberOrBranch):
   ];
 }
 
-function floorsAhead(members: readonly MemberOrBranch[]): string[] {
+function floorsAhead(members: readonly MemberStatus[]): string[] {
   const lines = members.flatMap(({ name, floorAheadMs = 0 }) =>
     floorAheadMs === 0
       ? []
@@ -147,7 +144,7 @@ function floorsAhead(members: readonly MemberOrBranch[]): string[] {
   return lines.length === 0 ? [] : [...lines, remedy];
 }
 
-function stampsAhead(members: readonly MemberOrBranch[]): string[] {
+function stampsAhead(members: readonly MemberStatus[]): string[] {
   const aheadMs = Math.max(0, ...members.map(({ stampsAheadMs = 0 }) => stampsAheadMs));
   if (aheadMs === 0) return [];
   return [
@@ -156,7 +153,7 @@ function stampsAhead(members: readonly MemberOrBranch[]): string[] {
 }
 
 export type StateReport = Pick<
-  MemberOrBranch,
+  MemberStatus,
   'name' | 'stateHash' | 'statePosition' | 'differsFrom'
 >;
 
@@ -192,7 +189,7 @@ function differ(one: StateReport, other: StateReport): boolean {
 }
 
 /** A replica is a learner until the members have accepted its join or its restart. A branch serves without them. */
-export function roleOf({ role, epoch }: Pick<MemberOrBranch, 'role' | 'epoch'>): string {
+export function roleOf({ role, epoch }: Pick<MemberStatus, 'role' | 'epoch'>): string {
   if (role === null) return '-';
   return epoch === 0 && role !== 'branch' ? 'learner' : role;
 }

@@ -8,11 +8,17 @@ import type { ByteSource, OnProgress } from '../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
 import { printable, printableJson } from '../../base/printable.js';
-import type { BackupClient, ClusterStatus, PlainTimestamp, QueryResult } from '../../client/api.js';
+import type {
+  BackupClient,
+  ClusterStatus,
+  MemberStatus,
+  PlainTimestamp,
+  QueryResult,
+} from '../../client/api.js';
 import { cursorOfSnapshot } from '../../wire/history/cursor.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
-import { type MemberOrBranch, replicasOf } from '../../client/member-notes.js';
+import { replicasOf } from '../../client/member-notes.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import { SnapshotDownload } from '../../server/replica/life/snapshot-download.js';
@@ -166,10 +172,10 @@ const covers = (held: PlainTimestamp, wanted: PlainTimestamp): boolean =>
  * briefly. Prefers a branch, whose snapshot crosses no link.
  */
 export function donorOf(
-  members: readonly MemberOrBranch[],
+  members: readonly MemberStatus[],
   timestamp: PlainTimestamp,
 ): string | null {
-  const cost = ({ role, status }: MemberOrBranch): number =>
+  const cost = ({ role, status }: MemberStatus): number =>
     (status.value === 'ACTIVE' ? 0 : 2) + (role === 'primary' ? 1 : role === 'branch' ? -1 : 0);
   const [best] = members
     .filter(({ valueTS }) => valueTS !== null && covers(valueTS, timestamp))

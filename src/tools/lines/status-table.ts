@@ -4,7 +4,12 @@ import { describeBytes } from '../../base/bytes.js';
 import { NEAR_MS } from '../../base/distance.js';
 import { compareNames } from '../../base/ids.js';
 import type { BranchStatus } from '../../base/peer-lag.js';
-import type { ClusterStatus, PlainTimestamp, ProcessVersions } from '../../client/api.js';
+import type {
+  ClusterStatus,
+  MemberStatus,
+  PlainTimestamp,
+  ProcessVersions,
+} from '../../client/api.js';
 import {
   branchesOfConcern,
   branchRemedies,
@@ -22,7 +27,6 @@ import {
   DIVERGENCE_REMEDY,
   divergences,
   majorityNotes,
-  type MemberOrBranch,
   replicasOf,
   roleOf,
   statusOf,
@@ -179,7 +183,7 @@ function versionCounts(what: string, versions: readonly (number | string)[]): st
   return counts.length === 0 ? [] : [`${what} at the branches: ${counts.join(', ')}`];
 }
 
-function failures(members: readonly MemberOrBranch[]): string[] {
+function failures(members: readonly MemberStatus[]): string[] {
   const counts = members.flatMap(({ name, failedUpdates }) =>
     (failedUpdates ?? 0) > 0 ? [`${failedUpdates} at ${name}`] : [],
   );
@@ -188,7 +192,7 @@ function failures(members: readonly MemberOrBranch[]): string[] {
     : ['', `failed updates: ${counts.join(', ')}; "hearsay failed" lists them`];
 }
 
-function diskWarnings(members: readonly MemberOrBranch[]): string[] {
+function diskWarnings(members: readonly MemberStatus[]): string[] {
   const lines = members.flatMap(({ name, disk }) => {
     if (disk == null || disk.level === 'ok') return [];
     const [free, reserve] = [disk.freeBytes, disk.reserveBytes].map((bytes) =>
@@ -201,14 +205,14 @@ function diskWarnings(members: readonly MemberOrBranch[]): string[] {
   return lines.length === 0 ? [] : ['', ...lines, 'delete data, free space or enlarge the disk'];
 }
 
-function limitWarnings(processes: readonly Pick<MemberOrBranch, 'name' | 'limitsOff'>[]): string[] {
+function limitWarnings(processes: readonly Pick<MemberStatus, 'name' | 'limitsOff'>[]): string[] {
   const lines = processes.flatMap(({ name, limitsOff = null }) =>
     limitsOff === null ? [] : [`LIMITS OFF: ${name} cannot stop service code: ${limitsOff}`],
   );
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
-function mathLines(members: readonly MemberOrBranch[]): string[] {
+function mathLines(members: readonly MemberStatus[]): string[] {
   const lines = members.flatMap(({ name, mathWarnings = [] }) =>
     mathWarnings.map((warning) => `MATH DIFFERS at ${name}: ${warning}`),
   );
@@ -217,7 +221,7 @@ function mathLines(members: readonly MemberOrBranch[]): string[] {
 
 type IsBranch = (name: string) => boolean;
 
-function memberRow(member: MemberOrBranch, isBranch: IsBranch): string[] {
+function memberRow(member: MemberStatus, isBranch: IsBranch): string[] {
   const { name, status, pid, address, logRecords, lagRecords, counted, stateHash, valueTS } =
     member;
   return [
@@ -235,7 +239,7 @@ function memberRow(member: MemberOrBranch, isBranch: IsBranch): string[] {
   ];
 }
 
-function divergenceLines(members: readonly MemberOrBranch[]): string[] {
+function divergenceLines(members: readonly MemberStatus[]): string[] {
   const found = divergences(members).map((sentence) => `DIVERGED: ${sentence}`);
   const rebuilds = members.flatMap(({ name, rebuildsFrom = null }) =>
     rebuildsFrom === null ? [] : [`${name} is leaving to be rebuilt from ${rebuildsFrom}`],
@@ -244,7 +248,7 @@ function divergenceLines(members: readonly MemberOrBranch[]): string[] {
 }
 
 /** Lists what membership changes and restarts wait for. */
-function waits(members: readonly MemberOrBranch[]): string[] {
+function waits(members: readonly MemberStatus[]): string[] {
   const lines = members.flatMap(({ name, waitsFor }) =>
     waitsFor === null ? [] : [`${name} waits for ${waitsFor}`],
   );
