@@ -22,13 +22,20 @@ export class DeviceDatabase extends SqlRunner {
   /** Only queries can read such an integer, because a prediction reads counters as text. */
   readonly rounded = new RoundedIntegers(this, () => {});
   readonly #connection: BareConnection;
+  readonly #setUp: () => void;
   #reader: SideReader | null = null;
   #damage: string | null = null;
 
   constructor(sqlite: SqlJs, image: Uint8Array | null) {
     super(SCOPE_EDITION);
-    this.#connection = connectionTo(sqlite, new sqlite.Database(image));
-    this.exec(PRAGMAS);
+    const database = new sqlite.Database(image);
+    this.#connection = connectionTo(sqlite, database);
+    this.#setUp = () => {
+      // Local queries of release 0.3.0 may call these functions.
+      sqlite.addExtensions(database);
+      this.exec(PRAGMAS);
+    };
+    this.#setUp();
   }
 
   /** Runs the statements that analyse a query's statement. */
@@ -51,7 +58,7 @@ export class DeviceDatabase extends SqlRunner {
     const image = this.#connection.export();
     this.forgetStatements();
     this.#reader = null;
-    this.exec(PRAGMAS);
+    this.#setUp();
     return image;
   }
 

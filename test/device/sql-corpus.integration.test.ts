@@ -9,7 +9,9 @@ import { TabSite } from '../../lab/device/tab-site.js';
 import type { Browser } from '../../lab/soak/browser.js';
 import { launchFirefox } from '../../lab/soak/firefox.js';
 import { onDevice } from '../../src/device-node.js';
+import { DeviceDatabase } from '../../src/device/device-database.js';
 import { DEVICE_FUNCTIONS } from '../../src/engine/sql/functions.js';
+import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
 import {
   type Cluster,
   connect,
@@ -36,7 +38,7 @@ const SCRIPT = `
 const CALLS_AT_ONCE = 16;
 
 const ONLY_ON_DEVICE =
-  /is not JSON: value(.* (is NaN|is Infinity|class Date|key __proto__)|\[0] is undefined)/;
+  /calls median|is not JSON: value(.* (is NaN|is Infinity|class Date|key __proto__)|\[0] is undefined)/;
 
 const { FIREFOX } = process.env;
 
@@ -82,6 +84,7 @@ describe('the SQL corpus', () => {
     const answers = ['returns Date', 'returns NaN'].map((name) => outcomes[indexOf(name)]);
     expect(answers).to.deep.equal(['"1970-01-01T00:00:00.000Z"', 'null']);
     expect(outcomes[indexOf('random')]).to.match(/^\["-?\d+"]$/);
+    expect(outcomes[1]).to.equal('[{"median":3,"stdev":2,"reverse":"ba"}]');
     const isExcused = ([, { name }]: Call, at: number): boolean =>
       DEVICE_FUNCTIONS.has(String(name)) || ONLY_ON_DEVICE.test(inMemory[at] ?? '');
     expectAsInMemory(
@@ -136,6 +139,13 @@ describe('the SQL corpus', () => {
     const options = { storage: join(root, 'device'), user: 'ann', device: onDevice(newService()) };
     await using store = await openStore(cluster.frontends, options);
     expectOnDevice(await localOutcomes(store, calls));
+  });
+
+  it("finds the extensions and SQLite's own functions after a device has stored an image", async () => {
+    const db = new DeviceDatabase(await loadSqlJsModule(2), null);
+    db.export();
+    expect(db.get("SELECT reverse('ab') || log(100) AS text")).to.deep.equal({ text: 'ba2.0' });
+    db.close();
   });
 
   it('has the same outcomes in a browser, with the built package', async function () {

@@ -49,6 +49,7 @@ const OWN = "FROM items WHERE shop = 's'";
 
 const STATEMENTS = [
   'SELECT floor(100 * 19.995) / 100 AS price, log(100) AS log',
+  "SELECT median(column1) AS median, stdev(column1) AS stdev, reverse('ab') AS reverse FROM (VALUES (1), (3), (5))",
   `SELECT id, text, hex(text), price, typeof(price), time / 1000, flag, tags ${OWN} ORDER BY id`,
   `SELECT sum(price), avg(time), group_concat(id ORDER BY id DESC) ${OWN}`,
   `SELECT id, rank() OVER (ORDER BY flag) ${OWN} ORDER BY price, id LIMIT 3`,

@@ -47,7 +47,7 @@ import {
   report,
   Statement,
 } from './statement.js';
-import { callsIn, piecesOf, withoutEnding } from './syntax.js';
+import { callsIn, type FunctionCall, piecesOf, withoutEnding } from './syntax.js';
 
 /** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
 export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'seed' | 'merge';
@@ -232,7 +232,9 @@ export class StatementGuard {
     const pieces = piecesOf(sql);
     expectVerb(guarded, pieces[0]?.word ?? '', sql);
     // Before EXPLAIN, whose error for a missing function would differ between the builds.
-    if (edition === 2) forbidInThisEdition(unportableCallIn(callsIn(pieces)));
+    const isChecked = ({ name }: FunctionCall): boolean =>
+      this.hooks.allowedFunctions?.has(name) !== true;
+    if (edition === 2) forbidInThisEdition(unportableCallIn(callsIn(pieces).filter(isChecked)));
     const owners = ownersOf(db);
     const writers = new Set<number>();
     const program = explain(db, sql, params);
