@@ -90,6 +90,14 @@ class TabRows implements DeviceRows {
     };
   }
 
+  complete(operation: string, args: Arguments): Arguments {
+    const { service, context } = this.#device;
+    return service.withUuids(
+      { operation, args, timeMs: context.scheduler.wallMs() },
+      context.options.user,
+    );
+  }
+
   advance(): void {
     for (const { held } of this.#open.values()) held.advance();
     for (const follow of this.#fallbacks) follow();

@@ -126,16 +126,33 @@ export class LocalService {
     const args = completed ?? update.args;
     const [knownId, known = []] = this.#predictions.get(args) ?? [];
     if (knownId === id) return known;
-    const { updates } = this.#definition;
-    const definition = Object.hasOwn(updates, operation) ? updates[operation] : undefined;
-    if (definition?.ordering !== 'causal') return [];
-    if (definition.lookup !== undefined && completed === undefined) return [];
-    const trials =
-      this.#trials.get(operation) ?? new UpdateTrials(operation, definition, this.#tables);
-    this.#trials.set(operation, trials);
+    const trials = this.#trialsOf(operation);
+    if (trials === null || (trials.hasLookup && completed === undefined)) return [];
     const prediction = trials.predict({ ...update, args }, user);
     this.#predictions.set(args, [id, prediction]);
     return prediction;
+  }
+
+  /** Returns the arguments of a new update, with the generated UUIDs that it writes to the table of a scope. */
+  withUuids(call: Omit<QueuedUpdate, 'id'>, user: string): Arguments {
+    const trials = this.#trialsOf(call.operation);
+    if (trials === null || trials.hasLookup) return call.args;
+    const isHeld = (name: string): boolean =>
+      [...this.#scopes.values()].some(({ tables }) =>
+        tables.some(({ table }) => table.name === name),
+      );
+    return trials.withUuids(call, user, isHeld);
+  }
+
+  /** Returns null unless the operation is a causal update. */
+  #trialsOf(operation: string): UpdateTrials | null {
+    const { updates } = this.#definition;
+    const definition = Object.hasOwn(updates, operation) ? updates[operation] : undefined;
+    if (definition?.ordering !== 'causal') return null;
+    const trials =
+      this.#trials.get(operation) ?? new UpdateTrials(operation, definition, this.#tables);
+    this.#trials.set(operation, trials);
+    return trials;
   }
 
   #groupOf(parts: readonly Part[]): Group {

@@ -4,6 +4,7 @@
  */
 
 import { digestOf } from '../base/digest.js';
+import { orElse } from '../base/or-else.js';
 import { isContainer } from '../base/same-values.js';
 import { applyContextOf } from '../engine/contract/apply-context.js';
 import { ArgumentCheck } from '../engine/contract/argument-check.js';
@@ -28,7 +29,11 @@ const SHIFTS_MS = [1001, ...DISTANCES_MS.flatMap((ms) => [ms, -ms])];
 /** A schema that generates one of few values may repeat itself a few times. */
 const REDRAWS: readonly number[] = Array.from({ length: 32 }, () => 0);
 
+/** Version 4 has only random digits, so a device's UUID is as good as a front end's. */
+const RANDOM_UUID = /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/i;
+
 export class UpdateTrials {
+  readonly hasLookup: boolean;
   readonly #definition: Update;
   readonly #tables: MergedTables;
   readonly #check: ArgumentCheck;
@@ -37,6 +42,7 @@ export class UpdateTrials {
   constructor(operation: string, definition: Update, tables: MergedTables) {
     const found = definition.lookup?.found.shape;
     const schema = found === undefined ? definition.args : definition.args.safeExtend(found);
+    this.hasLookup = definition.lookup !== undefined;
     this.#definition = definition;
     this.#tables = tables;
     this.#check = new ArgumentCheck(operation, schema);
@@ -58,6 +64,28 @@ export class UpdateTrials {
     return first.writes.map((write) =>
       uncertain.has(write) ? { ...write, isUncertain: true } : write,
     );
+  }
+
+  /**
+   * Fills in the random UUIDs that the schema generates and `apply` writes to a held table, which makes them final. Any
+   * other generated value may follow from a front end's clock, counter or settings, and is left to that front end.
+   */
+  withUuids(
+    call: Omit<QueuedUpdate, 'id'>,
+    user: string,
+    isHeld: (table: string) => boolean,
+  ): Arguments {
+    const { args } = call;
+    if (!this.#generated.areExpected) return args;
+    // The cluster reports invalid arguments, and generates the UUID that a page on plain HTTP cannot.
+    const completed = orElse(() => this.#generated.complete(copyArguments(args)), args);
+    const drawn = withChosen(args, completed, (text) => RANDOM_UUID.test(text)) as Arguments;
+    const { writes } = this.#run({ ...call, args: drawn, id: 'trial:1' }, user, 0, 0);
+    const written = writes
+      .filter(({ table }) => isHeld(table))
+      .flatMap(({ key, values }) => [...key, ...Object.values(values)])
+      .join();
+    return withChosen(args, drawn, (uuid) => written.includes(uuid)) as Arguments;
   }
 
   #run(
@@ -92,6 +120,24 @@ export class UpdateTrials {
     const writes = recordWrites(this.#tables, () => usesRandom || hasDrawn(), apply);
     return { timeMs, stamp, writes, hasGenerated };
   }
+}
+
+/** Returns `given`, with the texts of `completed` that `isChosen` accepts. */
+function withChosen(
+  given: unknown,
+  completed: unknown,
+  isChosen: (text: string) => boolean,
+): unknown {
+  if (typeof completed === 'string') return isChosen(completed) ? completed : given;
+  // A default may generate a whole object or list, which cannot be given in part.
+  if (!isContainer(completed) || !isContainer(given)) return given;
+  const chosen = Object.entries(completed)
+    .map(([key, value]) => [key, withChosen(given[key], value, isChosen)] as const)
+    .filter(([key, value]) => value !== given[key]);
+  return Object.assign(
+    Array.isArray(given) ? [...given] : { ...given },
+    Object.fromEntries(chosen),
+  );
 }
 
 /** Replaces each generated reading of the clock. `.default(Date.now)` keeps the real clock, which no trial can move. */

@@ -226,7 +226,8 @@ export class OfflineStore implements Store {
   ): Promise<UpdateId> {
     const { scheduler, journal } = this.#context;
     const { dependsOn = null, edits } = options;
-    const args = argumentsOf(operation, given);
+    const checked = argumentsOf(operation, given);
+    const args = this.#rows?.complete(operation, checked) ?? checked;
     if (dependsOn !== null) expectId('dependsOn', dependsOn);
     if (edits !== undefined) expectEdits(edits);
     this.#expectOpen();

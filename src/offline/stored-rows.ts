@@ -66,6 +66,8 @@ export interface DeviceRows {
   readonly error: HearsayError | null;
   /** Returns `remote` unless the query is local. */
   query(operation: string, args: Arguments, remote: LiveQuery): LiveQuery;
+  /** Returns an update's arguments, with the generated values that the device may fill in. */
+  complete(operation: string, args: Arguments): Arguments;
   advance(): void;
   /** Deletes the stored rows, and stores none from now on. */
   erase(): Promise<void>;

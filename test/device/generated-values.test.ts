@@ -26,17 +26,15 @@ const hrtime = (): bigint => process.hrtime.bigint();
 const isoOf = (ms: number): string => new Date(ms).toISOString();
 /** Set to the day after the simulated present. */
 let deadlineMs = 0;
+let count = 0;
 
 const HIDDEN: Record<string, Way> = {
-  byDefault: { schema: secret },
-  deepDefault: { schema: z.array(z.object({ id: secret })), given: [{}] },
+  counted: { schema: text.default(() => `note-${++count}`) },
+  prefixed: { schema: text.default(() => `front-end-${randomUUID()}`) },
   prefault: { schema: z.object({ id: secret }).prefault({}) },
-  transform: { schema: text.transform((id) => id || randomUUID()), given: '' },
-  fallback: { schema: z.uuid().catch(() => randomUUID()), given: 'wrong' },
   keptRandomDefault: { schema: z.number().default(keptRandom) },
   keptClockDefault: { schema: z.number().default(Date.now) },
   clockDefault: { schema: z.number().default(() => Date.now()) },
-  secretCode: { schema: secret, row: (_, code) => ({ code }) },
   lookedUp: {
     lookup: {
       found: z.object({ value: text.default('') }),
@@ -72,6 +70,16 @@ const HIDDEN: Record<string, Way> = {
 };
 
 const SHOWN: Record<string, Way> = {
+  byDefault: { schema: secret },
+  deepDefault: { schema: z.array(z.object({ id: secret })), given: [{}] },
+  transform: { schema: text.transform((id) => id || randomUUID()), given: '' },
+  fallback: { schema: z.uuid().catch(() => randomUUID()), given: 'wrong' },
+  secretCode: { schema: secret, row: (_, code) => ({ code }) },
+  besideClock: {
+    schema: z.object({ id: secret, number: z.number().default(Date.now) }),
+    given: {},
+    row: (_, fields) => fields as object,
+  },
   contextId: { row: ({ id }) => ({ id }) },
   givenId: { schema: secret, given: 'mine' },
   seededDefault: { schema: z.number().default(() => Math.random()) },
@@ -162,6 +170,10 @@ describe('an update that generates values', () => {
       for (const [name, { given }] of WAYS) await store.update(name, { value: given });
       const notesAt = (at: number) => (shown.at(at)?.value ?? []) as { way: string }[];
       expect(notesAt(-1).map(({ way }) => way)).to.deep.equal(Object.keys(SHOWN).sort());
+      const queued = (way: string) =>
+        store.status.get().pending.find(({ operation }) => operation === way)?.args['value'];
+      expect(queued('unusedSecret'), 'a secret that the device need not know').to.equal(undefined);
+      expect(queued('besideClock'), 'the front end reads the clock').to.have.keys('id');
       tab.goOnline();
       await rows.drained(store);
       await rows.agrees(shown, 'list');
