@@ -68,6 +68,15 @@ groups:
           summary: 'Acknowledged updates wait for an operator at {{ $labels.process }}: {{ $value }}'
           description: They returned too late to merge. List and resubmit them with `hearsay unsettled`.
 
+      - alert: HearsayUpdatesLost
+        expr: hearsay_lost_updates > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.process }} has lost updates to damage: {{ $value }}'
+          description: Read its log, check its disk, and keep its data directory.
+
       - alert: HearsayReplicaAwaited
         expr: max by (job) (hearsay_awaited_replicas) > 0
         for: 5m

@@ -20,7 +20,7 @@ export const replicasOf = ({ members, branch }: ClusterStatus): readonly MemberS
 export const operableIn = ({ members, branch }: ClusterStatus): readonly MemberStatus[] =>
   branch === undefined ? members : branch === null ? [] : [branch];
 
-/** Describes awaited replicas, returning sites, unsettled updates and long timestamps (rules D10 to D13). */
+/** Describes awaited replicas, returning sites, unsettled or lost updates, and long timestamps (rules D10 to D13, L3). */
 export const absenceNotes = (
   members: readonly MemberStatus[],
   branches: ClusterStatus['branches'] = [],
@@ -40,6 +40,11 @@ export const absenceNotes = (
   ),
   ...members.flatMap(({ name, unsettledUpdates: count = 0 }) =>
     count > 0 ? `unsettled updates: ${count} at ${name}; "hearsay unsettled" lists them` : [],
+  ),
+  ...members.flatMap(({ name, lostUpdates: count = 0 }) =>
+    count > 0
+      ? `updates lost to damage: an estimated ${count} at ${name}; check its disk, and keep its archived directory`
+      : [],
   ),
   ...originNotes(members),
 ];

@@ -8,6 +8,7 @@ import type { WorldInit } from '../../lab/sim/world.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient, Client } from '../../src/client/api.js';
 import type { DiskReading } from '../../src/server/replica/disk/disk-reserve.js';
+import { absenceNotes } from '../../src/client/member-notes.js';
 import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { BranchScene, VISIT } from './branch-scene.js';
@@ -221,6 +222,8 @@ describe('the way back', function () {
       damageSale(member, 6);
       await scene.expectVisits(7);
       expect(said('no member has')).to.have.length(1);
+      const { members } = await atSite('rm-3', (client) => client.status());
+      expect(absenceNotes(members).join()).to.contain('lost to damage: an estimated 1 at rm-3');
     });
 
     it('survives a kill at each of its steps', async () => {

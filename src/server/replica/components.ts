@@ -91,6 +91,8 @@ export interface IdentityEnd {
   readonly records: readonly LogRecord[];
   /** Forced updates that were committed here, and that a later generation does not have (rules F). */
   readonly lost: readonly UpdateBody[];
+  /** How many records are lost to damage (rule L3). */
+  readonly unreadable: number;
   /** The other replicas that the identity knew. */
   readonly others: readonly MemberAddress[];
 }

@@ -65,6 +65,11 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ({ figures }) => figures.unsettledUpdates,
   ),
   gauge(
+    'hearsay_lost_updates',
+    'Updates that this replica has lost to damage, if it has rejoined within 30 days.',
+    ({ figures }) => figures.lostUpdates,
+  ),
+  gauge(
     'hearsay_awaited_replicas',
     'Replicas that were retired in their absence. Tombstones stay until they return.',
     ({ figures }) => figures.awaitedReplicas,

@@ -155,6 +155,7 @@ export function replicaFigures(replica: Assembly) {
     updatesExecuted: updates.executed,
     failedUpdates: service.failedCount,
     unsettledUpdates: replica.unsettled.count,
+    lostUpdates: recentReturn(replica)?.lost ?? 0,
     awaitedReplicas: absentReplicas(state.membership).length,
     timestampEntries: state.received.value().size,
     applyErrors: service.failures,

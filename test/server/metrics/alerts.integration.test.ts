@@ -105,6 +105,11 @@ const CASES: readonly Case[] = [
     fires: ['HearsayUpdatesUnsettled'],
   },
   {
+    when: 'a member has lost updates to damage',
+    but: { [of('hearsay_lost_updates', 'process="rm-1"')]: '1x40' },
+    fires: ['HearsayUpdatesLost'],
+  },
+  {
     when: 'a retired replica is awaited',
     but: { [of('hearsay_awaited_replicas', 'process="rm-1"')]: '1x40' },
     fires: ['HearsayReplicaAwaited'],

@@ -16,6 +16,7 @@ import { withPast } from '../disk/restored-past.js';
 import { packSnapshot } from '../disk/snapshot.js';
 import type { BeginningState, LifeComponents, LifeInit } from './components.js';
 import type { Joined } from './join.js';
+import { type LastReturn, lastReturnEntry } from '../succession/last-return.js';
 import { encodeUpdates, RESUBMIT } from '../succession/stored-updates.js';
 
 /** Characters of an identity's nonce: 36^8, so that no two are ever the same by chance. */
@@ -58,6 +59,7 @@ export function makeJoinedIdentity(
   { place, random }: LifeComponents,
   { hello, snapshot }: Joined,
   takeOver: readonly LogRecord[],
+  lastReturn: LastReturn | undefined,
 ): Promise<Residence> {
   const nonce = random.nonce(MEMBER_NONCE);
   const { clusterId, generation } = hello.cluster;
@@ -65,6 +67,7 @@ export function makeJoinedIdentity(
   if (takeOver.length > 0) {
     metadata.set(RESUBMIT, encodeUpdates(takeOver));
   }
+  if (lastReturn !== undefined) metadata.set(...lastReturnEntry(lastReturn));
   const identity = { nonce, initialHash: hello.initialHash, clusterId, generation };
   return place.begin({ identity, snapshot, metadata });
 }

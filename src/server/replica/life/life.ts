@@ -37,6 +37,7 @@ import { expectSuitable, makeFirstIdentity, makeJoinedIdentity } from './identit
 import { Joiner, type JoinInit } from './join.js';
 import { readDonor } from '../succession/rebuild.js';
 import { type Predecessor, predecessorInFiles } from '../succession/heritage.js';
+import type { LastReturn } from '../succession/last-return.js';
 import {
   type MisfitNote,
   newNote,
@@ -72,6 +73,7 @@ type JoinWish = Partial<
   readonly addresses?: readonly string[];
   /** Updates that only the previous identity had. */
   readonly takeOver?: readonly LogRecord[];
+  readonly lastReturn?: LastReturn | undefined;
 };
 
 /** Time between two log lines about a long copy of the state. */
@@ -512,7 +514,7 @@ export class ReplicaLife {
   /** Archives the data of an identity that has ended, and joins as a new identity. */
   async #renew(
     old: Identity,
-    { reason, records, lost, others }: IdentityEnd,
+    { reason, records, lost, unreadable, others }: IdentityEnd,
     rebuildsFrom: Name | null,
   ): Promise<void> {
     // A learner that has to start over is still in the middle of its rebuild.
@@ -538,7 +540,10 @@ export class ReplicaLife {
     } catch (error) {
       return this.#halt(fatal(error));
     }
-    await this.#join({ ...this.#wishAfter(old, others), takeOver: records, donor: this.#donor });
+    const atMs = Math.floor(this.#components.scheduler.wallMs());
+    const lastReturn = unreadable > 0 ? { atMs, lost: unreadable, historyFromMs: null } : undefined;
+    const wish = { takeOver: records, lastReturn, donor: this.#donor };
+    await this.#join({ ...this.#wishAfter(old, others), ...wish });
   }
 
   #wishAfter(old: Identity, others: IdentityEnd['others']): JoinWish {
@@ -613,7 +618,7 @@ export class ReplicaLife {
     return new AddressBook(cluster.seeds, [...listed, ...addresses]);
   }
 
-  async #join({ addresses = [], takeOver = [], ...wish }: JoinWish): Promise<void> {
+  async #join({ addresses = [], takeOver = [], lastReturn, ...wish }: JoinWish): Promise<void> {
     const { name, cluster } = this.#init;
     const seeds = this.#addressBook(addresses);
     const download = new SnapshotDownload(() => this.#components.place.newSpool());
@@ -640,6 +645,7 @@ export class ReplicaLife {
         this.#components,
         { ...joined, snapshot },
         takeOver,
+        lastReturn,
       );
       download.close();
       const memberId = memberIdOf(name, residence.identity.nonce);

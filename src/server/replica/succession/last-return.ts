@@ -20,8 +20,13 @@ export async function readLastReturn(journal: Journal): Promise<LastReturn | nul
   return bytes === null ? null : (unpack(bytes) as LastReturn);
 }
 
+export const lastReturnEntry = (last: LastReturn): [key: string, value: Uint8Array] => [
+  KEY,
+  pack({ ...last }),
+];
+
 export const writeLastReturn = (journal: Journal, last: LastReturn): Promise<void> =>
-  journal.writeMeta(KEY, pack({ ...last }));
+  journal.writeMeta(...lastReturnEntry(last));
 
 /** An alert needs no longer, and a branch should not need attention for ever. */
 const REPORTED_MS = 30 * 24 * 3_600_000;

@@ -6,6 +6,7 @@ import type { Final } from '../../../log/membership.js';
 import { keyOf, type LogRecord, type UpdateBody } from '../../../log/record.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import { compactableUpdates } from '../../../replica/gossip/compaction.js';
+import { lostForGood } from '../../../replica/gossip/counted.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { BacklogContents } from '../../../wire/backlog.js';
 import type { IdentityEnd } from '../components.js';
@@ -37,7 +38,19 @@ export async function identityEnd(
   for await (const part of inheritance(state, { reason, finals }, stored)) parts.push(part);
   for await (const part of stored.salvaged()) parts.push(part);
   const lost = await lostForcedUpdates(state, finals, stored);
-  return { reason, message, records: parts.flat(), lost, others: othersOf(state) };
+  const records = parts.flat();
+  const unreadable = countUnreadable(state, records);
+  return { reason, message, records, lost, unreadable, others: othersOf(state) };
+}
+
+/** Counts the records that a damaged journal has lost, and that neither a member nor the salvage has. */
+function countUnreadable(state: ReplicaState, saved: readonly LogRecord[]): number {
+  let count = 0;
+  for (const { origin, from, to } of lostForGood(state)) {
+    const seqs = saved.flatMap((record) => (record.origin === origin ? record.seq : []));
+    count += to - from + 1 - new Set(seqs.filter((seq) => from <= seq && seq <= to)).size;
+  }
+  return count;
 }
 
 /** Yields the updates that the next identity has to resubmit, oldest first, in parts that fit into memory. */
