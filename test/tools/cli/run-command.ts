@@ -2,6 +2,7 @@
 
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { LAB_COMMANDS } from '../../../lab/commands/index.js';
 import { connectForCommand } from '../../../src/client/connect.js';
 import { RealScheduler, SystemRandom } from '../../../src/platform/runtime/system.js';
 import { runCommandLine } from '../../../src/tools/cli/command-line.js';
@@ -37,7 +38,8 @@ export async function runCommandIn(
       throw error;
     },
   };
-  const status = await runCommandLine(COMMANDS, words, surroundings).catch((error: unknown) => {
+  const commands = { ...COMMANDS, ...LAB_COMMANDS };
+  const status = await runCommandLine(commands, words, surroundings).catch((error: unknown) => {
     stderr.write(`${errorText(error)}\n`);
     return exitStatusOf(error);
   });

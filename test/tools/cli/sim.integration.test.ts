@@ -1,4 +1,4 @@
-/** `hearsay sim` and `hearsay check` as a user runs them: real processes, real files. */
+/** `hearsay sim` and `hearsay check` on real files. Each process compiles the simulator anew, so few commands get one. */
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { drawPlan } from '../../../lab/sim/plan.js';
 import { type Ended, HearsayProcess } from './hearsay-process.js';
+import { runCommand } from './run-command.js';
 
 /** The seed of a small kv cluster. test/sim/seeds.test.ts plays large ones. */
 const SEED = '1101';
@@ -29,7 +30,7 @@ describe('hearsay sim', () => {
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'hearsay-sim-'));
     history = join(folder, 'history.jsonl');
-    played = await run('sim', '--seed', SEED, '--history', history);
+    played = await runCommand('sim', '--seed', SEED, '--history', history);
   });
   after(async () => {
     await HearsayProcess.endAll();
@@ -45,33 +46,33 @@ describe('hearsay sim', () => {
 
   it('plays many seeds in threads, and each as alone', async () => {
     const seed = cheapestPair();
-    const both = ['--seed', `${seed}`, '--seeds', '2', '--jobs', '2'];
-    const { status, stdout } = await run('sim', ...both);
+    const both = ['sim', '--seed', `${seed}`, '--seeds', '2'];
+    const { status, stdout } = await run(...both, '--jobs', '1');
     expect(status).to.equal(0);
-    expect(stdout).to.match(RegExp(`^2 seeds from ${seed} in [\\d.]+ s, 2 at a time\n`));
+    expect(stdout).to.match(RegExp(`^2 seeds from ${seed} in [\\d.]+ s, 1 at a time\n`));
     expect(stdout).to.match(/\n0 failed\n$/);
-    const sums = async (...words: string[]) => {
-      const { stdout: json } = await run('sim', ...words, '--json');
-      return (JSON.parse(json) as { figures: { virtualMs: number } }).figures.virtualMs;
-    };
-    const [first, second] = [await sums('--seed', `${seed}`), await sums('--seed', `${seed + 1}`)];
-    expect(await sums(...both)).to.equal(first + second);
+    const virtualMsOf = ({ stdout: json }: Ended): number =>
+      (JSON.parse(json) as { figures: { virtualMs: number } }).figures.virtualMs;
+    const alone = async (one: number): Promise<number> =>
+      virtualMsOf(await runCommand('sim', '--seed', `${one}`, '--json'));
+    const sum = (await alone(seed)) + (await alone(seed + 1));
+    expect(virtualMsOf(await run(...both, '--jobs', '2', '--json'))).to.equal(sum);
   });
 
   it('tells the same story in another process, for people and for ShiViz', async () => {
     const words = ['sim', '--seed', SEED, '--trace'];
-    const [first, second] = [await run(...words), await run(...words)];
+    const [first, second] = [await run(...words), await runCommand(...words)];
     expect(second.stdout).to.equal(first.stdout);
     for (const teller of ['fate', 'c1', 'rm-1', 'fe-1']) {
       expect(first.stdout).to.match(new RegExp(`^\\S+ ${teller} +\\S`, 'm'));
     }
-    const { stdout: log } = await run('sim', '--seed', SEED, '--format', 'shiviz');
+    const { stdout: log } = await runCommand('sim', '--seed', SEED, '--format', 'shiviz');
     // A clock that names two: somebody heard of somebody.
     expect(log).to.match(/^\S+ \{"[^}]+,"[^}]+\}$/m);
   });
 
   it('writes what clients saw, and check judges it', async () => {
-    const good = await run('check', history);
+    const good = await runCommand('check', history);
     expect(good.status).to.equal(0);
     expect(good.stdout).to.match(/\nall promises held\n$/);
 
@@ -84,7 +85,7 @@ describe('hearsay sim', () => {
     const bad = await run('check', history);
     expect(bad.status).to.equal(1);
     expect(bad.stdout).to.match(/no thin air: .*made up/);
-    const json = JSON.parse((await run('check', history, '--json')).stdout) as {
+    const json = JSON.parse((await runCommand('check', history, '--json')).stdout) as {
       violations: { promise: string }[];
     };
     expect(json.violations.map(({ promise }) => promise)).to.include('no thin air');
@@ -93,10 +94,10 @@ describe('hearsay sim', () => {
   it('says what is wrong with a file that is no history, and which line', async () => {
     const file = join(folder, 'broken.jsonl');
     await writeFile(file, '{"history":1,"service":"kv","leastCopies":2}\nnonsense\n');
-    const broken = await run('check', file);
+    const broken = await runCommand('check', file);
     expect(broken.status).to.equal(2);
     expect(broken.stderr).to.match(/line 2/);
-    const missing = await run('check', join(folder, 'nowhere'));
+    const missing = await runCommand('check', join(folder, 'nowhere'));
     expect(missing.status).to.equal(2);
     expect(missing.stderr).to.match(/cannot read the history in .*nowhere/);
   });
