@@ -10,6 +10,20 @@ import { type PlayComponents, type PlayOptions, playSeed } from '../../lab/sim/p
 import { resultOf, Summary } from '../../lab/sim/summary.js';
 import { WORKLOADS } from '../../lab/sim/workloads/all.js';
 
+/** The seeds that once failed, and what each shows. */
+const REGRESSIONS = new Map([
+  [102, 'renews the token of a client that has just moved to another front end'],
+  [1496, 'relays entries to a branch that has fetched earlier entries, which are compacted'],
+  [1815, 'lets an answer show a refusal that a restore then undoes'],
+  [461, 'lets a branch that joined after a recovery depend on earlier entries'],
+  [78, 'enrols a branch again although the answer to its revocation was lost'],
+  [170, 'ends an absence before it retires the identity that has returned'],
+  [485, 'notices that the only member has retired a branch without its report'],
+  [689, 'ends the absence of a retired replica that follows an earlier primary'],
+  [834, 'stops a branch in order while its successor joins'],
+  [1239, 'orders a late payment after a forced update of the rooms'],
+]);
+
 const drawn = Array.from({ length: 1000 }, (_, index) => drawPlan(index + 1));
 
 function traitsOf(plan: Plan): string[] {
@@ -31,13 +45,14 @@ function traitsOf(plan: Plan): string[] {
   return [...names, ...flags, members, replicas > 3 ? 'large' : 'small', `${minZones} zones`];
 }
 
-/** Picks few and cheap seeds that together have every fault, workload and feature. */
+/** Adds few and cheap seeds to the regressions, until all together have every fault, workload and feature. */
 function coveringPlans(): Plan[] {
+  const chosen = [...REGRESSIONS.keys()].map(drawPlan);
   const missing = new Set(drawn.flatMap(traitsOf));
+  for (const trait of chosen.flatMap(traitsOf)) missing.delete(trait);
   const gainOf = (plan: Plan): number =>
     traitsOf(plan).filter((trait) => missing.has(trait)).length /
     Math.max(3, plan.replicas + plan.branches);
-  const chosen: Plan[] = [];
   while (missing.size > 0) {
     const best = drawn.reduce((one, other) => (gainOf(other) > gainOf(one) ? other : one));
     for (const trait of traitsOf(best)) missing.delete(trait);
@@ -64,7 +79,7 @@ describe('seeds that cover the simulator', function () {
   });
 
   for (const { seed } of plans) {
-    it(`seed ${seed} keeps every promise`, async () => {
+    it(`seed ${seed} ${REGRESSIONS.get(seed) ?? 'keeps every promise'}`, async () => {
       const report = await playSeed(seed, components, { trace: false });
       summary.add(resultOf(report));
       failedShares.push(failedShareOf(report.figures));
@@ -136,56 +151,6 @@ describe('a seed', function () {
   it('keeps every promise with a cluster key', async () => {
     const { problems } = await play({ trace: false, hasKey: true });
     expect(problems, 'hearsay sim --key --seed 6').to.deep.equal([]);
-  });
-
-  it('renews the token of a client that has just moved to another front end', async () => {
-    const { problems } = await playSeed(102, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 102').to.deep.equal([]);
-  });
-
-  it('relays entries to a branch that has fetched earlier entries, which are compacted', async () => {
-    const { problems } = await playSeed(1496, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 1496').to.deep.equal([]);
-  });
-
-  it('lets an answer show a refusal that a restore then undoes', async () => {
-    const { problems } = await playSeed(1815, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 1815').to.deep.equal([]);
-  });
-
-  it('lets a branch that joined after a recovery depend on earlier entries', async () => {
-    const { problems } = await playSeed(461, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 461').to.deep.equal([]);
-  });
-
-  it('enrols a branch again although the answer to its revocation was lost', async () => {
-    const { problems } = await playSeed(78, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 78').to.deep.equal([]);
-  });
-
-  it('ends an absence before it retires the identity that has returned', async () => {
-    const { problems } = await playSeed(170, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 170').to.deep.equal([]);
-  });
-
-  it('notices that the only member has retired a branch without its report', async () => {
-    const { problems } = await playSeed(485, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 485').to.deep.equal([]);
-  });
-
-  it('ends the absence of a retired replica that follows an earlier primary', async () => {
-    const { problems } = await playSeed(689, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 689').to.deep.equal([]);
-  });
-
-  it('stops a branch in order while its successor joins', async () => {
-    const { problems } = await playSeed(834, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 834').to.deep.equal([]);
-  });
-
-  it('orders a late payment after a forced update of the rooms', async () => {
-    const { problems } = await playSeed(1239, await makeComponents(), { trace: false });
-    expect(problems, 'hearsay sim --seed 1239').to.deep.equal([]);
   });
 
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
