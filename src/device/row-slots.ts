@@ -64,22 +64,24 @@ export class RowSlots {
 
   async drop(names: readonly string[]): Promise<void> {
     const isDropped = (scope?: string): boolean => scope !== undefined && names.includes(scope);
-    const dropped = (await this.#slots()).filter(([owner]) => isDropped(scopeOf(owner)));
+    const slots = await this.#slots();
+    const dropped = slots.filter(([owner]) => isDropped(scopeOf(owner)));
     if (dropped.length === 0) return;
     // The rows go first, so that none stay without an entry that lists them.
     for (const [, slot] of dropped) await this.#clear(slot);
+    const changes: Entry[] = dropped.map(([drop]) => ({ drop }));
+    // The text store's slot must never look free, not even after a crash.
+    if (dropped.some(([, slot]) => slot === TEXTS_SLOT))
+      changes.push({
+        slots: [...slots.filter((each) => !dropped.includes(each)), [laterOwner(), TEXTS_SLOT]],
+      });
     await this.#use('slots', async (log) => {
       const entries = await log.exchange(
         0,
-        dropped.map(([drop]) => JSON.stringify({ drop })),
+        changes.map((entry) => JSON.stringify(entry)),
       );
-      const reserved = dropped
-        .filter(([, slot]) => slot === TEXTS_SLOT)
-        .map(([, slot]) => [laterOwner(), slot]);
       // The name of a dropped scope must leave the device too.
-      const text = JSON.stringify({
-        slots: [...entries.reduce<Slots>(withEntry, []), ...reserved],
-      });
+      const text = JSON.stringify({ slots: entries.reduce<Slots>(withEntry, []) });
       await log.replace({ position: (entries.at(-1) as LogEntry).position, text });
     });
   }

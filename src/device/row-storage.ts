@@ -44,8 +44,8 @@ export class RowStorage {
   readonly #host: Pick<DeviceHost, 'context' | 'files'>;
   readonly #slots: RowSlots;
   #texts: Promise<TextStore> | null = null;
-  /** Whether this tab has kept release 0.3.0 from using the slot of the open text store. */
-  #isReserved = false;
+  /** A tab of release 0.3.0 may take the text store's slot at any time, so this tab renews its reservation. */
+  #reservedUntilMs = Number.NEGATIVE_INFINITY;
   #pausedUntilMs = -Infinity;
   #queue: Promise<unknown> = Promise.resolve();
   /** The last task of the queue, while further requests may join it. */
@@ -157,9 +157,13 @@ export class RowStorage {
   }
 
   async #exchange(request: TextExchange): Promise<Found> {
-    if (!this.#isReserved && request.changes?.some((change) => 'text' in change) === true) {
+    const nowMs = this.#host.context.scheduler.monotonicMs();
+    if (
+      nowMs >= this.#reservedUntilMs &&
+      request.changes?.some((change) => 'text' in change) === true
+    ) {
       await this.#slots.reserveTextsSlot();
-      this.#isReserved = true;
+      this.#reservedUntilMs = nowMs + PAUSE_MS;
     }
     return (await (this.#texts ??= this.#host.files.openTexts())).exchange(request);
   }
@@ -183,7 +187,7 @@ export class RowStorage {
   async #closeTexts(): Promise<void> {
     const texts = this.#texts;
     this.#texts = null;
-    this.#isReserved = false;
+    this.#reservedUntilMs = Number.NEGATIVE_INFINITY;
     await texts?.then((open) => open.close()).catch(() => {});
   }
 }

@@ -85,7 +85,10 @@ export class UpdateTrials {
       .filter(({ table }) => isHeld(table))
       .flatMap(({ key, values }) => [...key, ...Object.values(values)])
       .join();
-    return withChosen(args, drawn, (uuid) => written.includes(uuid)) as Arguments;
+    const filled = withChosen(args, drawn, (uuid) => written.includes(uuid)) as Arguments;
+    // A transform may generate further values only while the UUID is missing.
+    const again = orElse(() => this.#generated.complete(copyArguments(filled)), null);
+    return hasPathsOf(completed, again) ? filled : args;
   }
 
   #run(
@@ -121,6 +124,12 @@ export class UpdateTrials {
     return { timeMs, stamp, writes, hasGenerated };
   }
 }
+
+const hasPathsOf = (model: unknown, value: unknown): boolean =>
+  isContainer(model)
+    ? isContainer(value) &&
+      Object.entries(model).every(([key, part]) => hasPathsOf(part, value[key]))
+    : model === undefined || value !== undefined;
 
 /** Returns `given`, with the texts of `completed` that `isChosen` accepts. */
 function withChosen(

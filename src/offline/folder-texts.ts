@@ -55,9 +55,8 @@ export class FolderTexts implements TextStore {
   }: TextExchange): Promise<Map<string, string>[]> {
     try {
       const entries = this.#entriesFor(changes);
-      // Deleting everything also repeats a compaction that a crash has interrupted.
-      const isTotal = changes.some((change) => 'deleted' in change && change.deleted === '');
-      const compacts = erases === true && (entries.size > 0 || isTotal);
+      // An erasure that finds no entry may have to repeat a compaction that a crash has interrupted.
+      const compacts = erases === true;
       // LevelDB would otherwise write a text and its deletion into one file, which no compaction rewrites.
       if (compacts) await this.#level.compactRange(FIRST, FIRST);
       await this.#write(entries);

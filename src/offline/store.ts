@@ -4,6 +4,7 @@
  */
 
 import { describeBytes } from '../base/bytes.js';
+import { orElse } from '../base/or-else.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { newStoreSession } from '../base/session-owner.js';
 import { LIMITS } from '../base/limits.js';
@@ -227,7 +228,10 @@ export class OfflineStore implements Store {
     const { scheduler, journal } = this.#context;
     const { dependsOn = null, edits } = options;
     const checked = argumentsOf(operation, given);
-    const args = this.#rows?.complete(operation, checked) ?? checked;
+    const completed = this.#rows?.complete(operation, checked) ?? checked;
+    // If the generated values exceed a limit, the front end fills them in.
+    const args =
+      completed === checked ? checked : orElse(() => argumentsOf(operation, completed), checked);
     if (dependsOn !== null) expectId('dependsOn', dependsOn);
     if (edits !== undefined) expectEdits(edits);
     this.#expectOpen();

@@ -101,7 +101,7 @@ export async function clearRows(files: RowFiles): Promise<void> {
     await closing(log, log.clear());
   };
   const slots = Array.from({ length: TEXTS_SLOT }, (_, slot) => clearLog(slot));
-  // One failure must not keep the other databases.
-  const results = await Promise.allSettled([clearTexts(), ...slots, clearLog('slots')]);
+  // One failure must not keep other rows. The list stays with the texts, so that release 0.3.0 does not reuse their slot.
+  const results = await Promise.allSettled([clearTexts().then(() => clearLog('slots')), ...slots]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
 }

@@ -32,6 +32,15 @@ const HIDDEN: Record<string, Way> = {
   counted: { schema: text.default(() => `note-${++count}`) },
   prefixed: { schema: text.default(() => `front-end-${randomUUID()}`) },
   prefault: { schema: z.object({ id: secret }).prefault({}) },
+  pairedCode: {
+    schema: z
+      .object({ id: text.optional(), code: text.optional() })
+      .transform((given) =>
+        given.id === undefined ? { id: randomUUID(), code: `code-${++count}` } : given,
+      ),
+    given: {},
+    row: (_, fields) => fields as object,
+  },
   keptRandomDefault: { schema: z.number().default(keptRandom) },
   keptClockDefault: { schema: z.number().default(Date.now) },
   clockDefault: { schema: z.number().default(() => Date.now()) },
