@@ -373,7 +373,7 @@ export function locatesCluster(given: Given): boolean {
 
 export function checkStorageFlags(given: Given): void {
   if (given.has('--history-size') && !given.has('--keep-history') && !given.has('--branch'))
-    throw usageError('--history-size needs --keep-history');
+    throw usageError('--history-size needs --keep-history or --branch');
   forbid(
     given,
     '--ephemeral',

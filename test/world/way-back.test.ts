@@ -333,6 +333,16 @@ describe('the way back', function () {
       expect(said('an estimated 3 updates are lost')).to.have.length(1);
     });
 
+    it('reports the sales of a till that has resumed with the branch, if the branch has restarted since', async () => {
+      await resumeWithMemory('rm-1', () => sell('br-1', 3));
+      await sell('br-1', 5);
+      await scene.restart('br-1');
+      await startAll();
+      await untilBack(shop);
+      await scene.expectVisits(2 + 5);
+      expect(said('updates are lost')).to.have.length(1);
+    });
+
     it('costs the real shop no sale, while a clone has its name', async () => {
       await start();
       await sell('br-1', 3);
@@ -694,6 +704,19 @@ describe('the way back', function () {
       await restore(await takeBackup());
       await passDays(2);
       await scene.expectVisits(7);
+    });
+
+    it('keeps its history while it rejoins, although its disk fills', async () => {
+      await start({ branches: 1 });
+      await scene.cutOff('br-1');
+      await sell('br-1', 100);
+      await world.until(shop.crash());
+      damageSale(shop, 1);
+      await startAll();
+      shop.space = { freeBytes: 0, sizeBytes: 8 * GIB, snapshotBytes: GIB };
+      await world.run(5000);
+      expect(scene.report('br-1')).to.include({ standsIn: true });
+      expect(said('drops the oldest updates')).to.deep.equal([]);
     });
 
     it('reports a history that does not reach the backup', async () => {

@@ -4,7 +4,7 @@
  */
 
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import type { Name, Origin } from '../../base/ids.js';
+import type { Name } from '../../base/ids.js';
 import { STARTED } from '../../platform/observe/trace.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Listener } from '../../platform/ports/transport.js';
@@ -30,6 +30,7 @@ import { type EndEffect, followMembers, perform, reviewRollout } from './effects
 import { recoverReplica } from './disk/recovery.js';
 import { identityEnd, inheritance, type Stored } from './succession/own-updates.js';
 import { HandIn, type Testator } from './succession/hand-in.js';
+import type { OlderCopy } from './succession/older-copy.js';
 import type { Predecessor } from './succession/heritage.js';
 import { type LastReturn, writeLastReturn } from './succession/last-return.js';
 import { partsOf, SALVAGED } from './succession/stored-updates.js';
@@ -232,11 +233,8 @@ export class ReplicaDriver {
     this.#loop.handle({ kind: 'misfit', ...cause, nowMs: this.#loop.nowMs() });
   }
 
-  /** This start's origin, and how many of its records a member has reported. */
-  get confirmed(): readonly [Origin, number] {
-    const { self, peers } = this.#replica.state;
-    const counts = [...peers.values()].map(({ timestamp }) => timestamp.get(self.origin));
-    return [self.origin, Math.max(0, ...counts)];
+  get olderCopy(): OlderCopy | null {
+    return this.#replica.meetings.olderCopy;
   }
 
   /** Gives a successor access to the records of this identity, which stands in (rule L2). */

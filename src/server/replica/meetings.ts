@@ -25,7 +25,12 @@ import {
   type ReplicaIntroduction,
   retirementOf,
 } from './handshake.js';
-import { isAhead, ownOlderCopy, refusalOfWitness } from './succession/older-copy.js';
+import {
+  isAhead,
+  type OlderCopy,
+  ownOlderCopy,
+  refusalOfWitness,
+} from './succession/older-copy.js';
 import { QuietLinks } from './quiet-links.js';
 
 /**
@@ -57,6 +62,8 @@ export interface ReplicaMeetingsInit {
 }
 
 export class ReplicaMeetings {
+  /** Set once a member's hello has shown that this branch is an older copy. */
+  olderCopy: OlderCopy | null = null;
   readonly #init: ReplicaMeetingsInit;
   readonly #introduction: ReplicaIntroduction;
   readonly #dialled: Dialled<Name>;
@@ -232,7 +239,8 @@ export class ReplicaMeetings {
     // The core must not take the member's counts for a report on this copy's records.
     const olderCopy = hello.role === 'replica' ? ownOlderCopy(state, hello) : null;
     if (olderCopy !== null) {
-      this.#init.onOlderCopy(olderCopy);
+      this.olderCopy = olderCopy;
+      this.#init.onOlderCopy(olderCopy.message);
       return new HearsayError('UNAVAILABLE', `${state.self.name} is rejoining`);
     }
     // The side that dialled has already sent its hello.

@@ -140,8 +140,9 @@ export class History {
 
   /** Removes old segments that `--keep-history` does not ask for, so that a branch's disk keeps room for updates (rule L6). */
   free(bytes: number): void {
-    const { init, sink } = this.#context;
-    if (init.branch !== true) return;
+    const { init, sink, state } = this.#context;
+    // A stand-in's successor needs room too, but is about to read this history.
+    if (init.branch !== true || state.ending.standsIn !== null) return;
     const { closed } = this;
     const beforeBytes = closed.bytes;
     const isOptional = ({ closedMs }: SegmentHead): boolean =>

@@ -563,7 +563,7 @@ export class ReplicaLife {
     others: IdentityEnd['others'],
   ): Promise<void> {
     const driver = this.#driver;
-    const note = stored ?? newNote(reason, message, driver?.confirmed);
+    const note = stored ?? newNote(reason, message, driver?.olderCopy?.confirmed);
     try {
       if (stored === null && this.#init.branch === true) await writeNote(journal, note);
     } catch (error) {

@@ -18,7 +18,7 @@ export interface MisfitNote {
   readonly counts: readonly (readonly [Origin, number])[];
   /** Unreadable writes that follow the last readable record of an origin. Each may have held a further record. */
   readonly unreadable: readonly (readonly [after: Origin | null, writes: number])[];
-  /** An older copy's running origin, and its confirmed records. The original may have used the later positions (rule L5). */
+  /** An older copy's origin, and its confirmed records. The original may have used the later positions (rule L5). */
   readonly confirmed?: readonly [Origin, number];
 }
 
@@ -28,9 +28,8 @@ export const newNote = (
   confirmed?: MisfitNote['confirmed'],
 ): MisfitNote => ({
   ...{ reason, message, counts: [], unreadable: [] },
-  ...(reason === 'rolled-back'
-    ? { doubted: 'all', ...(confirmed && { confirmed }) }
-    : { doubted: [] }),
+  doubted: reason === 'rolled-back' ? 'all' : [],
+  ...(confirmed && { confirmed }),
 });
 
 export async function readNote(journal: Journal): Promise<MisfitNote | null> {

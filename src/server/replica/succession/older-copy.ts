@@ -34,14 +34,28 @@ export function lastRecordsFor(state: ReplicaState, answered: Hello | undefined)
   return isBranch ? lastRecords.of([answered.memberId]) : [];
 }
 
-/** Describes why this branch is an older copy, or returns null. */
-export function ownOlderCopy(state: ReplicaState, hello: ReplicaHello): string | null {
-  const { self, membership } = state;
+export interface OlderCopy {
+  readonly message: string;
+  /** The origin that both the copy and its original may have continued, and its count of confirmed records. */
+  readonly confirmed: readonly [Origin, number];
+}
+
+/** Returns what a member's hello shows of this branch, if the branch is an older copy. */
+export function ownOlderCopy(state: ReplicaState, hello: ReplicaHello): OlderCopy | null {
+  const { self, membership, peers, log } = state;
   if (self.branch === undefined || hello.cluster.generation !== membership.generation) return null;
   const counts = (hello.lastRecords ?? []).map(({ origin, seq }) => [origin, seq] as const);
-  const proof = unknownRecord(state, counts) ?? replacedRecord(state, hello);
+  const replaced = replacedRecord(state, hello);
+  const proof = unknownRecord(state, counts) ?? describeReplaced(replaced);
   if (proof === null) return null;
-  return `the data directory of ${self.name} is an older copy (${hello.name} has seen ${proof}); this replica rejoins as a new member, and resubmits the updates that only it holds`;
+  const origin = replaced?.origin ?? self.origin;
+  const reported = [...peers.values()].map(({ timestamp }) => timestamp.get(origin));
+  // The members' reports do not outlive a start.
+  const compacted = origin === self.origin ? 0 : log.collected.get(origin);
+  return {
+    message: `the data directory of ${self.name} is an older copy (${hello.name} has seen ${proof}); this replica rejoins as a new member, and resubmits the updates that only it holds`,
+    confirmed: [origin, Math.max(compacted, ...reported)],
+  };
 }
 
 export const isAhead = ({ forced }: ReplicaState, { witness }: ReplicaHello): boolean =>
@@ -61,7 +75,7 @@ export function refusalOfWitness(
     unknownStart(state, starts, hello) ??
     unknownEntry(state, hello) ??
     unknownRecord(state, hello.replicaTimestamp) ??
-    replacedRecord(state, hello);
+    describeReplaced(replacedRecord(state, hello));
   if (proof === null) return null;
   const remedy =
     'to merge the updates of the branches, take a backup there, and restore it with --refill';
@@ -112,15 +126,20 @@ function unknownRecord(
   return null;
 }
 
-function replacedRecord(state: ReplicaState, { lastRecords = [] }: ReplicaHello): string | null {
-  for (const last of lastRecords) {
-    const isForced = isReservedOrigin(last.origin);
-    if (!isForced && memberOf(last.origin) !== state.self.memberId) continue;
-    if (isForced ? isOtherEntry(state, last) : isOtherRecord(state, last))
-      return `another update at ${last.origin}:${last.seq} (if the copy has resumed with its memory, updates of clients that resumed with it cannot be merged)`;
-  }
-  return null;
-}
+const replacedRecord = (
+  state: ReplicaState,
+  { lastRecords = [] }: ReplicaHello,
+): LastRecord | undefined =>
+  lastRecords.find((last) =>
+    isReservedOrigin(last.origin)
+      ? isOtherEntry(state, last)
+      : memberOf(last.origin) === state.self.memberId && isOtherRecord(state, last),
+  );
+
+const describeReplaced = (last: LastRecord | undefined): string | null =>
+  last === undefined
+    ? null
+    : `another update at ${last.origin}:${last.seq} (if the copy has resumed with its memory, updates of clients that resumed with it cannot be merged)`;
 
 /** A digest also tells apart the updates of a copied client. The id serves once the entry has moved to the backlog. */
 function isOtherEntry({ forced, ids }: ReplicaState, last: LastRecord): boolean {
