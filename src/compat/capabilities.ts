@@ -4,7 +4,7 @@
  */
 
 /** The `version` of package.json, which a test compares. Drivers cannot read that file. */
-export const HEARSAY_VERSION = '0.3.0';
+export const HEARSAY_VERSION = '0.4.0';
 
 /** The oldest and newest cluster version that this program can run (rules I). */
 export const CLUSTER_VERSIONS = [1, 6] as const;
@@ -17,7 +17,7 @@ export const RELEASES = {
   '3ff2e899': { protocol: 5, cluster: 4 },
   '0.2.0': { protocol: 6, cluster: 4 },
   '0.3.0': { protocol: 7, cluster: 5 },
-  next: { protocol: 8, cluster: 6 },
+  '0.4.0': { protocol: 8, cluster: 6 },
 } as const;
 
 const CAPABILITIES = {
@@ -41,12 +41,12 @@ const CAPABILITIES = {
     checkedBursts: '0.2.0', // A27
     hearsayVersion: '0.2.0',
     pacing: '0.3.0', // A36
-    credentials: 'next', // M3
+    credentials: '0.4.0', // M3
     unsettledUpdates: '0.3.0', // D13
-    inspection: 'next',
-    refill: 'next', // L6
-    obsoleteUpdates: 'next', // K9
-    branchReports: 'next', // K11, K12
+    inspection: '0.4.0',
+    refill: '0.4.0', // L6
+    obsoleteUpdates: '0.4.0', // K9
+    branchReports: '0.4.0', // K11, K12
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {
@@ -59,7 +59,7 @@ const CAPABILITIES = {
     backlog: '0.3.0', // A38
     seals: '0.3.0', // D11
     branches: '0.3.0', // K1
-    credentials: 'next', // M3
+    credentials: '0.4.0', // M3
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 

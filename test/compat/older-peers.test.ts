@@ -39,7 +39,7 @@ describe('a request that an older front end would ignore', () => {
       '4342f3c',
       '14286d9',
     ],
-    ['look inside a replica', { kind: 'inspect', requestId, name }, '0.3.0', 'next'],
+    ['look inside a replica', { kind: 'inspect', requestId, name }, '0.3.0', '0.4.0'],
     ['rebuild a replica', { kind: 'rebuild', requestId, name, from: name }, '4342f3c', '14286d9'],
   ];
   for (const [purpose, request, lacking, having] of cases) {

@@ -5,8 +5,8 @@ import { allPages, filesIn, read, tableRows } from './pages.js';
 
 describe('docs/reference/limits.md', () => {
   it('is what other pages mean by a name in code that ends like a limit', () => {
-    // The library's option quotaBytes is checked in library.test.ts.
-    const names = [...Object.keys(LIMITS), 'quotaBytes'];
+    // The library's option quotaBytes is checked in library.test.ts, and lastRecords is a field of the hello.
+    const names = [...Object.keys(LIMITS), 'quotaBytes', 'lastRecords'];
     for (const page of allPages()) {
       for (const [, name = ''] of read(page).matchAll(
         /`([a-z]+(?:Bytes|Records|Messages|Nesting|Entries|Fragments))`/g,
