@@ -8,7 +8,7 @@ import { NO_ROWS } from '../base/row-set.js';
 import { ROWS, type RowsAnswer } from '../base/rows-query.js';
 import { keyOf } from '../offline/answers.js';
 import { ownAnswer } from '../offline/context.js';
-import { type CachedAnswer, settledOf } from '../offline/state.js';
+import { type CachedAnswer, settledOf, timestampOf } from '../offline/state.js';
 import type { DeviceHost } from '../offline/stored-rows.js';
 import type { Completion, Watch } from '../offline/watch.js';
 import type { Answered, Failed } from '../wire/messages.js';
@@ -161,9 +161,13 @@ export class HeldScope {
   }
 
   get #answer(): CachedAnswer | undefined {
-    const loan = this.#loan;
-    const isLent = loan !== undefined && ownAnswer(this.#device.context, loan.key) !== undefined;
-    return this.#ownAnswer ?? (isLent ? loan.answer : undefined);
+    const [loan, own] = [this.#loan, this.#ownAnswer];
+    if (loan === undefined || ownAnswer(this.#device.context, loan.key) === undefined) return own;
+    if (own === undefined) return loan.answer;
+    // Another tab may have asked before the lender did, and stored its answer only now.
+    const isLater =
+      this.isLive || timestampOf(loan.answer.timestamp).leq(timestampOf(own.timestamp));
+    return isLater ? own : loan.answer;
   }
 
   beginReading(): void {
