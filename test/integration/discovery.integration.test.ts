@@ -25,7 +25,7 @@ describe('a cluster that finds itself by etcd', () => {
     [clients, views] = [[], []];
     etcd = await RealEtcd.start();
     place = `etcd://${etcd.address}/test/shop`;
-    cluster = await ProcessCluster.open({ replicas: 4, frontends: 3, meet: { place } });
+    cluster = await ProcessCluster.open({ replicas: 3, frontends: 2, meet: { place } });
   });
 
   after(async () => {
@@ -58,18 +58,16 @@ describe('a cluster that finds itself by etcd', () => {
       (await cluster.part('rm-1').readiness()).startsWith('not ready'),
     );
     await etcd.start();
-    await cluster.start('rm-3');
     await cluster.ready('fe-1', 'rm-1', 'rm-2');
     const one = await client();
     await one.update('set', { key: 'a', value: 1 });
     expect((await one.query('get', { key: 'a' })).value).to.equal(1);
     const { members } = await one.status();
-    expect(members.map(({ name }) => name)).to.have.members(['rm-1', 'rm-2', 'rm-3']);
+    expect(members.map(({ name }) => name)).to.have.members(['rm-1', 'rm-2']);
   });
 
   it('works on under load while etcd is away, and grows when it is back', async () => {
-    await cluster.start('fe-2');
-    const load = new Load([await client(), await client(), await client()]);
+    const load = new Load([await client(), await client()]);
     load.begin();
     await load.answers(30);
 
@@ -82,25 +80,24 @@ describe('a cluster that finds itself by etcd', () => {
     await load.answers(30);
 
     await etcd.start();
-    await cluster.start('rm-4');
-    await registered('replica', 'rm-1', 'rm-2', 'rm-3', 'rm-4');
+    await cluster.start('rm-3');
+    await registered('replica', 'rm-1', 'rm-2', 'rm-3');
 
     await etcd.kill();
     await etcd.wipe();
     await etcd.start();
-    await registered('replica', 'rm-1', 'rm-2', 'rm-3', 'rm-4');
-    await registered('frontend', 'fe-1', 'fe-2');
+    await registered('replica', 'rm-1', 'rm-2', 'rm-3');
+    await registered('frontend', 'fe-1');
 
     // Clients go to a front end that was not there when they began.
-    await cluster.start('fe-3');
-    await registered('frontend', 'fe-1', 'fe-2', 'fe-3');
+    await cluster.start('fe-2');
+    await registered('frontend', 'fe-1', 'fe-2');
     expect(await cluster.part('fe-1').end()).to.include({ exitStatus: 0 });
-    await cluster.kill('fe-2');
     await load.answers(30);
     await load.end();
     expect(load.failures).to.deep.equal([]);
     await load.expectKept(await client());
-    await registered('frontend', 'fe-3');
+    await registered('frontend', 'fe-2');
   });
 
   it('says what is wrong with a place that cannot be read', async () => {

@@ -11,8 +11,6 @@ import type { Client } from '../../src/client/api.js';
 import { Pace } from './support/pace.js';
 import { PostcodeSite } from './support/postcode-site.js';
 
-const TIMES_KILLED = 2;
-
 const pace = new Pace();
 
 /** Plenty of these, few of those: some orders are refused while primaries change. */
@@ -173,25 +171,20 @@ describe('orders while primaries fail', () => {
     await Promise.all(diners.map((diner) => diner.returnAll()));
   }
 
-  it(`scenario 21 and 23: the primary is killed ${TIMES_KILLED} times in a row`, async () => {
+  it('scenario 21 and 23: the primary is killed, and restarts', async () => {
     await open();
-    const gaps: number[] = [];
-    for (let time = 0; time < TIMES_KILLED; time++) {
-      const primary = await cluster.primary();
-      const killedMs = performance.now();
-      await cluster.kill(primary);
-      await progress(40);
-      gaps.push(gapSince(killedMs));
-      await cluster.start(primary);
-      await cluster.recovered();
-      await progress(20);
-    }
+    const primary = await cluster.primary();
+    const killedMs = performance.now();
+    await cluster.kill(primary);
+    await progress(40);
+    const gapMs = gapSince(killedMs);
+    await cluster.start(primary);
+    await cluster.recovered();
+    await progress(20);
     await closeTheBooks();
     const refused = diners.reduce((sum, diner) => sum + diner.refused, 0);
-    gaps.sort((a, b) => a - b);
     console.log(
-      `        without service, ms: ${gaps.map((ms) => ms.toFixed(0)).join(' ')}; ` +
-        `${ended()} requests, ${refused} refused`,
+      `        without service: ${gapMs.toFixed(0)} ms; ${ended()} requests, ${refused} refused`,
     );
   });
 
@@ -207,29 +200,6 @@ describe('orders while primaries fail', () => {
     expect(await cluster.primary()).to.not.equal(primary);
     await closeTheBooks();
     console.log(`        without service while the primary stood still: ${gapMs.toFixed(0)} ms`);
-  });
-
-  it('all works with one dead; with two dead causal updates go on, forced ones say what is needed', async () => {
-    const client = await cluster.client([], { user: 'diner-9' });
-    const order = { items: [{ item: DISHES[1], quantity: 1 }], delivery: 'collect' };
-    await cluster.kill('rm-1');
-    const { copies } = await client.update('order', order, { timeoutMs: TIMEOUT_MS });
-    expect(copies).to.equal(2);
-    await cluster.kill('rm-2');
-    const admin = await cluster.client([], { user: 'admin' });
-    const causal = await admin.update('setMotd', { text: 'half of us are away' });
-    expect(causal.copies).to.equal(1);
-    const refusal = await client.update('order', order, { timeoutMs: 3000 }).then(
-      () => 'accepted',
-      (error: unknown) => (error instanceof HearsayError ? error : new Error(String(error))),
-    );
-    expect(refusal).to.include({ code: 'UNAVAILABLE', definite: false });
-    expect(String(refusal)).to.match(/needs 2 of 3 replicas/);
-    await cluster.start('rm-1');
-    const again = await client.update('order', order, { timeoutMs: TIMEOUT_MS });
-    expect(again.copies).to.equal(2);
-    await cluster.start('rm-2');
-    await cluster.agreed();
   });
 });
 

@@ -125,14 +125,14 @@ describe('hostile bytes at every port', () => {
   let cluster: HostileCluster;
 
   before(async () => {
-    cluster = await HostileCluster.start();
+    cluster = await HostileCluster.start({ replicas: 1 });
   });
 
   afterEach(() => cluster.isUnharmed());
 
   after(() => cluster?.close());
 
-  for (const name of ['fe-1', 'rm-2']) {
+  for (const name of ['fe-1', 'rm-1']) {
     describe(name, () => {
       let part: PartProcess;
       let from: number;

@@ -1,6 +1,6 @@
 /**
- * A cluster of real processes for tests of hostile input: three replicas and a front end of service kv. It
- * keeps a client busy all the while: whatever else happens, that one must be served.
+ * Real replicas and a front end of service kv, for tests of hostile input. One client stays busy all the while, and
+ * must always be served.
  */
 
 import { expect } from 'chai';
@@ -18,10 +18,10 @@ export class HostileCluster {
   readonly #witness: Witness;
 
   /** A forming cluster knows its members by name alone, so an impostor gets furthest there (rule C7). */
-  static async start({ staysForming = false } = {}): Promise<HostileCluster> {
+  static async start({ replicas = 3, staysForming = false } = {}): Promise<HostileCluster> {
     const replicaWords = staysForming ? ['--versions', '1,2'] : [];
     const processes = await ProcessCluster.start({
-      replicas: 3,
+      replicas,
       frontends: 1,
       gossipLog: 'on',
       replicaWords,

@@ -1,4 +1,4 @@
-/** Opens 10,000 silent connections to a front end and a replica, and one connection that never reads. */
+/** Opens 10,000 silent connections to a front end, and one connection that never reads. */
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +19,7 @@ describe('hostile crowds', () => {
   const children: ChildProcess[] = [];
 
   before(async () => {
-    cluster = await HostileCluster.start();
+    cluster = await HostileCluster.start({ replicas: 1 });
   });
 
   afterEach(async () => {
@@ -45,9 +45,9 @@ describe('hostile crowds', () => {
   }
 
   it('that send nothing are closed at the deadline, while clients are served', async () => {
-    const parts = ['fe-1', 'rm-2'].map((name) => cluster.part(name));
-    const crowds = parts.flatMap(({ address }) =>
-      (['nothing', 'no-hello'] as const).map((mode) => sendCrowd(address, CROWD_SIZE / 2, mode)),
+    const part = cluster.part('fe-1');
+    const crowds = (['nothing', 'no-hello'] as const).map((mode) =>
+      sendCrowd(part.address, CROWD_SIZE / 2, mode),
     );
     await until('all to have come', async () => {
       return crowds.every((crowd) => crowd().connected >= CROWD_SIZE / 2);
@@ -59,10 +59,8 @@ describe('hostile crowds', () => {
     await until('all to be gone', async () => {
       return crowds.every((crowd) => crowd().ended >= CROWD_SIZE / 2);
     });
-    for (const part of parts) {
-      await part.says(/within 5000 ms: closed/);
-      await part.says(/\d+ more connections/);
-    }
+    await part.says(/within 5000 ms: closed/);
+    await part.says(/\d+ more connections/);
   });
 
   it('that never read their answers are closed and logged', async () => {

@@ -160,20 +160,3 @@ describe('the handshake', () => {
     });
   });
 });
-
-describe('a cluster that has formed from --members', () => {
-  let cluster: HostileCluster;
-
-  after(() => cluster?.close());
-
-  it('rejects an impostor of a connected member', async () => {
-    cluster = await HostileCluster.start();
-    const { address } = cluster.part('rm-2');
-    const impostor = await Peer.dial(address);
-    impostor.send(impostorHello(await replicaHelloAt(address), 'rm-1'));
-    expect(await impostor.ended())
-      .to.have.property('message')
-      .that.matches(/DUPLICATE_NAME/);
-    await cluster.isUnharmed();
-  });
-});

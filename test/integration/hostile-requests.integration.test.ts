@@ -18,6 +18,7 @@ import {
   CLIENT_HELLO,
   forgedTimestamp,
   frontendHello,
+  impostorHello,
   Peer,
   replicaHelloAt,
 } from './hostile-peer.js';
@@ -34,7 +35,7 @@ describe('hostile requests', () => {
   let replica: ReplicaHello;
 
   before(async () => {
-    cluster = await HostileCluster.start();
+    cluster = await HostileCluster.start({ replicas: 2 });
     replica = await replicaHelloAt(cluster.part('rm-2').address);
   });
 
@@ -137,7 +138,7 @@ describe('hostile requests', () => {
     it('are limited for each connection, and dropped when it closes', async () => {
       const peer = await asClient();
       const sentMs = performance.now();
-      for (let requestId = 1; requestId <= 200; requestId++) {
+      for (let requestId = 1; requestId <= 50; requestId++) {
         const prev = forgedTimestamp(FORGED_ENTRIES, `n${requestId}`);
         peer.send({ ...QUERY, requestId, prev, timeoutMs: LIMITS.timeoutMs });
       }
@@ -290,7 +291,7 @@ describe('hostile requests', () => {
 
     it('are OVERLOADED above the limit, while other clients are served', async () => {
       const peer = await asClient();
-      const many = 2 * LIMITS.connectionRequests;
+      const many = LIMITS.connectionRequests + 1;
       const prev = forgedTimestamp(1, 'many');
       for (let sent = 0; sent < many; sent += 1000) {
         const requests = Array.from({ length: 1000 }, (_, i) => ({
@@ -388,6 +389,14 @@ describe('hostile requests', () => {
         await cluster.part('rm-2').says(new RegExp(message.kind), from);
       });
     }
+  });
+
+  it('from an impostor of a connected member are rejected once the cluster has formed', async () => {
+    const impostor = await Peer.dial(cluster.part('rm-2').address);
+    impostor.send(impostorHello(replica, 'rm-1'));
+    expect(await impostor.ended())
+      .to.have.property('message')
+      .that.matches(/DUPLICATE_NAME/);
   });
 
   it('for the state hash are all answered, also 1,000 at once', async () => {

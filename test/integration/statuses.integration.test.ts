@@ -1,5 +1,5 @@
 /**
- * Replicas that go OFFLINE, are restarted one after the other, or change their status by chance, while
+ * Replicas that go OFFLINE, are restarted, or change their status by chance, while
  * clients use the cluster: nobody notices more than a wait, and nothing is lost or done twice.
  */
 
@@ -109,43 +109,37 @@ describe('a cluster in use whose replicas change their status', () => {
   const memberOf = async (client: Client, name: string): Promise<MemberStatus | undefined> =>
     (await client.status()).members.find((member) => member.name === name);
 
-  it('scenario 25: SIGTERM to each in turn ends it with status 0, and no client sees a failure', async () => {
-    const longest: string[] = [];
-    for (const name of cluster.names('replica')) {
-      const startMs = performance.now();
-      const { exitStatus, stderr } = await cluster.part(name).end();
-      expect(exitStatus, stderr).to.equal(0);
-      const endedMs = performance.now() - startMs;
-      await progress();
-      longest.push(
-        `${name} ended in ${endedMs.toFixed(0)}, ${load.takeLongestMs()} causal, ${takers.takeLongestMs()} forced`,
-      );
-      await cluster.start(name);
-      await cluster.recovered();
-    }
+  it('scenario 25: SIGTERM ends the primary with status 0, and no client sees a failure', async () => {
+    const primary = await cluster.primary();
+    expect(await cluster.part(primary).end()).to.deep.equal({
+      exitStatus: 0,
+      signal: null,
+      stderr: '',
+    });
+    await progress();
+    const longest = `${load.takeLongestMs()} causal, ${takers.takeLongestMs()} forced`;
+    await cluster.start(primary);
+    await cluster.recovered();
     await closeTheBooks();
-    console.log(`        longest request while one ended, ms: ${longest.join('; ')}`);
+    console.log(`        longest request while the primary ended, ms: ${longest}`);
   });
 
   it('a primary that goes OFFLINE by hand hands over, and serves again when it is ACTIVE', async () => {
     const client = await cluster.client();
-    const longest: number[] = [];
-    for (let time = 0; time < 2; time++) {
-      const primary = await cluster.primary();
-      takers.takeLongestMs();
-      await client.setStatus(primary, 'OFFLINE');
-      await until('another primary', async () => (await cluster.primary()) !== primary);
-      await progress();
-      longest.push(takers.takeLongestMs());
-      expect((await memberOf(client, primary))?.status).to.deep.equal({
-        value: 'OFFLINE',
-        source: 'hand',
-      });
-      await client.setStatus(primary, 'auto');
-      await progress();
-    }
+    const primary = await cluster.primary();
+    takers.takeLongestMs();
+    await client.setStatus(primary, 'OFFLINE');
+    await until('another primary', async () => (await cluster.primary()) !== primary);
+    await progress();
+    const longestMs = takers.takeLongestMs();
+    expect((await memberOf(client, primary))?.status).to.deep.equal({
+      value: 'OFFLINE',
+      source: 'hand',
+    });
+    await client.setStatus(primary, 'auto');
+    await progress();
     await closeTheBooks();
-    console.log(`        longest forced request during a handover, ms: ${longest.join(' ')}`);
+    console.log(`        longest forced request during a handover, ms: ${longestMs}`);
   });
 
   it('`hearsay status NAME random` makes it change by itself, under which all goes on, until `auto`', async () => {

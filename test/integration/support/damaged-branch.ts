@@ -1,4 +1,4 @@
-/** Damages each file of a real branch in turn. Each sale then counts once, or the branch reports it as lost (rule L3). */
+/** Damages files of a real branch in turn. Each sale then counts once, or the branch reports it as lost (rule L3). */
 
 import {
   cpSync,
@@ -34,6 +34,9 @@ const rewrite = (change: (bytes: Buffer) => void) => (file: string) => {
 
 type Damage = (file: string) => void;
 
+/** Chooses the trials of one test from the paths of the branch's files. */
+export type Round = (paths: readonly string[]) => (readonly [path: string, damage: Damage])[];
+
 export const DAMAGES: Record<string, Damage> = {
   missing: (file) => rmSync(file),
   empty: (file) => truncateSync(file),
@@ -47,10 +50,9 @@ export const DAMAGES: Record<string, Damage> = {
   }),
 };
 
-/** Each round is one test, and gives the damage for the file with that index. */
 export function describeDamagedBranch(
   state: 'memory' | 'disk',
-  rounds: Record<string, (index: number) => Damage>,
+  rounds: Record<string, Round>,
 ): void {
   describe(`a damaged branch with its state in ${state}`, function () {
     this.timeout(600_000);
@@ -169,17 +171,18 @@ export function describeDamagedBranch(
       }
     }
 
-    for (const [what, damageOf] of Object.entries(rounds)) {
+    for (const [what, round] of Object.entries(rounds)) {
       it(`counts each sale once or reports it, if a file is damaged: ${what}`, async () => {
         const shop = join(folder, 'pristine', 'shop');
         const paths = readdirSync(shop, { recursive: true, encoding: 'utf8' }).filter((path) =>
           statSync(join(shop, path)).isFile(),
         );
         expect(paths.join()).to.match(/backlog.*history.*\.ldb.*\.log.*\.snapshot/);
+        const trials = round(paths).values();
         const failures: string[] = [];
         const work = async (): Promise<void> => {
-          for (let path = paths.pop(); path !== undefined; path = paths.pop())
-            await tryDamage(path, damageOf(paths.length)).catch((error: unknown) =>
+          for (const [path, damage] of trials)
+            await tryDamage(path, damage).catch((error: unknown) =>
               failures.push(`${path}: ${String(error)}`),
             );
         };

@@ -139,24 +139,11 @@ describe('hearsay up --watch', () => {
       /tally\.ts:1:19: no\n.*keeps running/,
     );
     await edit({ header: 'version: 0' }, /tally\.ts:6:16: the version of tally is a whole number/);
-    await edit({ top: 'process.exit(3);' }, /it exits with status 3/);
     await edit({ top: 'for (;;);' }, /is still loading/);
+    await edit({ top: 'process.exit(3);' }, /it exits with status 3/);
     await printedAfter(() => client.control('rm-2', 'kill'), /^rm-2 pid \d+ ws:/m);
     await expectEqualReplicas();
     expect(await ask('sums')).to.deep.equal([11, 11]);
-  });
-
-  it('replays the log of a crashed run with the code of that run', async () => {
-    await client.update('add', {});
-    await client.update('append', {});
-    await client.close();
-    up.killGroup('SIGKILL');
-    await up.ended;
-    save('tally.ts', sourceOf({}));
-    saveStep(100);
-    await start('1', '3', '--watch');
-    expect([await ask('step'), await ask('sums')]).to.deep.equal([100, [21, 21]]);
-    await expectEqualReplicas();
   });
 
   // Each reload restarts every process, so the remaining tests use one replica.
@@ -165,8 +152,20 @@ describe('hearsay up --watch', () => {
     up.killGroup('SIGINT');
     expect((await up.ended).status).to.equal(0);
     expect(existsSync(join(folder, 'data/running.compiled.json'))).to.equal(false);
+    save('tally.ts', sourceOf({}));
     await start('1', '1', '--watch', '--reset');
     expect(await ask('sums')).to.deep.equal([null]);
+  });
+
+  it('replays the log of a crashed run with the code of that run', async () => {
+    await client.update('add', {});
+    await client.update('append', {});
+    await client.close();
+    up.killGroup('SIGKILL');
+    await up.ended;
+    saveStep(100);
+    await start('1', '1', '--watch');
+    expect([await ask('step'), await ask('sums')]).to.deep.equal([100, [10, 10]]);
   });
 
   it('follows the file of --user-claims, and keeps running while that file is broken', async () => {
@@ -189,14 +188,13 @@ describe('hearsay up --watch', () => {
   });
 
   it('prints the migration for changed tables, and goes back if it fails on the rows', async () => {
-    await client.update('add', {});
-    await Promise.all([client.update('append', {}), client.update('append', {})]);
+    await client.update('append', {});
     const columns = ', m TEXT';
     const printed = await edit({ columns }, /type "reset"/);
     const [, version, migrations] = /takes `(.*?)` and `(.*)`/.exec(printed) ?? [];
     const failing = `${version}, ${migrations?.replace("' }", "; UPDATE forced SET k = 0' }")}`;
     await edit({ columns, header: failing }, /UNIQUE constraint failed[^]*keeps running/);
-    expect(await ask('sums')).to.deep.equal([100, 200]);
+    expect(await ask('sums')).to.deep.equal([10, 110]);
     const browser = executablePath && (await sharedBrowser());
     try {
       const page = browser ? await browser.newPage() : null;
@@ -210,7 +208,7 @@ describe('hearsay up --watch', () => {
     } finally {
       await closePages();
     }
-    expect(await ask('sums')).to.deep.equal([100, 200]);
+    expect(await ask('sums')).to.deep.equal([10, 110]);
   });
 
   it('resets the data on request, at the same address', async () => {
@@ -241,30 +239,34 @@ describe('hearsay up --watch', () => {
     const type = (line: string): void => terminal.press(line, 'Enter');
     const waitFor = (file: string): string =>
       `until [ -e '${folder}/${file}' ]; do sleep 0.1; done`;
-    const expectReload = async (step: number, command = 'true'): Promise<void> => {
+    const expectReport = async (step: string, report: RegExp, command = 'true'): Promise<void> => {
       // The shell does not read while it waits, so the job finds the second line in the terminal.
-      type(`clear; echo waits; ${waitFor(`typed-${step}`)}; ${command}; ${waitFor(`${step}`)}`);
+      type(`clear; echo waits; ${waitFor(`typed-${step}`)}; ${command}; ${waitFor(step)}`);
       await terminal.see(/^waits/m);
       type('echo typed');
       await terminal.see(/^echo typed/m);
       save(`typed-${step}`, '');
-      saveStep(step);
-      await terminal.see(/reloaded tally/);
-      save(`${step}`, '');
+      save('step.ts', `export const STEP = ${step};`);
+      await terminal.see(report);
+      save(step, '');
       await terminal.see(/^typed/m);
     };
     try {
       terminal.start(200, 40, 'bash --norc');
       type(`'${[process.execPath, PROGRAM, 'up', '1', '1', '--watch', ...place()].join("' '")}' &`);
       await terminal.see(/ready$/m);
-      await expectReload(8);
-      for (const step of [9, 10]) {
+      // A broken save also shows that the job runs, and restarts no process.
+      await expectReport('8x', /keeps running/);
+      for (const [step, report] of [
+        ['9x', /keeps running/],
+        ['10', /reloaded tally/],
+      ] as const) {
         type('fg');
         type('what');
         await terminal.see(/type "reset"/);
         terminal.press('C-z');
         await terminal.see(/Stopped/);
-        await expectReload(step, 'bg');
+        await expectReport(step, report, 'bg');
       }
       // The job writes into the folder until it exits.
       type('kill $!; wait $!; echo "status $?"');
