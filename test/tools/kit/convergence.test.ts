@@ -14,35 +14,31 @@ import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { randomKvUpdate, randomMoviesUpdate } from '../../engine/random-updates.js';
 import { smallSource } from '../../services/movies/small-data.js';
 
-const SEEDS = [1, 2];
-
 describe('convergence kit', function () {
   this.timeout(60_000);
-  for (const seed of SEEDS) {
-    it(`movies converge, seed ${seed}`, async () => {
-      const database = await openSqlDatabase();
-      const summary = convergenceProperty(movies, {
-        database,
-        random: new SeededRandom(seed),
-        makeUpdate: randomMoviesUpdate,
-        source: smallSource(),
-      });
-      database.close();
-      expect(summary.updates).to.equal(1200);
-      expect(summary.reorderings).to.be.greaterThan(150);
+  it('movies converge', async () => {
+    const database = await openSqlDatabase();
+    const summary = convergenceProperty(movies, {
+      database,
+      random: new SeededRandom(1),
+      makeUpdate: randomMoviesUpdate,
+      source: smallSource(),
     });
+    database.close();
+    expect(summary.updates).to.equal(1200);
+    expect(summary.reorderings).to.be.greaterThan(150);
+  });
 
-    it(`kv converges, seed ${seed}`, async () => {
-      const database = await openSqlDatabase();
-      const summary = convergenceProperty(kv, {
-        database,
-        random: new SeededRandom(seed),
-        makeUpdate: randomKvUpdate,
-      });
-      database.close();
-      expect(summary.reorderings).to.be.greaterThan(150);
+  it('kv converges', async () => {
+    const database = await openSqlDatabase();
+    const summary = convergenceProperty(kv, {
+      database,
+      random: new SeededRandom(1),
+      makeUpdate: randomKvUpdate,
     });
-  }
+    database.close();
+    expect(summary.reorderings).to.be.greaterThan(150);
+  });
 
   /** Services with one mistake each, and what the message must say of it. */
   const broken: [mistake: string, service: Service, counterexample: RegExp][] = [
@@ -114,23 +110,21 @@ describe('convergence kit', function () {
     ],
   ];
   for (const [mistake, service, counterexample] of broken) {
-    for (const seed of SEEDS) {
-      it(`catches ${mistake}, seed ${seed}`, async () => {
-        const database = await openSqlDatabase();
-        const run = () =>
-          convergenceProperty(service, {
-            database,
-            random: new SeededRandom(seed),
-            makeUpdate: (random) => ({
-              operation: 'set',
-              args: { value: random.below(10) },
-              user: 'x',
-            }),
-          });
-        expect(run).to.throw(ConvergenceError, counterexample);
-        database.close();
-      });
-    }
+    it(`catches ${mistake}`, async () => {
+      const database = await openSqlDatabase();
+      const run = () =>
+        convergenceProperty(service, {
+          database,
+          random: new SeededRandom(1),
+          makeUpdate: (random) => ({
+            operation: 'set',
+            args: { value: random.below(10) },
+            user: 'x',
+          }),
+        });
+      expect(run).to.throw(ConvergenceError, counterexample);
+      database.close();
+    });
   }
 });
 

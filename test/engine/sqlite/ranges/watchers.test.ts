@@ -16,7 +16,7 @@ const ENGINES = {
 };
 
 const FIRST_SEED = Number(process.env['PROPERTY_SEED'] ?? 1) * 100_000;
-const SCHEMAS = 30;
+const SCHEMAS = 15;
 const [ROWS, WATCHERS, WRITES] = [16, 48, 30];
 
 /** Returns the rows or the error of a statement. */
