@@ -16,16 +16,17 @@ describe('bench bed', () => {
     if (command.kind !== 'cluster') throw new Error('the flags were not read');
     const data = mkdtempSync(join(tmpdir(), 'hearsay-bed-'));
     const { signal } = new AbortController();
-    const bed = await Bed.open({ options: command.options, data, say: () => {}, signal });
+    const { options } = command;
+    const bed = await Bed.open({ options, replicas: 2, data, say: () => {}, signal });
     try {
       await bed.fill(KEYS);
       await bed.untilUpdates(KEYS);
       expect(await bed.restart('kill')).to.be.greaterThan(0);
-      const common = { shape: 'pipelined', inFlight: 4, keys: KEYS } as const;
+      const openLoop = { perSecond: 50, timeoutMs: 10_000 };
+      const common = { shape: 'pipelined', inFlight: 4, keys: KEYS, openLoop } as const;
       // A read fails that does not find what was written.
       const reads = await bed.measure({ ...common, workload: 'causal' }, null);
-      const openLoop = { perSecond: 50, timeoutMs: 10_000 };
-      const updates = await bed.measure({ ...common, workload: 'updates', openLoop }, null);
+      const updates = await bed.measure({ ...common, workload: 'updates' }, null);
       for (const run of [reads, updates]) {
         expect(run.errorMessages).to.deep.equal([]);
         expect(run.operations).to.be.greaterThan(0);
