@@ -24,7 +24,8 @@ describe("the README's service and button", () => {
 
   async function startCluster(): Promise<void> {
     const [, line = ''] = /`hearsay (up .*?)`/.exec(read('README.md')) ?? [];
-    const words = [PROGRAM, ...line.split(' '), '--no-client', '--data', 'data'];
+    // One replica serves the button as well as three.
+    const words = [PROGRAM, ...line.split(' '), '1', '1', '--no-client', '--data', 'data'];
     const child = spawn(process.execPath, words, { cwd: project.folder });
     cluster = child;
     let log = '';

@@ -14,7 +14,7 @@ const findProgram = (...names: readonly string[]): string | undefined =>
 export const executablePath = findProgram('chromium', 'chromium-browser', 'google-chrome');
 
 /** The same engine without windows, which opens a page in less than half the CPU time. */
-const headlessPath = findProgram('chromium-headless-shell') ?? executablePath;
+export const headlessPath = findProgram('chromium-headless-shell') ?? executablePath;
 
 /** What a browser asks the world by itself is left out: nothing but the page is wanted. */
 export const ARGUMENTS = [

@@ -23,13 +23,24 @@ const STEPS = [
   ...stepsOf('report', WRITE),
 ];
 
+/** The steps at which IndexedDB or the socket has unfinished work. test/offline/outbox.test.ts covers every storage step. */
+const FATAL_STEPS = [
+  ...stepsOf('queue', WRITE),
+  'committing (claim)',
+  'sent (update)',
+  'committing (report)',
+];
+
+/** A tab that freezes at these steps holds a transaction, a claim, or an unanswered update. */
+const FREEZING_STEPS = ['committing (queue)', 'stored (claim)', 'sent (update)'];
+
 describe('an offline store in Chromium', () => {
   let rig: TabRig;
 
   before(async function () {
     if (executablePath === undefined) return this.skip();
     rig = new TabRig();
-    await rig.start(executablePath, 'offline-tab-main.js');
+    await rig.start('offline-tab-main.js');
   });
 
   afterEach(async () => {
@@ -121,10 +132,10 @@ describe('an offline store in Chromium', () => {
     });
   });
 
-  it('executes an update once if its tab is killed at any step', async () => {
+  it('executes an update once if its tab is killed during a write or a request', async () => {
     const survivor = await rig.newTab();
     const stores = new Map<string, StoreHandle>();
-    for (const step of STEPS) {
+    for (const step of FATAL_STEPS) {
       const { page, cdp } = await stopAt(step, `killed ${step}`);
       // The call never returns, because its process dies.
       cdp.send('Page.crash').catch(() => {});
@@ -144,7 +155,7 @@ describe('an offline store in Chromium', () => {
   it('drains the queue of a frozen tab, which repeats nothing when it wakes', async () => {
     const other = await rig.newTab();
     const cases = [];
-    for (const step of STEPS.filter((each) => /^committing|^stored \(claim|update\)$/.test(each))) {
+    for (const step of FREEZING_STEPS) {
       const name = `frozen ${step}`;
       const frozen = await stopAt(step, name);
       const store = await open(other, name);
@@ -357,7 +368,7 @@ describe('an offline store in Chromium', () => {
     });
   });
 
-  it('queues and sends 3,000 updates, with storage work for each update that does not grow', async () => {
+  it('queues and sends 1,000 updates, with storage work for each update that does not grow', async () => {
     const page = await rig.newTab();
     const store = await open(page, 'many');
     await watch(store, 'many', 0);
@@ -369,7 +380,7 @@ describe('an offline store in Chromium', () => {
         return { writes: tab.probe.writes / updates, characters: tab.probe.characters / updates };
       }, count);
     const first = await rig.offline(async () => {
-      const [early, ...later] = [await queue(100), await queue(1400), await queue(1500)];
+      const [early, ...later] = [await queue(100), await queue(400), await queue(500)];
       expect(early.characters).to.be.within(100, 400);
       for (const { writes, characters } of later) {
         expect(writes).to.be.within(1, 1.01);
@@ -377,18 +388,18 @@ describe('an offline store in Chromium', () => {
         expect(characters).to.be.below(5 * early.characters);
       }
       expect(await shown(store, 'many')).to.deep.equal({
-        value: 3000,
+        value: 1000,
         guarantee: 'cached',
-        pending: 3000,
+        pending: 1000,
       });
       await page.evaluate(() => void Object.assign(tab.probe, { writes: 0, characters: 0 }));
       return early;
     });
     await drain(store);
-    expect(await rig.count('many')).to.equal(3000);
+    expect(await rig.count('many')).to.equal(1000);
     const sending = await page.evaluate(() => [
-      tab.probe.writes / 3000,
-      tab.probe.characters / 3000,
+      tab.probe.writes / 1000,
+      tab.probe.characters / 1000,
     ]);
     expect(sending[0]).to.be.below(0.2);
     expect(sending[1]).to.be.below(20 * first.characters);

@@ -78,7 +78,7 @@ describe('the React hooks in Chromium', () => {
   before(async function () {
     if (executablePath === undefined) return this.skip();
     rig = new TabRig();
-    await rig.start(executablePath, 'react-tab-main.js');
+    await rig.start('react-tab-main.js');
   });
 
   beforeEach(async () => {

@@ -60,7 +60,7 @@ describe('the storages of an offline store', () => {
     if (executablePath === undefined) return this.skip();
     root = mkdtempSync(join(tmpdir(), 'hearsay-storages-'));
     rig = new TabRig();
-    await rig.start(executablePath, 'offline-tab-main.js');
+    await rig.start('offline-tab-main.js');
   });
 
   afterEach(async () => {

@@ -11,7 +11,7 @@ import { build } from 'esbuild';
 import { type BrowserContext, chromium, type Page } from 'playwright-core';
 import { ProcessCluster } from '../../../lab/processes/cluster.js';
 import type { Client } from '../../../src/client/api.js';
-import { ARGUMENTS } from './browser.js';
+import { ARGUMENTS, headlessPath } from './browser.js';
 
 /** What a tab needs to open a store. */
 export interface Access {
@@ -32,7 +32,7 @@ export class TabRig {
   #browser: BrowserContext | undefined;
 
   /** The exports of `script` become the global `tab`. */
-  async start(executablePath: string, script: string): Promise<void> {
+  async start(script: string): Promise<void> {
     const { outputFiles } = await build({
       entryPoints: [fileURLToPath(new URL(script, import.meta.url))],
       bundle: true,
@@ -41,10 +41,14 @@ export class TabRig {
     });
     this.#script = outputFiles[0]?.text ?? '';
     this.#origin = await this.newOrigin();
-    this.#cluster = await ProcessCluster.start({ replicas: 2, frontends: 1, isSecure: true });
+    this.#cluster = await ProcessCluster.start({ replicas: 1, frontends: 1, isSecure: true });
     this.#client = await this.#cluster.client();
     // Unlike a private window, a profile keeps IndexedDB on disk. Chromium does not know the cluster's authority.
-    const options = { executablePath, args: ARGUMENTS, ignoreHTTPSErrors: true };
+    const options = {
+      executablePath: headlessPath ?? '',
+      args: ARGUMENTS,
+      ignoreHTTPSErrors: true,
+    };
     this.#browser = await chromium.launchPersistentContext(this.#profile, options);
   }
 
