@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { drawPlan } from '../../../lab/sim/plan.js';
+import { Summary } from '../../../lab/sim/summary.js';
 import { type Ended, HearsayProcess } from './hearsay-process.js';
 import { runCommand } from './run-command.js';
 
@@ -46,17 +47,18 @@ describe('hearsay sim', () => {
 
   it('plays many seeds in threads, and each as alone', async () => {
     const seed = cheapestPair();
-    const both = ['sim', '--seed', `${seed}`, '--seeds', '2'];
-    const { status, stdout } = await run(...both, '--jobs', '1');
+    const { status, stdout } = await run('sim', '--seed', `${seed}`, '--seeds', '2', '--jobs', '2');
     expect(status).to.equal(0);
-    expect(stdout).to.match(RegExp(`^2 seeds from ${seed} in [\\d.]+ s, 1 at a time\n`));
+    expect(stdout).to.match(RegExp(`^2 seeds from ${seed} in [\\d.]+ s, 2 at a time\n`));
     expect(stdout).to.match(/\n0 failed\n$/);
-    const virtualMsOf = ({ stdout: json }: Ended): number =>
-      (JSON.parse(json) as { figures: { virtualMs: number } }).figures.virtualMs;
-    const alone = async (one: number): Promise<number> =>
-      virtualMsOf(await runCommand('sim', '--seed', `${one}`, '--json'));
-    const sum = (await alone(seed)) + (await alone(seed + 1));
-    expect(virtualMsOf(await run(...both, '--jobs', '2', '--json'))).to.equal(sum);
+    const summary = new Summary();
+    for (const one of [seed, seed + 1]) {
+      const { stdout: json } = await runCommand('sim', '--seed', `${one}`, '--json');
+      const { figures } = JSON.parse(json) as Summary;
+      summary.add({ seed: one, problems: [], figures, features: [], digest: '' });
+    }
+    const [figures] = summary.text().split('\nfeatures: ');
+    expect(stdout).to.include(figures);
   });
 
   it('tells the same story in another process, for people and for ShiViz', async () => {
