@@ -22,6 +22,7 @@ const REGRESSIONS = new Map([
   [689, 'ends the absence of a retired replica that follows an earlier primary'],
   [834, 'stops a branch in order while its successor joins'],
   [1239, 'orders a late payment after a forced update of the rooms'],
+  [1589, 'keeps borrowed rows while a frozen tab stores an older answer'],
 ]);
 
 const drawn = Array.from({ length: 1000 }, (_, index) => drawPlan(index + 1));
