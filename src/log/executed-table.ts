@@ -7,7 +7,8 @@
 
 import { countBelow } from '../base/count-below.js';
 import type { SessionId } from '../base/ids.js';
-import { laterStamp, type Stamp } from '../timestamp/stamp.js';
+import { compareStamps, laterStamp, type Stamp } from '../timestamp/stamp.js';
+import type { UpdateBody } from './record.js';
 
 /** `[first, last]`, both included. */
 export type Interval = readonly [number, number];
@@ -75,6 +76,12 @@ export class ExecutedTable {
 
   has(session: SessionId, n: number): boolean {
     return this.#sessions.get(session)?.executed.has(n) ?? false;
+  }
+
+  /** Whether another body has executed under this number. The stamp proves that without the digest (rule A6). */
+  hasOtherBody({ session, n, stamp }: UpdateBody): boolean {
+    const known = this.#sessions.get(session);
+    return known?.executed.has(n) === true && compareStamps(stamp, known.latest) > 0;
   }
 
   /** The highest executed number of a session, or 0. */

@@ -145,7 +145,13 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     case 'resubmit':
       return resubmit(turn, event);
     case 'misfit':
-      return startOver(turn, event.reason, event.message);
+      // A peer's count of an older copy's records may stand for the original's records (rule L5).
+      return startOver(
+        turn,
+        event.reason,
+        event.message,
+        event.reason === 'rolled-back' ? [] : undefined,
+      );
     case 'clock':
       onOwnClock(turn, event.wallMs, event.membersMs);
       summariseBranches(state);

@@ -131,6 +131,17 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     test: { file, title: 'takes 5 sales of a branch that has resumed' },
   },
   {
+    id: 'backlog-hides-resumed-copy',
+    rule: 'L5',
+    about: "a member does not compare a branch's last records with its backlog",
+    wrappers: [
+      wrap<typeof copy>(`${FOLDER}/older-copy.ts`, {
+        replacedInBacklog: () => () => Promise.resolve(undefined),
+      }),
+    ],
+    test: { file, title: 'the other records of the same client to its backlog' },
+  },
+  {
     id: 'every-restore-is-refilled',
     rule: 'L6',
     about: 'branches join a restored cluster that has not asked for them',

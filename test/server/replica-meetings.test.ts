@@ -61,6 +61,9 @@ describe('meetings of a replica whose members are lost', () => {
       seeds: { addresses: () => addresses, refresh: () => {} },
       onLinkUp: () => {},
       onOlderCopy: () => {},
+      // No peer says hello in these tests.
+      backlog: null as never,
+      onUnreadableBacklog: () => {},
     });
     const follow = (): void => {
       made.follow();

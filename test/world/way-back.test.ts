@@ -108,10 +108,10 @@ async function untilBack(host: ReplicaHost): Promise<void> {
 
 /**
  * Lets a machine resume with its memory. Two worlds run alike until `original` runs in the first one. The second world
- * continues from that moment, and the other site gets its disk from the first world.
+ * continues from that moment, and the other sites get their disks from the first world.
  */
 async function resumeWithMemory(
-  other: string,
+  others: string | readonly string[],
   original: () => Promise<void>,
   init: Partial<WorldInit> = {},
 ): Promise<void> {
@@ -125,13 +125,25 @@ async function resumeWithMemory(
   await untilSnapshot();
   await original();
   await world.run(10_000);
-  const image = imageOf(world.replica(other));
+  const images = [others].flat().map((name) => [name, imageOf(world.replica(name))] as const);
   await world.close();
   await untilSnapshot();
-  await world.until(world.replica(other).crash());
+  for (const [name] of images) await world.until(world.replica(name).crash());
   world.suspendAudits();
-  world.replica(other).putBack(image);
+  for (const [name, image] of images) world.replica(name).putBack(image);
   await world.run(20_000);
+}
+
+/** Resumes one member of three, whose original has sold three times, and waits for its next identity. */
+async function resumeMember(whileAlone: () => Promise<void>): Promise<void> {
+  const init = { replicas: 3, tuning: { logLimit: 20 } };
+  await resumeWithMemory(['rm-2', 'rm-3', 'br-1'], () => sell('rm-1', 3), init);
+  const member = world.replica('rm-1');
+  const old = member.memberId;
+  await whileAlone();
+  await world.run(5000);
+  await startAll();
+  await scene.await('a new identity', 60_000, () => member.memberId !== old && member.isMember);
 }
 
 /** Later clients then have other sessions than the first world's. */
@@ -343,6 +355,47 @@ describe('the way back', function () {
       expect(said('updates are lost')).to.have.length(1);
     });
 
+    it('reports the sales of a till that has resumed with the branch, if both copies have restarted since', async () => {
+      await resumeWithMemory('rm-1', async () => {
+        await sell('br-1', 3);
+        await world.run(5000);
+        await scene.restart('br-1');
+      });
+      await sell('br-1', 5);
+      await scene.restart('br-1');
+      await startAll();
+      await untilBack(shop);
+      await scene.expectVisits(2 + 5);
+      expect(said('an estimated 3 updates are lost')).to.have.length(1);
+    });
+
+    it('reports the sales of a till that has resumed with the branch, if they are in the backlog', async () => {
+      await resumeWithMemory('rm-1', () => sell('br-1', 3), { tuning: { logLimit: 20 } });
+      await sell('br-1', 60);
+      await world.run(5000);
+      await startAll();
+      await untilBack(shop);
+      await scene.expectVisits(2 + 60);
+      expect(said('an estimated 3 updates are lost')).to.have.length(1);
+    });
+
+    for (const [place, sales] of [
+      ['log', 5],
+      ['backlog', 60],
+    ] as const) {
+      it(`takes the sales in the ${place} of a voting member that has resumed with its memory`, async () => {
+        await resumeMember(() => skipSessions().then(() => sell('rm-1', sales)));
+        await scene.expectVisits(2 + 3 + sales);
+        expect(said('are lost')).to.deep.equal([]);
+      });
+    }
+
+    it('reports the sales of a till that has resumed with a voting member', async () => {
+      await resumeMember(() => sell('rm-1', 5));
+      await scene.expectVisits(2 + 5);
+      expect(said('an estimated 3 updates are lost')).to.have.length(1);
+    });
+
     it('costs the real shop no sale, while a clone has its name', async () => {
       await start();
       await sell('br-1', 3);
@@ -444,16 +497,19 @@ describe('the way back', function () {
         expect(said('cannot be compared')).to.deep.equal([]);
       });
 
-      it(`is refused if the office has moved the other ${what} to its backlog`, async () => {
-        await resumeWithMemory('br-1', original, { tuning: { logLimit: 20 } });
-        await skipSessions();
-        await put('rm-1', ...Array.from({ length: 60 }, (_, index) => index));
-        await sell('rm-1', 60);
-        await world.run(5000);
-        await startAll();
-        await world.run(5000);
-        expect(said('br-1 has seen another update at')).to.not.be.empty;
-      });
+      for (const client of ['another', 'the same']) {
+        it(`is refused if the office has moved the other ${what} of ${client} client to its backlog`, async () => {
+          await resumeWithMemory('br-1', original, { tuning: { logLimit: 20 } });
+          if (client === 'another') await skipSessions();
+          if (what === 'entries') await put('rm-1', ...Array(60).keys());
+          else await sell('rm-1', 60);
+          await world.run(5000);
+          await startAll();
+          await world.run(60_000);
+          expect(said('br-1 has seen another update at')).to.not.be.empty;
+          expect(await scene.visitsAt('br-1')).to.equal(2 + sales);
+        });
+      }
     }
 
     it('is refused if three members have returned to one moment', async () => {

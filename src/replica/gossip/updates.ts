@@ -10,6 +10,7 @@ import { doubtedClockNote } from '../../base/doubted-clock.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { storeOf } from '../../base/session-owner.js';
 import { STAMP_IS, TIME_IN_DOUBT } from '../../compat/wording.js';
 import {
   bodyOfAll,
@@ -135,6 +136,8 @@ function addKnown(
       return 'same';
     }
   } else if (!executed.has(update.session, update.n)) return 'new';
+  // An offline store repeats an id with a new stamp on purpose, if the update seemed lost (rule A39).
+  else if (executed.hasOtherBody(update) && storeOf(update.session) === null) return 'other-body';
   // The update's records are compacted. Their timestamps are gone, but this replica's timestamp covers them.
   draft.timestamp = draft.timestamp.merge(durable.value());
   return 'same';

@@ -6,7 +6,7 @@ import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import { foundedCluster } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
 import { Admission } from './admission.js';
-import type { StoredBacklog } from './backlog/backlog.js';
+import { type StoredBacklog, unreadableBacklog } from './backlog/backlog.js';
 import { BranchGuard } from './branch-guard.js';
 import { BranchQuestions } from './branches/branch-questions.js';
 import { BranchReports, type StoredReports } from './branches/branch-reports.js';
@@ -81,6 +81,8 @@ export function assemble(
       signatures: () => rollout.peers.introduction,
     },
     seeds,
+    backlog: backlog.segments,
+    onUnreadableBacklog: (cause) => loop.fail(unreadableBacklog(cause)),
     onLinkUp: (link, counterpart) => {
       const { batchBytes } = context.links.flowOf(link);
       loop.handle({ kind: 'link-up', link, counterpart, batchBytes, nowMs: loop.nowMs() });

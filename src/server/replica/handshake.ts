@@ -12,7 +12,7 @@ import { areBothForming } from '../../replica/members/fence.js';
 import { isDispensable } from '../../replica/members/ending.js';
 import { retirement } from '../../replica/members/tell.js';
 import type { ReplicaState } from '../../replica/state.js';
-import type { Boot, Retired } from '../../wire/membership-messages.js';
+import type { Retired } from '../../wire/membership-messages.js';
 import type {
   ClusterIdentity,
   FrontendHello,
@@ -23,11 +23,15 @@ import type {
 } from '../../wire/messages.js';
 import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
 import { clusterMismatch, isForming, serviceMismatch } from '../shared/handshake.js';
-import { lastRecordsFor, refusalOfWitness, witnessOf } from './succession/older-copy.js';
+import {
+  lastRecordsFor,
+  type OwnPast,
+  refusalOfWitness,
+  witnessOf,
+} from './succession/older-copy.js';
 
 /** What a replica needs to write its hello and to check the hellos of peers. */
-export interface ReplicaIntroduction {
-  readonly state: ReplicaState;
+export interface ReplicaIntroduction extends OwnPast {
   /** Each hello replaces the epoch with the current one. */
   readonly cluster: ClusterIdentity;
   readonly initialHash: string;
@@ -36,8 +40,6 @@ export interface ReplicaIntroduction {
   readonly arithmetic?: string | undefined;
   /** The founders in `--members`, or empty. */
   readonly listed: readonly MemberAddress[];
-  /** The latest starts of this directory (rule L5). */
-  readonly starts: readonly Boot[];
   /** The advertised address. */
   readonly address: () => string;
   /** The signatures of this replica's service and of its peers' services. */
@@ -124,7 +126,7 @@ export function refusalOf(
         `by ${membership.plan} at ${self.name}; move the data directories of one side away, and let it join the other, which loses the updates that only that side holds`,
     );
   }
-  const olderCopy = refusalOfWitness(own.state, own.starts, hello);
+  const olderCopy = refusalOfWitness(own, hello);
   if (olderCopy !== null) return olderCopy;
   const areForming = areBothForming(own.state, hello.cluster);
   const stranger = areForming ? refusalOfName(own, hello) : refusalOfRival(own.state, hello);

@@ -4,7 +4,8 @@
 
 import { isError } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
-import type { Name } from '../../base/ids.js';
+import type { MemberId, Name } from '../../base/ids.js';
+import type { LastRecord } from '../../log/last-records.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
 import { errorCodeOf } from '../../platform/runtime/network-errors.js';
@@ -15,9 +16,11 @@ import type { Peer } from '../../replica/gossip/state.js';
 import { AddressBook, type AddressSource } from '../../platform/runtime/address-book.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
+import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Hello, MemberAddress, ReplicaHello } from '../../wire/messages.js';
 import { anonymous, askAll } from '../shared/ask.js';
 import { Dialled } from '../shared/dialled.js';
+import type { BacklogSegments } from './backlog/segments.js';
 import {
   counterpartOf,
   refusalOf,
@@ -30,6 +33,8 @@ import {
   type OlderCopy,
   ownOlderCopy,
   refusalOfWitness,
+  replacedInBacklog,
+  reportsOf,
 } from './succession/older-copy.js';
 import { QuietLinks } from './quiet-links.js';
 
@@ -46,7 +51,8 @@ const FOUND_MS = 60_000;
 const SEED_PAUSE_MAX_MS = 300_000;
 
 export interface ReplicaMeetingsInit {
-  readonly introduction: Omit<ReplicaIntroduction, 'hasDialled'>;
+  readonly introduction: Omit<ReplicaIntroduction, 'hasDialled' | 'refuted'>;
+  readonly backlog: BacklogSegments;
   readonly links: Links;
   readonly keepConnected: KeepConnected;
   readonly transport: Transport;
@@ -55,14 +61,15 @@ export interface ReplicaMeetingsInit {
   /** Replicas to ask for the addresses of lost members. */
   readonly seeds: AddressSource;
   readonly onLinkUp: (link: LinkId, counterpart: Counterpart) => void;
-  /** Called if a member's hello shows that this branch is an older copy. */
+  /** Called if a member's hello shows that this replica is an older copy. */
   readonly onOlderCopy: (message: string) => void;
+  readonly onUnreadableBacklog: (cause: unknown) => void;
   /** Receives the hello of a replica of another cluster. */
   readonly onStranger?: ((hello: Hello) => void) | undefined;
 }
 
 export class ReplicaMeetings {
-  /** Set once a member's hello has shown that this branch is an older copy. */
+  /** Set once a member's hello has shown that this replica is an older copy. */
   olderCopy: OlderCopy | null = null;
   readonly #init: ReplicaMeetingsInit;
   readonly #introduction: ReplicaIntroduction;
@@ -79,6 +86,7 @@ export class ReplicaMeetings {
   readonly #remembered = new Map<LinkId, number | undefined>();
   /** The hellos of branches that name an entry which is not committed here yet. */
   readonly #ahead = new Map<LinkId, ReplicaHello>();
+  readonly #refuted = new Map<MemberId, LastRecord>();
   #isAsking = false;
   readonly #seeds: AddressBook;
   readonly #quiet: QuietLinks;
@@ -94,7 +102,7 @@ export class ReplicaMeetings {
       endsUnwanted: false,
     });
     const hasDialled = (name: Name): boolean => this.#dialled.linkTo(name) !== null;
-    this.#introduction = { ...init.introduction, hasDialled };
+    this.#introduction = { ...init.introduction, hasDialled, refuted: this.#refuted };
   }
 
   /** Updates the set of dialled peers. Called after each membership change, and every second. */
@@ -237,12 +245,9 @@ export class ReplicaMeetings {
       return refusal;
     }
     // The core must not take the member's counts for a report on this copy's records.
-    const olderCopy = hello.role === 'replica' ? ownOlderCopy(state, hello) : null;
-    if (olderCopy !== null) {
-      this.olderCopy = olderCopy;
-      this.#init.onOlderCopy(olderCopy.message);
+    const reports = reportsOf(state);
+    if (hello.role === 'replica' && this.#endsAsOlderCopy(hello, reports))
       return new HearsayError('UNAVAILABLE', `${state.self.name} is rejoining`);
-    }
     // The side that dialled has already sent its hello.
     if (expected === null) links.send(link, replicaHello(this.#introduction, hello));
     if (hello.role === 'client' || hello.role === 'joiner') return null;
@@ -258,6 +263,7 @@ export class ReplicaMeetings {
     if (hello.role === 'replica') {
       this.#remembered.set(link, hello.rememberedFromMs);
       if (isAhead(state, hello)) this.#ahead.set(link, hello);
+      void this.#compareWithBacklog(link, hello, reports);
     }
     const before = hello.role === 'replica' ? state.peers.get(hello.name)?.link : undefined;
     this.#init.onLinkUp(link, counterpartOf(hello, links.credentialOf(link) !== null));
@@ -271,6 +277,31 @@ export class ReplicaMeetings {
     return null;
   }
 
+  #endsAsOlderCopy(hello: ReplicaHello, reports: readonly VectorTimestamp[]): boolean {
+    const olderCopy = ownOlderCopy(this.#introduction, hello, reports);
+    if (olderCopy === null) return false;
+    this.olderCopy ??= olderCopy;
+    this.#init.onOlderCopy(olderCopy.message);
+    return true;
+  }
+
+  /** Compares the peer's last records with the backlog (rule L5). The link is open meanwhile, so the verdict is kept. */
+  async #compareWithBacklog(
+    link: LinkId,
+    hello: ReplicaHello,
+    reports: readonly VectorTimestamp[],
+  ): Promise<void> {
+    const { introduction, backlog, links, onUnreadableBacklog } = this.#init;
+    const replaced = await replacedInBacklog(introduction.state, backlog, hello).catch(
+      onUnreadableBacklog,
+    );
+    if (replaced === undefined) return;
+    this.#refuted.set(hello.memberId, replaced);
+    const refusal = refusalOfWitness(this.#introduction, hello);
+    if (refusal !== null) links.reject(link, refusal);
+    else this.#endsAsOlderCopy(hello, reports);
+  }
+
   onLinkDown(link: LinkId): void {
     this.#remembered.delete(link);
     this.#ahead.delete(link);
@@ -279,8 +310,8 @@ export class ReplicaMeetings {
   /** Checks the branches that were ahead in the forced log, before this turn can send them another history (rule L5). */
   recheckBranches(): void {
     for (const [link, hello] of this.#ahead) {
-      const { state, starts } = this.#introduction;
-      const refusal = refusalOfWitness(state, starts, hello);
+      const { state } = this.#introduction;
+      const refusal = refusalOfWitness(this.#introduction, hello);
       if (refusal !== null) this.#init.links.reject(link, refusal);
       if (refusal !== null || !isAhead(state, hello)) this.#ahead.delete(link);
     }

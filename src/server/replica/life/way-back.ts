@@ -205,7 +205,7 @@ export class WayBack {
     if (lost > 0)
       sink.say(
         'error',
-        `an estimated ${lost} updates are lost, because their records are unreadable or too old; the archived directory has the files`,
+        `an estimated ${lost} updates are lost, because their records are unreadable, too old, or have the ids of other updates; the archived directory has the files`,
       );
     if (historyFromMs !== null)
       sink.say(

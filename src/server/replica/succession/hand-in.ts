@@ -117,9 +117,13 @@ export class HandIn {
       if (this.isRefill) this.lostForced.check(seq, body);
       return false;
     }
-    const isLacking = !isInCluster(this.#context.state, origin, seq, body);
+    const { state } = this.#context;
+    const isLacking = !isInCluster(state, origin, seq, body);
     // A client that was copied with the branch repeats the original's ids, so a known id proves nothing here.
-    if (isContested(this.#from.note, origin, seq, this.finalOf(origin)))
+    const isSuspect =
+      state.executed.hasOtherBody(body) ||
+      isContested(this.#from.note, origin, seq, this.finalOf(origin));
+    if (isSuspect)
       this.#contested.set(keyOf(body), isLacking || this.#contested.get(keyOf(body)) === true);
     return isLacking;
   }

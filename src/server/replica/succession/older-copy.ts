@@ -4,14 +4,16 @@
  */
 
 import { HearsayError } from '../../../base/errors.js';
-import { isReservedOrigin, memberOf, type Origin } from '../../../base/ids.js';
+import { isReservedOrigin, type MemberId, memberOf, type Origin } from '../../../base/ids.js';
 import type { ForcedLog } from '../../../log/forced-log.js';
 import type { LastRecord } from '../../../log/last-records.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import { type Ballot, compareBallots, isSameBallot } from '../../../timestamp/ballot.js';
+import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { Witness } from '../../../wire/hello-messages.js';
 import type { Boot } from '../../../wire/membership-messages.js';
 import type { Hello, ReplicaHello } from '../../../wire/messages.js';
+import type { BacklogSegments } from '../backlog/segments.js';
 
 const bornAt = (log: ForcedLog, seq: number): Ballot | undefined =>
   seq === log.base ? log.kept().baseBorn : log.at(seq)?.born;
@@ -25,13 +27,22 @@ export function witnessOf({ forced: { durable }, membership }: ReplicaState): Wi
   return born && { starts, commit: durable.commit, born };
 }
 
-/** A branch names the members' last records, and a member answers with the last record of that branch. */
+/** A replica that dials names the members' last records. A replica that answers names those of its peer. */
 export function lastRecordsFor(state: ReplicaState, answered: Hello | undefined): LastRecord[] {
   const { self, lastRecords, membership } = state;
-  if (self.branch !== undefined)
-    return lastRecords.of([null, ...membership.configuration.members.map(({ id }) => id)]);
-  const isBranch = answered?.role === 'replica' && answered.branch !== undefined;
-  return isBranch ? lastRecords.of([answered.memberId]) : [];
+  const members = membership.configuration.members.flatMap(({ id }) => id ?? []);
+  if (self.branch !== undefined) return lastRecords.of([null, ...members]);
+  if (answered === undefined) return lastRecords.of(members);
+  return answered.role === 'replica' ? lastRecords.of([answered.memberId]) : [];
+}
+
+/** What a replica knows of its own past. */
+export interface OwnPast {
+  readonly state: ReplicaState;
+  /** The latest starts of this directory. */
+  readonly starts: readonly Boot[];
+  /** The identities that have executed another record than the backlog has, with that record. */
+  readonly refuted: ReadonlyMap<MemberId, LastRecord>;
 }
 
 export interface OlderCopy {
@@ -40,21 +51,30 @@ export interface OlderCopy {
   readonly confirmed: readonly [Origin, number];
 }
 
-/** Returns what a member's hello shows of this branch, if the branch is an older copy. */
-export function ownOlderCopy(state: ReplicaState, hello: ReplicaHello): OlderCopy | null {
-  const { self, membership, peers, log } = state;
-  if (self.branch === undefined || hello.cluster.generation !== membership.generation) return null;
+export const reportsOf = ({ peers }: ReplicaState): VectorTimestamp[] =>
+  Array.from(peers.values(), ({ timestamp }) => timestamp);
+
+/** Returns what a member's hello shows of this replica, if it is an older copy. `reports` precede that hello. */
+export function ownOlderCopy(
+  own: OwnPast,
+  hello: ReplicaHello,
+  reports: readonly VectorTimestamp[],
+): OlderCopy | null {
+  const { self, membership, log } = own.state;
+  if (hello.branch !== undefined || membership.isForming) return null;
+  if (hello.cluster.generation !== membership.generation) return null;
   const counts = (hello.lastRecords ?? []).map(({ origin, seq }) => [origin, seq] as const);
-  const replaced = replacedRecord(state, hello);
-  const proof = unknownRecord(state, counts) ?? describeReplaced(replaced);
+  // A member's missing records are a matter of the fences, or of a repair (rules E, B12).
+  const missing = self.branch === undefined ? null : unknownRecord(own.state, counts);
+  const replaced = replacedRecord(own, hello);
+  const proof = missing ?? describeReplaced(replaced);
   if (proof === null) return null;
   const origin = replaced?.origin ?? self.origin;
-  const reported = [...peers.values()].map(({ timestamp }) => timestamp.get(origin));
   // The members' reports do not outlive a start.
   const compacted = origin === self.origin ? 0 : log.collected.get(origin);
   return {
     message: `the data directory of ${self.name} is an older copy (${hello.name} has seen ${proof}); this replica rejoins as a new member, and resubmits the updates that only it holds`,
-    confirmed: [origin, Math.max(compacted, ...reported)],
+    confirmed: [origin, Math.max(compacted, ...reports.map((report) => report.get(origin)))],
   };
 }
 
@@ -62,11 +82,8 @@ export const isAhead = ({ forced }: ReplicaState, { witness }: ReplicaHello): bo
   witness !== undefined && witness.commit > forced.log.commit;
 
 /** Returns the reason to reject a branch that has seen more of this member than its disk knows. */
-export function refusalOfWitness(
-  state: ReplicaState,
-  starts: readonly Boot[],
-  hello: ReplicaHello,
-): HearsayError | null {
+export function refusalOfWitness(own: OwnPast, hello: ReplicaHello): HearsayError | null {
+  const { state, starts } = own;
   const { self, forced, membership, mustRecover } = state;
   // A damaged journal repairs itself (rule B12). Retired branches, and those of earlier generations, join again.
   if (hello.branch === undefined || mustRecover !== null || !forced.log.mayVote) return null;
@@ -75,7 +92,7 @@ export function refusalOfWitness(
     unknownStart(state, starts, hello) ??
     unknownEntry(state, hello) ??
     unknownRecord(state, hello.replicaTimestamp) ??
-    describeReplaced(replacedRecord(state, hello));
+    describeReplaced(replacedRecord(own, hello));
   if (proof === null) return null;
   const remedy =
     'to merge the updates of the branches, take a backup there, and restore it with --refill';
@@ -126,22 +143,42 @@ function unknownRecord(
   return null;
 }
 
-const replacedRecord = (
-  state: ReplicaState,
-  { lastRecords = [] }: ReplicaHello,
-): LastRecord | undefined =>
-  lastRecords.find((last) =>
-    isReservedOrigin(last.origin)
-      ? isOtherEntry(state, last)
-      : memberOf(last.origin) === state.self.memberId && isOtherRecord(state, last),
+/** Returns the last records of a hello that this replica has created or ordered. An honest peer names one of each. */
+const ownIn = ({ self }: ReplicaState, { lastRecords = [] }: ReplicaHello): LastRecord[] =>
+  lastRecords
+    .filter(({ origin }) => isReservedOrigin(origin) || memberOf(origin) === self.memberId)
+    .slice(0, 2);
+
+const replacedRecord = ({ state, refuted }: OwnPast, hello: ReplicaHello): LastRecord | undefined =>
+  refuted.get(hello.memberId) ??
+  ownIn(state, hello).find((last) =>
+    isReservedOrigin(last.origin) ? isOtherEntry(state, last) : isOtherRecord(state, last),
   );
+
+/** Returns a last record whose position has another digest in the backlog. A copied client defeats the test of ids. */
+export async function replacedInBacklog(
+  state: ReplicaState,
+  segments: BacklogSegments,
+  hello: ReplicaHello,
+): Promise<LastRecord | undefined> {
+  for (const last of ownIn(state, hello)) {
+    const { origin, seq, digest } = last;
+    const segment = segments.find([{ origin, from: seq, to: seq }]);
+    const contents = segment && (await segments.read(segment));
+    const held = isReservedOrigin(origin)
+      ? contents?.entries.find((entry) => entry.seq === seq)
+      : contents?.records.find((record) => record.origin === origin && record.seq === seq);
+    if (held !== undefined && !('body' in held && held.body.digest === digest)) return last;
+  }
+  return undefined;
+}
 
 const describeReplaced = (last: LastRecord | undefined): string | null =>
   last === undefined
     ? null
     : `another update at ${last.origin}:${last.seq} (if the copy has resumed with its memory, updates of clients that resumed with it cannot be merged)`;
 
-/** A digest also tells apart the updates of a copied client. The id serves once the entry has moved to the backlog. */
+/** A digest also tells apart the updates of a copied client. The id serves once the entry has left the log. */
 function isOtherEntry({ forced, ids }: ReplicaState, last: LastRecord): boolean {
   if (last.seq > forced.log.commit) return false;
   const entry = forced.log.at(last.seq);

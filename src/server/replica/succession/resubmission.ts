@@ -63,13 +63,20 @@ export class Resubmission {
     };
     const mustWait = (): boolean =>
       !isListed(state) || state.forced.log.halted !== '' || awaitsRoom(state);
-    let count = 0;
+    let [count, repeated] = [0, 0];
     for await (const records of this.pending()) {
       while (!loop.isStopped && mustWait()) await pause(scheduler, ROOM_POLL_MS);
       if (loop.isStopped) return;
+      const updates = records.flatMap(({ body }) => updatesIn(body));
+      count += updates.length;
+      repeated += updates.filter((update) => state.executed.hasOtherBody(update)).length;
       await submit(records, true);
-      for (const { body } of records) count += updatesIn(body).length;
     }
+    if (repeated > 0)
+      sink.say(
+        'error',
+        `an estimated ${repeated} updates are lost, because a copy of their client has used their ids; the archived directory has the files`,
+      );
     await this.#unsettled.saved;
     if (loop.isStopped) return;
     // The floor follows the deletion. Otherwise a crash could repeat updates that the cluster has since forgotten.
