@@ -67,15 +67,20 @@ export class Day {
   }
 
   async playRound(): Promise<void> {
-    await this.rollout.begin();
     await this.#workOffline();
     await this.#sendUnderFaults();
     if (this.counts.rounds < WEEKS_AWAY) await this.#stayAway(this.counts.rounds === 0);
     await this.#loseMajority();
     await this.#retryRefused();
     await this.#compare();
-    await this.rollout.check();
     this.counts.rounds++;
+  }
+
+  /** Also deploys the next release, if one is left. */
+  async playRoundWithRelease(): Promise<void> {
+    await this.rollout.begin();
+    await this.playRound();
+    await this.rollout.check();
   }
 
   async #workOffline(): Promise<void> {

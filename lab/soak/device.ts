@@ -11,7 +11,11 @@ import { launchFirefox } from './firefox.js';
 import type { Probe } from './probe-main.js';
 
 const BROWSERS = {
-  chromium: { launch: launchChromium, programs: ['chromium', 'chromium-browser'] },
+  // The headless shell is the same engine without windows, and needs less CPU time.
+  chromium: {
+    launch: launchChromium,
+    programs: ['chromium-headless-shell', 'chromium', 'chromium-browser'],
+  },
   firefox: { launch: launchFirefox, programs: ['firefox-esr', 'firefox'] },
 };
 
@@ -20,9 +24,8 @@ export type BrowserName = keyof typeof BROWSERS;
 const LOOK_MS = 50;
 
 export const programOf = (browser: BrowserName): string | undefined =>
-  (process.env.PATH ?? '')
-    .split(delimiter)
-    .flatMap((folder) => BROWSERS[browser].programs.map((name) => join(folder, name)))
+  BROWSERS[browser].programs
+    .flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((each) => join(each, name)))
     .find(existsSync);
 
 export class Device {

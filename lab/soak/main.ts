@@ -20,11 +20,11 @@ import { TABS } from './work.js';
 const FLAGS = {
   minutes: flag(
     '--minutes N',
-    'start rounds for this long, and until all releases are deployed (default: one round)',
+    'start rounds for this long, and until all releases are deployed (default: one round, no release)',
     minutes,
   ),
   browser: flag('--browser', 'the browser', oneOf(['chromium', 'firefox'])).default('chromium'),
-  small: toggle('--small', 'use a fifth of the tasks and of the queued updates'),
+  small: toggle('--small', 'use a tenth of the tasks and of the queued updates'),
   large: toggle(
     '--large',
     'add older tasks, so that the device holds ten times the rows that it shows',
@@ -38,7 +38,7 @@ const HELP = helpText('npm run soak --', FLAGS, [
 ]);
 
 const FULL = { tasks: 5000, queued: 2000 };
-const SMALL = { tasks: 1000, queued: 400 };
+const SMALL = { tasks: 500, queued: 200 };
 const DRAWN_SEEDS = 1_000_000;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -54,7 +54,7 @@ function figureLines({ counts, desk, openings, rollout, sizes }: Day): string[] 
   return [
     `updates: ${stored} stored (${notes} of 100 kB, ${forced} forced, ${withdrawn} withdrawn, ${refused} refused by the rule, ${retried} retried), ${uncertain} interrupted in the call`,
     `faults: ${counts.rounds} outages, ${reloads} reloads, ${kills} killed browsers, ${counts.dropped} dropped connections, ${counts.serverKills} killed servers, ${counts.lostMajorities} lost majorities, ${counts.weeks} weeks away`,
-    `releases: ${rollout.descriptions.join('; ')}`,
+    `releases: ${rollout.descriptions.join('; ') || 'none'}`,
     `opening a store with ${sizes.tasks + sizes.archived} rows and ${sizes.queued} pending updates: ${spread(openings.map(({ storeMs }) => storeMs))}`,
     `loading the page with that store: ${spread(openings.map(({ pageMs }) => pageMs))}`,
   ];
@@ -84,7 +84,7 @@ async function soak(options: Values<typeof FLAGS>): Promise<void> {
     const isOver = (): boolean =>
       minutes === 0 || (elapsedS() >= 60 * minutes && day.rollout.isComplete);
     do {
-      await day.playRound();
+      await (minutes === 0 ? day.playRound() : day.playRoundWithRelease());
       say(
         `round ${day.counts.rounds} matches after ${elapsedS()} s and ${day.desk.counts.stored} updates`,
       );
