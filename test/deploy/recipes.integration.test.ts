@@ -86,12 +86,48 @@ describe('deployment recipes (left out without root, or without one of their pro
     });
   }
 
-  function survivesFailures(): void {
-    it('restarts after every process crashed, with its data', async () => {
-      await Promise.all(running.map((each) => each.crash()));
-      await deployment.healthy(...running);
-      expect(await visits()).to.equal('1');
+  /** Runs the backup line of a template's instructions, and returns the backup's size. */
+  async function backUp(template: string): Promise<number> {
+    const [line] = /sh -c '.*hearsay backup -'/.exec(read(template)) ?? [];
+    return Number(await deployment.exec(processAt(0).workload, ['sh', '-c', `${line} | wc -c`]));
+  }
+
+  /** Each failure is played on one recipe. The other recipes must have the same settings. */
+  function isSetUpForFailures(): void {
+    it('has the settings for a crash, a lost volume, a retirement and a large backup', () => {
+      for (const { workload } of running) {
+        const { command, environment, volumes, restartsAfter } = workload;
+        const [, data] = /--data[ =](\S+)/.exec(command.join(' ')) ?? [];
+        expect(restartsAfter(137), 'a restart after SIGKILL').to.equal(true);
+        expect(command).to.include.members(['--replace', '--stay-retired']);
+        expect(Object.keys(volumes)).to.include.members([data, environment['TMPDIR'] ?? '/tmp']);
+      }
     });
+  }
+
+  function isScraped(edit: (configuration: string) => string): void {
+    it('is scraped with prometheus.yml', async () => {
+      const configuration = read('deploy/prometheus.yml');
+      deployment.write(
+        'operator/prometheus.yml',
+        edit(configuration).replace('scrape_interval: 5s', 'scrape_interval: 1s'),
+      );
+      deployment.write('operator/alerts.yml', read('deploy/alerts.yml'));
+      await shell(/hearsay token make.*/.exec(configuration)?.[0] ?? 'false');
+      const prometheus = deployment.start(
+        operator('prometheus', '--config.file=prometheus.yml', '--storage.tsdb.path=series'),
+      );
+      const ports = 2 * running.length;
+      const query = `sum(up) == ${ports} and count(up) == ${ports} and sum(hearsay_primary) == 1`;
+      const ask = `curl -s 127.0.0.1:9090/api/v1/query --data-urlencode 'query=${query}' || true`;
+      await until(query, async () => (await shell(ask)).includes(`"${ports}"`), 300);
+      await prometheus.crash();
+    });
+  }
+
+  describe('hearsay.service', () => {
+    deploy({ workloads: () => systemdWorkloads('hearsay'), client: '--frontend 10.0.0.1:7100' });
+    isSetUpForFailures();
 
     it('stops on SIGTERM, and replaces a founder that lost its volume', async () => {
       const founder = processAt(0);
@@ -125,45 +161,6 @@ describe('deployment recipes (left out without root, or without one of their pro
       reboot();
       await deployment.healthy(processAt(2));
     });
-  }
-
-  function backsUpLargeState(template: string): void {
-    it('writes a backup that needs a temporary file, with the line of its instructions', async () => {
-      const value = 'x'.repeat(60_000);
-      const count = Math.ceil(SMALL_BYTES / value.length) + 1;
-      const lines = Array.from({ length: count }, (_, key) => `set key=k${key} value=${value}\n`);
-      deployment.write('operator/lines', lines.join(''));
-      await hearsay('client < lines');
-      const [line] = /sh -c '.*hearsay backup -'/.exec(read(template)) ?? [];
-      const counting = ['sh', '-c', `${line} | wc -c`];
-      expect(Number(await deployment.exec(processAt(0).workload, counting))).to.be.above(
-        SMALL_BYTES,
-      );
-    });
-  }
-
-  function isScraped(edit: (configuration: string) => string): void {
-    it('is scraped with prometheus.yml', async () => {
-      const configuration = read('deploy/prometheus.yml');
-      deployment.write(
-        'operator/prometheus.yml',
-        edit(configuration).replace('scrape_interval: 5s', 'scrape_interval: 1s'),
-      );
-      deployment.write('operator/alerts.yml', read('deploy/alerts.yml'));
-      await shell(/hearsay token make.*/.exec(configuration)?.[0] ?? 'false');
-      const prometheus = deployment.start(
-        operator('prometheus', '--config.file=prometheus.yml', '--storage.tsdb.path=series'),
-      );
-      const query = 'sum(up) == 6 and count(up) == 6 and sum(hearsay_primary) == 1';
-      const ask = `curl -s 127.0.0.1:9090/api/v1/query --data-urlencode 'query=${query}' || true`;
-      await until(query, async () => (await shell(ask)).includes('"6"'), 300);
-      await prometheus.crash();
-    });
-  }
-
-  describe('hearsay.service', () => {
-    deploy({ workloads: () => systemdWorkloads('hearsay'), client: '--frontend 10.0.0.1:7100' });
-    survivesFailures();
   });
 
   describe('hearsay-replica.service and hearsay-frontend.service', () => {
@@ -199,6 +196,7 @@ describe('deployment recipes (left out without root, or without one of their pro
 
   describe('compose.yaml', () => {
     deploy({ workloads: composeWorkloads, client: '--frontend replica-1:7100' });
+    isSetUpForFailures();
 
     it('advertises the published ports, and accepts the token of its instructions', async () => {
       const [, line = ''] = /exec replica-1 (.*)/.exec(read('deploy/compose.yaml')) ?? [];
@@ -223,18 +221,35 @@ describe('deployment recipes (left out without root, or without one of their pro
       await until('the revocation', async () => (await ask()).includes('was revoked'), 300);
     });
 
-    survivesFailures();
-    backsUpLargeState('deploy/compose.yaml');
+    it('restarts after every process crashed, with its data', async () => {
+      await Promise.all(running.map((each) => each.crash()));
+      await deployment.healthy(...running);
+      expect(await visits()).to.equal('1');
+    });
+
+    it('writes a backup with the line of its instructions', async () => {
+      expect(await backUp('deploy/compose.yaml')).to.be.above(0);
+    });
   });
 
-  describe('kubernetes.yaml', () => {
-    deploy({
-      workloads: () => kubernetesWorkloads(read('deploy/kubernetes.yaml'), IPV4),
+  // The replay of kustomization.yaml runs all three pods.
+  describe('kubernetes.yaml, with its first pod', () => {
+    const recipe = {
+      workloads: () => kubernetesWorkloads(read('deploy/kubernetes.yaml'), IPV4).slice(0, 1),
       resolver: POD_RESOLVER,
       client: `--frontend ws://hearsay.${NAMESPACE}.svc:7100`,
-    });
+    };
+    deploy(recipe, 1);
     isScraped((configuration) => configuration);
-    backsUpLargeState('deploy/kubernetes.yaml');
+
+    it('writes a backup that needs a temporary file, with the line of its instructions', async () => {
+      const value = 'x'.repeat(60_000);
+      const count = Math.ceil(SMALL_BYTES / value.length) + 1;
+      const lines = Array.from({ length: count }, (_, key) => `set key=k${key} value=${value}\n`);
+      deployment.write('operator/lines', lines.join(''));
+      await hearsay('client < lines');
+      expect(await backUp('deploy/kubernetes.yaml')).to.be.above(SMALL_BYTES);
+    });
   });
 
   describe('kustomization.yaml, which adds TLS, in IPv6 pods', () => {
@@ -274,8 +289,9 @@ describe('deployment recipes (left out without root, or without one of their pro
     it('founds no second cluster while the certificate is expired, and loads its renewal', async () => {
       await issue(new Date(Date.now() - 1000));
       await logs(processAt(0), /tls.crt expired at/);
-      const { workload } = processAt(0);
+      const { workload, exits } = processAt(0);
       await processAt(0).stop();
+      expect(exits).to.deep.equal([0]);
       deployment.loseVolumes(workload);
       running[0] = deployment.start(workload);
       // Without a reason to wait, a founder listens for 3 s.
@@ -296,11 +312,11 @@ describe('deployment recipes (left out without root, or without one of their pro
       );
       await issue();
       await deployment.healthy(processAt(0));
-      expect(processAt(0).stderr()).not.to.include('has founded');
+      expect(processAt(0).stderr()).to.include('with the snapshot of').and.not.include('has founded');
       expect(await visits()).to.equal('1');
     });
 
     isScraped((configuration) => configuration.replaceAll(/# (?=scheme:|tls_config:)/g, ''));
-    survivesFailures();
+    isSetUpForFailures();
   });
 });
