@@ -55,6 +55,7 @@ export class BoardSite {
 
   /** Leaves fe-2 stopped, so that all pages connect through fe-1. */
   async deploy(tokenSeconds: number): Promise<void> {
+    await this.stop();
     await this.start('rm-1');
     await Promise.all([this.start('rm-2'), this.start('rm-3')]);
     await this.start('fe-1');
@@ -75,9 +76,9 @@ export class BoardSite {
     });
   }
 
-  /** Starts server.js, and returns its own URL. */
+  /** Starts server.js unless it runs, and returns its own URL. */
   async serve(env: Record<string, string> = {}): Promise<string> {
-    await this.#spawn('server', ['server.js'], '/', { ...env, PORT: String(this.#port('server')) });
+    if (!this.#children.has('server')) await this.#spawn('server', ['server.js'], '/', { ...env, PORT: String(this.#port('server')) });
     return `http://${this.#address('server')}`;
   }
 
@@ -97,6 +98,7 @@ export class BoardSite {
   async stop(): Promise<void> {
     for (const child of this.#children.values())
       if (child.kill('SIGKILL')) await once(child, 'exit');
+    this.#children.clear();
     await this.#nginx?.stop();
     this.#nginx = undefined;
   }

@@ -62,11 +62,11 @@ describe('the task board, from the packed package', () => {
 
   afterEach(async () => {
     await closePages();
-    await site.stop();
     expect(exceptions).to.deep.equal([]);
   });
 
   after(async () => {
+    await site?.stop();
     site?.project.remove();
   });
 
@@ -181,8 +181,9 @@ describe('the task board, from the packed package', () => {
     await takePicture(cara, 'pages');
 
     await cara.evaluate('navigator.serviceWorker.ready');
-    await site.stop();
+    await cara.context().setOffline(true);
     await cara.reload();
+    await cara.getByText('offline', { exact: true }).waitFor();
     await cara.waitForFunction(`${TITLES}.length === ${expected.length}`);
   });
 
