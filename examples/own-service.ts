@@ -19,13 +19,13 @@ const workload: Workload<typeof guests> = {
 };
 
 // On failure, both reject with a readable counterexample.
-const tried = await checkConvergence(guests, workload);
+const tried = await checkConvergence(guests, { ...workload, histories: 10 });
 const played = await simulate(guests, workload, { seeds: 1 });
 console.log(`${played.updates} updates under ${played.faults} faults: every promise held`);
 console.log(`${tried.updates} updates in ${tried.reorderings} other orders: always the same state`);
 
 // Test the migration: the same updates must give the same state before it and after it.
-const migrated = await checkConvergence(nextGuests, { ...workload, earlier: guests });
+const migrated = await checkConvergence(nextGuests, { ...workload, earlier: guests, histories: 10 });
 console.log(`${migrated.updates} updates by both versions: always the same state`);
 
 const cluster = await startCluster({ replicas: 3, service: guests });

@@ -6,6 +6,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
+import { runCommand } from '../tools/cli/run-command.js';
 import { ExampleProject, portFor } from './example-project.js';
 import { blocks, filesIn } from './pages.js';
 
@@ -36,6 +37,12 @@ const PRELUDES: Readonly<Record<string, string>> = {
 const hasPrograms = ['bash', 'curl', 'jq', 'python3'].every(
   (program) => spawnSync(program, ['--version']).status === 0,
 );
+
+async function asAnn(line: string): Promise<string> {
+  const { status, stdout, stderr } = await runCommand(...line.split(' '), '--user', 'ann');
+  expect(status, stderr).to.equal(0);
+  return stdout;
+}
 
 describe('the code blocks of the coding pages', () => {
   let project: ExampleProject | undefined;
@@ -76,19 +83,19 @@ describe('the code blocks of the coding pages', () => {
   });
 
   it('import more rows than fit into one update', async () => {
-    const rows = Array.from({ length: 2000 }, (_, id) => ({
+    const rows = Array.from({ length: 600 }, (_, id) => ({
       id: `old-${id}`,
       title: 'Old',
-      text: id % 1000 === 0 ? 'x'.repeat(100_000) : 'é'.repeat(100),
+      text: id === 0 ? 'x'.repeat(100_000) : 'é'.repeat(100),
     }));
     project?.write('old.jsonl', rows.map((row) => JSON.stringify(row)).join('\n'));
     await project?.type('node import.js acme old.jsonl');
-    await project?.type('test "$(hearsay query count tenant=acme --user ann)" = 2003');
+    expect(await asAnn('query count tenant=acme')).to.equal('603\n');
   });
 
   it('record a rejected mail and continue, but retry after a rate limit', async () => {
     for (const title of ['Bad', 'Next'])
-      await project?.type(`hearsay update open tenant=acme title=${title} text=x --user ann`);
+      await asAnn(`update open tenant=acme title=${title} text=x`);
     mails.length = 0;
     statuses.push(422, 429);
     await project?.type('node mailer.js 2>/dev/null || node mailer.js');

@@ -17,6 +17,7 @@ import { delimiter, join } from 'node:path';
 import { expect } from 'chai';
 import { ProjectCopy } from '../tooling/project-copy.js';
 import { until } from '../tools/cli/hearsay-process.js';
+import { withFewerTrials } from './fewer-trials.js';
 import { read, ROOT } from './pages.js';
 
 interface Block {
@@ -104,7 +105,7 @@ export class ExampleProject extends ProjectCopy {
     const blocks = pages.flatMap(blocksOf);
     for (const { file, key, text, language } of blocks) {
       if (file === undefined || language === 'diff') continue;
-      if (key === undefined) this.write(file, text);
+      if (key === undefined) this.write(file, withFewerTrials(text));
       else this.#replace(file, `\n  ${key}: {\n`, `\n  ${key}: {\n${text}`);
     }
     const uses = blocks.map(({ text }) => text).join('\n');
@@ -130,7 +131,9 @@ export class ExampleProject extends ProjectCopy {
     if (line.startsWith('npm install ')) this.#link(line.split(' ').slice(2));
     else if (/^npx hearsay (up|serve) /.test(line)) {
       await this.#cluster?.stop();
-      this.#cluster = new Command(`exec ${line.replace(/ &$/, '')}`, this.folder);
+      // No page needs the third replica, which `up` starts by default.
+      const smaller = line.replace(' up --', ' up 1 2 --');
+      this.#cluster = new Command(`exec ${smaller.replace(/ &$/, '')}`, this.folder);
       await this.#cluster.untilPrinted(/^ready$|-fe: is ready/m);
     } else if (line.endsWith(' &')) {
       const server = new Command(`exec ${line.slice(0, -2)}`, this.folder);

@@ -1,10 +1,9 @@
-/** Each example runs by itself, ends by itself, and prints what it says it does. */
+/** Runs the examples, and checks their output. test/tools/cli/guide.integration.test.ts runs quick-start. */
 
 import { expect } from 'chai';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { blocks } from './pages.js';
 
 const run = promisify(execFile);
 
@@ -16,13 +15,6 @@ async function output(example: string): Promise<string> {
 }
 
 describe('examples', () => {
-  it('quick-start prints what its page shows', async () => {
-    const shown = blocks('docs/start/quick-start.md', 'console').find((block) =>
-      block.includes('quick-start.js'),
-    );
-    expect(shown).to.equal(`$ node dist/examples/quick-start.js\n${await output('quick-start')}`);
-  });
-
   it('two-front-ends reads fresh at another front end, and goes on when its own dies', async () => {
     const text = await output('two-front-ends');
     expect(text).to.match(/^ann reads 0 \(fresh\)\nbob reads 1 \(fresh\), and has now seen\n/);

@@ -14,6 +14,8 @@ import { runCommandIn } from '../tools/cli/run-command.js';
 const ADDRESS = /\b10\.0\.0\.\d:\d+/g;
 const DATA = '/var/lib/hearsay';
 const SERVER = /^(?:hearsay (?:serve|replica|frontend|archive)|prometheus) /;
+/** A short command that needs nothing from a shell. A comment may follow. */
+const PLAIN_COMMAND = /^hearsay (?!up )([\w ./:=,-]*\w)(?: +#.*)?\n?$/;
 
 interface Server {
   readonly command: string;
@@ -77,15 +79,21 @@ export class Site {
 
   /** Runs a script to its end, and returns its stdout. Rejects if a command fails. */
   async shell(script: string, machine = '10.0.0.1', input = ''): Promise<string> {
+    const [, plain] = PLAIN_COMMAND.exec(script) ?? [];
+    if (plain !== undefined) return this.hearsay(plain, machine);
     const ended = promisify(execFile)('bash', await this.#wordsOf(script, machine), this.#options);
     ended.child.stdin?.on('error', () => {}).end(input);
     return (await ended).stdout;
   }
 
-  /** Runs a test's own `hearsay` command without a process, and returns its stdout. Rejects if it fails. */
-  async hearsay(line: string): Promise<string> {
-    const words = (await this.localize(line)).split(' ');
-    const { status, stdout, stderr } = await runCommandIn(this.environment, words);
+  /** Runs a `hearsay` command without a process, and returns its stdout. Rejects if it fails. */
+  async hearsay(line: string, machine = '10.0.0.1'): Promise<string> {
+    const words = (await this.#onMachine(line, machine)).split(' ');
+    const previousFolder = process.cwd();
+    process.chdir(this.folder);
+    const { status, stdout, stderr } = await runCommandIn(this.environment, words).finally(() =>
+      process.chdir(previousFolder),
+    );
     if (status !== 0) throw new Error(`hearsay ${line} has failed: ${stderr}`);
     return stdout;
   }
@@ -106,9 +114,12 @@ export class Site {
     return { cwd: this.folder, env: this.environment };
   }
 
+  async #onMachine(script: string, machine: string): Promise<string> {
+    return (await this.localize(script)).replaceAll(DATA, join(this.folder, machine));
+  }
+
   async #wordsOf(script: string, machine: string): Promise<string[]> {
-    const local = (await this.localize(script)).replaceAll(DATA, join(this.folder, machine));
-    return ['-e', '-o', 'pipefail', '-c', local];
+    return ['-e', '-o', 'pipefail', '-c', await this.#onMachine(script, machine)];
   }
 
   async #start(command: string): Promise<void> {

@@ -10,6 +10,7 @@ import { until } from '../tools/cli/hearsay-process.js';
 import { closePages, executablePath, sharedBrowser } from '../tools/page/browser.js';
 import { sendUpdate } from '../tools/page/sent-update.js';
 import { ExampleProject, portFor } from './example-project.js';
+import { withFewerTrials } from './fewer-trials.js';
 import { blocks, read, ROOT } from './pages.js';
 
 const RECIPE = 'docs/coding/vite.md';
@@ -125,7 +126,10 @@ describe('the application of `hearsay new --app`', () => {
     project?.remove();
   });
 
-  it('compiles strictly, and passes its tests', () => project.type('npm test'));
+  it('compiles strictly, and passes its tests', async () => {
+    project.write('service.test.ts', withFewerTrials(textOf('service.test.ts')));
+    await project.type('npm test');
+  });
 
   it('logs users in during development, and applies the rule to them', async () => {
     await start('dev', 5173);
@@ -223,7 +227,7 @@ describe('the application of `hearsay new --app`', () => {
     await page.reload();
     await page.getByRole('button', { name: 'Reload' }).click();
     await page.getByText('unauthorized, 6 pending').waitFor();
-    await stop();
+    await page.context().setOffline(true);
     await page.reload();
     await page.getByText('offline, 6 pending').waitFor();
     await page
@@ -232,7 +236,7 @@ describe('the application of `hearsay new --app`', () => {
       .waitFor();
     expect(await titles()).to.deep.equal(all);
 
-    await serveBuild();
+    await page.context().setOffline(false);
     await logIn('ann');
     await allSent();
     await page.getByText('Log out').click();

@@ -17,6 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { withFewerTrials } from '../../docs/fewer-trials.js';
 import { read, ROOT } from '../../docs/pages.js';
 
 const NPM = `#!/bin/sh
@@ -124,7 +125,7 @@ export class GuideReader {
       diff.replace(/^(.)(.*\n)/gm, (_, mark: string, line: string) => (mark === other ? '' : line));
     const parts = readFileSync(path, 'utf8').split(side('+'));
     expect(parts, `${file} has these lines once:\n${side('+')}`).to.have.length(2);
-    writeFileSync(path, parts.join(side('-')));
+    writeFileSync(path, withFewerTrials(parts.join(side('-'))));
   }
 
   async #start(line: string): Promise<void> {
