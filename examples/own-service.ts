@@ -25,7 +25,11 @@ console.log(`${played.updates} updates under ${played.faults} faults: every prom
 console.log(`${tried.updates} updates in ${tried.reorderings} other orders: always the same state`);
 
 // Test the migration: the same updates must give the same state before it and after it.
-const migrated = await checkConvergence(nextGuests, { ...workload, earlier: guests, histories: 10 });
+const migrated = await checkConvergence(nextGuests, {
+  ...workload,
+  earlier: guests,
+  histories: 10,
+});
 console.log(`${migrated.updates} updates by both versions: always the same state`);
 
 const cluster = await startCluster({ replicas: 3, service: guests });

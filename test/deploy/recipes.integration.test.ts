@@ -312,7 +312,9 @@ describe('deployment recipes (left out without root, or without one of their pro
       );
       await issue();
       await deployment.healthy(processAt(0));
-      expect(processAt(0).stderr()).to.include('with the snapshot of').and.not.include('has founded');
+      expect(processAt(0).stderr())
+        .to.include('with the snapshot of')
+        .and.not.include('has founded');
       expect(await visits()).to.equal('1');
     });
 

@@ -78,7 +78,11 @@ export class BoardSite {
 
   /** Starts server.js unless it runs, and returns its own URL. */
   async serve(env: Record<string, string> = {}): Promise<string> {
-    if (!this.#children.has('server')) await this.#spawn('server', ['server.js'], '/', { ...env, PORT: String(this.#port('server')) });
+    if (!this.#children.has('server'))
+      await this.#spawn('server', ['server.js'], '/', {
+        ...env,
+        PORT: String(this.#port('server')),
+      });
     return `http://${this.#address('server')}`;
   }
 
