@@ -295,8 +295,15 @@ describe('deployment recipes (left out without root, or without one of their pro
       deployment.loseVolumes(workload);
       running[0] = deployment.start(workload);
       // Without a reason to wait, a founder listens for 3 s.
-      const [readiness = []] = workload.probes;
+      const [readiness = [], startup = []] = workload.probes;
       await logs(processAt(0), /the certificate of .* has expired/);
+      // That line may come before the port is open.
+      const isListening = () =>
+        deployment.exec(workload, startup).then(
+          () => true,
+          () => false,
+        );
+      await until('the startup probe', isListening, 300);
       const endMs = performance.now() + 4000;
       await until(
         'the end of the usual wait',
