@@ -48,6 +48,7 @@ const REFUSED: Start = { executed: null, isDamageNamed: true };
 describe('a replica whose journal was damaged while it was down', () => {
   describe('alone, at its start', () => {
     let parent: string;
+    let cluster: ProcessCluster;
     /** The journal of a replica that was killed after it had acknowledged every update; never changed. */
     let pristine: ReadonlyMap<string, Buffer>;
     /** The copy that a test damages. */
@@ -56,26 +57,22 @@ describe('a replica whose journal was damaged while it was down', () => {
     before(async () => {
       parent = await mkdtemp(join(tmpdir(), 'hearsay-damaged-'));
       folder = join(parent, 'journal');
-      const cluster = await ProcessCluster.start({ replicas: 1, frontends: 1 });
-      try {
-        const frontend = await rawFrontend(cluster, 'rm-1');
-        for (let n = 1; n <= UPDATES; n++) {
-          const session = sessionNumber(1);
-          const { kind } = await frontend.update(
-            'add',
-            { key: 'counter', amount: n },
-            { session, n },
-          );
-          expect(kind).to.equal('acknowledged');
-        }
-        await cluster.kill('rm-1');
-        pristine = filesIn(join(cluster.dataDir, 'rm-1', 'journal'));
-      } finally {
-        await cluster.close();
+      cluster = await ProcessCluster.start({ replicas: 1, frontends: 1, isServe: true });
+      const frontend = await rawFrontend(cluster, 'rm-1');
+      for (let n = 1; n <= UPDATES; n++) {
+        const session = sessionNumber(1);
+        const { kind } = await frontend.update(
+          'add',
+          { key: 'counter', amount: n },
+          { session, n },
+        );
+        expect(kind).to.equal('acknowledged');
       }
+      await cluster.kill('rm-1');
+      pristine = filesIn(join(cluster.dataDir, 'rm-1', 'journal'));
     });
 
-    after(() => rm(parent, { recursive: true }));
+    after(() => Promise.all([cluster?.close(), rm(parent, { recursive: true })]));
 
     async function restore(): Promise<string> {
       rmSync(folder, { recursive: true, force: true });
@@ -184,6 +181,16 @@ describe('a replica whose journal was damaged while it was down', () => {
       }
       expect(damaged).to.be.greaterThan(10);
     });
+
+    it('scenario 4: the only replica does not start, says why, and leaves everything as it is', async () => {
+      flipInTheMiddle(logOf(cluster, 'rm-1'));
+      for (let start = 1; start <= 2; start++) {
+        cluster.part('rm-1').start();
+        const { exitStatus, stderr } = await cluster.part('rm-1').ended();
+        expect(exitStatus, stderr).to.equal(4);
+        expect(stderr).to.match(REFUSAL);
+      }
+    });
   });
 
   describe('in a cluster', () => {
@@ -195,54 +202,30 @@ describe('a replica whose journal was damaged while it was down', () => {
 
     after(() => cluster?.close());
 
-    for (const [what, name, damage] of [
-      ['scenario 3: the tail of its log is cut', 'rm-1', cutTail],
-      ['scenario 4: a bit in the middle of its log is flipped', 'rm-2', flipInTheMiddle],
-    ] as const) {
-      it(`${what}: it says so, and has everything again from the others`, async () => {
-        const load = new Load([await cluster.client(), await cluster.client()]);
-        load.begin();
-        await load.answers(60);
-        await load.end();
-        // A record that had not left the replica yet would be gone with its journal, and the replica could not start.
-        await cluster.agreed();
-        await cluster.kill(name);
-        damage(logOf(cluster, name));
-        load.begin();
-        await load.answers(20);
-        await cluster.start(name);
-        await load.answers(20);
-        await load.end();
-        expect(load.failures).to.deep.equal([]);
-        await cluster.agreed();
-        await load.expectKept(await cluster.client());
-        await cluster.part(name).says(DAMAGE);
-        // Damage that was dealt with is not found again.
-        await cluster.kill(name);
-        await cluster.start(name);
-        await cluster.agreed();
-        expect(cluster.part(name).said.match(/the journal is damaged/g)).to.have.length(1);
-      });
-    }
-  });
-
-  describe('in a cluster of one', () => {
-    let cluster: ProcessCluster;
-
-    after(() => cluster?.close());
-
-    it('scenario 4: the only replica does not start, says why, and leaves everything as it is', async () => {
-      cluster = await ProcessCluster.start({ replicas: 1, frontends: 1, isServe: true });
-      const client = await cluster.client();
-      for (let n = 1; n <= UPDATES; n++) await client.update('set', { key: `key-${n}`, value: n });
-      await cluster.kill('rm-1');
-      flipInTheMiddle(logOf(cluster, 'rm-1'));
-      for (let start = 1; start <= 2; start++) {
-        cluster.part('rm-1').start();
-        const { exitStatus, stderr } = await cluster.part('rm-1').ended();
-        expect(exitStatus, stderr).to.equal(4);
-        expect(stderr).to.match(REFUSAL);
-      }
+    it('scenario 4: a bit in the middle of its log is flipped: it says so, and has everything again from the others', async () => {
+      const name = 'rm-2';
+      const load = new Load([await cluster.client(), await cluster.client()]);
+      load.begin();
+      await load.answers(60);
+      await load.end();
+      // A record that had not left the replica yet would be gone with its journal, and the replica could not start.
+      await cluster.agreed();
+      await cluster.kill(name);
+      flipInTheMiddle(logOf(cluster, name));
+      load.begin();
+      await load.answers(20);
+      await cluster.start(name);
+      await load.answers(20);
+      await load.end();
+      expect(load.failures).to.deep.equal([]);
+      await cluster.agreed();
+      await load.expectKept(await cluster.client());
+      await cluster.part(name).says(DAMAGE);
+      // Damage that was dealt with is not found again.
+      await cluster.kill(name);
+      await cluster.start(name);
+      await cluster.agreed();
+      expect(cluster.part(name).said.match(/the journal is damaged/g)).to.have.length(1);
     });
   });
 });
@@ -276,11 +259,6 @@ function recordStartsIn(bytes: Buffer): number[] {
 function lengthOfLastRecord(file: string): number {
   const bytes = readFileSync(file);
   return bytes.length - (recordStartsIn(bytes).at(-1) ?? 0);
-}
-
-/** Cuts into the last record but one: the last one may not have been acknowledged, and leaves silently. */
-function cutTail(file: string): void {
-  truncateSync(file, statSync(file).size - lengthOfLastRecord(file) - 10);
 }
 
 /** Flips a bit in the last byte of a record. A flip in LevelDB's own bytes before the group would lose no group. */

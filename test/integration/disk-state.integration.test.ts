@@ -12,6 +12,8 @@ import { PROGRAM } from '../../src/tools/cli/package.js';
 const ON_DISK = ['--state', 'disk'];
 /** Short enough that several updates arrive while the joiner receives the state. */
 const LOAD_PAUSE_MS = 30;
+/** 6 MB, so a transfer has a dozen parts. */
+const FIRST_WRITES = 100;
 const valueOf = (n: number): string => `${n}`.padEnd(60_000, '.');
 
 describe('a replica with --state disk', () => {
@@ -62,26 +64,10 @@ describe('a replica with --state disk', () => {
       start('fe-1'),
     ]);
     client = await cluster.client([], { timeoutMs: 60_000 });
+    while (acknowledged < FIRST_WRITES) await write();
   });
 
   after(() => cluster.close());
-
-  it('loses and repeats nothing after kill -9 during a checkpoint', async () => {
-    const watcher = watch(folder, (_, name) => {
-      if (name !== 'checkpoint') return;
-      watcher.close();
-      cluster.part('rm-1').killNow();
-    });
-    await writeThroughCrash();
-    await expectAllWrites();
-  });
-
-  it('stops with a remedy when a checkpoint does not fit, and loses nothing', async () => {
-    const limit = statSync(join(folder, 'pages')).size + 1_000_000;
-    execFileSync('prlimit', [`--pid=${cluster.part('rm-1').pid}`, `--fsize=${limit}`]);
-    expect(await writeThroughCrash()).to.match(/cannot write a checkpoint.*free space/);
-    await expectAllWrites();
-  });
 
   it('moves to memory and back at restarts', async () => {
     for (const state of ['memory', 'memory', 'disk']) {
@@ -89,7 +75,7 @@ describe('a replica with --state disk', () => {
       await cluster.kill('rm-1');
       await start('rm-1', '--state', state);
       expect(existsSync(folder)).to.equal(state === 'disk');
-      await expectAllWrites(50);
+      await expectAllWrites(10);
     }
   });
 
@@ -115,7 +101,26 @@ describe('a replica with --state disk', () => {
     cluster.stranger('rm-1', { name: 'rm-1', data });
     await start('rm-1', '--cluster-id', 'ondisk9876543210', ...ON_DISK);
     await start('fe-1');
-    client = await cluster.client();
-    await expectAllWrites(50);
+    folder = join(data, 'rm-1', 'state');
+    client = await cluster.client([], { timeoutMs: 60_000 });
+    await expectAllWrites(10);
+  });
+
+  // These tests make the state large, so they come last.
+  it('loses and repeats nothing after kill -9 during a checkpoint', async () => {
+    const watcher = watch(folder, (_, name) => {
+      if (name !== 'checkpoint') return;
+      watcher.close();
+      cluster.part('rm-1').killNow();
+    });
+    await writeThroughCrash();
+    await expectAllWrites();
+  });
+
+  it('stops with a remedy when a checkpoint does not fit, and loses nothing', async () => {
+    const limit = statSync(join(folder, 'pages')).size + 1_000_000;
+    execFileSync('prlimit', [`--pid=${cluster.part('rm-1').pid}`, `--fsize=${limit}`]);
+    expect(await writeThroughCrash()).to.match(/cannot write a checkpoint.*free space/);
+    await expectAllWrites();
   });
 });

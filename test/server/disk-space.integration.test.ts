@@ -8,10 +8,12 @@ import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import { deleteNineTenths } from '../../lab/processes/deletion.js';
 import { HearsayError } from '../../src/base/errors.js';
-import { PROGRAM } from '../../src/tools/cli/package.js';
+import { runCommand } from '../tools/cli/run-command.js';
 
-const REPLICAS = ['rm-1', 'rm-2', 'rm-3'];
-const STATES = [['memory'], ['disk', '--keep-history', '1h']];
+const CLUSTERS = [
+  { disks: 'three equal disks are', replicas: 3, state: ['memory'] },
+  { disks: 'the disk is', replicas: 1, state: ['disk', '--keep-history', '1h'] },
+];
 
 /** Runs the words that follow with a small file system of their own. Needs the right to mount (root, Linux). */
 const onSmallDisk = (folder: string): string[] => [
@@ -19,9 +21,8 @@ const onSmallDisk = (folder: string): string[] => [
   ...['mount -t tmpfs -o size=48m none "$0" && exec "$@"', folder],
 ];
 
-function hearsay(cluster: ProcessCluster, ...words: string[]): string {
-  const all = [PROGRAM, ...words, '--frontend', cluster.urls.join()];
-  const { status, stdout, stderr } = spawnSync(process.execPath, all, { encoding: 'utf8' });
+async function hearsay(cluster: ProcessCluster, ...words: string[]): Promise<string> {
+  const { status, stdout, stderr } = await runCommand(...words, '--frontend', cluster.urls.join());
   expect(status, stderr).to.equal(0);
   return stdout;
 }
@@ -32,8 +33,9 @@ describe('the disk space of replicas', () => {
 
   it('shrinks below twice the live data after nine tenths are deleted', async () => {
     cluster = await ProcessCluster.start({
-      replicas: 2,
+      replicas: 1,
       frontends: 1,
+      isServe: true,
       replicaWords: ['--state', 'disk'],
     });
     // The live data must exceed the 4 MiB of free pages that a state may keep.
@@ -43,18 +45,20 @@ describe('the disk space of replicas', () => {
     expect(finalBytes).to.be.below(2 * liveBytes);
   });
 
-  for (const state of STATES) {
-    it(`refuses growth before three equal disks are full, and recovers by deletes (${state.join(' ')})`, async function () {
+  for (const { disks, replicas, state } of CLUSTERS) {
+    it(`refuses growth before ${disks} full, and recovers by deletes (${state.join(' ')})`, async function () {
       if (spawnSync('env', [...onSmallDisk(tmpdir()), 'true']).status !== 0) this.skip();
       const small = await ProcessCluster.open({
-        replicas: 3,
-        frontends: 1,
+        replicas,
+        frontends: replicas,
+        isServe: true,
         replicaWords: ['--state', ...state],
       });
       cluster = small;
-      for (const name of REPLICAS) small.part(name).startBy(onSmallDisk(small.dataDir));
-      await small.start('fe-1');
-      await small.formed();
+      const names = small.names('replica');
+      for (const name of names) small.part(name).startBy(onSmallDisk(small.dataDir));
+      await small.ready(...names);
+      if (replicas > 1) await small.formed();
       const client = await small.client();
       const keys: string[] = [];
       const isStored = async (word: string): Promise<boolean> => {
@@ -74,12 +78,12 @@ describe('the disk space of replicas', () => {
       };
       await Promise.all(Array.from({ length: 8 }, fill));
       expect(keys.length).to.be.above(100);
-      for (const name of REPLICAS) await small.part(name).says(/the disk of rm-\d is nearly full/);
-      expect(hearsay(small, 'status')).to.match(/DISK (LOW|FULL): rm-1 has/);
+      for (const name of names) await small.part(name).says(/the disk of rm-\d is nearly full/);
+      expect(await hearsay(small, 'status')).to.match(/DISK (LOW|FULL): rm-1 has/);
       expect(await small.part('rm-1').metric('hearsay_disk_low')).to.equal(1);
       expect((await client.query('get', { key: 'key-0' })).value).to.match(/^private-note/);
       const backup = join(small.dataDir, 'backup');
-      hearsay(small, 'backup', backup);
+      await hearsay(small, 'backup', backup);
       expect(readFileSync(backup).includes('private-note')).to.equal(true);
 
       // An overwrite adds no data, but it adds to the history.
@@ -94,9 +98,9 @@ describe('the disk space of replicas', () => {
       )
         await sleep(100);
       expect(await isStored('later')).to.equal(true);
-      hearsay(small, 'backup', backup);
+      await hearsay(small, 'backup', backup);
       expect(readFileSync(backup).includes('private-note')).to.equal(false);
-      for (const name of REPLICAS) expect(small.part(name).pid, name).to.not.equal(null);
+      for (const name of names) expect(small.part(name).pid, name).to.not.equal(null);
     });
   }
 });

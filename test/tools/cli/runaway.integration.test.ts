@@ -1,4 +1,4 @@
-/** Two `hearsay serve` with a service whose code runs away, under the real watchdog. */
+/** `hearsay serve` with a service whose code runs away, under the real watchdog. The last test adds a second machine. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,7 +38,7 @@ export default defineService({
 describe('runaway service code under hearsay serve', () => {
   const data = mkdtempSync(join(tmpdir(), 'hearsay-runaway-'));
   const service = join(data, 'runaway.mjs');
-  const machines: { process: HearsayProcess; peers: string; clients: string }[] = [];
+  const machines: { process: HearsayProcess; peers: string }[] = [];
   const { NODE_OPTIONS } = process.env;
   let ann: Client;
   let bob: Client;
@@ -59,22 +59,16 @@ describe('runaway service code under hearsay serve', () => {
     );
     const [, peers = ''] = await process.untilSaid(/^\w+: is ready at ws:..(\S+)/m);
     const [, clients = ''] = await process.untilSaid(/-fe: is ready at ws:..(\S+)/);
-    machines.push({ process, peers, clients });
-    return peers;
+    machines.push({ process, peers });
+    return clients;
   }
 
   before(async () => {
     writeFileSync(service, SERVICE);
     process.env.NODE_OPTIONS = '--max-old-space-size=300';
-    const first = await start('a', '--init');
-    await start('b', '--join', first, '--state', 'disk');
-    const doors = machines.map(({ clients }) => clients);
+    const doors = [await start('a', '--init')];
     ann = await connect(doors, { user: 'ann', timeoutMs: 40_000 });
     bob = await connect(doors, { user: 'bob', timeoutMs: 40_000 });
-    await until('two members in sync', async () => {
-      const { members } = await ann.status();
-      return members.filter(({ counted }) => counted).length === 2 || null;
-    });
   });
 
   after(async () => {
@@ -134,6 +128,11 @@ describe('runaway service code under hearsay serve', () => {
   }
 
   it('turns an apply that overruns into a failed update at every replica', async () => {
+    await start('b', '--join', machines[0]?.peers ?? '', '--state', 'disk');
+    await until('two members in sync', async () => {
+      const { members } = await ann.status();
+      return members.filter(({ counted }) => counted).length === 2 || null;
+    });
     const error = await errorOf(ann.update('add', { isGreedy: true }));
     expect(error).to.match(/^REFUSED: add failed: it exceeded the limit/);
     await expectService();

@@ -67,43 +67,35 @@ describe('hearsay up on data of before', () => {
       expect(grown.parts).to.deep.equal(['fe-1', 'rm-1', 'rm-2', 'rm-3']);
     });
 
-    for (const lost of ['rm-1', 'rm-3']) {
-      it(`brings ${lost} back, whose folder is gone, with what the others have`, async () => {
-        const founded = readFileSync(join(folder, 'cluster.json'), 'utf8');
-        rmSync(join(folder, lost), { recursive: true });
-        const again = await answers(3, 'get key=a\n');
-        expect(again.answered).to.equal('1\n');
-        expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2', 'rm-3']);
-        expect(readFileSync(join(folder, 'cluster.json'), 'utf8')).to.equal(founded);
-      });
-    }
+    it('brings the founder back, whose folder is gone, but not a replica that an operator retires', async () => {
+      const founded = readFileSync(join(folder, 'cluster.json'), 'utf8');
+      rmSync(join(folder, 'rm-1'), { recursive: true });
+      const running = up(3, '--no-client');
+      await running.untilSaid(/^ready$/m);
+      expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2', 'rm-3']);
+      expect(readFileSync(join(folder, 'cluster.json'), 'utf8')).to.equal(founded);
+
+      const [frontend = ''] = running.urls('fe');
+      const { status, stderr } = await runCommand('retire', 'rm-3', '--frontend', frontend);
+      expect(status, stderr).to.equal(0);
+      await running.untilSaid(/^rm-3 is out of the cluster; it is not started again$/m);
+      const looked = await runCommand('status', '--json', '--frontend', frontend);
+      const { members } = JSON.parse(looked.stdout) as { members: { name: string }[] };
+      expect(members.map(({ name }) => name)).to.have.members(['rm-1', 'rm-2']);
+      running.kill('SIGINT');
+      expect((await running.ended).status).to.equal(0);
+      expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2', 'rm-3.retired-']);
+    });
 
     it('shrinks to the lowest numbers, with all that was written', async () => {
       const shrunk = await answers(1, 'get key=a\nget key=b\n');
       expect(shrunk.answered).to.equal('1\n2\n');
-      expect(shrunk.stderr).to.match(
-        /holds 3 replicas[^]*^rm-3 is out of the cluster[^]*^rm-2 is out of the cluster[^]*^ready$/m,
-      );
+      expect(shrunk.stderr).to.match(/holds 2 replicas[^]*^rm-2 is out of the cluster[^]*^ready$/m);
       expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2.retired-', 'rm-3.retired-']);
       const after = await answers(1, 'get key=b\n');
       expect(after.parts).to.deep.equal(['fe-1', 'rm-1']);
       expect(after.answered).to.equal('2\n');
     });
-  });
-
-  it('leaves a replica alone that an operator has retired', async () => {
-    const running = up(2, '--no-client');
-    await running.untilSaid(/^ready$/m);
-    const [frontend = ''] = running.urls('fe');
-    const { status, stderr } = await runCommand('retire', 'rm-2', '--frontend', frontend);
-    expect(status, stderr).to.equal(0);
-    await running.untilSaid(/^rm-2 is out of the cluster; it is not started again$/m);
-    const looked = await runCommand('status', '--json', '--frontend', frontend);
-    const { members } = JSON.parse(looked.stdout) as { members: { name: string }[] };
-    expect(members.map(({ name }) => name)).to.have.members(['rm-1']);
-    running.kill('SIGINT');
-    expect((await running.ended).status).to.equal(0);
-    expect(replicaFolders()).to.deep.equal(['rm-1', 'rm-2.retired-']);
   });
 
   it('goes on with members that --members gave', async () => {

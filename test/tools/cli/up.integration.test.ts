@@ -37,25 +37,23 @@ describe('hearsay up', () => {
 
   it('requires tokens with --token-key, and logs its own connections in', async () => {
     const key = join(folder, 'token.key');
-    const flags = ['--data', folder, '--token-key', key];
-    expect((await hearsay('up', ...flags)).stderr).to.include('hearsay key make');
+    const flags = ['--data', folder, '--token-key', key, '--service', 'kv'];
+    expect((await runCommand('up', ...flags)).stderr).to.include('hearsay key make');
     await runCommand('key', 'make', key);
     const first = new HearsayProcess('up', '1', '2', '42', ...flags);
     await first.untilSaid(/^ready$/m);
-    expect((await runCommand('query', 'average', 'movieId=1')).stderr).to.include(
-      'a token is needed',
-    );
-    first.input('rate movieId=1 rating=4.5');
+    expect((await runCommand('query', 'get', 'key=a')).stderr).to.include('a token is needed');
+    first.input('set key=a value=4.5');
     expect(await first.ended).to.include({ status: 0 });
 
     const smaller = new HearsayProcess('up', '1', '1', '42', ...flags);
-    smaller.input('rating movieId=1');
+    smaller.input('get key=a');
     expect(await smaller.ended).to.include({ status: 0, stdout: '4.5\n' });
     expect(readdirSync(folder)).not.to.include('rm-2');
   });
 
-  it('answers what is piped in, ends with it, leaves no process, and keeps what was written', async () => {
-    const first = new HearsayProcess('up', '2', '2', '42', '--data', folder);
+  it('answers what is piped in, ends with it, leaves no process, and keeps the data for their service', async () => {
+    const first = new HearsayProcess('up', '2', '1', '42', '--data', folder);
     first.input('rate movieId=1 rating=4.5\nrating movieId=1\naverage movieId=1\nquit\n');
     const { status, stdout, stderr } = await first.ended;
     expect(status, stderr).to.equal(0);
@@ -66,17 +64,21 @@ describe('hearsay up', () => {
     const answered = JSON.parse(average) as { mean: number; count: number };
     expect(answered.count).to.equal(ratings.length);
     expect(answered.mean).to.be.closeTo(mean, 1e-9);
-    const names = ['fe-1', 'fe-2', 'rm-1', 'rm-2'];
+    const names = ['fe-1', 'fe-2', 'rm-1'];
     expect([...first.pids().keys()].sort()).to.deep.equal(names);
     expect(first.urls('fe')).to.include(`ws://127.0.0.1:${process.env.HEARSAY_FIRST_PORT}`);
     expect(stderr.trimEnd().split('\n').at(-1)).to.equal('ready');
     await first.untilAllEnded();
     expect(readdirSync(join(folder, 'log')).join()).to.include('rm-1');
 
-    const second = new HearsayProcess('up', '1', '2', '42', '--data', folder);
+    const second = new HearsayProcess('up', '1', '1', '42', '--data', folder);
     second.input('rating movieId=1');
     expect(await second.ended).to.include({ status: 0, stdout: '4.5\n' });
     await second.untilAllEnded();
+
+    const other = await hearsay('up', '1', '1', '7', '--service', 'kv', '--data', folder);
+    expect(other.status, other.stderr).to.equal(4);
+    expect(other.stderr).to.contain('was made for service movies, not kv');
   });
 
   it('passes on to its front ends who the administrator is, and the settings of the service', async () => {
@@ -106,8 +108,12 @@ describe('hearsay up', () => {
     await up.untilAllEnded();
   });
 
-  it('prints one line for each line, and ends with 0 when every answer was definite', async () => {
-    const up = new HearsayProcess('up', '1', '1', '42', '--service', 'kv', '--ephemeral', '--json');
+  it('starts again at once after kill -9, prints one line for each line, and ends with 0 if all were definite', async () => {
+    const words = ['up', '1', '1', '42', '--service', 'kv', '--data', folder, '--json'];
+    const killed = new HearsayProcess(...words);
+    await killed.untilSaid(/^ready$/m);
+    killed.kill('SIGKILL');
+    const up = new HearsayProcess(...words);
     up.input('set key=a value=1\n\nget key=a\nget\nnonsense\nhelp\n');
     const { status, stdout, stderr } = await up.ended;
     expect(status, stderr).to.equal(0);
@@ -119,23 +125,7 @@ describe('hearsay up', () => {
     expect(answers[0]).to.have.keys('result', 'copies', 'timestamp');
     expect(answers[1]).to.include({ value: 1 }).and.to.have.keys('value', 'guarantee', 'timestamp');
     for (const answer of answers.slice(2, 4)) expect(answer.error?.code).to.equal('INVALID');
-    await up.untilAllEnded();
-  });
-
-  it('outlives its terminal where it is told to, parts and all', async () => {
-    process.env.HEARSAY_HANGUP = 'ignored';
-    const up = new HearsayProcess('up', '1', '1', '--service', 'kv', '--ephemeral', '--no-client');
-    delete process.env.HEARSAY_HANGUP;
-    await up.untilSaid(/^ready$/m);
-    up.killGroup('SIGHUP');
-    const [frontend = ''] = up.urls('fe');
-    const set = await runCommand('update', 'set', 'key=a', 'value=1', '--frontend', frontend);
-    expect(set).to.include({ status: 0 });
-    expect([...up.pids().values()].filter(isAlive)).to.have.lengthOf(2);
-    up.kill('SIGTERM');
-    const { status, stderr } = await up.ended;
-    expect(status, stderr).to.equal(0);
-    expect(stderr.trimEnd().split('\n').at(-1)).to.equal('ready');
+    await killed.untilAllEnded();
     await up.untilAllEnded();
   });
 
@@ -146,20 +136,6 @@ describe('hearsay up', () => {
     up.input('get key=a\n'.repeat(100));
     expect((await up.ended).status).to.equal(3);
     await up.untilAllEnded();
-  });
-
-  it('leaves no process when it is killed while it runs, and starts again at once', async () => {
-    const words = ['up', '1', '1', '7', '--service', 'kv', '--data', folder];
-    const killed = new HearsayProcess(...words);
-    await killed.untilSaid(/^ready$/m);
-    killed.kill('SIGKILL');
-    const again = new HearsayProcess(...words);
-    again.input('set key=a value=1\nget key=a\n');
-    const { status, stdout, stderr } = await again.ended;
-    expect(status, stderr).to.equal(0);
-    expect(stdout).to.equal('null\n1\n');
-    await killed.untilAllEnded();
-    await again.untilAllEnded();
   });
 
   it('leaves no process when it is ended while it starts', async () => {
@@ -201,35 +177,45 @@ describe('hearsay up', () => {
     expect(JSON.parse(query.stdout)).to.include({ value: 1 });
   });
 
-  it('leaves a dead part dead with --no-restart, and goes on', async () => {
+  it('outlives its terminal if asked to, and leaves a dead process dead with --no-restart', async () => {
     const words = ['--service', 'kv', '--ephemeral', '--no-client', '--no-restart'];
+    process.env.HEARSAY_HANGUP = 'ignored';
     const up = new HearsayProcess('up', '1', '2', ...words);
+    delete process.env.HEARSAY_HANGUP;
     await up.untilSaid(/^ready$/m);
+    up.killGroup('SIGHUP');
     process.kill(up.pids().get('rm-2') ?? 0, 'SIGKILL');
     await up.untilSaid(/^rm-2, pid \d+, was ended by SIGKILL; it is not started again$/m);
     const [frontend = ''] = up.urls('fe');
     const update = await runCommand('update', 'add', 'key=a', 'amount=2', '--frontend', frontend);
     expect(update.status, update.stderr).to.equal(0);
-    up.kill('SIGINT');
-    expect((await up.ended).status).to.equal(0);
+    expect([...up.pids().values()].filter(isAlive)).to.have.lengthOf(2);
+    up.kill('SIGTERM');
+    const { status, stderr } = await up.ended;
+    expect(status, stderr).to.equal(0);
+    expect(stderr.trimEnd().split('\n').at(-1)).to.match(/^rm-2, .* not started again$/);
+    await up.untilAllEnded();
   });
 
-  it('keeps others out of its data directory, and names it', async () => {
-    const words = ['up', '1', '1', '--service', 'kv', '--data', folder, '--no-client'];
-    const first = new HearsayProcess(...words);
-    await first.untilSaid(/^ready$/m);
-    const second = await hearsay(...words);
-    expect(second.status).to.equal(4);
-    expect(second.stderr).to.contain(`${folder} is in use by another process`);
-    expect(isAlive(first.pids().get('rm-1') ?? 0)).to.equal(true);
-  });
-
-  it('runs side by side with others that start at the same time', async () => {
-    const ups = [1, 2, 3].map((number) => {
+  it('runs beside another that starts at the same time, and keeps a third out of its data directory', async () => {
+    const ups = [1, 2].map((number) => {
       const words = ['--service', 'kv', '--data', join(folder, String(number)), '--no-client'];
       return new HearsayProcess('up', '1', '1', ...words);
     });
     await Promise.all(ups.map((up) => up.untilSaid(/^ready$/m)));
+    const used = join(folder, '1');
+    const intruder = await hearsay(
+      'up',
+      '1',
+      '1',
+      '--service',
+      'kv',
+      '--data',
+      used,
+      '--no-client',
+    );
+    expect(intruder.status).to.equal(4);
+    expect(intruder.stderr).to.contain(`${used} is in use by another process`);
     for (const [index, up] of ups.entries()) {
       const [frontend = ''] = up.urls('fe').slice(-1);
       const set = ['update', 'set', 'key=who', `value=${index}`, '--frontend', frontend];
@@ -253,7 +239,7 @@ describe('hearsay up', () => {
       ['up 1 1 --ephemeral --service kv --import .', 'there is nothing to import'],
     ] as const) {
       it(`${words}: exit status 2`, async () => {
-        const { status, stdout, stderr } = await hearsay(...words.split(' '));
+        const { status, stdout, stderr } = await runCommand(...words.split(' '));
         expect(status, stderr).to.equal(2);
         expect(stderr).to.contain('error INVALID: ').and.to.contain(message);
         expect(stderr).not.to.contain(' pid ');
@@ -265,21 +251,13 @@ describe('hearsay up', () => {
       const file = join(folder, 'file');
       writeFileSync(file, '');
       for (const data of [file, join(file, 'below'), join(file, 'below', 'it')]) {
-        const { status, stderr } = await hearsay('up', '1', '1', '--data', data);
+        const { status, stderr } = await runCommand('up', '1', '1', '--data', data);
         expect(status, stderr).to.equal(4);
         expect(stderr)
           .to.match(/^error: cannot use the data directory /)
           .and.to.contain(file);
         expect(stderr).not.to.contain(' pid ');
       }
-    });
-
-    it('the data of another service: exit status 4', async () => {
-      const kv = await hearsay('up', '1', '1', '7', '--service', 'kv', '--data', folder);
-      expect(kv.status, kv.stderr).to.equal(0);
-      const movies = await hearsay('up', '1', '1', '7', '--service', 'movies', '--data', folder);
-      expect(movies.status, movies.stderr).to.equal(4);
-      expect(movies.stderr).to.contain('was made for service kv, not movies');
     });
 
     it('a malformed folder: exit status 2, naming file and line', async () => {

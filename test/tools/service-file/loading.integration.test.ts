@@ -158,26 +158,23 @@ describe('loading a service file', () => {
     },
   };
 
-  for (const [command, start] of Object.entries(COMMANDS)) {
-    it(`supports all forms under ${command}, and writes nothing beside them`, async () => {
-      // One project needs the compiler, and the other works only without it.
-      const projects = ['only', 'never'].map((leftOut) =>
-        Object.values(FORMS).filter(({ inBundle }) => inBundle !== leftOut),
-      );
-      for (const forms of projects) {
-        const file = writeProject(parent, forms);
-        const folder = dirname(file);
-        const listed = readdirSync(folder);
-        chmodSync(folder, 0o555);
-        try {
-          const client = await connect(await start(file, `${folder}-data`));
-          const { value } = await client.query('values');
-          await client.close();
-          expect(value).to.deep.equal(forms.map(() => 7));
-          expect(readdirSync(folder)).to.deep.equal(listed);
-        } finally {
-          chmodSync(folder, 0o755);
-        }
+  // One project needs the compiler, and the other works only without it. The commands take turns.
+  for (const [index, [command, start]] of Object.entries(COMMANDS).entries()) {
+    const [leftOut, kind] = index % 2 === 0 ? ['never', 'bundled'] : ['only', 'unbundled'];
+    it(`supports all ${kind} forms under ${command}, and writes nothing beside them`, async () => {
+      const forms = Object.values(FORMS).filter(({ inBundle }) => inBundle !== leftOut);
+      const file = writeProject(parent, forms);
+      const folder = dirname(file);
+      const listed = readdirSync(folder);
+      chmodSync(folder, 0o555);
+      try {
+        const client = await connect(await start(file, `${folder}-data`));
+        const { value } = await client.query('values');
+        await client.close();
+        expect(value).to.deep.equal(forms.map(() => 7));
+        expect(readdirSync(folder)).to.deep.equal(listed);
+      } finally {
+        chmodSync(folder, 0o755);
       }
     });
   }
