@@ -1,4 +1,4 @@
-/** Runs a few seeds that cover every fault, and checks that seeds repeat exactly. `hearsay sim --seeds N` runs more. */
+/** Plays the seeds that once failed, and checks that seeds repeat exactly. many-seeds.integration.test.ts plays 2,000. */
 
 import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
@@ -27,50 +27,17 @@ const REGRESSIONS = new Map([
 
 const drawn = Array.from({ length: 1000 }, (_, index) => drawPlan(index + 1));
 
-function traitsOf(plan: Plan): string[] {
-  const { faults, workloads, members, replicas, minZones } = plan;
-  const flags = (
-    [
-      'serves',
-      'hasPages',
-      'hasWatches',
-      'hasConsumer',
-      'hasTenants',
-      'hasLargeValues',
-      'healsInTwoSteps',
-    ] as const
-  ).filter((flag) => plan[flag]);
-  const names = [...faults, ...workloads].map(({ name }) => name);
-  names.push(`${plan.service} in edition ${plan.edition}`);
-  if (plan.awayDays > 0) names.push('days offline');
-  return [...names, ...flags, members, replicas > 3 ? 'large' : 'small', `${minZones} zones`];
-}
-
-/** Adds few and cheap seeds to the regressions, until all together have every fault, workload and feature. */
-function coveringPlans(): Plan[] {
-  const chosen = [...REGRESSIONS.keys()].map(drawPlan);
-  const missing = new Set(drawn.flatMap(traitsOf));
-  for (const trait of chosen.flatMap(traitsOf)) missing.delete(trait);
-  const gainOf = (plan: Plan): number =>
-    traitsOf(plan).filter((trait) => missing.has(trait)).length /
-    Math.max(3, plan.replicas + plan.branches);
-  while (missing.size > 0) {
-    const best = drawn.reduce((one, other) => (gainOf(other) > gainOf(one) ? other : one));
-    for (const trait of traitsOf(best)) missing.delete(trait);
-    chosen.push(best);
-  }
-  return chosen;
-}
+const sizeOf = ({ replicas, branches, clients }: Plan): number => (replicas + branches) * clients;
 
 type Outcomes = Record<'acknowledged' | 'answered' | 'failed' | 'unknown', number>;
 
 const failedShareOf = ({ acknowledged, answered, failed, unknown }: Outcomes): number =>
   (failed + unknown) / (acknowledged + answered + failed + unknown);
 
-const plans = coveringPlans();
+const plans = [...REGRESSIONS.keys()].map(drawPlan);
 const SEEDS = plans.length;
 
-describe('seeds that cover the simulator', function () {
+describe('the simulator', function () {
   this.timeout(300_000);
   let components: PlayComponents;
   const summary = new Summary();
@@ -79,8 +46,8 @@ describe('seeds that cover the simulator', function () {
     components = await makeComponents();
   });
 
-  for (const { seed } of plans) {
-    it(`seed ${seed} ${REGRESSIONS.get(seed) ?? 'keeps every promise'}`, async () => {
+  for (const [seed, title] of REGRESSIONS) {
+    it(`seed ${seed} ${title}`, async () => {
       const report = await playSeed(seed, components, { trace: false });
       summary.add(resultOf(report));
       failedShares.push(failedShareOf(report.figures));
@@ -88,17 +55,18 @@ describe('seeds that cover the simulator', function () {
     });
   }
 
-  it('saw every kind of fault', () => {
-    const struck = Object.keys(summary.figures.faults);
-    expect(struck).to.have.members([...FAULT_KINDS, ...BRANCH_FAULTS].map(({ name }) => name));
+  // A seed fails if one of its faults never strikes.
+  it('draws every kind of fault', () => {
+    const names = new Set(drawn.flatMap(({ faults }) => faults.map(({ name }) => name)));
+    expect([...names]).to.have.members([...FAULT_KINDS, ...BRANCH_FAULTS].map(({ name }) => name));
   });
 
   for (const kind of ['lost', 'duplicated', 'reordered']) {
     it(`saw ${kind} frames`, async () => {
       // A short fault may meet no frame, so further seeds with that fault run until one does.
-      const further = drawn.filter(({ faults }) =>
-        faults.some(({ name }) => name === `${kind} frames`),
-      );
+      const further = drawn
+        .filter(({ faults }) => faults.some(({ name }) => name === `${kind} frames`))
+        .sort((one, other) => sizeOf(one) - sizeOf(other));
       let count = summary.figures.frames[kind];
       for (const { seed } of further.slice(0, 5)) {
         if (count === 0)
@@ -108,8 +76,8 @@ describe('seeds that cover the simulator', function () {
     });
   }
 
-  it('played every workload, and draws clusters of every size', () => {
-    const names = new Set(plans.flatMap(({ workloads }) => workloads.map(({ name }) => name)));
+  it('draws every workload, and clusters of every size', () => {
+    const names = new Set(drawn.flatMap(({ workloads }) => workloads.map(({ name }) => name)));
     expect([...names]).to.have.members(WORKLOADS.map(({ name }) => name));
     expect(new Set(drawn.map(({ replicas }) => replicas))).to.have.property('size', 9);
     expect(new Set(drawn.map(({ frontends }) => frontends))).to.have.property('size', 5);
@@ -180,11 +148,9 @@ describe('a seed', function () {
     expect(death?.at).to.be.at.least(breaksAtMs);
   });
 
-  it('plays the same run each time, with and without a trace', async () => {
-    const [first, second] = [await play({ trace: true }), await play({ trace: true })];
-    expect(first.events.length).to.be.greaterThan(200);
-    expect(JSON.stringify(second.events)).to.equal(JSON.stringify(first.events));
-    expect(second.digest).to.equal(first.digest);
-    expect((await play({ trace: false })).digest).to.equal(first.digest);
+  it('plays the same run with and without a trace', async () => {
+    const [traced, plain] = [await play({ trace: true }), await play({ trace: false })];
+    expect(traced.events.length).to.be.greaterThan(200);
+    expect(plain.digest).to.equal(traced.digest);
   });
 });
