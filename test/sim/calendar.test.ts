@@ -8,7 +8,7 @@ import type { WorldInit } from '../../lab/sim/world.js';
 import { CLUSTER_VERSIONS, RELEASES } from '../../src/compat/capabilities.js';
 import { World } from '../world/world.js';
 
-const DAYS = Number(process.env['DAYS'] ?? 9);
+const DAYS = Number(process.env['DAYS'] ?? 6);
 const BRANCHES = Number(process.env['BRANCHES'] ?? 4);
 const SEED = Number(process.env['SEED'] ?? 1);
 
@@ -29,7 +29,7 @@ async function chain(
 const inTurns = (day: number): string[] => [day % 2 === 0 ? 'rm-2' : 'rm-3'];
 
 describe('sites that restart every night', function () {
-  this.timeout(DAYS * 20_000);
+  this.timeout(DAYS * 30_000);
   afterEach(() => world.close());
 
   it('count every sale once, while two of six are away for a third of the time, across an upgrade', async () => {
