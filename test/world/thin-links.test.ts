@@ -193,8 +193,8 @@ describe('a thin link', function () {
 
   it('carries a backlog once if the link has no delay, so that the shop seems near', async () => {
     const excesses: string[] = [];
-    // In about one seed of ten, a part of the backlog crosses again. So the median of nine seeds counts.
-    for (const seed of [1, 2, 3, 4, 5, 6, 7, 8, 9]) {
+    // In about one seed of ten, a part of the backlog crosses again. So five of up to nine seeds must pass.
+    for (let seed = 1; seed <= 5 + excesses.length && excesses.length < 5; seed++) {
       if (seed > 1) await world.close();
       await start(2, 1, {}, 0, seed);
       world.down.bitsPerSecond = world.up.bitsPerSecond = 256_000;
