@@ -23,6 +23,7 @@ import { clusterOf } from './cluster.js';
 import { heritageIn, startsIn } from './directory.js';
 import type { Call, Device, Fixture } from './fixture.js';
 import { expectCredentials, expectHealth, expectLogins, expectRefillable } from './open-sites.js';
+import { run } from './recording.js';
 import { visitStore } from './visit-store.js';
 
 export interface Site {
@@ -168,8 +169,7 @@ export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
   const source = unpack(site, fixture.file);
   const data = fixture.isRestored ? mkdtempSync(installation.path('restored-')) : source;
   const time = fixture.until ? ['--until', fixture.until] : [];
-  if (fixture.isRestored)
-    await installation.run('restore', source, '--data', data, '--service', code, ...time);
+  if (fixture.isRestored) await run('restore', source, '--data', data, '--service', code, ...time);
   if (fixture.postgres)
     await postgres?.ask(gunzipSync(readFileSync(join(folder, fixture.postgres))).toString());
 

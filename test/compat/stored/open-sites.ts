@@ -9,10 +9,10 @@ import type { BackupClient, Client } from '../../../src/client/api.js';
 import { connect } from '../../../src/client/connect.js';
 import { openTokenKeys } from '../../../src/platform/access/key-files.js';
 import { until } from '../../tools/cli/hearsay-process.js';
-import { runCommand } from '../../tools/cli/run-command.js';
 import { PATIENT } from '../answers.js';
 import type { Installation } from '../installation.js';
 import { type Fixture, type Health, keyFileOf, type Logins } from './fixture.js';
+import { run } from './recording.js';
 
 /** A public key that no fixture has enrolled. */
 const OTHER_KEY = 'A'.repeat(43);
@@ -77,6 +77,6 @@ export async function expectRefillable(
   branches: readonly string[],
 ): Promise<void> {
   const data = mkdtempSync(installation.path('refillable-'));
-  const { stdout, stderr } = await runCommand('restore', file, '--refill', '--data', data);
-  expect(stdout, stderr).to.include(`${branches.join(', ')} will hand in`);
+  const stdout = await run('restore', file, '--refill', '--data', data);
+  expect(stdout).to.include(`${branches.join(', ')} will hand in`);
 }

@@ -20,13 +20,12 @@ import { makeToken } from '../../../src/platform/access/tokens.js';
 import { writeLastReturn } from '../../../src/server/replica/succession/last-return.js';
 import { bodyDigest } from '../../../src/wire/digest.js';
 import { until } from '../../tools/cli/hearsay-process.js';
-import { runCommand } from '../../tools/cli/run-command.js';
 import { agreedIdentity, PATIENT } from '../answers.js';
 import type { Installation } from '../installation.js';
 import { heritageIn, inDirectory, startsIn } from './directory.js';
 import { type Call, keyFileOf } from './fixture.js';
 import { startProvider } from './provider.js';
-import { end, pack, save } from './recording.js';
+import { end, pack, run, save } from './recording.js';
 
 const SERVICE = { name: 'till' };
 /** The teas that are sold, in this order. */
@@ -49,11 +48,6 @@ async function sellTea(client: Client, count: number): Promise<void> {
 
 const clientAt = (url: string, login: { user: string } | { token: string } = { user: 'ann' }) =>
   connectForCommand([url], { timeoutMs: PATIENT.timeoutMs, ...login });
-
-async function run(...words: readonly string[]): Promise<void> {
-  const { status, stderr } = await runCommand(...words);
-  expect(status, stderr).to.equal(0);
-}
 
 const untilWritten = (file: string, text: string): Promise<unknown> =>
   until(

@@ -13,7 +13,7 @@ import { until } from '../../tools/cli/hearsay-process.js';
 import { agreedIdentity, feedOf, PATIENT } from '../answers.js';
 import type { Installation } from '../installation.js';
 import type { Call, Device, StoredUser } from './fixture.js';
-import { end, pack, save, TEXT } from './recording.js';
+import { end, pack, run, save, TEXT } from './recording.js';
 import { awaited } from './visit-store.js';
 
 const SERVICE = { name: 'till' };
@@ -136,7 +136,7 @@ export async function recordFixtures(
     const device = await recordDevice(installation, folder, state, url);
     const feed = await feedOf(client);
     await until('the archive to catch up', async () => {
-      const { updates } = JSON.parse(await installation.run('verify', archive, '--json')) as {
+      const { updates } = JSON.parse(await run('verify', archive, '--json')) as {
         updates: number;
       };
       return updates === feed.length - earlier.length || null;
@@ -153,7 +153,7 @@ export async function recordFixtures(
 
     // A backup saves a snapshot, so it follows the kill.
     const last = await installation.serve('rm-1', ports, flags);
-    await installation.run('backup', join(folder, `${state}.hearsay`), '--frontend', url);
+    await run('backup', join(folder, `${state}.hearsay`), '--frontend', url);
     await end(last.process, 'SIGKILL');
 
     const common = {

@@ -1,9 +1,11 @@
-/** Steps that all recorders share. */
+/** Steps that the recorders and readers of fixtures share. */
 
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { expect } from 'chai';
 import type { HearsayProcess } from '../../tools/cli/hearsay-process.js';
+import { runCommand } from '../../tools/cli/run-command.js';
 import type { Fixture } from './fixture.js';
 
 export const TEXT = 'Zoë 😀 東京 "x"';
@@ -22,6 +24,13 @@ export function pack(source: string, folder: string, name: string): string {
     '.',
   ]);
   return file;
+}
+
+/** Runs a command of this build that must succeed, and returns its output. */
+export async function run(...words: readonly string[]): Promise<string> {
+  const { status, stdout, stderr } = await runCommand(...words);
+  expect(status, stderr).to.equal(0);
+  return stdout;
 }
 
 export async function end(process: HearsayProcess, signal: NodeJS.Signals): Promise<void> {
