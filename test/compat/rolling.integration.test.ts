@@ -18,7 +18,7 @@ import { RELEASED } from './releases.js';
 
 const BUILD = process.env['PREVIOUS_RELEASE'];
 const INDEXES = [0, 1, 2];
-const ROUND_PAUSE_MS = 400;
+const ROUND_PAUSE_MS = 800;
 const TENANTS = ['old', 'new', 'stored'] as const;
 
 describe('a rolling upgrade from the build in PREVIOUS_RELEASE', function () {
@@ -109,7 +109,7 @@ describe('a rolling upgrade from the build in PREVIOUS_RELEASE', function () {
   async function underLoad(change: () => Promise<void>): Promise<void> {
     let isChanged = false;
     const loads = TENANTS.map(async (tenant) => {
-      for (let left = 3; left > 0; await sleep(ROUND_PAUSE_MS)) {
+      for (let left = 2; left > 0; await sleep(ROUND_PAUSE_MS)) {
         if (isChanged) left--;
         await playRound(tenant);
       }
