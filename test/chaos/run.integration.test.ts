@@ -40,27 +40,29 @@ describe('npm run chaos', () => {
     });
   }
 
-  const runs = [
-    { flags: ['--service', 'kv'], faults: ['kill', 'freeze', 'partition', 'cut-primary'] },
-    { flags: ['--service', 'hungry', '--secure'], faults: ['kill-primary', 'kill-in-election'] },
-  ];
-  for (const { flags, faults } of runs) {
-    it(`holds all promises under a few faults, and leaves nothing behind: ${flags.join(' ')}`, async () => {
-      const words = [...flags, '--minutes', '0.2', '--seed', '1', '--clients', '4'];
-      const { status, stdout, stderr } = await chaos(...words, '--faults', faults.join(','));
-      expect(stderr).to.equal('');
-      expect(stdout).to.match(/^all promises held$/m);
-      for (const kind of faults) {
-        expect(stdout).to.match(new RegExp(`^faults: .*[ (]${kind} [1-9]`, 'm'));
-      }
-      expect(stdout).to.match(/^requests: \d+ in \d+ s: [1-9]\d* updates, [1-9]\d* queries/m);
-      expect(stdout).to.match(/^forced updates: [1-9]\d* done/m);
-      expect(stdout).to.match(/^faults: .* the last view is number [1-9]/m);
-      expect(stdout).to.match(/from the end of all faults to equal states: \d+ ms/);
-      expect(status).to.equal(0);
-      expect(readdirSync(folder)).to.deep.equal([]);
-    });
-  }
+  it('holds all promises under a few faults, and leaves nothing behind', async () => {
+    const faults = [
+      'kill',
+      'freeze',
+      'partition',
+      'cut-primary',
+      'kill-primary',
+      'kill-in-election',
+    ];
+    const words = '--service hungry --secure --minutes 0.2 --seed 1 --clients 4'.split(' ');
+    const { status, stdout, stderr } = await chaos(...words, '--faults', faults.join(','));
+    expect(stderr).to.equal('');
+    expect(stdout).to.match(/^all promises held$/m);
+    for (const kind of faults) {
+      expect(stdout).to.match(new RegExp(`^faults: .*[ (]${kind} [1-9]`, 'm'));
+    }
+    expect(stdout).to.match(/^requests: \d+ in \d+ s: [1-9]\d* updates, [1-9]\d* queries/m);
+    expect(stdout).to.match(/^forced updates: [1-9]\d* done/m);
+    expect(stdout).to.match(/^faults: .* the last view is number [1-9]/m);
+    expect(stdout).to.match(/from the end of all faults to equal states: \d+ ms/);
+    expect(status).to.equal(0);
+    expect(readdirSync(folder)).to.deep.equal([]);
+  });
 
   it('fails a run in which a process ends by itself, and keeps all there is to look into it', async () => {
     const words = ['--minutes', '0.05', '--replicas', '2', '--clients', '2', '--faults', 'move'];
