@@ -120,6 +120,7 @@ const kindOf = ({ workload, shape }: Run): string => `${workload} ${shape}`;
 async function measureRuns(entrants: readonly Entrant[], init: BesideInit): Promise<void> {
   const { options, say } = init;
   const sides = entrants.map(({ side }) => side);
+  for (const side of sides) await side.fill();
   // With one request at a time, code stays cold for minutes. So the busiest runs come first.
   for (const run of options.runs.toSorted((one, other) => other.inFlight - one.inFlight)) {
     say(`${run.workload}, ${run.shape}, ${run.inFlight} in flight`);
@@ -142,8 +143,10 @@ const comparisonOf = (run: Run, ours: Entrant, theirs: Entrant): PeerComparison 
 
 interface TriedSide extends Side {
   readonly version: string;
-  /** The first requests that a new cluster gets; they leave all keys written. */
+  /** The first requests that a new cluster gets. */
   measureCold(run: Run): Promise<RunResult>;
+  /** Writes all keys. */
+  fill(): Promise<void>;
   /** A stretch of load to get warm. */
   measureBriefly(run: Run): Promise<RunResult>;
 }
@@ -207,11 +210,8 @@ function sideOf(init: SideInit, stop: () => Promise<void>): TriedSide {
   });
   return {
     version,
-    measureCold: async (run) => {
-      const result = await measureRun(run, { ...lasting(options.seconds), warmUp: NONE });
-      await drivers.fill(KEYS);
-      return result;
-    },
+    measureCold: (run) => measureRun(run, { ...lasting(options.seconds), warmUp: NONE }),
+    fill: () => drivers.fill(KEYS),
     measureBriefly: (run) =>
       measureRun(run, { ...lasting(options.seconds / STRETCHES_IN_A_TURN), warmUp: NONE }),
     measure: (run) =>
