@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import type { SqlValue, StateDatabase } from '../../src/platform/ports/database.js';
+import type { Edition, SqlValue, StateDatabase } from '../../src/platform/ports/database.js';
 import {
   DATE_FUNCTIONS,
   REPLACED_FUNCTIONS,
   UNPORTABLE_FUNCTIONS,
   UNSETTLED_FUNCTIONS,
 } from '../../src/engine/sql/functions.js';
-import { BUILDS, callsOf, openBuild } from './editions.js';
+import { type Build, BUILDS, callsOf, openBuild } from './editions.js';
 
 const VALUES = [
   ...['NULL', '0', '-1', '12', '0.1', '-2.5', '1e308', '5e-324', '9223372036854775807'],
@@ -19,16 +19,33 @@ const FEW = ['NULL', '2', '0.1', "'abc'", `'{"a":[1,2.50]}'`, "'$.a'"];
 /** These would build a value as long as their largest argument. */
 const ALLOCATING = ['zeroblob', 'replicate', 'padl', 'padr', 'padc'];
 
-function argumentsOf(count: number): string[] {
-  if (count === 0) return [''];
-  if (count === 1) return VALUES;
-  const [heads, tails] = count === 2 ? [VALUES, FEW] : [argumentsOf(2).slice(-36), FEW];
-  return heads.flatMap((head) => tails.map((tail) => `${head}, ${tail}`));
+const COLUMNS = ['a', 'b', 'c'];
+
+const PAIRS = VALUES.flatMap((head) => FEW.map((tail) => [head, tail]));
+/** The lists of 0, 1, 2 and 3 arguments. */
+const ARGUMENTS = [
+  [[]],
+  VALUES.map((value) => [value]),
+  PAIRS,
+  PAIRS.slice(-36).flatMap((head) => FEW.map((tail) => [...head, tail])),
+];
+
+/** Stores the arguments in a table, so that each call is compiled only once. */
+async function openWithArguments(build: Build, edition: Edition): Promise<StateDatabase> {
+  const db = await openBuild(build, edition);
+  db.exec('CREATE TABLE args (count, n, a, b, c, PRIMARY KEY (count, n)) WITHOUT ROWID');
+  const rows = ARGUMENTS.flatMap((lists, count) =>
+    lists.map(
+      (list, n) => `(${count}, ${n}, ${COLUMNS.map((_, at) => list[at] ?? 'NULL').join()})`,
+    ),
+  );
+  db.exec(`INSERT INTO args VALUES ${rows.join()}`);
+  return db;
 }
 
-function outcomeOf(db: StateDatabase, sql: string): unknown {
+function outcomeOf(db: StateDatabase, sql: string, n: number): unknown {
   try {
-    return JSON.stringify(db.all(sql));
+    return JSON.stringify(db.all(sql, [n]));
   } catch (error) {
     return String(error);
   }
@@ -38,8 +55,8 @@ describe('the two builds of SQLite', () => {
   for (const edition of [1, 2] as const) {
     it(`compute alike in edition ${edition}, except for the listed functions`, async () => {
       const [memory, pages] = [
-        await openBuild('memory', edition),
-        await openBuild('pages', edition),
+        await openWithArguments('memory', edition),
+        await openWithArguments('pages', edition),
       ];
       const calls = new Map(
         [...callsOf(memory), ...callsOf(pages)].map((call) => [`${call.name} ${call.count}`, call]),
@@ -47,9 +64,11 @@ describe('the two builds of SQLite', () => {
       const differing = new Set<string>();
       for (const { name, count, over } of calls.values()) {
         if (UNSETTLED_FUNCTIONS.has(name) || UNPORTABLE_FUNCTIONS.has(name)) continue;
-        for (const args of ALLOCATING.includes(name) ? ['3'] : argumentsOf(count)) {
-          const sql = `SELECT typeof(v), quote(v), v FROM (SELECT "${name}"(${args}) ${over} AS v FROM (VALUES (1), (2)))`;
-          if (outcomeOf(memory, sql) !== outcomeOf(pages, sql)) differing.add(name);
+        const args = ALLOCATING.includes(name) ? '3' : COLUMNS.slice(0, count).join();
+        const sql = `SELECT typeof(v), quote(v), v FROM (SELECT "${name}"(${args}) ${over} AS v
+          FROM args, (VALUES (1), (2)) WHERE count = ${count} AND n = ?)`;
+        for (const n of ARGUMENTS[count]?.keys() ?? []) {
+          if (outcomeOf(memory, sql, n) !== outcomeOf(pages, sql, n)) differing.add(name);
         }
       }
       expect([...differing]).to.have.members(edition === 1 ? [...REPLACED_FUNCTIONS] : []);
