@@ -1,6 +1,6 @@
 /**
- * Membership changes with real processes: replicas join and leave under load, lose a disk, restart from an old copy
- * (SCENARIOS 5 and 6), or lose their majority.
+ * Membership changes with real processes: replicas join and leave under load, lose a disk, restart from an old copy,
+ * return after a retirement (SCENARIOS 5, 6 and 20), or lose their majority.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -96,6 +96,27 @@ describe('members that come back as others', () => {
     await load.end();
     expect(load.failures).to.deep.equal([]);
     await cluster.agreed(...NAMES);
+    await load.expectKept(client);
+  });
+
+  it('scenario 20: one that was retired while it was dead comes back by itself, with a snapshot', async () => {
+    const before = await idOf('rm-3');
+    await cluster.kill('rm-3');
+    const load = new Load([await patientClient(), client]);
+    load.begin();
+    await load.answers(30);
+    const retired = await runCommand('retire', 'rm-3', '--frontend', cluster.urls.join(','));
+    expect(retired).to.include({ status: 0 });
+    expect(retired.stdout).to.match(/rm-3 is no longer a member/);
+    await cluster.agreed('rm-1', 'rm-2');
+    await cluster.start('rm-3');
+    await load.answers(30);
+    await load.end();
+    expect(load.failures).to.deep.equal([]);
+    await cluster.agreed(...NAMES);
+    expect(await idOf('rm-3')).to.not.equal(before);
+    expect(putAwayNow('rm-3')).to.equal(1);
+    expect(cluster.part('rm-3').said).to.match(/begins as rm-3\.\w+ with the snapshot of rm-[12]/);
     await load.expectKept(client);
   });
 
