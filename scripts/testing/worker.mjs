@@ -15,8 +15,8 @@ const ERROR_LENGTH = 3000;
 const CLOCK_TICKS_PER_SECOND = 100;
 
 /**
- * V8's optimizer would take a quarter of this process's CPU time, so it does less. The servers that tests start keep
- * their own settings. V8's flags change between versions, so these apply only to the version on which they were measured.
+ * V8's optimizer would take a quarter of this process's CPU time, so it does less. V8's flags change between
+ * versions, so these apply only to the version on which they were measured.
  */
 const NODE_20_FLAGS = [
   '--interrupt-budget=250000',
@@ -26,6 +26,10 @@ const NODE_20_FLAGS = [
   '--no-flush-bytecode',
   '--always-sparkplug',
 ];
+
+/** The servers of these tests keep the product's settings, because optimized code could behave differently. */
+const OPTIMIZED = /^(chaos\/|engine\/|integration\/durability\.|tools\/cli\/runaway\.)/;
+const UNOPTIMIZED_SERVERS = join(ROOT, 'scripts/testing/unoptimized-servers.cjs');
 
 const settings = JSON.parse(readFileSync(join(ROOT, '.mocharc.json'), 'utf8'));
 
@@ -107,6 +111,8 @@ const environment = { ...process.env };
 for await (const [{ test, options }] of requests) {
   if (test === null) break;
   const [beganMs, cpuBefore] = [performance.now(), cpuSeconds()];
+  if (!OPTIMIZED.test(test.name))
+    process.env.NODE_OPTIONS = `${environment.NODE_OPTIONS ?? ''} -r ${JSON.stringify(UNOPTIMIZED_SERVERS)}`;
   const result = await runFile(test, { ...options, rootHooks: plugins.mochaHooks });
   restoreEnvironment(environment);
   const wallSeconds = (performance.now() - beganMs) / 1000;
