@@ -27,8 +27,11 @@ const NODE_20_FLAGS = [
   '--always-sparkplug',
 ];
 
-/** The servers of these tests keep the product's settings, because optimized code could behave differently. */
-const OPTIMIZED = /^(chaos\/|engine\/|integration\/durability\.|tools\/cli\/runaway\.)/;
+/** The servers of these tests keep the product's settings. Optimized code could behave differently, or pays off. */
+const OPTIMIZED = [
+  ...['chaos/', 'engine/', 'integration/durability', 'tools/cli/runaway'],
+  ...['integration/disk-state', 'integration/hostile-requests', 'server/disk-space'],
+];
 const UNOPTIMIZED_SERVERS = join(ROOT, 'scripts/testing/unoptimized-servers.cjs');
 
 const settings = JSON.parse(readFileSync(join(ROOT, '.mocharc.json'), 'utf8'));
@@ -111,7 +114,7 @@ const environment = { ...process.env };
 for await (const [{ test, options }] of requests) {
   if (test === null) break;
   const [beganMs, cpuBefore] = [performance.now(), cpuSeconds()];
-  if (!OPTIMIZED.test(test.name))
+  if (!OPTIMIZED.some((start) => test.name.startsWith(start)))
     process.env.NODE_OPTIONS = `${environment.NODE_OPTIONS ?? ''} -r ${JSON.stringify(UNOPTIMIZED_SERVERS)}`;
   const result = await runFile(test, { ...options, rootHooks: plugins.mochaHooks });
   restoreEnvironment(environment);

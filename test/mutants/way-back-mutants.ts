@@ -139,7 +139,7 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
         replacedInBacklog: () => () => Promise.resolve(undefined),
       }),
     ],
-    test: { file, title: 'the other records of the same client to its backlog' },
+    test: { file, title: 'has the records of a resumed client' },
   },
   {
     id: 'every-restore-is-refilled',

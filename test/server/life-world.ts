@@ -60,6 +60,7 @@ export class Machine {
 
 export class LifeWorld {
   readonly #world = new MemoryWorld();
+  readonly #stampsMs = new Map<string, number>();
   readonly #random = new SeededRandom(11);
   readonly #machines: Machine[] = [];
   #requestId = 0;
@@ -216,7 +217,7 @@ export class LifeWorld {
     await this.update(machine, session, 'add', { key, amount: 1 });
   }
 
-  /** Makes the first update of a session by way of this replica alone. */
+  /** Sends the first update of a session to this replica alone. A retry has the same stamp, as a client's has. */
   async update(
     machine: Machine,
     session: string,
@@ -224,10 +225,12 @@ export class LifeWorld {
     args: Readonly<Record<string, unknown>>,
   ): Promise<void> {
     const isForced = machine.service.orderingOf(operation) === 'forced';
+    const physicalMs = this.#stampsMs.get(session) ?? this.#world.scheduler.wallMs();
+    this.#stampsMs.set(session, physicalMs);
     const make = (requestId: number): Message => ({
       ...{ kind: 'update', requestId, session: session as SessionId, n: 1 },
       ...{ answered: 0, prev: VectorTimestamp.zero, operation, args, user: '' },
-      stamp: { physicalMs: this.#world.scheduler.wallMs(), logical: 0 },
+      stamp: { physicalMs, logical: 0 },
       ...{ timeoutMs: 10_000, holders: [machine.name as Name] },
     });
     await this.ask(machine, make, isForced ? 'forced-answered' : 'acknowledged');

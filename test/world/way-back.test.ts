@@ -497,19 +497,23 @@ describe('the way back', function () {
         expect(said('cannot be compared')).to.deep.equal([]);
       });
 
-      for (const client of ['another', 'the same']) {
-        it(`is refused if the office has moved the other ${what} of ${client} client to its backlog`, async () => {
-          await resumeWithMemory('br-1', original, { tuning: { logLimit: 20 } });
-          if (client === 'another') await skipSessions();
-          if (what === 'entries') await put('rm-1', ...Array(60).keys());
-          else await sell('rm-1', 60);
-          await world.run(5000);
-          await startAll();
-          await world.run(60_000);
-          expect(said('br-1 has seen another update at')).to.not.be.empty;
-          expect(await scene.visitsAt('br-1')).to.equal(2 + sales);
-        });
+      async function expectRefusalAfterBacklog(hasClientResumed: boolean): Promise<void> {
+        await resumeWithMemory('br-1', original, { tuning: { logLimit: 20 } });
+        if (!hasClientResumed) await skipSessions();
+        if (what === 'entries') await put('rm-1', ...Array(60).keys());
+        else await sell('rm-1', 60);
+        await world.run(5000);
+        await startAll();
+        await world.run(60_000);
+        expect(said('br-1 has seen another update at')).to.not.be.empty;
+        expect(await scene.visitsAt('br-1')).to.equal(2 + sales);
       }
+
+      it(`is refused if the office has moved the other ${what} to its backlog`, () =>
+        expectRefusalAfterBacklog(false));
+
+      it(`is refused if the backlog has the ${what} of a resumed client`, () =>
+        expectRefusalAfterBacklog(true));
     }
 
     it('is refused if three members have returned to one moment', async () => {

@@ -38,7 +38,7 @@ describe('hearsay up', () => {
   it('requires tokens with --token-key, and logs its own connections in', async () => {
     const key = join(folder, 'token.key');
     const flags = ['--data', folder, '--token-key', key, '--service', 'kv'];
-    expect((await runCommand('up', ...flags)).stderr).to.include('hearsay key make');
+    expect((await hearsay('up', ...flags)).stderr).to.include('hearsay key make');
     await runCommand('key', 'make', key);
     const first = new HearsayProcess('up', '1', '2', '42', ...flags);
     await first.untilSaid(/^ready$/m);
@@ -239,7 +239,7 @@ describe('hearsay up', () => {
       ['up 1 1 --ephemeral --service kv --import .', 'there is nothing to import'],
     ] as const) {
       it(`${words}: exit status 2`, async () => {
-        const { status, stdout, stderr } = await runCommand(...words.split(' '));
+        const { status, stdout, stderr } = await hearsay(...words.split(' '));
         expect(status, stderr).to.equal(2);
         expect(stderr).to.contain('error INVALID: ').and.to.contain(message);
         expect(stderr).not.to.contain(' pid ');
@@ -251,7 +251,7 @@ describe('hearsay up', () => {
       const file = join(folder, 'file');
       writeFileSync(file, '');
       for (const data of [file, join(file, 'below'), join(file, 'below', 'it')]) {
-        const { status, stderr } = await runCommand('up', '1', '1', '--data', data);
+        const { status, stderr } = await hearsay('up', '1', '1', '--data', data);
         expect(status, stderr).to.equal(4);
         expect(stderr)
           .to.match(/^error: cannot use the data directory /)
