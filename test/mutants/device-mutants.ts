@@ -255,7 +255,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: inFile('releases', 'keep the new values that only the old page has fetched'),
+    test: inFile('releases', 'only the old page has fetched, in steps'),
   },
   {
     id: 'renamed-column-has-default',
