@@ -47,6 +47,7 @@ const CAPABILITIES = {
     refill: '0.4.0', // L6
     obsoleteUpdates: '0.4.0', // K9
     branchReports: '0.4.0', // K11, K12
+    storedAtReplicas: '0.4.0', // A6
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

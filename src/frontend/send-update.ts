@@ -45,7 +45,7 @@ export function sendUpdate(
     ...(alternative === undefined ? {} : { alternative }),
     ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
     ...(request.follows === undefined ? {} : { follows: request.follows }),
-    ...(more.length === 0 ? {} : { more }),
+    ...(more.length > 0 ? { more } : request.isStored === true ? { isStored: true } : {}),
   } as const;
   pending.wasSent = true;
   for (const replica of asked) {

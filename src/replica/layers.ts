@@ -101,12 +101,13 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       onFlow(turn, event);
       return tendPulls(turn);
     case 'update': {
-      const { link, request, body, objection, wallMs } = event;
+      const { link, request, body, objection, mayBeStored = false, wallMs } = event;
       if (!isTaken(turn, link, request.requestId, 'update')) return;
       if (refuseFalseRepeat(turn, event)) return;
       const deadlineMs = nowMs + request.timeoutMs;
       if (event.ordering === 'forced') return onForcedRequest(turn, { ...event, deadlineMs });
-      return onUpdates(turn, { link, request, offers: [{ body, objection }], wallMs, deadlineMs });
+      const offers = [{ body, objection, mayBeStored }];
+      return onUpdates(turn, { link, request, offers, wallMs, deadlineMs });
     }
     case 'group': {
       const { link, request, offers, wallMs } = event;

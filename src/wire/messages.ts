@@ -363,6 +363,8 @@ export const MESSAGES = {
     follows: since(5, optional(whole(1))),
     /** The further causal updates of a group. The request's dependencies and timeout hold for all (rule A22). */
     more: since(5, optional(list(offeredUpdate, LIMITS.groupUpdates - 1))),
+    /** As in `client-update`. A group omits it, because a rejected update of a group comes again alone (rule A6). */
+    isStored: since(8, optional(flag)),
   }),
 
   acknowledged: message(31, 'replica > frontend', {

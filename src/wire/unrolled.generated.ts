@@ -91,14 +91,16 @@ export const UNROLLED: {
         to.version >= 4 && shape.repeats.encode(message.repeats, to),
         to.version >= 5 && shape.follows.encode(message.follows, to),
         to.version >= 5 && shape.more.encode(message.more, to),
+        to.version >= 8 && shape.isStored.encode(message.isStored, to),
       ];
+      if (to.version < 8) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(12, 15);
+      const count = from.fieldsBetween(12, 16);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -114,6 +116,7 @@ export const UNROLLED: {
       const repeats = count > 12 ? shape.repeats.read(from) : undefined;
       const follows = count > 13 ? shape.follows.read(from) : undefined;
       const more = count > 14 ? shape.more.read(from) : undefined;
+      const isStored = count > 15 ? shape.isStored.read(from) : undefined;
       const message: Writable<MessageOf<'update'>> = {
         kind: 'update',
         requestId,
@@ -132,6 +135,7 @@ export const UNROLLED: {
       if (repeats !== undefined) message.repeats = repeats;
       if (follows !== undefined) message.follows = follows;
       if (more !== undefined) message.more = more;
+      if (isStored !== undefined) message.isStored = isStored;
       return message;
     },
   }),

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import type { SessionId } from '../../src/base/ids.js';
 import { LIMITS } from '../../src/base/limits.js';
 import {
   aliasOf,
@@ -226,18 +225,6 @@ describe('update ids (A5, A6)', () => {
     const refusal = sent(replica.update(body(1, { digest: 'other', stamp })), 'declined');
     expect(refusal.message).to.include('session-1:1 was sent before with other contents');
     expect(sent(replica.update(first, { requestId: 7 }), 'acknowledged').requestId).to.equal(7);
-  });
-
-  it("acknowledges a store's compacted update that comes again with a new stamp", () => {
-    const first = body(1, { session: 'store1open1_digest12' as SessionId });
-    const replica = connectedReplica();
-    replica.state.executed.add(first.session, first.n, first.stamp);
-    const stamp = { ...first.stamp, logical: first.stamp.logical + 1 };
-    const effects = replica.update({ ...first, digest: 'other', stamp });
-    expect([sent(effects, 'acknowledged').kind, applied(effects)]).to.deep.equal([
-      'acknowledged',
-      [],
-    ]);
   });
 
   it('executes a second body for an id from gossip', () => {

@@ -259,6 +259,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     repeats: maybe(text),
     follows: maybe(positive),
     more: maybe(fc.array(anOffer, { maxLength: 2 })),
+    isStored: maybe(fc.boolean()),
   }),
   acknowledged: of('acknowledged', {
     failure: maybe(fc.string()),

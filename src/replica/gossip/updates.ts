@@ -10,7 +10,6 @@ import { doubtedClockNote } from '../../base/doubted-clock.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import { storeOf } from '../../base/session-owner.js';
 import { STAMP_IS, TIME_IN_DOUBT } from '../../compat/wording.js';
 import {
   bodyOfAll,
@@ -102,7 +101,7 @@ function judge(
   const last = draft.lastAccepted.get(body.session) ?? 0;
   // A session's numbers must ascend within a record, so that no record has one number twice.
   if (body.n <= last) return 'excepted';
-  const known = addKnown(state, draft, body);
+  const known = addKnown(state, draft, offer);
   if (known === 'same') return 'taken';
   if (known === 'other-body') return { code: 'INVALID', message: sentBefore(body) };
   if (!isListed(state)) return noMember(state);
@@ -123,7 +122,7 @@ function judge(
 function addKnown(
   state: GossipState,
   draft: Draft,
-  update: UpdateBody,
+  { body: update, mayBeStored }: Offer,
 ): 'new' | 'same' | 'other-body' {
   const { log, executed, durable } = state;
   if (log.withNumber(update.session, update.n).length > 0) {
@@ -137,7 +136,7 @@ function addKnown(
     }
   } else if (!executed.has(update.session, update.n)) return 'new';
   // An offline store repeats an id with a new stamp on purpose, if the update seemed lost (rule A39).
-  else if (executed.hasOtherBody(update) && storeOf(update.session) === null) return 'other-body';
+  else if (mayBeStored !== true && executed.hasOtherBody(update)) return 'other-body';
   // The update's records are compacted. Their timestamps are gone, but this replica's timestamp covers them.
   draft.timestamp = draft.timestamp.merge(durable.value());
   return 'same';

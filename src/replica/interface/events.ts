@@ -105,6 +105,8 @@ export interface Offer {
   readonly objection?: Objection | undefined;
   /** The update may write merged tables even if it is forced, so the floor binds it (rule A32). @default false */
   readonly mayMerge?: boolean;
+  /** The update may come from an offline store, which can repeat an id with a new stamp (rule A6). @default false */
+  readonly mayBeStored?: boolean;
 }
 
 export type ReplicaEvent = {

@@ -6,7 +6,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { queryMsWithin } from '../../base/service-limits.js';
-import { clusterSupports } from '../../compat/capabilities.js';
+import { clusterSupports, supports } from '../../compat/capabilities.js';
 import type { UnjudgedUpdate } from '../../engine/execution/update-bodies.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Objection, Offer } from '../../replica/interface/events.js';
@@ -160,9 +160,14 @@ export class Admission implements DriverPart {
         ordering,
         wallMs,
         nowMs,
+        mayBeStored: request.isStored === true || !this.#marksStoredUpdates(link),
         ...this.#offerOf(link, first),
       });
     }
+  }
+
+  #marksStoredUpdates(link: LinkId): boolean {
+    return supports(this.#init.rollout.peers.at(link)?.versions.protocol ?? 0, 'storedAtReplicas');
   }
 
   #offerOf(link: LinkId, body: UpdateBody): Offer {
