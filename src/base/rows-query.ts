@@ -75,7 +75,7 @@ export type ScopeLayout = {
 export type ScopeLayouts = Readonly<Record<string, ScopeLayout>>;
 
 export type RowChanges = {
-  /** A list of `SentRow` as JSON. Each row replaces the row with the same key. */
+  /** A `RowList` as JSON, or in 0.3.0 a list of `PositionalRow`. Each row replaces the row with the same key. */
   readonly put: string;
   /** The ids of rows that the scope no longer has. */
   readonly removed: readonly string[];

@@ -1,7 +1,8 @@
 /** Converts the rows that release 0.3.0 sends and stores. The scope must have the shape of those rows (rule A44). */
 
+import { headingOf, rowListOf, type RowTexts } from '../base/row-list.js';
 import { ID_DIGITS } from '../base/row-set.js';
-import type { PositionalRow, RowValue, SentRow } from '../base/rows-query.js';
+import type { PositionalRow, RowValue } from '../base/rows-query.js';
 import { valueNamer } from '../engine/merged/layout.js';
 import type { Scope, ScopeTable } from '../engine/merged/scope.js';
 import type { ImageSchema } from './group-schema.js';
@@ -9,15 +10,17 @@ import { type Image, keyInGroup, type Step } from './row-changes.js';
 
 const POSITIONAL = /^\[\["[\da-f]+",\d/;
 
-/** Returns a list of `SentRow` as JSON, from a list in either form. The rows keep their ids. */
+/** Returns a `RowList` as JSON, from a list in either form. The rows keep their ids. */
 export function namedPut(put: string, { tables }: Scope): string {
   if (!POSITIONAL.test(put)) return put;
   const namers = tables.map(({ layout, columns }) => valueNamer(layout, columns));
-  const rows = (JSON.parse(put) as PositionalRow[]).map(([id, at, ...values]): SentRow => {
+  const rows = (JSON.parse(put) as PositionalRow[]).map(([id, at, ...values]): RowTexts => {
     const { table, keys } = tables[at] as ScopeTable;
-    return [id, table.name, values.slice(0, keys.length), namers[at]?.(values) ?? {}];
+    const named = namers[at]?.(values) ?? {};
+    const text = JSON.stringify([id, ...values.slice(0, keys.length), ...Object.values(named)]);
+    return { heading: headingOf(table.name, named), text };
   });
-  return JSON.stringify(rows);
+  return rowListOf(rows);
 }
 
 export const namedStep = (step: Step, scope: Scope): Step => ({

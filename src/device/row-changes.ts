@@ -1,5 +1,6 @@
 /** The forms in which a device keeps a group's rows and their changes (rule A42). */
 
+import { type RowList, rowsInList } from '../base/row-list.js';
 import { ID_DIGITS } from '../base/row-set.js';
 import type { SentRow } from '../base/rows-query.js';
 
@@ -7,7 +8,7 @@ import type { SentRow } from '../base/rows-query.js';
 export interface Step {
   readonly from: string;
   readonly to: string;
-  /** For each part a list of `SentRow`, as JSON. */
+  /** For each part a `RowList`, as JSON. */
   readonly put: string;
   /** Each has the index of a part, and then a row's key. */
   readonly removedKeys: readonly string[];
@@ -51,9 +52,9 @@ export function readIds(
 }
 
 export const changesIn = ({ put, removedKeys }: Pick<Step, 'put' | 'removedKeys'>): PartChanges[] =>
-  (JSON.parse(put) as SentRow[][]).map((rows, at) => ({
+  (JSON.parse(put) as RowList[]).map((list, at) => ({
     at,
-    rows,
+    rows: rowsInList(list),
     removedKeys: removedKeys
       .filter((key) => Number.parseInt(key, 10) === at)
       .map((key) => key.slice(key.indexOf('['))),

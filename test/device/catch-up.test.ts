@@ -123,7 +123,7 @@ describe('catching up with a scope', function () {
     const { digest, changes } = ask(engine, { held, layouts: undefined }) as ScopeRows;
     const positional = new RowSet();
     for (const [id] of JSON.parse(changes?.put ?? '') as [string][]) positional.set(id, id);
-    expect((ask(engine) as ScopeRows).digest).to.equal('681f51fa8b7295e942028fd43a9b1e79');
+    expect((ask(engine) as ScopeRows).digest).to.equal('3c99f5e02fb8cb624da47ed950e8899d');
     expect([SCOPE.shape, digest, ...positional.sketch(3)]).to.deep.equal([
       'c131b6d9a667a3721070a4f740166bcc',
       'd6925ce4df908424a0333e32c0d6f46f',

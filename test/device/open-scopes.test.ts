@@ -200,7 +200,7 @@ describe('rows in pages', () => {
       for (let writes = 0; writes < 20; writes++) {
         const key = JSON.stringify([0, `é\n${random.below(900)}`.padEnd(100)]);
         const id = digestOf(`${round} ${writes}`).slice(0, ID_DIGITS);
-        const row = random.chance(1, 5) ? undefined : { key, id, text: 'abc' };
+        const row = random.chance(1, 5) ? undefined : { key, id, heading: '', text: 'abc' };
         expect(paged.set(key, row)).to.equal(plain.set(key, row?.id));
       }
       const cells = random.pick([24, 384, 500]);

@@ -6,6 +6,7 @@ import { isRowStorage, MemoryLogs } from '../../lab/sim/memory-logs.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Claims } from '../../src/base/claims.js';
+import { type RowList, rowsInList } from '../../src/base/row-list.js';
 import type { RowsAnswer } from '../../src/base/rows-query.js';
 import type { Client } from '../../src/client/api.js';
 import { deviceOf } from '../../src/device/device-rows.js';
@@ -56,7 +57,9 @@ export interface RowTab {
 function rowsIn(answer: RowsAnswer | null): number {
   if (answer?.kind === 'group') return answer.scopes.reduce((sum, each) => sum + rowsIn(each), 0);
   const put = answer?.kind === 'rows' ? answer.changes?.put : undefined;
-  return (JSON.parse(put ?? '[]') as unknown[]).length;
+  const list = JSON.parse(put ?? '[]') as RowList;
+  const isPositional = typeof list[0]?.[0] === 'string';
+  return (isPositional ? list : rowsInList(list)).length;
 }
 
 export class RowScene {

@@ -4,7 +4,7 @@ import { ID_DIGITS } from '../../base/row-set.js';
 import { CELL_WORDS, differenceOf } from '../../base/row-sketch.js';
 import type { HeldIds, Holdings, ScopeRows } from '../../base/rows-query.js';
 import type { ReadRow } from './row-reader.js';
-import { changesOf, type ScopeIndex } from './scope-index.js';
+import { changesOf, type ScopeIndex, sentLengthOf } from './scope-index.js';
 
 /** The characters of rows in one answer. At three bytes each, they still fit into a message. */
 const PAGE_LENGTH = 256 * 1024;
@@ -23,9 +23,9 @@ function bySketch(index: ScopeIndex, sketch: readonly number[]): Found {
   const differing = differenceOf(index.sketch(sketch.length / CELL_WORDS), sketch);
   if (differing === null) return {};
   const isOwn = (id: string): boolean => rows.keyOf(id) !== undefined;
-  const { texts } = pageOf(index, differing.filter(isOwn));
+  const { page } = pageOf(index, differing.filter(isOwn));
   const removed = differing.filter((id) => !isOwn(id));
-  return { changes: changesOf(texts, removed) };
+  return { changes: changesOf(page, removed) };
 }
 
 function byIds(index: ScopeIndex, { after, through: end, ids }: HeldIds): Found {
@@ -38,24 +38,24 @@ function byIds(index: ScopeIndex, { after, through: end, ids }: HeldIds): Found 
       if (!held.has(id)) yield id;
     }
   }
-  const { texts, stoppedAfter: through = end } = pageOf(index, lacking());
+  const { page, stoppedAfter: through = end } = pageOf(index, lacking());
   const removed = [...held].filter((id) => id <= through && rows.keyOf(id) === undefined);
-  return { changes: changesOf(texts, removed), through };
+  return { changes: changesOf(page, removed), through };
 }
 
 /** Reads at least one row. `stoppedAfter` is the last id of a page that omits further rows. */
 function pageOf(
   index: ScopeIndex,
   ids: Iterable<string>,
-): { readonly texts: string[]; readonly stoppedAfter?: string } {
-  const texts: string[] = [];
+): { readonly page: ReadRow[]; readonly stoppedAfter?: string } {
+  const page: ReadRow[] = [];
   let [length, last] = [0, ''];
   for (const id of ids) {
-    const { text } = index.read(index.rows.keyOf(id) as string) as ReadRow;
-    length += text.length;
-    if (length > PAGE_LENGTH && texts.length > 0) return { texts, stoppedAfter: last };
-    texts.push(text);
+    const row = index.read(index.rows.keyOf(id) as string) as ReadRow;
+    length += sentLengthOf(row);
+    if (length > PAGE_LENGTH && page.length > 0) return { page, stoppedAfter: last };
+    page.push(row);
     last = id;
   }
-  return { texts };
+  return { page };
 }

@@ -2,6 +2,7 @@
 
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
+import { headingOf, type RowTexts } from '../../base/row-list.js';
 import { ID_DIGITS } from '../../base/row-set.js';
 import type { RowForm, RowValue, ScopePrefix } from '../../base/rows-query.js';
 import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
@@ -9,11 +10,11 @@ import { exactly, valueNamer } from '../merged/layout.js';
 import type { Scope, ScopeTable } from '../merged/scope.js';
 import { listOf } from '../merged/table.js';
 
-/** `key` is the index of the table and the key after the prefix, as JSON. `text` is the row in the reader's form, as JSON. */
-export interface ReadRow {
+/** In the positional form, `heading` is empty and `text` is a `PositionalRow`. */
+export interface ReadRow extends RowTexts {
+  /** The index of the table and the key after the prefix, as JSON. */
   readonly key: string;
   readonly id: string;
-  readonly text: string;
 }
 
 type Reading = Pick<StateDatabase, 'all' | 'get'> & Required<Pick<StateDatabase, 'arrays'>>;
@@ -89,15 +90,19 @@ export class RowReader {
       const message = `a row of ${merged.name} has bytes or an infinite number, which no device can hold: correct the row`;
       throw new HearsayError('INVALID', message);
     }
-    const values = JSON.stringify(
-      this.#form === 'named'
-        ? [merged.name, selected.slice(1, keys.length + 1), name(selected)]
-        : selected,
-    );
-    const id = digestOf(values).slice(0, ID_DIGITS);
     const key = JSON.stringify(selected.slice(0, keys.length + 1));
-    return { key, id, text: `["${id}",${values.slice(1)}` };
+    if (this.#form === 'positional') return readRow(key, '', selected);
+    const named = name(selected);
+    const values = [...selected.slice(1, keys.length + 1), ...Object.values(named)];
+    return readRow(key, headingOf(merged.name, named), values);
   }
+}
+
+function readRow(key: string, heading: string, values: readonly RowValue[]): ReadRow {
+  const json = JSON.stringify(values);
+  const id = digestOf(heading + json).slice(0, ID_DIGITS);
+  // A row has no values if the prefix is its whole key, and all columns have their defaults.
+  return { key, id, heading, text: `["${id}"${values.length > 0 ? ',' : ''}${json.slice(1)}` };
 }
 
 const isJson = (value: SqlValue): value is RowValue =>

@@ -4,6 +4,7 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
+import { rowListOf } from '../../base/row-list.js';
 import type { RowChanges } from '../../base/rows-query.js';
 import type { PagedMapInit } from './paged-map.js';
 import { PagedRows } from './paged-rows.js';
@@ -20,10 +21,13 @@ const SKIMMED_ROWS = 16;
 /** Larger changes do not travel with the digest. Each watcher would get them again after a reconnection. */
 const LATEST_LENGTH = 8 * 1024;
 
-export const changesOf = (texts: readonly string[], removed: readonly string[]): RowChanges => ({
-  put: `[${texts.join(',')}]`,
+export const changesOf = (rows: readonly ReadRow[], removed: readonly string[]): RowChanges => ({
+  put: rows[0]?.heading === '' ? `[${rows.map(({ text }) => text).join(',')}]` : rowListOf(rows),
   removed,
 });
+
+/** The most that a row adds to an answer. Each row may have a heading of its own. */
+export const sentLengthOf = ({ heading, text }: ReadRow): number => heading.length + text.length;
 
 /** Counts the rows that all indexes have read. */
 export interface Effort {
@@ -95,15 +99,15 @@ export class ScopeIndex {
     this.#counted ??= this.#count();
     this.#expandPrefixes();
     const end = this.#effort.rows + most;
-    const [put, removed]: [string[], string[]] = [[], []];
+    const [put, removed]: [ReadRow[], string[]] = [[], []];
     let length = 0;
     for (const key of this.#written) {
       if (this.#effort.rows >= end) break;
       const row = this.read(key);
       const earlier = this.rows.set(key, row);
       this.#written.delete(key);
-      length += (row?.text ?? key).length;
-      if (row !== undefined && row.id !== earlier) put.push(row.text);
+      length += row === undefined ? key.length : sentLengthOf(row);
+      if (row !== undefined && row.id !== earlier) put.push(row);
       else if (row === undefined && earlier !== undefined) removed.push(earlier);
     }
     if (put.length + removed.length > 0)

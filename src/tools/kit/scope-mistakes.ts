@@ -1,6 +1,7 @@
 /** Runs a service's local queries as a device does, to find those that read outside their scopes (rules A43, A45). */
 
 import { type HearsayError, thrownText } from '../../base/errors.js';
+import { rowListOf } from '../../base/row-list.js';
 import { Copy } from '../../device/copy.js';
 import { LocalService } from '../../device/local-service.js';
 import { ScopeGuard } from '../../device/scope-guard.js';
@@ -63,10 +64,11 @@ export class ScopeMistakes {
 }
 
 function rowsOf(state: StateDatabase, { scope, prefix }: Part): string {
-  const texts = scope.tables.flatMap((table) =>
-    new RowReader(state, { by: scope.by, tables: [table] }, prefix, 'named')
-      .readAfter(null, ROWS_A_TABLE)
-      .map(({ text }) => text),
+  const rows = scope.tables.flatMap((table) =>
+    new RowReader(state, { by: scope.by, tables: [table] }, prefix, 'named').readAfter(
+      null,
+      ROWS_A_TABLE,
+    ),
   );
-  return `[${texts.join(',')}]`;
+  return rowListOf(rows);
 }
