@@ -2,10 +2,17 @@
 
 import { Worker } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
-import { signals } from './signals.js';
+import { IS_ENDING, IS_PARKED, signals } from './signals.js';
 
 /** The pause before a new thread doubles from the first value to the second. */
 const [RETRY_MIN_MS, RETRY_MAX_MS] = [250, 60_000];
+
+/** An exiting process terminates its threads and waits for them. A busy thread can miss that order, so it also gets this one. */
+function endThread(): void {
+  Atomics.store(signals, IS_ENDING, 1);
+  Atomics.store(signals, IS_PARKED, 0);
+  Atomics.notify(signals, IS_PARKED);
+}
 
 /** Calls `onChange` with the reason when a thread fails, and with null when a thread has started. */
 export function keepThreadRunning(
@@ -13,10 +20,13 @@ export function keepThreadRunning(
   retryMs = RETRY_MIN_MS,
 ): void {
   const onFailure = (error: unknown): void => {
+    process.off('exit', endThread);
     onChange(`the watchdog's thread has failed (${thrownText(error)})`);
     const nextRetryMs = Math.min(2 * retryMs, RETRY_MAX_MS);
     setTimeout(() => keepThreadRunning(onChange, nextRetryMs), retryMs).unref();
   };
+  Atomics.store(signals, IS_ENDING, 0);
+  process.once('exit', endThread);
   try {
     // The program's options may be invalid for a thread, and so may the modules that NODE_OPTIONS preloads.
     // But under Yarn's Plug'n'Play, only such a module can find the thread's file.

@@ -13,8 +13,10 @@ export const OFFERING_RUN = 7;
 export const GUARDS_HEAP = 8;
 /** The limits of the main thread's heap and of its young generation. */
 export const [HEAP_MEBIBYTES, YOUNG_MEBIBYTES] = [9, 10];
+/** Set when the process exits. */
+export const IS_ENDING = 11;
 /** The operation of a run that may be long, one character in each word. */
-export const [NAME_LENGTH, NAME] = [11, 12];
+export const [NAME_LENGTH, NAME] = [12, 13];
 export const NAME_LENGTH_MAX = 32;
 const WORDS = NAME + NAME_LENGTH_MAX;
 

@@ -16,6 +16,7 @@ import {
   HEAP,
   IDLE,
   IN_STORAGE,
+  IS_ENDING,
   IS_INSPECTED,
   IS_PARKED,
   KIBIBYTES,
@@ -41,6 +42,7 @@ const OFFER_MS = 250;
 
 const signals = workerData as Int32Array;
 const read = (word: number): number => Atomics.load(signals, word);
+const isEnding = (): boolean => read(IS_ENDING) === 1;
 const sleep = (): void => void Atomics.wait(signals, IS_PARKED, 0, SAMPLE_MS);
 
 /** Follows one run of limited work to its end. */
@@ -50,7 +52,7 @@ async function follow(run: number): Promise<void> {
   let usedMs = 0;
   let isNoticed = false;
   let growth = new MemoryGrowth();
-  for (;;) {
+  while (!isEnding()) {
     const beganMs = performance.now();
     // Most runs end within the first sample, and need no question about the heap.
     if (usedMs > 0 && heap?.isNeeded()) await heap.watch(SAMPLE_MS);
@@ -110,12 +112,12 @@ function waitWhile(state: number, heap: HeapProbe | null): void {
 
 function park(state: number): void {
   Atomics.store(signals, IS_PARKED, 1);
-  if (read(STATE) === state) Atomics.wait(signals, IS_PARKED, 1);
+  if (read(STATE) === state && !isEnding()) Atomics.wait(signals, IS_PARKED, 1);
   Atomics.store(signals, IS_PARKED, 0);
 }
 
 parentPort?.postMessage('started', []);
-for (let [lastRun, quietSamples] = [0, 0]; ; sleep()) {
+for (let [lastRun, quietSamples] = [0, 0]; !isEnding(); sleep()) {
   const state = read(STATE);
   quietSamples = runOf(state) === lastRun ? quietSamples + 1 : 0;
   lastRun = runOf(state);

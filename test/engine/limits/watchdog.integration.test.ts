@@ -241,6 +241,20 @@ describe('the watchdog of a process', () => {
     );
   });
 
+  it('ends its thread at an exit without being terminated, because the thread can miss that', async () => {
+    const { stdout } = await start(`
+      const { signals, IS_PARKED } = await import('${urlOf('engine/limits/signals.js')}');
+      const watchdog = threadWatchdog();
+      await until(() => Atomics.load(signals, IS_PARKED) === 1);
+      process.emit('exit');
+      process.exitCode = 0;
+      await until(() => watchdog.whyOff !== null);
+      console.log(watchdog.whyOff);
+      await until(() => watchdog.whyOff === null);
+      console.log(limited(spin));`).ended;
+    expect(stdout).to.equal("the watchdog's thread has failed (it was ended)\ntime\n");
+  });
+
   it('does not load what NODE_OPTIONS preloads into its thread', async () => {
     // `chdir` throws in a worker thread.
     const preload = `--import=data:text/javascript,process.chdir('.')`;
