@@ -195,7 +195,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
         'src/frontend/step.ts',
       ),
     ],
-    test: { file: CLOCKS, title: 'has stood still' },
+    test: { file: CLOCKS, title: 'its data while its clock is years behind' },
   },
   {
     id: 'branch-believes-early-clock',

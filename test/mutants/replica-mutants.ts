@@ -22,7 +22,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       wrap<typeof ids>(
         'src/base/ids.ts',
         { originOf: (originOf) => (id) => originOf(id, '1') },
-        'src/server/replica/life/life.ts',
+        'src/server/replica/life/start.ts',
       ),
     ],
     test: { file: 'test/server/replica-life.test.ts', title: 'has a new origin after a restart' },

@@ -70,7 +70,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
         request: { ...asked.request, prev: VectorTimestamp.zero },
       })),
     ],
-    test: { file: 'test/world/live-queries.test.ts', title: 'show each session its own writes' },
+    test: { file: 'test/world/live-queries.test.ts', title: "show a session's later writes" },
   },
   {
     id: 'retry-with-new-number',

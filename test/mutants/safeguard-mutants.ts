@@ -23,7 +23,7 @@ export const SAFEGUARD_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/world/busy-comparison.test.ts', title: 'go on without a member' },
+    test: { file: 'test/world/busy-comparison.test.ts', title: 'a difference (in memory)' },
   },
   {
     id: 'quota-is-skipped-after-waiting',

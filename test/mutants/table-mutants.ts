@@ -72,7 +72,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: MODEL,
+    test: { file: 'test/engine/merged/convergence.test.ts', title: 'every history of four writes' },
   },
   {
     id: 'late-write-escapes-prefix',
