@@ -195,7 +195,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
         'src/frontend/step.ts',
       ),
     ],
-    test: { file: CLOCKS, title: 'its data while its clock is years behind' },
+    test: { file: CLOCKS, title: 'ahead' },
   },
   {
     id: 'branch-believes-early-clock',

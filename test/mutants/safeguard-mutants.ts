@@ -23,7 +23,7 @@ export const SAFEGUARD_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/world/busy-comparison.test.ts', title: 'a difference (in memory)' },
+    test: { file: 'test/world/busy-comparison.test.ts', title: 'in memory' },
   },
   {
     id: 'quota-is-skipped-after-waiting',
