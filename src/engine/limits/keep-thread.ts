@@ -9,6 +9,8 @@ const [RETRY_MIN_MS, RETRY_MAX_MS] = [250, 60_000];
 
 /** An exiting process terminates its threads and waits for them. A busy thread can miss that order, so it also gets this one. */
 function endThread(): void {
+  // A test may emit `exit` to check its clean-up. Only this undocumented field shows that the process goes on.
+  if (Reflect.get(process, '_exiting') === false) return;
   Atomics.store(signals, IS_ENDING, 1);
   Atomics.store(signals, IS_PARKED, 0);
   Atomics.notify(signals, IS_PARKED);
@@ -26,7 +28,8 @@ export function keepThreadRunning(
     setTimeout(() => keepThreadRunning(onChange, nextRetryMs), retryMs).unref();
   };
   Atomics.store(signals, IS_ENDING, 0);
-  process.once('exit', endThread);
+  // A listener that calls `process.exit` skips all later ones.
+  process.prependListener('exit', endThread);
   try {
     // The program's options may be invalid for a thread, and so may the modules that NODE_OPTIONS preloads.
     // But under Yarn's Plug'n'Play, only such a module can find the thread's file.

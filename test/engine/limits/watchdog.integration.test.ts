@@ -244,15 +244,24 @@ describe('the watchdog of a process', () => {
   it('ends its thread at an exit without being terminated, because the thread can miss that', async () => {
     const { stdout } = await start(`
       const { signals, IS_PARKED } = await import('${urlOf('engine/limits/signals.js')}');
+      process.on('exit', () => { throw new Error('This listener cancels the exit.'); });
       const watchdog = threadWatchdog();
       await until(() => Atomics.load(signals, IS_PARKED) === 1);
-      process.emit('exit');
-      process.exitCode = 0;
+      try { process.exit(); } catch { process.removeAllListeners('exit'); }
       await until(() => watchdog.whyOff !== null);
       console.log(watchdog.whyOff);
       await until(() => watchdog.whyOff === null);
       console.log(limited(spin));`).ended;
     expect(stdout).to.equal("the watchdog's thread has failed (it was ended)\ntime\n");
+  });
+
+  it('keeps its limits if a program emits `exit` without exiting', async () => {
+    const { stdout } = await start(`
+      limited(spin);
+      process.emit('exit', 0);
+      process.exitCode = 0;
+      console.log(limited(() => spin(5000)));`).ended;
+    expect(stdout).to.equal('time\n');
   });
 
   it('does not load what NODE_OPTIONS preloads into its thread', async () => {
