@@ -62,14 +62,13 @@ export class RawPeer {
     return this.received.toString('latin1');
   }
 
-  /** The code and message of a close frame, when one has come and nothing before it. */
+  /** The code and message of a close frame that only pings precede. The heartbeat may ping at any moment. */
   get closeFrame(): { code: number; message: string } | null {
-    if (this.received.length < 4 || this.received[0] !== 0x88) return null;
-    const end = 2 + (this.received[1] ?? 0);
-    return {
-      code: this.received.readUInt16BE(2),
-      message: this.received.subarray(4, end).toString(),
-    };
+    let frame = this.received;
+    while (frame[0] === (0x80 | OPCODE.ping)) frame = frame.subarray(2 + (frame[1] ?? 0));
+    if (frame.length < 4 || frame[0] !== (0x80 | OPCODE.close)) return null;
+    const end = 2 + (frame[1] ?? 0);
+    return { code: frame.readUInt16BE(2), message: frame.subarray(4, end).toString() };
   }
 
   async closed(): Promise<void> {
