@@ -90,6 +90,7 @@ describe('a request to retire a member', () => {
   it('lists the members in sorted order', () => {
     const cluster = clusterOf(3);
     cluster.answer(cluster.retire('rm-2'), 'members-changed');
+    cluster.run(500);
     cluster.join('rm-2');
     cluster.settleAt('rm-1', 'rm-2', 'rm-3');
     expect(cluster.answer(cluster.retire('rm-9'), 'declined')).to.include({

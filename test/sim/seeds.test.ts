@@ -20,6 +20,7 @@ const REGRESSIONS = new Map([
   [170, 'ends an absence before it retires the identity that has returned'],
   [485, 'notices that the only member has retired a branch without its report'],
   [689, 'ends the absence of a retired replica that follows an earlier primary'],
+  [346, 'ends the absence of a retired replica whose report comes after the activation'],
   [834, 'stops a branch in order while its successor joins'],
   [1239, 'orders a late payment after a forced update of the rooms'],
   [1589, 'keeps borrowed rows while a frozen tab stores an older answer'],

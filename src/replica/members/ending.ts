@@ -5,7 +5,7 @@
 
 import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
 import { canRun } from '../../compat/capabilities.js';
-import { copiesIn, type Final, SESSIONS_CONTINUE } from '../../log/membership.js';
+import { copiesIn, type Final } from '../../log/membership.js';
 import { oldestStampMs } from '../../log/record.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
@@ -15,7 +15,7 @@ import { lostForGood } from '../gossip/counted.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { awaitsTransfer } from '../gossip/transfers.js';
 import { isListed } from '../gossip/label.js';
-import { describeRanges } from '../gossip/turn.js';
+import { describeRanges, wakeBy } from '../gossip/turn.js';
 import type { Misfit } from '../interface/events.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';
@@ -40,16 +40,27 @@ const ownFinals = (state: MembersState): Final[] =>
   ownOrigins(state).map((origin) => ({ origin, final: state.membership.finalOf(origin) ?? 0 }));
 
 /**
+ * A removed member cannot know whether its report came in time, and the next configuration may begin or end its absence
+ * (rule D10). The primary sends that configuration one disk write after the activation. A longer wait would hold the
+ * port and the directory against an operator's next process.
+ */
+const CORRECTION_MS = 100;
+
+/**
  * Ends a removed member once its acknowledged updates have enough copies without it. A primary leads until its own
  * removal is in force.
  */
 export function leave(turn: MembersTurn): void {
-  const { state } = turn;
+  const { state, nowMs } = turn;
   const { membership, self, forced, ending } = state;
   const cut = membership.settledWith(self.memberId);
   if (cut === null) return;
   if (forced.role !== 'backup') stepBack(turn, 'it is no longer a member');
-  if (ending.hasLeft || !isHeldElsewhere(state, cut)) return;
+  if (ending.hasLeft) return;
+  if (ending.leavesAtMs === null && !isHeldElsewhere(state, cut)) return;
+  ending.leavesAtMs ??= nowMs + CORRECTION_MS;
+  if (nowMs < ending.leavesAtMs) return wakeBy(turn, ending.leavesAtMs);
+  if (membership.proposed !== null) return;
   ending.hasLeft = true;
   const message = `was retired in epoch ${membership.configuration.epoch}`;
   const finals = ownFinals(state);
@@ -59,19 +70,8 @@ export function leave(turn: MembersTurn): void {
 
 /** Whether an operator wanted this member to leave, and the cluster has all its updates. Otherwise it rejoins. */
 function mayStayOut(state: MembersState, finals: readonly Final[]): boolean {
-  const { membership, received, self, forced, peers, activation } = state;
-  const absence = membership.configuration.absent?.find(({ id }) => id === self.memberId);
-  // Only a timely report to the primary ends the absence of a replica that stays out. A branch follows no primary.
-  const reachesPrimary = forced.primary !== null && peers.get(forced.primary)?.link != null;
-  // A replica that has not reported may be following an earlier primary.
-  const hasReported = Number.isFinite(activation.reportedAtMs);
-  const isTimely = hasReported && membership.configuration.leaving.includes(self.memberId);
-  const mayEndByReport =
-    absence?.untilMs === SESSIONS_CONTINUE &&
-    reachesPrimary &&
-    isTimely &&
-    self.branch === undefined;
-  if (absence !== undefined && !mayEndByReport) return false;
+  const { membership, received, self } = state;
+  if (membership.configuration.absent?.some(({ id }) => id === self.memberId)) return false;
   const counts = new Map(finals.map(({ origin, final }) => [origin, final]));
   return ownOrigins(state).every((origin) => received.get(origin) <= (counts.get(origin) ?? 0));
 }
@@ -146,7 +146,7 @@ export function onRetired(
   if (id !== self.memberId || !isSettled || ending.hasLeft) return;
   ending.hasLeft = true;
   // This replica knew of its removal from the log, and has waited until no member needs it (C5).
-  if (membership.isRetired(id) && mayStayOut(state, finals)) {
+  if (membership.isRetired(id) && isAwaited !== true && mayStayOut(state, finals)) {
     const message = `was retired in epoch ${epoch}`;
     turn.effects.push({ kind: 'end', reason: 'removed', message, finals });
     return;

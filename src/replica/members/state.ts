@@ -123,6 +123,8 @@ export class Forming {
 export class Ending {
   /** This identity was removed, and may go. */
   hasLeft = false;
+  /** When this removed member ends. It is null until enough other members hold its updates. */
+  leavesAtMs: number | null = null;
   /** Whether the process can run its next identity beside this identity (rule D12). */
   mayStandIn = false;
   /** Set while this identity is over and serves on. `isNeeded`: it has served clients during its absence. */
