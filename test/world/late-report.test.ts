@@ -40,6 +40,13 @@ describe('a replica that an operator retires', function () {
       await retiring;
     });
 
+  it('has ended when the operator gets the answer', async () => {
+    await rejoinsAfter(async (_, host, retire) => {
+      await retire();
+      expect(host.driver).to.equal(null);
+    });
+  });
+
   it('stays out after a pause that the primary waits for', async () => {
     expect(await rejoinsAfterPause(500)).to.equal(false);
   });

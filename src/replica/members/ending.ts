@@ -41,8 +41,7 @@ const ownFinals = (state: MembersState): Final[] =>
 
 /**
  * A removed member cannot know whether its report came in time, and the next configuration may begin or end its absence
- * (rule D10). The primary sends that configuration one disk write after the activation. A longer wait would hold the
- * port and the directory against an operator's next process.
+ * (rule D10). The primary sends that configuration one disk write after the activation.
  */
 const CORRECTION_MS = 100;
 

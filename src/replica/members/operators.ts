@@ -18,6 +18,9 @@ import type { MembersTurn, Operator } from './state.js';
 /** Less than a client's timeout of one minute, so that the client learns what the change waited for. */
 export const OPERATOR_MS = 55_000;
 
+/** How long the answer waits for the retired replica to end, because a script may stop or restart that replica next. */
+const LEAVING_MS = 500;
+
 export function onChangeMembers(turn: MembersTurn, link: LinkId, message: ChangeMembers): void {
   const { state, nowMs } = turn;
   const { membership, forced, activation, proposals, self } = state;
@@ -46,7 +49,7 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
   if (force) activation.isForced = true;
   proposals.isDue = true;
   const deadlineMs = nowMs + OPERATOR_MS;
-  proposals.operators.push({ link, requestId, name, id, force, deadlineMs });
+  proposals.operators.push({ link, requestId, name, id, force, deadlineMs, answerByMs: null });
   wakeBy(turn, deadlineMs);
 }
 
@@ -65,7 +68,15 @@ export function answerOperators(turn: MembersTurn): void {
     const { configuration, isActivated } = membership;
     const isGone = !replicasIn(configuration).some((each) => each.id === id);
     const isPending = force ? membership.isAbsent(id) : membership.blocksSessions(id);
-    if (isGone && isActivated && !isPending) {
+    if (isGone && isActivated && !isPending) operator.answerByMs ??= turn.nowMs + LEAVING_MS;
+    if (
+      operator.answerByMs !== null &&
+      turn.nowMs < operator.answerByMs &&
+      isStillHere(turn, operator)
+    ) {
+      wakeBy(turn, operator.answerByMs);
+      proposals.operators.push(operator);
+    } else if (operator.answerByMs !== null) {
       const { epoch } = configuration;
       const message = `${name} is no longer a member; the members are ${namesOf(configuration.members)}`;
       send(turn, link, { kind: 'members-changed', requestId, epoch, message });
@@ -77,6 +88,11 @@ export function answerOperators(turn: MembersTurn): void {
       send(turn, link, { kind: 'declined', requestId, code: 'TIMEOUT', message });
     } else proposals.operators.push(operator);
   }
+}
+
+function isStillHere({ state }: MembersTurn, { name, id }: Operator): boolean {
+  const peer = state.peers.get(name);
+  return peer?.memberId === id && peer.link !== null;
 }
 
 const FORCE = 'add --force, which loses the updates that only unreachable replicas hold';

@@ -18,6 +18,8 @@ export interface Operator {
   readonly force: boolean;
   /** When the request times out. */
   readonly deadlineMs: number;
+  /** The latest time for the answer. It is null until the change is in force. */
+  answerByMs: number | null;
 }
 
 /** An operator who waits for an enrolment or a revocation. */
