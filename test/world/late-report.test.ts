@@ -40,12 +40,22 @@ describe('a replica that an operator retires', function () {
       await retiring;
     });
 
-  it('has ended when the operator gets the answer', async () => {
+  it('has stopped serving when the operator gets the answer', async () => {
     await rejoinsAfter(async (_, host, retire) => {
       await retire();
       expect(host.driver).to.equal(null);
     });
   });
+
+  it('gets an answer that names the epoch of its own retirement, although a second follows', () =>
+    inWorlds([1], { replicas: 5, frontends: 1 }, async (world) => {
+      const client = await world.client();
+      await world.run(3000);
+      const backups = world.replicas.filter(({ driver }) => driver?.figures.isPrimary === false);
+      const retiring = backups.slice(0, 2).map(({ name }) => client.retire(name));
+      const answers = await world.until(Promise.all(retiring));
+      expect(new Set(answers.map(({ epoch }) => epoch)).size).to.equal(2);
+    }));
 
   it('stays out after a pause that the primary waits for', async () => {
     expect(await rejoinsAfterPause(500)).to.equal(false);

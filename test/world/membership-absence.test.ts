@@ -3,7 +3,15 @@
 import { expect } from 'chai';
 import { between, cut, mend } from './crowd.js';
 import { inScenes } from './membership-scene.js';
-import { inWorlds } from './world.js';
+import { inWorlds, type World } from './world.js';
+
+interface LastCopy {
+  world: World;
+  first: string;
+  second: string;
+  activate(): Promise<void>;
+  retire(name: string, force?: boolean): Promise<unknown>;
+}
 
 describe('an absent replica', function () {
   this.timeout(120_000);
@@ -43,7 +51,11 @@ describe('an absent replica', function () {
       expect(await world.until(query)).to.include({ kind: 'answered', value: 1 });
     }));
 
-  it('is not retired while it may hold the last copy of what another retired replica has reported', async () => {
+  /**
+   * Only the replicas `first` and `second` hold an update, and `second` is dead. `first` reports the update as it retires.
+   * `retireBoth` runs `activate`, and returns the outcome of its request to retire `second`.
+   */
+  async function keepsLastCopy(retireBoth: (scene: LastCopy) => Promise<unknown>): Promise<void> {
     let refusals = 0;
     await inWorlds([1, 2, 3, 4], { replicas: 5, tuning: { gossip: 'off' } }, async (world) => {
       const primary = world.replicas.find(
@@ -51,40 +63,57 @@ describe('an absent replica', function () {
       );
       const [first, second, ...rest] = world.replicas
         .filter((host) => host !== primary)
-        .map(({ name }) => name) as string[];
+        .map(({ name }) => name) as [string, string, ...string[]];
       const near = [primary?.name, ...rest] as string[];
       const [writer, operator] = [await world.client(['fe-1']), await world.client(['fe-2'])];
-      cut(world, between([first, second, 'fe-1'] as string[], [...near, 'fe-2']), 0);
+      cut(world, between([first, second, 'fe-1'], [...near, 'fe-2']), 0);
       expect(await world.until(writer.update('set', { key: 'k', value: 1 }))).to.include({
         copies: 2,
       });
-      await world.crash(second as string);
-      const retired = operator.retire(first as string);
+      await world.crash(second);
+      const retired = operator.retire(first);
       await world.until(world.pause(2000));
-      const waiting = operator.retire(second as string).catch((error: Error) => error.message);
-      const { activations } = world.membershipCounts;
-      mend(world, between([first as string], near));
-      await world.until(
-        world.becomes(
-          'the activation',
-          20_000,
-          () => world.membershipCounts.activations > activations,
-        ),
-      );
-      await world.crash(first as string);
+      const activate = (): Promise<void> => {
+        const { activations } = world.membershipCounts;
+        mend(world, between([first], near));
+        const isActivated = (): boolean => world.membershipCounts.activations > activations;
+        return world.becomes('the activation', 20_000, isActivated);
+      };
+      const retire = (name: string, force = false): Promise<unknown> =>
+        operator.retire(name, { force }).catch((error: Error) => error.message);
+      const outcome = await world.until(retireBoth({ world, first, second, activate, retire }));
       await world.until(retired);
-      const outcome = await world.until(waiting);
       world.network.mendAll();
       // In some seeds, the members have fetched the record before the crash, and may retire both.
       if (typeof outcome === 'string') {
         refusals++;
         expect(outcome).to.match(/only absent replicas may hold.*--force/);
-        await world.until(world.startReplica(second as string));
-        await world.until(operator.retire(second as string));
+        await world.until(world.startReplica(second));
+        await world.until(operator.retire(second));
       }
       const query = operator.query('get', { key: 'k' }, { consistency: 'fresh' });
       expect(await world.until(query)).to.include({ value: 1 });
     });
     expect(refusals).to.be.above(0);
-  });
+  }
+
+  it('is not retired while it may hold the last copy of what another retired replica has reported', () =>
+    keepsLastCopy(async ({ world, first, second, activate, retire }) => {
+      const waiting = retire(second);
+      await activate();
+      await world.crash(first);
+      return waiting;
+    }));
+
+  it('is not given up because of a completed request with force, whose answer still waits', () =>
+    keepsLastCopy(async ({ world, first, second, activate, retire }) => {
+      await activate();
+      world.replica(first).freeze();
+      const forced = retire(first, true);
+      await world.pause(200);
+      const waiting = retire(second);
+      await forced;
+      await world.crash(first);
+      return waiting;
+    }));
 });

@@ -4,7 +4,7 @@
  */
 
 import type { ErrorCode } from '../../base/errors.js';
-import { compareNames } from '../../base/ids.js';
+import { compareNames, nameOf } from '../../base/ids.js';
 import { type Member, readQuorumIn, replicasIn } from '../../log/membership.js';
 import type { ChangeMembers } from '../../wire/membership-messages.js';
 import { isBranch } from '../gossip/roles.js';
@@ -18,7 +18,7 @@ import type { MembersTurn, Operator } from './state.js';
 /** Less than a client's timeout of one minute, so that the client learns what the change waited for. */
 export const OPERATOR_MS = 55_000;
 
-/** How long the answer waits for the retired replica to end, because a script may stop or restart that replica next. */
+/** How long the answer waits for the retired replica to disconnect, because a script may stop or restart that replica next. */
 const LEAVING_MS = 500;
 
 export function onChangeMembers(turn: MembersTurn, link: LinkId, message: ChangeMembers): void {
@@ -49,7 +49,7 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
   if (force) activation.isForced = true;
   proposals.isDue = true;
   const deadlineMs = nowMs + OPERATOR_MS;
-  proposals.operators.push({ link, requestId, name, id, force, deadlineMs, answerByMs: null });
+  proposals.operators.push({ link, requestId, name, id, force, deadlineMs });
   wakeBy(turn, deadlineMs);
 }
 
@@ -68,18 +68,11 @@ export function answerOperators(turn: MembersTurn): void {
     const { configuration, isActivated } = membership;
     const isGone = !replicasIn(configuration).some((each) => each.id === id);
     const isPending = force ? membership.isAbsent(id) : membership.blocksSessions(id);
-    if (isGone && isActivated && !isPending) operator.answerByMs ??= turn.nowMs + LEAVING_MS;
-    if (
-      operator.answerByMs !== null &&
-      turn.nowMs < operator.answerByMs &&
-      isStillHere(turn, operator)
-    ) {
-      wakeBy(turn, operator.answerByMs);
-      proposals.operators.push(operator);
-    } else if (operator.answerByMs !== null) {
+    if (isGone && isActivated && !isPending) {
       const { epoch } = configuration;
       const message = `${name} is no longer a member; the members are ${namesOf(configuration.members)}`;
-      send(turn, link, { kind: 'members-changed', requestId, epoch, message });
+      const answer = { kind: 'members-changed', requestId, epoch, message } as const;
+      proposals.heldAnswers.push({ link, leaver: id, answer, dueMs: turn.nowMs + LEAVING_MS });
     } else if (forced.role !== 'primary') {
       const message = `${self.name} is no longer the primary; try again`;
       send(turn, link, { kind: 'declined', requestId, code: 'UNAVAILABLE', message });
@@ -88,11 +81,19 @@ export function answerOperators(turn: MembersTurn): void {
       send(turn, link, { kind: 'declined', requestId, code: 'TIMEOUT', message });
     } else proposals.operators.push(operator);
   }
+  sendHeldAnswers(turn);
 }
 
-function isStillHere({ state }: MembersTurn, { name, id }: Operator): boolean {
-  const peer = state.peers.get(name);
-  return peer?.memberId === id && peer.link !== null;
+function sendHeldAnswers(turn: MembersTurn): void {
+  const { proposals, peers } = turn.state;
+  for (const held of proposals.heldAnswers.splice(0)) {
+    const peer = peers.get(nameOf(held.leaver));
+    const isConnected = peer?.memberId === held.leaver && peer.link !== null;
+    if (isConnected && turn.nowMs < held.dueMs) {
+      wakeBy(turn, held.dueMs);
+      proposals.heldAnswers.push(held);
+    } else send(turn, held.link, held.answer);
+  }
 }
 
 const FORCE = 'add --force, which loses the updates that only unreachable replicas hold';
@@ -120,7 +121,8 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
 }
 
 export function dropOperatorsOf({ state }: MembersTurn, link: LinkId): void {
-  for (const requests of [state.proposals.operators, state.proposals.credentials]) {
+  const { operators, heldAnswers, credentials } = state.proposals;
+  for (const requests of [operators, heldAnswers, credentials]) {
     for (let at = requests.length - 1; at >= 0; at--) {
       if (requests[at]?.link === link) requests.splice(at, 1);
     }

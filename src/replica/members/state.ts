@@ -3,7 +3,12 @@
 import type { MemberId, Name } from '../../base/ids.js';
 import type { Membership } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Boot, RecoverHalted, SetCredential } from '../../wire/membership-messages.js';
+import type {
+  Boot,
+  MembersChanged,
+  RecoverHalted,
+  SetCredential,
+} from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
 import type { Turn } from '../gossip/turn.js';
 import type { BranchKind } from '../interface/identity.js';
@@ -18,8 +23,15 @@ export interface Operator {
   readonly force: boolean;
   /** When the request times out. */
   readonly deadlineMs: number;
-  /** The latest time for the answer. It is null until the change is in force. */
-  answerByMs: number | null;
+}
+
+/** The answer to a completed retirement. The request is over, so its `force` cannot affect another change. */
+interface HeldAnswer {
+  readonly link: LinkId;
+  readonly leaver: MemberId;
+  readonly answer: MembersChanged;
+  /** When the answer is sent even if the leaver is still connected. */
+  readonly dueMs: number;
 }
 
 /** An operator who waits for an enrolment or a revocation. */
@@ -65,6 +77,7 @@ export class Proposals {
   /** An event may have made the next membership change possible. */
   isDue = true;
   readonly operators: Operator[] = [];
+  readonly heldAnswers: HeldAnswer[] = [];
   readonly credentials: CredentialRequest[] = [];
   /** Members that have asked to leave for a rebuild, each with its donor. */
   readonly rebuilds = new Map<MemberId, MemberId>();
