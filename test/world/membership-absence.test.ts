@@ -9,8 +9,8 @@ interface LastCopy {
   world: World;
   first: string;
   second: string;
-  activate(): Promise<void>;
-  retire(name: string, force?: boolean): Promise<unknown>;
+  activate: () => Promise<void>;
+  retire: (name: string, force?: boolean) => Promise<unknown>;
 }
 
 describe('an absent replica', function () {
@@ -63,7 +63,7 @@ describe('an absent replica', function () {
       );
       const [first, second, ...rest] = world.replicas
         .filter((host) => host !== primary)
-        .map(({ name }) => name) as [string, string, ...string[]];
+        .map(({ name }): string => name) as [string, string, ...string[]];
       const near = [primary?.name, ...rest] as string[];
       const [writer, operator] = [await world.client(['fe-1']), await world.client(['fe-2'])];
       cut(world, between([first, second, 'fe-1'], [...near, 'fe-2']), 0);
