@@ -21,6 +21,7 @@ const REGRESSIONS = new Map([
   [485, 'notices that the only member has retired a branch without its report'],
   [689, 'ends the absence of a retired replica that follows an earlier primary'],
   [346, 'ends the absence of a retired replica whose report comes after the activation'],
+  [806, 'keeps the order of salvaged updates that have executed by the records of peers'],
   [834, 'stops a branch in order while its successor joins'],
   [1239, 'orders a late payment after a forced update of the rooms'],
   [1589, 'keeps borrowed rows while a frozen tab stores an older answer'],

@@ -190,6 +190,30 @@ describe('the way back', function () {
       expect(said('updates are lost')).to.have.length(1);
     });
 
+    for (const [situation, lostSegments, hasSnapshot] of [
+      ['it is retired, and its history begins late', [0, 1, 2], true],
+      ['it has no snapshot, and its history has a gap', [3], false],
+    ] as const) {
+      it(`hands in a session's sales in call order, if ${situation}`, async () => {
+        await start({ branches: 1, trace: true });
+        await scene.cutOff('br-1');
+        await sell('br-1', 60);
+        await world.until(shop.crash());
+        const segments = shop.disk?.segments ?? expect.fail('no disk');
+        const numbers = [...segments.keys()];
+        for (const index of lostSegments)
+          expect(segments.delete(numbers[index] ?? -1)).to.equal(true);
+        if (hasSnapshot) await atSite('rm-1', (client) => client.retire('br-1'));
+        else shop.damageSnapshots();
+        await scene.expectVisits(60);
+        const executed = world.events
+          .filter(({ host, event }) => host === 'rm-1' && event === 'executed add')
+          .map(({ id }) => Number(id?.split(':').at(-1)));
+        expect(executed).to.have.length(60);
+        expect(executed).to.deep.equal(executed.toSorted((one, other) => one - other));
+      });
+    }
+
     it('loses nothing, and repeats nothing that the office has forgotten, if the damaged sale was sent', async () => {
       await start({ snapshotEvery: 1000 });
       await sell('br-1', 8);

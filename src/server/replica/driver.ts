@@ -242,7 +242,7 @@ export class ReplicaDriver {
     const { state, journal, feed } = this.#replica;
     return {
       journal,
-      history: () => feed.records(),
+      history: () => feed.intactSegments(),
       unshared: () => inheritance(state, { reason: 'retired', finals: [] }, this.#stored),
       held: () => state.received.value(),
       historyGap: (counts) => feed.gapAfter(counts),

@@ -32,7 +32,7 @@ export async function inDirectory<Result>(
 export const heritageIn = (directory: Directory): Promise<object> =>
   inDirectory(directory, async ({ journal, history }) => {
     const records: string[] = [];
-    for await (const entries of storedHistory(history))
+    for await (const { entries } of storedHistory(history))
       records.push(...entries.map(({ record }) => `${record.origin}:${record.seq}`));
     return { misfit: await readNote(journal), history: records };
   });

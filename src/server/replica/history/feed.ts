@@ -3,13 +3,12 @@
 import { HearsayError } from '../../../base/errors.js';
 import type { Origin } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { LogRecord } from '../../../log/record.js';
 import { causalPart } from '../../../timestamp/vector-timestamp.js';
 import { isBranch } from '../../../replica/gossip/roles.js';
-import { recordsIn } from '../../../wire/history/entry.js';
 import { positionOfSnapshot } from '../../../wire/history/cursor.js';
 import { encodeBatch } from '../../../wire/history/batch.js';
 import { Positions } from '../../../wire/history/position.js';
+import type { Segment } from '../../../wire/history/segment.js';
 import { isListed } from '../../../replica/gossip/label.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
@@ -78,15 +77,14 @@ export class ChangeFeed implements DriverPart {
     return this.#copier?.isCopying === true ? 'the older history of its peers' : null;
   }
 
-  /** Yields the records of the intact segments, oldest first. */
-  async *records(): AsyncGenerator<readonly LogRecord[]> {
+  /** Yields the segments that are readable, oldest first. */
+  async *intactSegments(): AsyncGenerator<Segment> {
     for (const segment of this.history?.segments ?? []) {
-      yield recordsIn(
-        await segment.load().catch((error: unknown) => {
-          if (error instanceof HearsayError) return [];
-          throw error;
-        }),
-      );
+      const entries = await segment.load().catch((error: unknown) => {
+        if (error instanceof HearsayError) return null;
+        throw error;
+      });
+      if (entries !== null) yield { head: segment.head, entries };
     }
   }
 

@@ -6,10 +6,10 @@ import { isAlias, keyOf, type LogRecord, updatesIn } from '../../../log/record.j
 import type { Journal } from '../../../platform/ports/journal.js';
 import type { Residence } from '../../../platform/ports/replica-place.js';
 import type { SegmentStore } from '../../../platform/ports/segment-store.js';
-import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeContents } from '../../../wire/backlog.js';
-import { type HistoryEntry, recordsIn } from '../../../wire/history/entry.js';
-import { decodeSegment } from '../../../wire/history/segment.js';
+import { recordsIn } from '../../../wire/history/entry.js';
+import { decodeSegment, type Segment } from '../../../wire/history/segment.js';
 import { decodeGroup } from '../../../wire/journal-group.js';
 import type { MisfitNote } from './misfit-note.js';
 import { partsOf, RESUBMIT, SALVAGED } from './stored-updates.js';
@@ -19,8 +19,8 @@ type Parts = AsyncIterable<readonly LogRecord[]>;
 /** An identity that is over. */
 export interface Predecessor {
   readonly journal: Journal;
-  /** The executed records, oldest first. Forced updates have a reserved origin. */
-  history(): Parts;
+  /** The intact segments of executed records, oldest first. Forced updates have a reserved origin. */
+  history(): AsyncIterable<Segment>;
   /** The records that the members may never have had. */
   unshared(): Parts;
   /** All records that the identity holds, or null if it does not run. */
@@ -41,16 +41,14 @@ async function* intactSegments(store: SegmentStore): AsyncGenerator<Uint8Array> 
   }
 }
 
-export async function* storedHistory(store: SegmentStore): AsyncGenerator<readonly HistoryEntry[]> {
-  for await (const content of intactSegments(store)) yield decodeSegment(content).entries;
+export async function* storedHistory(store: SegmentStore): AsyncGenerator<Segment> {
+  for await (const content of intactSegments(store)) yield decodeSegment(content);
 }
 
 /** An identity that cannot start, because its state is damaged. */
 export const predecessorInFiles = ({ journal, history, backlog }: Residence): Predecessor => ({
   journal,
-  async *history() {
-    for await (const entries of storedHistory(history)) yield recordsIn(entries);
-  },
+  history: () => storedHistory(history),
   async *unshared() {
     yield* partsOf(journal, RESUBMIT);
     for await (const content of intactSegments(backlog)) yield decodeContents(content).records;
@@ -87,7 +85,20 @@ export class Heritage {
         for (const key of updatesIn(body).map(keyOf))
           if (!this.#originals.has(key)) this.#originals.set(key, { origin, seq });
     }
-    for await (const part of this.#predecessor.history()) yield this.#take(part);
+    let reached = VectorTimestamp.zero;
+    for await (const { head, entries } of this.#predecessor.history()) {
+      yield* this.#ownBetween(reached, head.before.counts);
+      yield this.#take(recordsIn(entries));
+      reached = reached.merge(head.after.counts);
+    }
+  }
+
+  /** Fills a gap of the history, so that a session's later updates do not overtake the updates in the gap (rule A27). */
+  async *#ownBetween(from: VectorTimestamp, to: VectorTimestamp): Parts {
+    const isInGap = ({ origin, seq }: Pick<LogRecord, 'origin' | 'seq'>): boolean =>
+      this.isOwn(origin) && from.get(origin) < seq && seq <= to.get(origin);
+    if (![...to].some(([origin, seq]) => isInGap({ origin, seq }))) return;
+    for await (const part of this.#predecessor.unshared()) yield this.#take(part.filter(isInGap));
   }
 
   /** Call `history` first. */
