@@ -155,11 +155,8 @@ export class WayBack {
     const heritage = new Heritage(predecessor, memberId, note);
     this.#handIn = handIn;
     await this.#unlessReplaced(cluster, async () => {
-      for await (const records of heritage.history()) {
-        // Within one cluster, the members have had the records of all other sites.
-        const wanted = records.filter(({ origin }) => handIn.isRefill || heritage.isOwn(origin));
-        await handIn.offer(wanted, 'history');
-      }
+      for await (const records of heritage.history(handIn.isRefill ? 'all' : 'own'))
+        await handIn.offer(records, 'history');
       for await (const records of heritage.unshared()) await handIn.offer(records, 'unshared');
       await handIn.shared();
     });

@@ -77,9 +77,8 @@ export class Heritage {
     this.#note = note;
   }
 
-  isOwn = (origin: Origin): boolean => memberOf(origin) === this.#memberId;
-
-  async *history(): Parts {
+  /** Only a restored cluster can lack the history of other sites, so the caller chooses whether to get that too. */
+  async *history(origins: 'own' | 'all'): Parts {
     for await (const part of this.#salvaged()) {
       for (const { origin, seq, body } of part)
         for (const key of updatesIn(body).map(keyOf))
@@ -87,31 +86,31 @@ export class Heritage {
     }
     let reached = VectorTimestamp.zero;
     for await (const { head, entries } of this.#predecessor.history()) {
-      yield* this.#ownBetween(reached, head.before.counts);
-      yield this.#take(recordsIn(entries));
+      yield* this.#unsharedBetween(reached, head.before.counts);
+      const records = this.#take(recordsIn(entries));
+      yield origins === 'all' ? records : records.filter(({ origin }) => this.#isOwn(origin));
       reached = reached.merge(head.after.counts);
     }
   }
 
   /** Fills a gap of the history, so that a session's later updates do not overtake the updates in the gap (rule A27). */
-  async *#ownBetween(from: VectorTimestamp, to: VectorTimestamp): Parts {
-    const isInGap = ({ origin, seq }: Pick<LogRecord, 'origin' | 'seq'>): boolean =>
-      this.isOwn(origin) && from.get(origin) < seq && seq <= to.get(origin);
-    if (![...to].some(([origin, seq]) => isInGap({ origin, seq }))) return;
-    for await (const part of this.#predecessor.unshared()) yield this.#take(part.filter(isInGap));
+  async *#unsharedBetween(from: VectorTimestamp, to: VectorTimestamp): Parts {
+    if (to.leq(from)) return;
+    const isInGap = ({ origin, seq }: LogRecord): boolean =>
+      from.get(origin) < seq && seq <= to.get(origin);
+    for await (const part of this.#unshared()) yield this.#take(part.filter(isInGap));
   }
 
   /** Call `history` first. */
   async *unshared(): Parts {
-    for await (const part of this.#predecessor.unshared()) yield this.#take(part);
-    for await (const part of this.#salvaged()) yield this.#take(part);
+    for await (const part of this.#unshared()) yield this.#take(part);
   }
 
   /** Counts the own records that were not readable, and that the cluster lacks. `finalOf` says what it has. */
   countLost(finalOf: (origin: Origin) => number): number {
     const counts = new Map([...this.#read].map(([origin, { last }]) => [origin, last]));
     for (const [origin, count] of [...this.#note.counts, ...(this.#predecessor.held() ?? [])])
-      if (this.isOwn(origin)) counts.set(origin, Math.max(count, counts.get(origin) ?? 0));
+      if (this.#isOwn(origin)) counts.set(origin, Math.max(count, counts.get(origin) ?? 0));
     let lost = 0;
     for (const [origin, count] of counts) {
       const read = this.#read.get(origin);
@@ -129,13 +128,22 @@ export class Heritage {
     return lost;
   }
 
+  #isOwn(origin: Origin): boolean {
+    return memberOf(origin) === this.#memberId;
+  }
+
+  async *#unshared(): Parts {
+    yield* this.#predecessor.unshared();
+    yield* this.#salvaged();
+  }
+
   #salvaged(): Parts {
     return partsOf(this.#predecessor.journal, SALVAGED);
   }
 
   #take(records: readonly LogRecord[]): readonly LogRecord[] {
     for (const { origin, seq } of records) {
-      if (!this.isOwn(origin)) continue;
+      if (!this.#isOwn(origin)) continue;
       const read = this.#read.get(origin) ?? new Intervals();
       this.#read.set(origin, read);
       read.add(seq);
