@@ -5,6 +5,7 @@ import { Worker } from 'node:worker_threads';
 import { FatalError } from '../../../base/errors.js';
 import { openDirectoryOfFiles } from '../../../platform/files/atomic-file.js';
 import { reasonOf } from '../../../platform/files/remedies.js';
+import { blockWhile } from './block-while.js';
 import { type Checkpoint, DiskFiles, type DiskPlace } from './disk-files.js';
 import { PAGE_BYTES, type PageChanges, type PageStore, pagesIn } from './page-file.js';
 
@@ -90,7 +91,7 @@ class DiskStore implements PageStore {
   }
 
   wait(): void {
-    Atomics.wait(this.#isSaving, 0, 1);
+    blockWhile(this.#isSaving, 0, 1);
   }
 
   close(): void {

@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { FatalError } from '../../../base/errors.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
+import { blockWhile } from './block-while.js';
 import { PAGE_BYTES, type PageChanges, type PageStore } from './page-file.js';
 import { openPagedDatabase } from './paged-database.js';
 import {
@@ -81,7 +82,7 @@ class PostgresStore implements PageStore {
   readScattered(numbers: readonly number[]): readonly Uint8Array[] {
     const before = Atomics.load(this.#answered, READS);
     this.#reads.postMessage({ numbers } satisfies ReadRequest);
-    Atomics.wait(this.#answered, READS, before);
+    blockWhile(this.#answered, READS, before);
     const { message } = receiveMessageOnPort(this.#reads) as { readonly message: ReadAnswer };
     if (message.kind === 'failed') throw this.#failure('read', message);
     const { bytes } = message;
@@ -99,7 +100,7 @@ class PostgresStore implements PageStore {
 
   wait(): void {
     // Saves never overlap, so only the last can be running.
-    Atomics.wait(this.#answered, SAVES, this.#saves - 1);
+    blockWhile(this.#answered, SAVES, this.#saves - 1);
   }
 
   close(): void {
