@@ -7,6 +7,7 @@ import { Heritage, type Predecessor } from '../../src/server/replica/succession/
 import { newNote } from '../../src/server/replica/succession/misfit-note.js';
 import { encodeUpdates, SALVAGED } from '../../src/server/replica/succession/stored-updates.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
+import { Positions } from '../../src/wire/history/position.js';
 import { aBody, aRecord } from '../log/support.js';
 
 const BRANCH = 'br-1.x7' as MemberId;
@@ -18,12 +19,14 @@ const RECORDS = [1, 2, 3, 4, 5, 6].map((n) =>
 );
 
 /** The history's segment k has the calls 2k - 1 and 2k. */
-function segment(k: number) {
-  const at = (count: number) => ({
-    counts: VectorTimestamp.of(
-      count === 0 ? [] : [OWN, PEER].map((origin) => [origin, count] as const),
-    ),
-  });
+function segment(k: number, dropped: ReadonlyMap<Origin, number>) {
+  const at = (count: number) =>
+    new Positions(dropped).shorten({
+      dropped: 0,
+      counts: VectorTimestamp.of(
+        count === 0 ? [] : [OWN, PEER].map((origin) => [origin, count] as const),
+      ),
+    });
   const entries = RECORDS.slice(2 * k - 2, 2 * k).map((record) => ({ record, executions: [] }));
   return { head: { before: at(k - 1), after: at(k) }, entries };
 }
@@ -34,13 +37,15 @@ async function offered(
   segments: number[],
   unshared: LogRecord[],
   salvaged: LogRecord[] = [],
+  dropped = new Map<Origin, number>(),
 ): Promise<number[]> {
   const predecessor = {
     journal: {
       readMeta: async (key: string) => (key === SALVAGED ? encodeUpdates(salvaged) : null),
     },
+    dropped: () => dropped,
     async *history() {
-      yield* segments.map(segment);
+      yield* segments.map((k) => segment(k, dropped));
     },
     async *unshared() {
       yield unshared;
@@ -64,6 +69,11 @@ describe('a heritage keeps the call order', () => {
 
   it("of a peer's record in a gap, which the cluster may lack", async () => {
     expect(await offered('own', [3], RECORDS.slice(0, 4))).to.deep.equal([1, 2, 3, 4, 6]);
+  });
+
+  it('of a dropped origin in a gap', async () => {
+    const calls = await offered('own', [3], RECORDS.slice(0, 4), [], new Map([[PEER, 2]]));
+    expect(calls).to.deep.equal([1, 2, 3, 4, 6]);
   });
 
   it('of a salvaged record in a gap', async () => {

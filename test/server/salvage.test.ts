@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { MemberId, Origin } from '../../src/base/ids.js';
-import type { LogRecord } from '../../src/log/record.js';
+import { type LogRecord, timestampOf } from '../../src/log/record.js';
 import type { Residence } from '../../src/platform/ports/replica-place.js';
 import { salvage } from '../../src/server/replica/succession/salvage.js';
 import { readUpdates, SALVAGED } from '../../src/server/replica/succession/stored-updates.js';
@@ -19,8 +19,12 @@ const own = (n: number): LogRecord =>
 const peers = (n: number): LogRecord => aRecord('rm-1.x7~1' as Origin, n, aBody(1, n));
 
 /** Returns the calls in the salvaged list. Each readable record has a group of its own. */
-async function salvagedCalls(inJournal: number[], inHistory: LogRecord[]): Promise<number[]> {
-  const position = { dropped: 0, counts: VectorTimestamp.zero };
+async function salvagedCalls(
+  inJournal: number[],
+  inHistory: LogRecord[],
+  before = VectorTimestamp.zero,
+): Promise<number[]> {
+  const position = { dropped: 0, counts: before };
   const range = { earliestMs: 0, latestMs: 9 };
   const positions = { before: position, needed: position, after: position };
   const segment = encodeSegment({
@@ -54,6 +58,11 @@ describe('the salvage of a branch keeps the call order', () => {
 
   it('if the history begins later than the journal', async () => {
     expect(await salvagedCalls([1, 2, 3, 4], [3, 4].map(own))).to.deep.equal([1, 2, 3, 4]);
+  });
+
+  it('if the history begins in a start that has no readable group', async () => {
+    const calls = await salvagedCalls([1, 2, 3, 4], [5, 6].map(own), timestampOf(own(4)));
+    expect(calls).to.deep.equal([1, 2, 3, 4, 5, 6]);
   });
 
   it('whichever records only the history has', async () => {

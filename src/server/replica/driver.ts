@@ -245,6 +245,7 @@ export class ReplicaDriver {
       history: () => feed.intactSegments(),
       unshared: () => inheritance(state, { reason: 'retired', finals: [] }, this.#stored),
       held: () => state.received.value(),
+      dropped: () => state.membership.dropped,
       historyGap: (counts) => feed.gapAfter(counts),
       hearTime: (membersMs) => this.#readClock({ membersMs }),
       stop: () => this.#stop('this replica switches to its new identity'),

@@ -9,6 +9,7 @@ import type { SegmentStore } from '../../../platform/ports/segment-store.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeContents } from '../../../wire/backlog.js';
 import { recordsIn } from '../../../wire/history/entry.js';
+import { type Position, Positions } from '../../../wire/history/position.js';
 import { decodeSegment, type Segment } from '../../../wire/history/segment.js';
 import { decodeGroup } from '../../../wire/journal-group.js';
 import type { MisfitNote } from './misfit-note.js';
@@ -25,6 +26,8 @@ export interface Predecessor {
   unshared(): Parts;
   /** All records that the identity holds, or null if it does not run. */
   held(): VectorTimestamp | null;
+  /** The dropped origins, which the history's positions omit. Empty if the identity does not run. */
+  dropped(): ReadonlyMap<Origin, number>;
   /** Returns the time at which the history begins, if it lacks earlier records than these. */
   historyGap(counts: ReadonlyMap<Origin, number>): number | null;
   /** Passes on the time that the members have reported to the successor (rule K10). */
@@ -56,6 +59,7 @@ export const predecessorInFiles = ({ journal, history, backlog }: Residence): Pr
       yield decodeGroup(bytes).records.flatMap((record) => (isAlias(record) ? [] : [record]));
   },
   held: () => null,
+  dropped: () => new Map(),
   historyGap: () => null,
   hearTime() {},
   stop() {},
@@ -84,20 +88,21 @@ export class Heritage {
         for (const key of updatesIn(body).map(keyOf))
           if (!this.#originals.has(key)) this.#originals.set(key, { origin, seq });
     }
-    let reached = VectorTimestamp.zero;
+    const positions = new Positions(this.#predecessor.dropped());
+    let reached: Position = { dropped: 0, counts: VectorTimestamp.zero };
     for await (const { head, entries } of this.#predecessor.history()) {
-      yield* this.#unsharedBetween(reached, head.before.counts);
+      yield* this.#unsharedBetween(positions, reached, head.before);
       const records = this.#take(recordsIn(entries));
       yield origins === 'all' ? records : records.filter(({ origin }) => this.#isOwn(origin));
-      reached = reached.merge(head.after.counts);
+      reached = positions.merge(reached, head.after);
     }
   }
 
   /** Fills a gap of the history, so that a session's later updates do not overtake the updates in the gap (rule A27). */
-  async *#unsharedBetween(from: VectorTimestamp, to: VectorTimestamp): Parts {
-    if (to.leq(from)) return;
+  async *#unsharedBetween(positions: Positions, from: Position, to: Position): Parts {
+    if (positions.covers(from, to)) return;
     const isInGap = ({ origin, seq }: LogRecord): boolean =>
-      from.get(origin) < seq && seq <= to.get(origin);
+      positions.includes(to, origin, seq) && !positions.includes(from, origin, seq);
     for await (const part of this.#unshared()) yield this.#take(part.filter(isInGap));
   }
 

@@ -72,7 +72,9 @@ async function* mergedWithHistory(
   let yielded = 0;
   // If no group has a record of some start, that start follows the previous start in the history.
   let previousEnd = 0;
-  for await (const { entries } of storedHistory(history)) {
+  for await (const { head, entries } of storedHistory(history)) {
+    for (const [origin] of head.before.counts)
+      previousEnd = Math.max(previousEnd, indexes.get(origin)?.end ?? 0);
     let part: LogRecord[] = [];
     for (const record of recordsIn(entries).filter(isOwn)) {
       const index = indexes.get(record.origin);
