@@ -2,6 +2,7 @@
 
 import type * as ids from '../../src/base/ids.js';
 import type * as refill from '../../src/log/refill.js';
+import type * as resubmit from '../../src/replica/gossip/resubmit.js';
 import type * as fence from '../../src/replica/members/fence.js';
 import type * as past from '../../src/server/replica/disk/restored-past.js';
 import type * as history from '../../src/server/replica/history/history.js';
@@ -42,6 +43,20 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
       ),
     ],
     test: { file, title: 'repeats nothing that the office has forgotten' },
+  },
+  {
+    id: 'successor-trusts-the-finals',
+    rule: 'L2',
+    about: 'a successor skips the records that a member has reported, before it holds them',
+    wrappers: [
+      wrap<typeof resubmit>('src/replica/gossip/resubmit.ts', {
+        awaitsDependencies: () => () => false,
+      }),
+    ],
+    test: {
+      file: 'test/world/inherited-order.test.ts',
+      title: 'supplies what the holder has lost',
+    },
   },
   {
     id: 'nothing-is-salvaged',

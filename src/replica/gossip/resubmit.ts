@@ -2,13 +2,33 @@
 
 import { trace } from '../../base/followed-requests.js';
 import type { Origin } from '../../base/ids.js';
-import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
+import {
+  type LogRecord,
+  numberOf,
+  timestampOf,
+  type UpdateBody,
+  updatesIn,
+} from '../../log/record.js';
 import type { ReplicaEvent } from '../interface/events.js';
 import { resumeRequest } from './resume.js';
 import type { GossipState } from './state.js';
 import { appendOwn } from './store.js';
 import type { Turn } from './turn.js';
 import { allWaiting } from './waiting.js';
+
+/**
+ * Whether the members have reported some of these records or their dependencies, and this state lacks those. A
+ * resubmitted update depends only on this state, so it would overtake them.
+ */
+export function awaitsDependencies(
+  { membership, value }: GossipState,
+  records: readonly LogRecord[],
+): boolean {
+  const missing = membership.normalise(membership.cut).timestamp.missingFrom(value);
+  return missing.some(({ origin, from }) =>
+    records.some((record) => timestampOf(record).get(origin) >= from),
+  );
+}
 
 /** Whether this replica has an update of an earlier identity, or will get the original record from its peers. */
 export function isInCluster(

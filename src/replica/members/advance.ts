@@ -4,7 +4,9 @@
  */
 
 import { isBranch } from '../gossip/roles.js';
+import { RECENT_MS } from '../order/timing.js';
 import { updateCounted } from '../gossip/counted.js';
+import { fetchMissing } from '../gossip/fetch.js';
 import { activateWhenReported, dropWhenHeld } from './activate.js';
 import { advanceCredentials } from './credentials.js';
 import { grantStarts, notePromises, updateFence } from './fence.js';
@@ -17,7 +19,7 @@ import {
 } from './ending.js';
 import { formWhenReady } from './forming.js';
 import { answerOperators } from './operators.js';
-import { propose } from './propose.js';
+import { missingOfCut, propose } from './propose.js';
 import { advanceRecovery, recoverPair } from './recover.js';
 import { report } from './report.js';
 import { advanceSeals } from './seal.js';
@@ -79,6 +81,14 @@ export function tendMembership(turn: MembersTurn): void {
   proposals.looked = { held: durable.value(), commit: forced.durable.commit };
   beginAnewWhenBehind(turn);
   recoverPair(turn);
+  fetchCutToResubmit(turn);
+}
+
+/** Fetches the cut, for which a successor's updates wait (rule D7). Without gossip, nothing else would bring it. */
+function fetchCutToResubmit(turn: MembersTurn): void {
+  const { state, nowMs } = turn;
+  if (state.gossip === 'off' && !Number.isFinite(state.compaction.resubmittedLength))
+    fetchMissing(turn, missingOfCut(state), nowMs + RECENT_MS);
 }
 
 /** Raises the label once the newest configuration is durably known to be committed. */

@@ -80,8 +80,7 @@ export class WayBack {
   }
 
   get waitsFor(): string {
-    if (this.#handIn !== null)
-      return `the members to take its updates (${this.#handIn.logged} so far)`;
+    if (this.#handIn !== null) return this.#handIn.waitsFor;
     return this.#failure?.message ?? this.#successor?.waitsFor ?? 'its cluster';
   }
 

@@ -7,7 +7,7 @@ import type { LinkId } from '../../../platform/runtime/links.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import { awaitsRoom } from '../../../replica/gossip/compaction.js';
 import { isListed } from '../../../replica/gossip/label.js';
-import { isInCluster } from '../../../replica/gossip/resubmit.js';
+import { awaitsDependencies, isInCluster } from '../../../replica/gossip/resubmit.js';
 import type { ReplicaContext } from '../components.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import { LostForced } from './lost-forced.js';
@@ -36,6 +36,7 @@ type Pass = 'history' | 'unshared' | 'last';
 export class HandIn {
   readonly lostForced: LostForced;
   logged = 0;
+  #lacksDependencies = false;
   readonly #tooOld = new Map<string, UpdateBody>();
   readonly #tooOldToList = new Set<string>();
   /** Whether the cluster provably lacked an update whose id an original may have used. */
@@ -62,6 +63,12 @@ export class HandIn {
     return this.#from.clusterId !== this.#context.init.cluster.clusterId;
   }
 
+  get waitsFor(): string {
+    return this.#lacksDependencies
+      ? 'earlier updates that a member holds; if a member is lost, replace or retire it'
+      : `the members to take its updates (${this.logged} so far)`;
+  }
+
   /** The final counts of the origins that the cluster has dropped, or that its backup has. */
   get dropped(): ReadonlyMap<Origin, number> {
     return this.#context.state.membership.dropped;
@@ -76,6 +83,7 @@ export class HandIn {
    */
   async offer(records: readonly LogRecord[], pass: Pass): Promise<void> {
     const { loop, scheduler, state } = this.#context;
+    if (pass !== 'last') await this.#untilDependenciesOf(records);
     const updates = records.flatMap((record) =>
       updatesIn(record.body).map((body) => ({ ...record, body })),
     );
@@ -173,6 +181,13 @@ export class HandIn {
       return missing.reduce((sum, { from, to }) => sum + to - from + 1, 0) <= BEHIND;
     });
     return peerByLink.size > 0 && isNear && this.#unsent < AHEAD;
+  }
+
+  #untilDependenciesOf(records: readonly LogRecord[]): Promise<void> {
+    return this.#until(() => {
+      this.#lacksDependencies = awaitsDependencies(this.#context.state, records);
+      return !this.#lacksDependencies;
+    });
   }
 
   async #until(isReady: () => boolean): Promise<void> {

@@ -7,6 +7,7 @@ import { type LogRecord, updatesIn } from '../../../log/record.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import { awaitsRoom } from '../../../replica/gossip/compaction.js';
 import { isListed } from '../../../replica/gossip/label.js';
+import { awaitsDependencies } from '../../../replica/gossip/resubmit.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import type { ReplicaContext } from '../components.js';
 import { deleteUpdates, partsOf, RESUBMIT, SALVAGED } from './stored-updates.js';
@@ -61,11 +62,14 @@ export class Resubmission {
       loop.handle({ kind: 'resubmit', records, hasMore, wallMs, nowMs: loop.nowMs() });
       await this.#writer.drained();
     };
-    const mustWait = (): boolean =>
-      !isListed(state) || state.forced.log.halted !== '' || awaitsRoom(state);
+    const mustWait = (records: readonly LogRecord[]): boolean =>
+      !isListed(state) ||
+      state.forced.log.halted !== '' ||
+      awaitsRoom(state) ||
+      awaitsDependencies(state, records);
     let [count, repeated] = [0, 0];
     for await (const records of this.pending()) {
-      while (!loop.isStopped && mustWait()) await pause(scheduler, ROOM_POLL_MS);
+      while (!loop.isStopped && mustWait(records)) await pause(scheduler, ROOM_POLL_MS);
       if (loop.isStopped) return;
       const updates = records.flatMap(({ body }) => updatesIn(body));
       count += updates.length;
