@@ -50,7 +50,7 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     about: 'a successor skips the records that a member has reported, before it holds them',
     wrappers: [
       wrap<typeof resubmit>('src/replica/gossip/resubmit.ts', {
-        awaitsDependencies: () => () => false,
+        resubmissionWaitsFor: () => () => null,
       }),
     ],
     test: {

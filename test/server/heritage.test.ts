@@ -53,7 +53,7 @@ async function offered(
   } as unknown as Predecessor;
   const heritage = new Heritage(predecessor, BRANCH, newNote('damaged', 'a test'));
   const calls = new Set<number>();
-  for (const parts of [heritage.history(origins), heritage.unshared()]) {
+  for (const parts of [heritage.history(() => origins === 'all'), heritage.unshared()]) {
     for await (const records of parts)
       for (const { n } of records.flatMap(({ body }) => updatesIn(body))) calls.add(n);
   }

@@ -91,7 +91,32 @@ describe('a retired site that returns keeps the call order', function () {
     world.network.lineOf = () => null;
     await world.until(world.startReplica(HOLDER));
     await expectCallOrder();
-    expect(world.said.join('\n')).to.contain('waits for earlier updates that a member holds');
+    expect(world.said.join('\n')).to.match(/waits for the earlier updates br-1:\d+\.\.20; if/);
+  });
+
+  it('and rejoins if it is retired again while it waits', async () => {
+    await retireAfterPartition('rm-3', true);
+    await rejoinBeforeTheHolderHasSentAll();
+    await world.until((await scene.clientAt(PRIMARY)).retire('rm-3'));
+    await expectCallOrder();
+  });
+
+  it('of a session that has come from a member which is lost', async () => {
+    scene = new BranchScene({ branches: 1, trace: true });
+    ({ world } = scene);
+    await world.start();
+    const till = await scene.clientAt(HOLDER);
+    for (const site of [HOLDER, 'br-1']) await scene.cutOff(site, [PRIMARY, 'rm-3']);
+    await scene.visit(till, 2);
+    scene.move(till, 'br-1');
+    await scene.visit(till, 2);
+    await scene.restart('br-1');
+    await world.until(world.crash(HOLDER));
+    world.acceptLoss([world.replica(HOLDER)]);
+    await world.until((await scene.clientAt(PRIMARY)).retire(HOLDER, { force: true }));
+    world.network.mendAll();
+    await scene.await('all updates', 120_000, () => executedAt(PRIMARY).length >= 4);
+    expect(executedAt(PRIMARY)).to.deep.equal([1, 2, 3, 4]);
   });
 
   it('without gossip', async () => {

@@ -13,21 +13,28 @@ import type { ReplicaEvent } from '../interface/events.js';
 import { resumeRequest } from './resume.js';
 import type { GossipState } from './state.js';
 import { appendOwn } from './store.js';
-import type { Turn } from './turn.js';
+import { describeRanges, type Turn } from './turn.js';
 import { allWaiting } from './waiting.js';
 
 /**
- * Whether the members have reported some of these records or their dependencies, and this state lacks those. A
- * resubmitted update depends only on this state, so it would overtake them.
+ * Describes what must happen before these records are resubmitted, or returns null. A resubmitted update depends only
+ * on this state, so it would overtake a dependency that a member has reported and this state lacks.
  */
-export function awaitsDependencies(
-  { membership, value }: GossipState,
+export function resubmissionWaitsFor(
+  { membership, value, branches }: GossipState,
   records: readonly LogRecord[],
-): boolean {
-  const missing = membership.normalise(membership.cut).timestamp.missingFrom(value);
-  return missing.some(({ origin, from }) =>
-    records.some((record) => timestampOf(record).get(origin) >= from),
-  );
+): string | null {
+  const cut = membership.normalise(membership.cut).timestamp;
+  const missing = cut
+    .missingFrom(value)
+    .filter(({ origin, from }) =>
+      records.some((record) => timestampOf(record).get(origin) >= from),
+    );
+  if (missing.length === 0) return null;
+  const remedy =
+    branches.outdated ??
+    'if their holder is away, reconnect it, replace it, or retire it with --force';
+  return `the earlier updates ${describeRanges(missing)}; ${remedy}`;
 }
 
 /** Whether this replica has an update of an earlier identity, or will get the original record from its peers. */

@@ -236,6 +236,10 @@ export class CompactionState {
   nextFloorMs = Number.NEGATIVE_INFINITY;
   /** The log's length after the resubmission (rule D7); infinite until then, and 0 with nothing to resubmit. */
   resubmittedLength = 0;
+
+  get hasResubmitted(): boolean {
+    return Number.isFinite(this.resubmittedLength);
+  }
 }
 
 /** What the core knows of the records and entries that wait for peers on disk (rule A38). */

@@ -66,7 +66,7 @@ function required(state: Turn['state'], past: VectorTimestamp): VectorTimestamp 
   const { timestamp: normalised, isVoided } = membership.normalise(past);
   const timestamp = normalised === past ? past : afterDrops(state, normalised);
   if (!isVoided) return timestamp;
-  const hasResubmitted = Number.isFinite(state.compaction.resubmittedLength);
+  const { hasResubmitted } = state.compaction;
   let all = timestamp;
   for (const [origin, seq] of past) {
     if (!membership.awaits(origin, seq)) continue;

@@ -87,7 +87,7 @@ export function tendMembership(turn: MembersTurn): void {
 /** Fetches the cut, for which a successor's updates wait (rule D7). Without gossip, nothing else would bring it. */
 function fetchCutToResubmit(turn: MembersTurn): void {
   const { state, nowMs } = turn;
-  if (state.gossip === 'off' && !Number.isFinite(state.compaction.resubmittedLength))
+  if (state.gossip === 'off' && !state.compaction.hasResubmitted)
     fetchMissing(turn, missingOfCut(state), nowMs + RECENT_MS);
 }
 

@@ -70,6 +70,7 @@ export function leave(turn: MembersTurn): void {
 /** Whether an operator wanted this member to leave, and the cluster has all its updates. Otherwise it rejoins. */
 function mayStayOut(state: MembersState, finals: readonly Final[]): boolean {
   const { membership, received, self } = state;
+  if (!state.compaction.hasResubmitted) return false;
   if (membership.configuration.absent?.some(({ id }) => id === self.memberId)) return false;
   const counts = new Map(finals.map(({ origin, final }) => [origin, final]));
   return ownOrigins(state).every((origin) => received.get(origin) <= (counts.get(origin) ?? 0));

@@ -154,7 +154,7 @@ export class WayBack {
     const heritage = new Heritage(predecessor, memberId, note);
     this.#handIn = handIn;
     await this.#unlessReplaced(cluster, async () => {
-      for await (const records of heritage.history(handIn.isRefill ? 'all' : 'own'))
+      for await (const records of heritage.history(handIn.mayLack))
         await handIn.offer(records, 'history');
       for await (const records of heritage.unshared()) await handIn.offer(records, 'unshared');
       await handIn.shared();

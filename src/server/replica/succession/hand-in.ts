@@ -7,7 +7,7 @@ import type { LinkId } from '../../../platform/runtime/links.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import { awaitsRoom } from '../../../replica/gossip/compaction.js';
 import { isListed } from '../../../replica/gossip/label.js';
-import { awaitsDependencies, isInCluster } from '../../../replica/gossip/resubmit.js';
+import { isInCluster, resubmissionWaitsFor } from '../../../replica/gossip/resubmit.js';
 import type { ReplicaContext } from '../components.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import { LostForced } from './lost-forced.js';
@@ -36,7 +36,7 @@ type Pass = 'history' | 'unshared' | 'last';
 export class HandIn {
   readonly lostForced: LostForced;
   logged = 0;
-  #lacksDependencies = false;
+  #obstacle: string | null = null;
   readonly #tooOld = new Map<string, UpdateBody>();
   readonly #tooOldToList = new Set<string>();
   /** Whether the cluster provably lacked an update whose id an original may have used. */
@@ -64,15 +64,17 @@ export class HandIn {
   }
 
   get waitsFor(): string {
-    return this.#lacksDependencies
-      ? 'earlier updates that a member holds; if a member is lost, replace or retire it'
-      : `the members to take its updates (${this.logged} so far)`;
+    return this.#obstacle ?? `the members to take its updates (${this.logged} so far)`;
   }
 
   /** The final counts of the origins that the cluster has dropped, or that its backup has. */
   get dropped(): ReadonlyMap<Origin, number> {
     return this.#context.state.membership.dropped;
   }
+
+  /** Whether the cluster may lack a record of another site. */
+  mayLack = ({ origin, seq }: LogRecord): boolean =>
+    this.isRefill || seq > (this.dropped.get(origin) ?? this.#context.state.received.get(origin));
 
   /** How many records of an ended origin the cluster has. */
   finalOf = (origin: Origin): number => this.#context.state.membership.finalOf(origin) ?? 0;
@@ -185,8 +187,8 @@ export class HandIn {
 
   #untilDependenciesOf(records: readonly LogRecord[]): Promise<void> {
     return this.#until(() => {
-      this.#lacksDependencies = awaitsDependencies(this.#context.state, records);
-      return !this.#lacksDependencies;
+      this.#obstacle = resubmissionWaitsFor(this.#context.state, records);
+      return this.#obstacle === null;
     });
   }
 

@@ -81,8 +81,8 @@ export class Heritage {
     this.#note = note;
   }
 
-  /** Only a restored cluster can lack the history of other sites, so the caller chooses whether to get that too. */
-  async *history(origins: 'own' | 'all'): Parts {
+  /** Yields the own records, and those of other sites that the cluster may lack. */
+  async *history(mayLack: (record: LogRecord) => boolean): Parts {
     for await (const part of this.#salvaged()) {
       for (const { origin, seq, body } of part)
         for (const key of updatesIn(body).map(keyOf))
@@ -93,7 +93,7 @@ export class Heritage {
     for await (const { head, entries } of this.#predecessor.history()) {
       yield* this.#unsharedBetween(positions, reached, head.before);
       const records = this.#take(recordsIn(entries));
-      yield origins === 'all' ? records : records.filter(({ origin }) => this.#isOwn(origin));
+      yield records.filter((record) => this.#isOwn(record.origin) || mayLack(record));
       reached = positions.merge(reached, head.after);
     }
   }

@@ -7,7 +7,7 @@ import { type LogRecord, updatesIn } from '../../../log/record.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import { awaitsRoom } from '../../../replica/gossip/compaction.js';
 import { isListed } from '../../../replica/gossip/label.js';
-import { awaitsDependencies } from '../../../replica/gossip/resubmit.js';
+import { resubmissionWaitsFor } from '../../../replica/gossip/resubmit.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import type { ReplicaContext } from '../components.js';
 import { deleteUpdates, partsOf, RESUBMIT, SALVAGED } from './stored-updates.js';
@@ -66,9 +66,12 @@ export class Resubmission {
       !isListed(state) ||
       state.forced.log.halted !== '' ||
       awaitsRoom(state) ||
-      awaitsDependencies(state, records);
+      resubmissionWaitsFor(state, records) !== null;
     let [count, repeated] = [0, 0];
     for await (const records of this.pending()) {
+      const obstacle = resubmissionWaitsFor(state, records);
+      if (obstacle !== null)
+        sink.say('info', `the updates of the previous identity wait for ${obstacle}`);
       while (!loop.isStopped && mustWait(records)) await pause(scheduler, ROOM_POLL_MS);
       if (loop.isStopped) return;
       const updates = records.flatMap(({ body }) => updatesIn(body));

@@ -108,7 +108,7 @@ export class UnsettledUpdates implements DriverPart {
     const { self, log, forced, compaction } = state;
     const nowMs = loop.nowMs();
     let stamp = nextStamp(stampToExceed(state), trustedTime(state, nowMs));
-    const isJoining = !isListed(state) || !Number.isFinite(compaction.resubmittedLength);
+    const isJoining = !isListed(state) || !compaction.hasResubmitted;
     if (isJoining || forced.log.halted !== '' || stamp.physicalMs < forced.log.floorMs)
       return new HearsayError('UNAVAILABLE', `${self.name} accepts no updates; see hearsay status`);
     for (const update of chosen) {
