@@ -101,6 +101,17 @@ describe('a retired site that returns keeps the call order', function () {
     await expectCallOrder();
   });
 
+  it('if its successor is retired while it is cut off, and needs long for the next snapshot', async () => {
+    await retireAfterPartition('br-1');
+    await rejoinBeforeTheHolderHasSentAll();
+    await scene.cutOff('br-1');
+    await world.until((await scene.clientAt(PRIMARY)).retire('br-1', { force: true }));
+    world.network.lineOf = () => null;
+    world.network.distanceMs = (from, to) => (from !== to && to === 'br-1' ? 300 : 0);
+    world.network.mendAll();
+    await expectCallOrder();
+  });
+
   it('of a session that has come from a member which is lost', async () => {
     scene = new BranchScene({ branches: 1, trace: true });
     ({ world } = scene);

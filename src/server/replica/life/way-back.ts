@@ -141,24 +141,14 @@ export class WayBack {
   }
 
   async #attempt(cluster: ClusterName): Promise<void> {
-    const { predecessor, memberId, note, sink, onSwitch } = this.#init;
+    const { predecessor, sink, onSwitch } = this.#init;
     const onHalt = (error: FatalError | HearsayError): void => void (this.#failure = error);
     const successor = await this.#init.startSuccessor(cluster, onHalt).catch((error: unknown) => {
       onHalt(fatal(error));
       throw new Interrupted();
     });
     this.#successor = successor;
-    const driver = await this.#established(successor, cluster);
-    const { clusterId } = this.#init.cluster;
-    const handIn = driver.handIn({ memberId, note, clusterId });
-    const heritage = new Heritage(predecessor, memberId, note);
-    this.#handIn = handIn;
-    await this.#unlessReplaced(cluster, async () => {
-      for await (const records of heritage.history(handIn.mayLack))
-        await handIn.offer(records, 'history');
-      for await (const records of heritage.unshared()) await handIn.offer(records, 'unshared');
-      await handIn.shared();
-    });
+    const { driver, handIn, heritage } = await this.#handInWhileServing(successor, cluster);
     this.#expectRunning();
     sink.say('info', 'switches to its new identity, which has caught up');
     this.#hasSwitched = true;
@@ -169,6 +159,33 @@ export class WayBack {
     await this.#report(driver, handIn, heritage);
     await successor.close();
     this.#expectRunning();
+  }
+
+  /** If the successor's identity ends, continues with its next identity. A restart would abort that identity's join. */
+  async #handInWhileServing(
+    successor: Successor,
+    cluster: ClusterName,
+  ): Promise<{ driver: ReplicaDriver; handIn: HandIn; heritage: Heritage }> {
+    const { predecessor, memberId, note } = this.#init;
+    const { clusterId } = this.#init.cluster;
+    for (let ended: ReplicaDriver | null = null; ; ) {
+      const driver = await this.#established(successor, cluster, ended);
+      const handIn = driver.handIn({ memberId, note, clusterId });
+      const heritage = new Heritage(predecessor, memberId, note);
+      this.#handIn = handIn;
+      try {
+        await this.#unlessReplaced(cluster, async () => {
+          for await (const records of heritage.history(handIn.mayLack))
+            await handIn.offer(records, 'history');
+          for await (const records of heritage.unshared()) await handIn.offer(records, 'unshared');
+          await handIn.shared();
+        });
+        return { driver, handIn, heritage };
+      } catch (error) {
+        if (!(error instanceof Interrupted)) throw error;
+        [ended, this.#handIn] = [driver, null];
+      }
+    }
   }
 
   async #report(driver: ReplicaDriver, handIn: HandIn, heritage: Heritage): Promise<void> {
@@ -211,7 +228,11 @@ export class WayBack {
   }
 
   /** Waits until the successor is listed in a configuration that is in force. */
-  async #established(successor: Successor, cluster: ClusterName): Promise<ReplicaDriver> {
+  async #established(
+    successor: Successor,
+    cluster: ClusterName,
+    ended: ReplicaDriver | null,
+  ): Promise<ReplicaDriver> {
     return this.#unlessReplaced(cluster, async () => {
       for (;;) {
         this.#expectRunning();
@@ -219,7 +240,8 @@ export class WayBack {
         const membersMs = successor.driver?.membersTimeMs ?? null;
         if (membersMs !== null && this.#init.office !== null)
           this.#init.predecessor.hearTime(membersMs);
-        if (successor.driver?.isEstablished === true) return successor.driver;
+        if (successor.driver?.isEstablished === true && successor.driver !== ended)
+          return successor.driver;
         await this.#pause(POLL_MS);
       }
     });
