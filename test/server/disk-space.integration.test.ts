@@ -61,6 +61,7 @@ describe('the disk space of replicas', () => {
       if (replicas > 1) await small.formed();
       const client = await small.client();
       const keys: string[] = [];
+      const refused = new Set<string>();
       const isStored = async (word: string): Promise<boolean> => {
         const key = `key-${keys.length}`;
         keys.push(key);
@@ -70,6 +71,7 @@ describe('the disk space of replicas', () => {
         } catch (error) {
           if (!(error instanceof HearsayError) || error.code !== 'TOO_LARGE') throw error;
           expect(error.message).to.match(/the disk of rm-\d is nearly full/);
+          if (error.definite) refused.add(key);
           return false;
         }
       };
@@ -90,7 +92,8 @@ describe('the disk space of replicas', () => {
       for (let left = state.length > 1 ? 500 : 0; left > 0; left--)
         await client.update('set', { key: 'key-0', value: randomBytes(30_000).toString('base64') });
 
-      for (const key of keys) await client.update('delete', { key });
+      // The delete of a missing key only adds a tombstone, which a full disk refuses.
+      for (const key of keys) if (!refused.has(key)) await client.update('delete', { key });
       // The history keeps its share of the disk.
       const tooLow = state.length > 1 ? ['full'] : ['full', 'low'];
       while (
