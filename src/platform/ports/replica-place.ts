@@ -49,8 +49,8 @@ export interface ReplicaPlace {
   begin(beginning: Beginning): Promise<Residence>;
   /** Returns temporary storage for a download. */
   newSpool(): Spool;
-  /** Closes and archives the current identity, and returns its new location. */
-  putAway(): Promise<string>;
+  /** Closes and archives the current identity, and returns its new location. Returns null if the data are only in memory. */
+  putAway(): Promise<string | null>;
   /** Closes the current identity, so that another process may open it. */
   release(): Promise<void>;
   /** The place of a next identity that runs beside the current identity (rule D12). `begin` discards that identity. */

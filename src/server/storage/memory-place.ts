@@ -99,10 +99,10 @@ export class MemoryPlace implements ReplicaPlace {
     return new MemorySpool();
   }
 
-  async putAway(): Promise<string> {
+  async putAway(): Promise<null> {
     if (this.present !== null) this.retired.push(this.present);
     this.present = null;
-    return `memory, as number ${this.retired.length} of those that are over`;
+    return null;
   }
 
   async release(): Promise<void> {}

@@ -532,7 +532,8 @@ export class ReplicaLife {
       // A successor that stayed out would strand the updates of its stand-in.
       if (reason === 'removed' && this.#returning === null && rebuildsFrom === null) {
         const where = await place.putAway();
-        sink.say('info', `was removed from its cluster; its data are in ${where}`);
+        const data = where === null ? 'it leaves no files behind' : `its data are in ${where}`;
+        sink.say('info', `was removed from its cluster; ${data}`);
         this.#isOver = true;
         await this.#door.close();
         return this.#init.onRemoved();
