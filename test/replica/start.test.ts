@@ -70,6 +70,23 @@ describe('a replica that restarts', () => {
     expect(end?.message).to.include('no member has rm-3:4');
   });
 
+  it('halts with a remedy if it is the only member, and lacks damaged records', () => {
+    const recovered = { mustRecover: ts({ 'rm-3': 4 }) };
+    const { startEffects } = new TestReplica({ members: 1, start: 2, recovered });
+    expect(effectsOf(startEffects, 'end')).to.deep.equal([]);
+    expect(effectsOf(startEffects, 'halt')[0]?.message).to.include('restore a backup');
+  });
+
+  it('does not miss the records of a dropped origin, which 0.4.0 noted as lost', () => {
+    const mustRecover = ts({ 'rm-3': 4 });
+    const dropped = [...mustRecover].map(([origin, final]) => ({ origin, final }));
+    const membership = { ...new TestReplica({ members: 1 }).state.membership.kept(), dropped };
+    const recovered = { mustRecover, snapshot: { membership } };
+    const { startEffects } = new TestReplica({ members: 1, start: 2, recovered });
+    const kinds = startEffects.map(({ kind }) => kind);
+    expect(kinds).to.include('repaired').and.not.include('halt').and.not.include('end');
+  });
+
   it('reports the repair once the damaged records are durable again', () => {
     const replica = new TestReplica({
       members: 2,

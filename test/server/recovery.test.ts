@@ -10,7 +10,7 @@ import { founded } from '../../src/log/membership.js';
 import type { LogRecord } from '../../src/log/record.js';
 import { encodeSnapshot, NO_DATABASE } from '../../src/server/replica/disk/snapshot.js';
 import type { Journal } from '../../src/platform/ports/journal.js';
-import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
+import { EMPTY_SNAPSHOT, type SnapshotState } from '../../src/replica/state.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import {
   encodeGroup,
@@ -83,9 +83,10 @@ async function saveSnapshot(
   disk: MemoryDisk,
   throughGroup: number,
   valueTimestamp: VectorTimestamp,
+  rest: Partial<SnapshotState> = {},
 ): Promise<void> {
   const database = await openSqlDatabase();
-  const bytes = encodeSnapshot({ ...EMPTY_SNAPSHOT, valueTimestamp }, database.export());
+  const bytes = encodeSnapshot({ ...EMPTY_SNAPSHOT, valueTimestamp, ...rest }, database.export());
   database.close();
   await new MemoryJournal(disk).saveSnapshot({ throughGroup, bytes });
 }
@@ -180,6 +181,17 @@ describe('a replica that comes back from its disk', () => {
     const damage = { firstGroup: 2, reason: 'a file', movedTo: 'nowhere', readable: [] };
     disk.damage = { ...damage, groupsLost: false };
     expect((await recover(disk)).hasForgotten).to.equal(false);
+  });
+
+  it('lacks no record of an origin that only its older snapshot still names', async () => {
+    const disk = await diskOf(groupOf([]), groupOf([]));
+    await saveSnapshot(disk, 1, VectorTimestamp.of([[ORIGIN, 1]]));
+    const member = { name: nameOf(ORIGIN), id: memberOf(ORIGIN), address: '' };
+    const membership = { ...founded([member], 6), dropped: [{ origin: ORIGIN, final: 1 }] };
+    await saveSnapshot(disk, 2, VectorTimestamp.zero, { membership });
+    const damage = { firstGroup: 3, reason: 'a file', movedTo: 'nowhere', readable: [] };
+    disk.damage = { ...damage, groupsLost: false };
+    expect((await recover(disk)).mustRecover).to.equal(null);
   });
 
   it('asks others for records that it lost, and not for entries: those come by other means', async () => {

@@ -4,6 +4,7 @@
  * acknowledged updates. Until they are back, a quorum that includes this replica could miss them.
  */
 
+import type { Origin } from '../../base/ids.js';
 import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { isListed, isMemberIn } from './label.js';
 import type { GossipState } from './state.js';
@@ -32,7 +33,10 @@ function firstReports(state: GossipState): VectorTimestamp | null {
 /** The records that a damaged journal has lost, and that no member has. */
 export function lostForGood(state: GossipState): readonly MissingRange[] {
   const told = state.mustRecover && firstReports(state);
-  return (told && state.mustRecover?.missingFrom(told.merge(state.durable.value()))) ?? [];
+  if (told === null) return [];
+  // Only `get` knows the counts of dropped origins.
+  const get = (origin: Origin): number => Math.max(told.get(origin), state.durable.get(origin));
+  return state.mustRecover?.missingFrom({ get }) ?? [];
 }
 
 export function updateCounted({ state, effects }: Turn): void {

@@ -270,14 +270,16 @@ export function endIfIrreparable(turn: MembersTurn): void {
   const missing = lostForGood(turn.state);
   if (missing.length === 0) return;
   const cause = `the journal of ${self.name} was damaged, and no member has ${describeRanges(missing)}, which it held`;
-  if (!membership.isForming)
+  const hasPeers = membership.configuration.members.length > 1 || self.branch !== undefined;
+  if (!membership.isForming && hasPeers)
     return startOver(
       turn,
       'damaged',
       `${cause}; it rejoins, and resubmits the updates that it can read`,
     );
-  const remedy =
-    'move its data directory away to accept the loss: it then rejoins with the data of the other members';
+  const remedy = hasPeers
+    ? 'move its data directory away to accept the loss: it then rejoins with the data of the other members'
+    : 'it is the only member, so move its data directory away and restore a backup ("hearsay help restore")';
   turn.effects.push({ kind: 'halt', message: `${cause}; ${remedy}` });
 }
 

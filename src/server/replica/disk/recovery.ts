@@ -171,9 +171,13 @@ function expectPlace(number: number, place: JournalPlace, expected: JournalPlace
   throw damaged({ what }, `put the data directory back from a copy, or ${MOVE_AWAY}`);
 }
 
-/** The timestamp of everything durable: the snapshot plus these records. */
-function heldBy({ log }: SnapshotState, records: readonly TravellingRecord[]): VectorTimestamp {
-  return log.collected.merge(timestampOfAll(records));
+/** The timestamp of everything durable: the snapshot plus these records. An older snapshot still names dropped origins. */
+function heldBy(
+  { log, membership }: SnapshotState,
+  records: readonly TravellingRecord[],
+): VectorTimestamp {
+  const dropped = (membership?.dropped ?? []).map(({ origin, final }) => [origin, final] as const);
+  return log.collected.merge(VectorTimestamp.of(dropped)).merge(timestampOfAll(records));
 }
 
 /** The last forced update that is known to be committed, or 0. */

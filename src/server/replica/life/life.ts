@@ -79,6 +79,10 @@ type JoinWish = Partial<
 /** Time between two log lines about a long copy of the state. */
 const PROGRESS_MS = 3000;
 
+const NO_ADDRESS =
+  'knows no other member: restart it with --join and the address of a member; ' +
+  'if there is none, move its data directory away and restore a backup ("hearsay help restore")';
+
 export class ReplicaLife {
   readonly #components: LifeComponents;
   readonly #init: LifeInit;
@@ -630,6 +634,8 @@ export class ReplicaLife {
       this.#components.sink.say('warn', describeJoinWithBackup(restored));
     const initialHash = wish.initialHash ?? restored?.stateHash ?? null;
     try {
+      if (cluster.seeds === null && seeds.addresses().length === 0)
+        throw new FatalError(`${name} must rejoin its cluster, but ${NO_ADDRESS}`);
       this.#joiner = new Joiner({
         ...this.#asker,
         seeds,
