@@ -14,6 +14,7 @@ import { isBuiltin } from 'node:module';
 import { basename, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { expectComplete } from './bundle-checks.mjs';
 import { bundlePlayground } from './playground.mjs';
 import { bundleCommand, keepCompiled } from './program.mjs';
 
@@ -117,7 +118,7 @@ async function bundlePage() {
 }
 
 /** What is started beside the command, as modules that share what they have in common. */
-async function bundlePrograms({ files, inputs }, { sourcemap }) {
+async function bundlePrograms(command, { sourcemap }) {
   const { metafile } = await build({
     entryPoints: PROGRAM_ENTRIES.filter(exists),
     entryNames: '[name]',
@@ -136,9 +137,10 @@ async function bundlePrograms({ files, inputs }, { sourcemap }) {
     logLevel: 'warning',
     metafile: true,
   });
-  const all = new Set([...inputs, ...Object.keys(metafile.inputs)]);
-  writeFileSync(join(program, 'LICENSES.txt'), licensesOf([...all]));
-  removeOthers(program, ['LICENSES.txt', ...files, ...Object.keys(metafile.outputs)]);
+  const inputs = Object.keys({ ...command.metafile.inputs, ...metafile.inputs });
+  writeFileSync(join(program, 'LICENSES.txt'), licensesOf(inputs));
+  removeOthers(program, ['LICENSES.txt', ...command.files, ...Object.keys(metafile.outputs)]);
+  for (const each of [command.metafile, metafile]) expectComplete(root, each);
 }
 
 /**
@@ -169,6 +171,7 @@ async function bundleLibrary(entryPoints, place, { platform, sourcemap }) {
     metafile: true,
   });
   removeOthers(folder, Object.keys(metafile.outputs));
+  expectComplete(root, metafile);
   if (platform === 'browser')
     for (const path of Object.keys(metafile.outputs)) dropBareImports(path);
   const licenses = licensesOf(Object.keys(metafile.inputs));

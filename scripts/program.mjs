@@ -6,10 +6,11 @@
  */
 
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { build } from 'esbuild';
+import { inAscii } from './bundle-checks.mjs';
 
 /** Packages that can be bundled once they are told where the files are that they look for beside their own. */
 const PLACED = /node_modules[\\/]classic-level[\\/][\w-]+\.js$/;
@@ -49,7 +50,7 @@ const KINDS = ['client', 'replica', 'frontend'];
 /** The files of what is kept, as quick-main.ts names them. */
 const compiledOf = (command) => KINDS.map((kind) => `${command}.${kind}.${process.version}`);
 
-/** Bundles the command into `folder`. Gives the names of its files, and of all that went into them. */
+/** Bundles the command into `folder`. Returns the names of its files, and esbuild's metafile. */
 export async function bundleCommand(root, folder, { sourcemap }) {
   const common = {
     ...{ outdir: folder, absWorkingDir: root, bundle: true, platform: 'node', target: 'node20' },
@@ -76,6 +77,8 @@ export async function bundleCommand(root, folder, { sourcemap }) {
   }
   const outputs = Object.keys(bundled.metafile.outputs).map((path) => basename(path));
   const command = outputs.find((name) => name.endsWith('.cjs'));
+  const file = join(folder, command);
+  writeFileSync(file, await inAscii(readFileSync(file, 'utf8')));
   await build({
     ...common,
     entryPoints: { main: 'src/tools/cli/quick-main.ts' },
@@ -84,7 +87,7 @@ export async function bundleCommand(root, folder, { sourcemap }) {
   });
   return {
     files: ['main.js', 'main.js.map', ...outputs, ...compiledOf(command)],
-    inputs: Object.keys(bundled.metafile.inputs),
+    metafile: bundled.metafile,
   };
 }
 

@@ -102,7 +102,9 @@ export class HearsayError extends Error {
 
   /** Also matches errors from another copy of this package, which a user's service may import. */
   static override [Symbol.hasInstance](value: unknown): boolean {
-    const isAny = this === HearsayError && isError(value) && value.name === 'HearsayError';
+    // If a class mentions its own name, the bundler renames it, and users would read `_HearsayError`.
+    const isAny =
+      Object.hasOwn(this, Symbol.hasInstance) && isError(value) && value.name === 'HearsayError';
     return isAny || Function.prototype[Symbol.hasInstance].call(this, value);
   }
 }
@@ -126,8 +128,7 @@ export class FatalError extends Error {
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.isExhaustion = options.isExhaustion ?? false;
-    this.damage =
-      options.damage ?? (options.cause instanceof FatalError ? options.cause.damage : null);
+    this.damage = options.damage ?? damageOf(options.cause);
   }
 
   /** Also matches errors from another copy of this package. */
@@ -135,6 +136,9 @@ export class FatalError extends Error {
     return isError(value) && value.name === 'FatalError';
   }
 }
+
+const damageOf = (cause: unknown): Damage | null =>
+  cause instanceof FatalError ? cause.damage : null;
 
 export interface Damage {
   /** Names the damaged part, without a remedy. */

@@ -53,6 +53,7 @@ function freshProject(): ProjectCopy {
       'scripts/launch.mjs',
       'scripts/prepare.mjs',
       'scripts/build.mjs',
+      'scripts/bundle-checks.mjs',
       'scripts/bundles.mjs',
       'scripts/playground.mjs',
       'scripts/program.mjs',

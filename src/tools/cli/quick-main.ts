@@ -85,7 +85,7 @@ function compiledBefore(): Buffer | undefined {
 }
 
 const cachedData = compiledBefore();
-// The build writes nothing but ASCII.
+// The build escapes all that is not ASCII (scripts/bundle-checks.mjs). Decoding UTF-8 would take 20 ms longer.
 const script = new Script(readFileSync(file, 'latin1'), {
   filename: file,
   ...(cachedData === undefined ? {} : { cachedData }),
