@@ -98,7 +98,7 @@ function membersTrouble(hosts: readonly ReplicaHost[], allRun: boolean): string 
     if (isMember !== true) return `${name} is no member`;
     if (epoch === 0) return `${name} does not count: its claim is not granted`;
     if (waitsFor !== null) return `${name} waits for ${JSON.stringify(waitsFor)}`;
-    const names = (members as readonly { readonly name: string }[]).map((member) => member.name);
+    const names = (members ?? []).map((member) => member.name);
     const gone = names.find((each) => !hosts.some((host) => host.name === each));
     if (allRun && gone !== undefined) return `${gone} is a member and not there`;
   }

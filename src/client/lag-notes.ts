@@ -4,19 +4,20 @@ import { describeBytes } from '../base/bytes.js';
 import type { PeerLag } from '../base/peer-lag.js';
 import type { MemberStatus } from './api.js';
 
-type Reporter = Pick<MemberStatus, 'name' | 'peerLags' | 'backlog'>;
+type Reporter = Pick<MemberStatus, 'name' | 'peerLags' | 'backlog'> &
+  Partial<Pick<MemberStatus, 'lagRecords'>>;
 
 /** Returns a sentence for each absent or lagging member, and for the backlogs on disk. */
 export const lagNotes = (members: readonly Reporter[]): string[] => [
-  ...members.flatMap(({ name }) => {
-    const note = lagNote(members, name);
-    return note === null ? [] : [`${name} is ${note}`];
+  ...members.flatMap((member) => {
+    const note = lagNote(members, member);
+    return note === null ? [] : [`${member.name} is ${note}`];
   }),
   ...backlogNotes(members),
 ];
 
 /** Describes one member as its peers see it; null if it is connected and up to date. */
-export function lagNote(members: readonly Reporter[], name: string): string | null {
+function lagNote(members: readonly Reporter[], { name, lagRecords }: Reporter): string | null {
   const lags = members
     .flatMap(({ peerLags = [] }) => peerLags.filter((lag) => lag.name === name))
     .toSorted((one, other) => other.records - one.records);
@@ -24,7 +25,9 @@ export function lagNote(members: readonly Reporter[], name: string): string | nu
   // The peer that has lost the member last has its newest report.
   const [last] = lags.toSorted((one, other) => sinceOf(other) - sinceOf(one));
   const lag = connected.length > 0 ? connected.find(({ catchUp }) => catchUp !== null) : last;
-  return lag === undefined ? null : describeLag(lag);
+  if (lag === undefined) return null;
+  // Each peer counts only the records that it holds itself. The column LAG counts the records of all peers.
+  return describeLag({ ...lag, records: lagRecords ?? lag.records });
 }
 
 const sinceOf = ({ absentSinceMs }: PeerLag): number => absentSinceMs ?? 0;
@@ -35,7 +38,7 @@ export function describeLag(lag: PeerLag): string | null {
     return `absent since ${timeOf(lag.absentSinceMs)}, and ${lacks(lag)}`;
   if (lag.catchUp === null) return null;
   const { sinceMs, received } = lag.catchUp;
-  const percent = Math.floor((100 * received) / (received + lag.records));
+  const percent = lag.records === 0 ? 100 : Math.floor((100 * received) / (received + lag.records));
   return `catching up since ${timeOf(sinceMs)} (${percent}% done), and ${lacks(lag)}`;
 }
 
@@ -51,7 +54,7 @@ export function timeOf(ms: number): string {
   return `${date.toISOString().slice(0, -':00.000Z'.length).replace('T', ' ')} UTC`;
 }
 
-export function backlogNotes(members: readonly Reporter[]): string[] {
+function backlogNotes(members: readonly Reporter[]): string[] {
   const sizes = members.flatMap(({ name, backlog }) =>
     backlog === undefined || backlog.bytes === 0
       ? []

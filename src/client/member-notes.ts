@@ -112,12 +112,8 @@ export function connectionNotes({ members, branch }: ClusterStatus): string[] {
     ({ name, address, connectedTo = [] }) =>
       `${name} is connected to ${connectedTo.join(', ')}, but this front end cannot dial it at ${address}`,
   );
-  const causes = [...hidden, ...apart];
-  return causes.length === 0 ? [] : [...causes, CONNECTION_REMEDY];
+  return [...hidden, ...apart];
 }
-
-const CONNECTION_REMEDY =
-  'voting members must reach each other: if this lasts, check firewalls and --advertise; a site behind NAT needs "hearsay serve --branch" (docs/operating/branches.md)';
 
 /** A replica with a new disk serves nothing until it is a member, whatever its load. */
 export const statusOf = ({ status, isMember }: MemberStatus): string =>
@@ -161,9 +157,6 @@ export type StateReport = Pick<
   MemberStatus,
   'name' | 'stateHash' | 'statePosition' | 'differsFrom'
 >;
-
-export const DIVERGENCE_REMEDY =
-  'Make every update of the service deterministic and every causal update commute. To replace the state of NAME, run: hearsay rebuild NAME --from PEER';
 
 /** Returns one sentence for each member that stands out, beginning with the member that differs from most others. */
 export function divergences(members: readonly StateReport[]): string[] {

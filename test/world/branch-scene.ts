@@ -82,7 +82,7 @@ export class BranchScene {
   }
 
   report(site: string): Record<string, unknown> {
-    return this.world.replica(site).driver?.report(false) ?? {};
+    return { ...this.world.replica(site).driver?.report(false) };
   }
 
   originsAt(site: string): string[] {

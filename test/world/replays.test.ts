@@ -116,12 +116,12 @@ const reportsOf = (world: World): unknown =>
 async function expectGrowingTimestamps(world: World, seen: Map<string, number>): Promise<void> {
   for (let sample = 0; sample < 50; sample++) {
     for (const { name, driver } of world.replicas) {
-      const report = driver?.report(false) ?? {};
-      for (const kind of ['replicaTS', 'valueTS']) {
-        for (const [origin, count] of Object.entries(report[kind] ?? {})) {
+      const report = driver?.report(false);
+      for (const kind of ['replicaTS', 'valueTS'] as const) {
+        for (const [origin, count] of Object.entries(report?.[kind] ?? {})) {
           const key = `${name} ${kind} ${origin}`;
           expect(count, key).to.be.at.least(seen.get(key) ?? 0);
-          seen.set(key, Number(count));
+          seen.set(key, count);
         }
       }
     }

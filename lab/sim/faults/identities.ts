@@ -29,7 +29,7 @@ const groupsOf = ({ groups, trimmed }: MemoryDisk): number => trimmed + groups.l
 
 /** Whether the replica's own log names no other member. */
 const isAloneAt = ({ driver }: ReplicaHost): boolean =>
-  driver === null || (driver.report(false)['members'] as readonly unknown[]).length < 2;
+  driver === null || (driver.report(false).members ?? []).length < 2;
 
 /** Only peers can detect a rollback, so they stay up and get time to store what they know (rules E). */
 const diskPutBack: FaultKind = {

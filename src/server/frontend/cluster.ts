@@ -35,8 +35,8 @@ import {
   UNKNOWN_CLUSTER,
 } from '../shared/handshake.js';
 import { ClusterChoice, listsAmongOthers } from '../shared/which-cluster.js';
+import type { ClusterKnown } from './cluster-status.js';
 import { Confinement } from './confinement.js';
-import type { ClusterKnown } from './operators.js';
 import { RelayChoice } from './relay-choice.js';
 import { ReplicaFinder } from './replica-finder.js';
 

@@ -2,13 +2,10 @@
 
 import { ERROR_CODES, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name, nameOf } from '../../base/ids.js';
-import type { PeerLag } from '../../base/peer-lag.js';
 import { isAtBranch, ownBranchOf } from '../../frontend/branch.js';
 import { primaryOf } from '../../frontend/on-forced.js';
-import type { FrontendState } from '../../frontend/state.js';
 import type { ControlProcess } from '../../platform/ports/disturbance.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
-import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { ABOVE_CORE_IDS, Questions } from '../../platform/runtime/questions.js';
 import type { UnsettledRequest } from '../../wire/membership-messages.js';
@@ -27,11 +24,16 @@ import type {
   SetStatus,
   StatusReport,
 } from '../../wire/messages.js';
+import type { MemberReport } from '../../wire/status.js';
 import { otherSiteRefusal } from '../shared/operator-guard.js';
-import type { ProcessVersions } from '../shared/signatures/signature.js';
 import { refusalOf } from './admission.js';
 import { mayOperate } from './branch-port.js';
-import { type BranchReporter, mergeBranches } from './branch-status.js';
+import {
+  type ClusterKnown,
+  isMemberReport,
+  mergeReports,
+  type Observer,
+} from './cluster-status.js';
 
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
 const HASH_MS = 5000;
@@ -54,16 +56,10 @@ type RelayedRequest =
   | UnsettledRequest;
 type ReplicaAnswer = StatusReport | MembersChanged | BackupPart | Declined;
 
-interface OperatorRequestsInit {
-  readonly state: FrontendState;
+interface OperatorRequestsInit extends Observer {
   readonly scheduler: Scheduler;
   readonly links: Links;
   readonly cluster: { readonly known: ClusterKnown; reachMembers?(): void };
-  /** The versions of this front end or of a member; null if they are unknown. */
-  readonly versionsOf: (name: Name) => ProcessVersions | null;
-  readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
-  /** The zone of this front end. */
-  readonly zone?: string | null;
   /** Null: no launcher started this front end. */
   readonly control: ControlProcess | null;
 }
@@ -129,7 +125,7 @@ export class OperatorRequests {
 
   #collectReports(client: LinkId, requestId: number, hash: boolean): void {
     const { state, scheduler, links, cluster } = this.#init;
-    const reports = new Map<Name, Report>();
+    const reports = new Map<Name, MemberReport>();
     const awaited = new Set<number>();
     const asked = new Set<Name>();
     const finish = (): void => {
@@ -139,7 +135,7 @@ export class OperatorRequests {
       links.send(client, {
         kind: 'status-report',
         requestId,
-        report: assemble(this.#init, reports, asked),
+        report: mergeReports(this.#init, reports, asked, scheduler.wallMs()),
       });
     };
     const tripMs = Math.max(
@@ -156,7 +152,8 @@ export class OperatorRequests {
       const link = state.replicas.get(name)?.link ?? null;
       if (link === null) continue;
       const id = this.#questions.open((outcome) => {
-        if ('report' in outcome && isReport(outcome.report)) reports.set(name, outcome.report);
+        if ('report' in outcome && isMemberReport(outcome.report))
+          reports.set(name, outcome.report);
         awaited.delete(id);
         if (awaited.size === 0) finish();
       }, link);
@@ -286,148 +283,4 @@ export class OperatorRequests {
     const failed = { kind: 'failed', requestId, message } as const;
     this.#init.links.send(link, { ...failed, code: 'UNAVAILABLE', definite: true });
   }
-}
-
-/** The cluster as it is known without asking. */
-export interface ClusterKnown {
-  readonly clusterId: string;
-  readonly epoch: number;
-  readonly members: readonly MemberAddress[];
-  readonly frontends: readonly (MemberAddress & { readonly pid: number | null })[];
-}
-
-type Report = Readonly<Record<string, unknown>>;
-
-function assemble(
-  { cluster: { known }, state, zone = null, versionsOf, watchdog, scheduler }: OperatorRequestsInit,
-  reports: ReadonlyMap<Name, Report>,
-  asked: ReadonlySet<Name>,
-): unknown {
-  const limitsOff = watchdog?.whyOff ?? null;
-  const [branch] = ownBranchOf(state);
-  const merged = mergeAll([...reports.values()].map(({ replicaTS }) => replicaTS));
-  const reporters = known.members.map(
-    ({ name }): BranchReporter => ({ ...reports.get(name), name }),
-  );
-  const branches = mergeBranches(reporters, scheduler.wallMs());
-  const shownOf = (name: Name, report: Report): Report => {
-    const { frontendZones: _, frontendVersions: __, ...shown } = report;
-    return {
-      epoch: null,
-      waitsFor: null,
-      failedUpdates: null,
-      history: null,
-      ...shown,
-      ...seenOf(name),
-      // Clients take a member without `serviceVersion` for a release that cannot be rebuilt.
-      ...('serviceVersion' in report ? versionsOf(name) : null),
-      lagRecords: lagOf(report['replicaTS'], merged),
-    };
-  };
-  const seenOf = (name: Name): Report => {
-    const replica = state.replicas.get(name);
-    return { zone: replica?.zone ?? null, roundTripMs: replica?.roundTripMs ?? null };
-  };
-  const own = branch && reports.get(branch);
-  return {
-    clusterId: known.clusterId,
-    epoch: known.epoch,
-    view: latestView([...reports.values()]),
-    ...(branch !== undefined && { branch: own ? shownOf(branch, own) : null }),
-    ...(branches.length > 0 && { branches }),
-    members: known.members
-      .toSorted((one, other) => compareNames(one.name, other.name))
-      .map(({ name, address }) => {
-        const report = reports.get(name);
-        if (report !== undefined) return shownOf(name, report);
-        const seen = { ...seenOf(name), ...versionsOf(name), roundTripMs: null };
-        // A member that has just died keeps its connections for a while, also the one to this front end.
-        const connectedTo = asked.has(name) ? [] : peersOf(name, reports);
-        return {
-          ...unreachable(name, address),
-          ...seen,
-          ...(connectedTo.length > 0 && { connectedTo }),
-        };
-      }),
-    frontends: known.frontends.map((frontend) => ({
-      ...frontend,
-      ...(frontend.name === state.self.name
-        ? { zone, ...versionsOf(frontend.name), ...(limitsOff === null ? null : { limitsOff }) }
-        : reportedOf(frontend.name, reports)),
-    })),
-  };
-}
-
-/** Returns the replicas that report a connection to a member. */
-function peersOf(member: Name, reports: ReadonlyMap<Name, Report>): Name[] {
-  const isConnected = ({ name, absentSinceMs }: PeerLag): boolean =>
-    name === member && absentSinceMs === null;
-  return [...reports]
-    .filter(([, { peerLags }]) => Array.isArray(peerLags) && peerLags.some(isConnected))
-    .map(([name]) => name)
-    .toSorted(compareNames);
-}
-
-/** Front ends do not connect to each other, so the replicas report their zones and versions. */
-function reportedOf(name: Name, reports: ReadonlyMap<Name, Report>): Report {
-  const under = (key: string): unknown[] =>
-    [...reports.values()].map(({ [key]: byName }) => (isReport(byName) ? byName[name] : null));
-  return {
-    zone: under('frontendZones').find((zone) => typeof zone === 'string') ?? null,
-    ...under('frontendVersions').find(isReport),
-  };
-}
-
-/** The primary's view, or null. If two replicas claim to be primary, the later view counts. */
-function latestView(reports: readonly Report[]): unknown {
-  const numberOf = ({ view }: Report): number => (isReport(view) ? Number(view['n']) : 0);
-  const primaries = reports.filter(({ role }) => role === 'primary');
-  return primaries.toSorted((one, other) => numberOf(other) - numberOf(one))[0]?.['view'] ?? null;
-}
-
-function isReport(value: unknown): value is Report {
-  return typeof value === 'object' && value !== null;
-}
-
-function mergeAll(timestamps: readonly unknown[]): Map<string, number> {
-  const merged = new Map<string, number>();
-  for (const timestamp of timestamps) {
-    for (const [origin, count] of Object.entries(isReport(timestamp) ? timestamp : {})) {
-      merged.set(origin, Math.max(merged.get(origin) ?? 0, Number(count)));
-    }
-  }
-  return merged;
-}
-
-/** Counts the records that some member holds and this replica lacks. */
-function lagOf(held: unknown, known: ReadonlyMap<string, number>): number {
-  const own = isReport(held) ? held : {};
-  let lag = 0;
-  for (const [origin, count] of known) lag += count - Number(own[origin] ?? 0);
-  return lag;
-}
-
-function unreachable(name: Name, address: string): Report {
-  return {
-    name,
-    id: null,
-    origin: null,
-    address,
-    pid: null,
-    status: { value: 'UNREACHABLE', source: 'auto' },
-    replicaTS: null,
-    valueTS: null,
-    stateHash: null,
-    logRecords: null,
-    lagRecords: null,
-    history: null,
-    failedUpdates: null,
-    counted: null,
-    clockAheadMs: null,
-    role: null,
-    mayVote: null,
-    view: null,
-    epoch: null,
-    waitsFor: null,
-  };
 }

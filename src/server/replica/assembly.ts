@@ -3,6 +3,7 @@
 import { clockAheadMs, clockDoubtedMs } from '../../replica/gossip/clocks.js';
 import { queueLength } from '../../replica/load.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { MemberReport } from '../../wire/status.js';
 import { foundedCluster } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
 import { Admission } from './admission.js';
@@ -53,7 +54,7 @@ interface Driver {
   readonly operations: SlowOperations;
   /** The address that peers dial. */
   readonly address: () => string;
-  readonly report: (withHash: boolean) => Record<string, unknown>;
+  readonly report: (withHash: boolean) => MemberReport;
 }
 
 export type Assembly = ReturnType<typeof assemble>;

@@ -22,6 +22,7 @@ import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Hello, Message } from '../../wire/messages.js';
+import type { MemberReport } from '../../wire/status.js';
 import { Pacer } from '../shared/pacing/pacer.js';
 import { assemble, type Assembly, type Recovery } from './assembly.js';
 import { recoverBacklog, unreadableBacklog } from './backlog/backlog.js';
@@ -459,7 +460,7 @@ export class ReplicaDriver {
   }
 
   /** The report of this replica for `hearsay status`. */
-  report(withHash: boolean): Record<string, unknown> {
+  report(withHash: boolean): MemberReport {
     this.#replica.service.settle();
     return replicaReport(this.#replica, withHash);
   }

@@ -17,6 +17,7 @@ import { floorAheadMs } from '../../replica/gossip/horizon.js';
 import { isListed, toldEpoch } from '../../replica/gossip/label.js';
 import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
+import type { MemberReport } from '../../wire/status.js';
 import type { Assembly } from './assembly.js';
 import { recentReturn } from './succession/last-return.js';
 
@@ -27,7 +28,7 @@ export const obstacleOf = ({ state, rejections, work, feed }: Assembly): string 
   rejections.waitsFor ?? work.queue.waitsFor ?? waitsFor({ state }) ?? feed.waitsFor;
 
 /** This member's entry in `status --json`. The front end adds the lag. */
-export function replicaReport(replica: Assembly, withHash: boolean): Record<string, unknown> {
+export function replicaReport(replica: Assembly, withHash: boolean): MemberReport {
   const { state, service, loop, init, links, watchdog, rollout, comparison } = replica;
   const lags = lagsOf(replica);
   return {
@@ -135,7 +136,7 @@ function roleOf({ self, forced }: ReplicaState): 'branch' | 'primary' | 'backup'
 }
 
 /** The view under way here, or null before the first one. */
-function viewOf({ forced }: ReplicaState): Record<string, unknown> | null {
+function viewOf({ forced }: ReplicaState): MemberReport['view'] {
   const { n, owner } = forced.log.lnv;
   return owner === null ? null : { n, owner };
 }

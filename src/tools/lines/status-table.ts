@@ -1,6 +1,5 @@
 /** Formats the status of a cluster as a table. */
 
-import { describeBytes } from '../../base/bytes.js';
 import { NEAR_MS } from '../../base/distance.js';
 import { compareNames } from '../../base/ids.js';
 import type { BranchStatus } from '../../base/peer-lag.js';
@@ -12,33 +11,32 @@ import type {
 } from '../../client/api.js';
 import {
   branchesOfConcern,
-  branchRemedies,
   branchSummary,
   concernsOf,
-  heldVersionNotes,
   isUnlinked,
-  ownBranchNotes,
 } from '../../client/branch-notes.js';
-import { lagNotes, timeOf } from '../../client/lag-notes.js';
+import { timeOf } from '../../client/lag-notes.js';
+import { replicasOf, roleOf, statusOf } from '../../client/member-notes.js';
 import {
-  absenceNotes,
-  clockWarnings,
-  connectionNotes,
-  DIVERGENCE_REMEDY,
-  divergences,
-  majorityNotes,
-  replicasOf,
-  roleOf,
-  statusOf,
-} from '../../client/member-notes.js';
+  BRANCHES_NAMED,
+  type Warning,
+  type WarningKind,
+  warningsOf,
+} from '../../client/warnings.js';
 import { hearsayVersionOf } from '../../compat/capabilities.js';
 import { printable } from '../../base/printable.js';
 
 /** Digits of a state hash that tell equal states from different ones on a screen. */
 const HASH_SHOWN = 8;
 
-/** The most branches that get a row, unless the user asks for all. */
-const BRANCH_ROWS = 10;
+/** These warnings follow the previous line without an empty line. */
+const UNSPACED: readonly WarningKind[] = [
+  'heldVersion',
+  'majority',
+  'absences',
+  'clocks',
+  'rebuilds',
+];
 
 /** One line for the cluster, one for each process, and a summary of the branches. */
 export function statusTable(service: string, status: ClusterStatus, listsBranches = false): string {
@@ -64,19 +62,7 @@ export function statusTable(service: string, status: ClusterStatus, listsBranche
     ...siteLines(status),
     ...versionLines(status),
     ...branchLines(branches, listsBranches),
-    ...heldVersionNotes(status),
-    ...paragraph(ownBranchNotes(status)),
-    ...paragraph(lagNotes(members)),
-    ...waits(replicas),
-    ...paragraph(connectionNotes(status)),
-    ...majorityNotes(status),
-    ...failures(replicas),
-    ...diskWarnings(replicas),
-    ...limitWarnings([...replicas, ...frontends]),
-    ...mathLines(replicas),
-    ...absenceNotes(replicas, branches),
-    ...clockWarnings(replicas),
-    ...divergenceLines(members),
+    ...warningsOf(status).flatMap(warningLines),
   ];
   return lines.map((line) => printable(line)).join('\n');
 }
@@ -138,13 +124,16 @@ function describeService({ serviceVersion, serviceDigest, protocol }: ProcessVer
   return `service version ${serviceVersion} (${code}), protocol ${protocol ?? '-'}`;
 }
 
-const paragraph = (lines: readonly string[]): string[] =>
-  lines.length === 0 ? [] : ['', ...lines];
+function warningLines({ kind, findings, remedies }: Warning): string[] {
+  // The table of branches has a column for these findings.
+  if (kind === 'branches') return [...remedies];
+  return [...(UNSPACED.includes(kind) ? [] : ['']), ...findings, ...remedies];
+}
 
 /** Summarizes the branches, and lists those that need attention, or all of them. */
 function branchLines(branches: readonly BranchStatus[], listsAll: boolean): string[] {
   if (branches.length === 0) return [];
-  const listed = listsAll ? branches : branchesOfConcern(branches).slice(0, BRANCH_ROWS);
+  const listed = listsAll ? branches : branchesOfConcern(branches).slice(0, BRANCHES_NAMED);
   const rows = listed.map((branch) => [
     branch.name,
     branch.absentSinceMs === null ? 'connected' : `away since ${timeOf(branch.absentSinceMs)}`,
@@ -169,7 +158,6 @@ function branchLines(branches: readonly BranchStatus[], listsAll: boolean): stri
     ...(rows.length === 0
       ? []
       : aligned([['BRANCH', 'LINK', 'RELAY', 'LAG', 'VERSION', 'HEARSAY', 'NOTE'], ...rows])),
-    ...branchRemedies(branches),
   ];
 }
 
@@ -181,42 +169,6 @@ function versionCounts(what: string, versions: readonly (number | string)[]): st
       (version) => `${versions.filter((each) => each === version).length} with version ${version}`,
     );
   return counts.length === 0 ? [] : [`${what} at the branches: ${counts.join(', ')}`];
-}
-
-function failures(members: readonly MemberStatus[]): string[] {
-  const counts = members.flatMap(({ name, failedUpdates }) =>
-    (failedUpdates ?? 0) > 0 ? [`${failedUpdates} at ${name}`] : [],
-  );
-  return counts.length === 0
-    ? []
-    : ['', `failed updates: ${counts.join(', ')}; "hearsay failed" lists them`];
-}
-
-function diskWarnings(members: readonly MemberStatus[]): string[] {
-  const lines = members.flatMap(({ name, disk }) => {
-    if (disk == null || disk.level === 'ok') return [];
-    const [free, reserve] = [disk.freeBytes, disk.reserveBytes].map((bytes) =>
-      describeBytes(bytes),
-    );
-    return disk.level === 'low'
-      ? [`DISK LOW: ${name} has ${free} free, and will refuse updates that add data at ${reserve}`]
-      : [`DISK FULL: ${name} has ${free} free, and refuses updates that add data below ${reserve}`];
-  });
-  return lines.length === 0 ? [] : ['', ...lines, 'delete data, free space or enlarge the disk'];
-}
-
-function limitWarnings(processes: readonly Pick<MemberStatus, 'name' | 'limitsOff'>[]): string[] {
-  const lines = processes.flatMap(({ name, limitsOff = null }) =>
-    limitsOff === null ? [] : [`LIMITS OFF: ${name} cannot stop service code: ${limitsOff}`],
-  );
-  return lines.length === 0 ? [] : ['', ...lines];
-}
-
-function mathLines(members: readonly MemberStatus[]): string[] {
-  const lines = members.flatMap(({ name, mathWarnings = [] }) =>
-    mathWarnings.map((warning) => `MATH DIFFERS at ${name}: ${warning}`),
-  );
-  return lines.length === 0 ? [] : ['', ...lines];
 }
 
 type IsBranch = (name: string) => boolean;
@@ -237,22 +189,6 @@ function memberRow(member: MemberStatus, isBranch: IsBranch): string[] {
     stateHash?.slice(0, HASH_SHOWN) ?? '-',
     valueTS === null ? '-' : shortTimestamp(valueTS, isBranch),
   ];
-}
-
-function divergenceLines(members: readonly MemberStatus[]): string[] {
-  const found = divergences(members).map((sentence) => `DIVERGED: ${sentence}`);
-  const rebuilds = members.flatMap(({ name, rebuildsFrom = null }) =>
-    rebuildsFrom === null ? [] : [`${name} is leaving to be rebuilt from ${rebuildsFrom}`],
-  );
-  return found.length === 0 ? rebuilds : ['', ...found, DIVERGENCE_REMEDY, ...rebuilds];
-}
-
-/** Lists what membership changes and restarts wait for. */
-function waits(members: readonly MemberStatus[]): string[] {
-  const lines = members.flatMap(({ name, waitsFor }) =>
-    waitsFor === null ? [] : [`${name} waits for ${waitsFor}`],
-  );
-  return lines.length === 0 ? [] : ['', ...lines];
 }
 
 /** Counts the applied records of each member, over all its starts. All branches share one count. */

@@ -4,9 +4,9 @@
  */
 
 import type { ClusterStatus, MemberStatus } from '../../client/api.js';
-import { branchSummary, isUnlinked, ownBranchNotes } from '../../client/branch-notes.js';
-import { lagNotes } from '../../client/lag-notes.js';
-import { clockWarnings, connectionNotes, roleOf, statusOf } from '../../client/member-notes.js';
+import { branchSummary, isUnlinked } from '../../client/branch-notes.js';
+import { roleOf, statusOf } from '../../client/member-notes.js';
+import { faultsFirst, warningsOf } from '../../client/warnings.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
 import { only, type Step } from './request.js';
 import { around, clamp, type Move, scrolled } from './scroll.js';
@@ -103,11 +103,30 @@ export function replicasLines(replicas: Replicas, { columns, rows }: Size): Line
   ];
   if (status === null) return [[span('Asking the replicas …', 'faint')], ...below];
   const above = [...headLines(status, columns), HEADING];
-  const room = Math.max(1, rows - above.length - below.length);
   const members = status.members.map((member) => memberLine(member, replicas.chosen));
   const chosen = status.members.findIndex(({ name }) => name === replicas.chosen);
-  const parts = [...members, ...status.frontends.map(frontendLine)];
-  return [...above, ...around(parts, Math.max(0, chosen), room), ...below];
+  const processes = [...members, ...status.frontends.map(frontendLine)];
+  const warnings = warningLines(status, columns);
+  const room = Math.max(1, rows - above.length - below.length);
+  // A long list scrolls, and leaves up to half of the room to the warnings.
+  const listRoom = room - Math.min(warnings.length, Math.floor(room / 2));
+  const list = around(processes, Math.max(0, chosen), listRoom);
+  return [...above, ...list, ...below, ...shortened(warnings, room - list.length)];
+}
+
+function warningLines(status: ClusterStatus, columns: number): Line[] {
+  const lines = faultsFirst(warningsOf(status)).flatMap(({ severity, findings, remedies }) => [
+    ...findings.flatMap((text) => wrap(text, columns, severity === 'fault' ? 'bad' : 'warning')),
+    ...remedies.flatMap((text) => wrap(text, columns, 'plain')),
+  ]);
+  return lines.length === 0 ? [] : [[], ...lines];
+}
+
+function shortened(warnings: readonly Line[], rows: number): readonly Line[] {
+  if (warnings.length <= rows) return warnings;
+  const shown = warnings.slice(0, Math.max(0, rows - 1));
+  const rest = `… ${warnings.length - shown.length} more lines; "hearsay status" prints all warnings`;
+  return [...shown, [span(rest, 'strong')]];
 }
 
 const HEADING: Line = [
@@ -120,17 +139,10 @@ const HEADING: Line = [
   span('address', 'faint'),
 ];
 
-/** Draws cluster, epoch and primary, and what blocks a membership change. */
+/** Draws cluster, epoch and primary, and counts the branches. */
 function headLines(status: ClusterStatus, columns: number): Line[] {
-  const { clusterId, epoch, view, members, branches } = status;
-  const warnings = [
-    ...ownBranchNotes(status),
-    ...lagNotes(members),
-    ...connectionNotes(status),
-    ...clockWarnings(members),
-  ];
+  const { clusterId, epoch, view, branches } = status;
   const [primary = ''] = view?.owner.split('.') ?? [];
-  const waits = new Set(members.flatMap(({ waitsFor }) => (waitsFor === null ? [] : [waitsFor])));
   return [
     [
       span('cluster ', 'faint'),
@@ -142,8 +154,6 @@ function headLines(status: ClusterStatus, columns: number): Line[] {
         : [span('   view ', 'faint'), span(`${view.n}`), span(' led by ', 'faint'), span(primary)]),
     ],
     ...(branches === undefined ? [] : wrap(branchSummary(branches), columns, 'plain')),
-    ...warnings.flatMap((warning) => wrap(warning, columns, 'warning')),
-    ...[...waits].flatMap((words) => wrap(`waits for ${words}`, columns, 'warning')),
     [],
   ];
 }

@@ -72,14 +72,14 @@ describe('the list of replicas', () => {
     const state = looked(pressed(startState(), 's'), waiting);
     expect(textsIn(state, 'warning')).to.include.members([
       'no primary',
-      'waits for the report of rm-3',
+      'rm-1 waits for the report of rm-3',
     ]);
   });
 
   it('warns of a replica at which updates expire', () => {
     const spoiled = { ...STATUS, members: [{ ...MEMBER, floorAheadMs: 60_000 }] };
     const state = looked(pressed(startState(), 's'), spoiled);
-    expect(textsIn(state, 'warning').join(' ')).to.include('rejects causal updates as EXPIRED');
+    expect(textsIn(state, 'bad').join(' ')).to.include('rejects causal updates as EXPIRED');
   });
 
   it('asks again and again while it is open, and not when it is closed', () => {

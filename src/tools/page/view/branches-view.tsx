@@ -1,21 +1,13 @@
 /** Shows all branches as small buttons, and the chosen branches with their controls. */
 
 import type { BranchStatus } from '../../../browser.js';
-import {
-  branchesOfConcern,
-  branchRemedies,
-  branchSummary,
-  concernsOf,
-} from '../../../client/branch-notes.js';
+import { branchesOfConcern, branchSummary, concernsOf } from '../../../client/branch-notes.js';
 import { describeLag } from '../../../client/lag-notes.js';
 import { Buttons } from './buttons.js';
 import type { Cluster } from './cluster.js';
 
 const CLOSE = [['stop', 'Close', 'shuts the branch down until you open it']] as const;
 const OPEN = ['start', 'Open', 'starts the branch, which then catches up'] as const;
-
-/** Further branches show their concerns when they are chosen. */
-const CONCERNS_SHOWN = 5;
 
 export function BranchesView({ cluster }: { cluster: Cluster }) {
   const { branches = [] } = cluster.status ?? {};
@@ -40,19 +32,6 @@ export function BranchesView({ cluster }: { cluster: Cluster }) {
           </button>
         ))}
       </div>
-      {ofConcern
-        .filter(({ name }) => !cluster.shownBranches.includes(name))
-        .slice(0, CONCERNS_SHOWN)
-        .map((branch) => (
-          <p key={branch.name} class="trouble">
-            <b>{branch.name}</b> {concernsOf(branch)}
-          </p>
-        ))}
-      {branchRemedies(branches).map((remedy) => (
-        <p key={remedy} class="hint">
-          {remedy}
-        </p>
-      ))}
       <ul>
         {branches
           .filter(({ name }) => cluster.shownBranches.includes(name))

@@ -2,19 +2,12 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../../browser.js';
-import { heldVersionNotes, ownBranchNotes } from '../../../client/branch-notes.js';
-import { backlogNotes, lagNote } from '../../../client/lag-notes.js';
-import {
-  absenceNotes,
-  clockWarnings,
-  connectionNotes,
-  DIVERGENCE_REMEDY,
-  divergences,
-} from '../../../client/member-notes.js';
+import { warningsOf } from '../../../client/warnings.js';
 import { BranchesView } from './branches-view.js';
 import { Buttons } from './buttons.js';
 import type { Cluster } from './cluster.js';
 import { describeRoundTrip, type Site, sitesOf } from './sites.js';
+import { WarningsView } from './warnings-view.js';
 
 const STATUSES = ['auto', 'ACTIVE', 'OVERLOADED', 'OFFLINE', 'random'] as const;
 
@@ -26,46 +19,20 @@ const FAULTS = [
 ] as const;
 
 export function ReplicasView({ cluster }: { cluster: Cluster }) {
-  const members = (cluster.status?.members ?? []).toSorted((one, other) =>
-    one.name.localeCompare(other.name, 'en', { numeric: true }),
-  );
-  const diverged = divergences(members);
   const { status, disturbed } = cluster;
-  const warnings = [
-    ...(status === null ? [] : [...ownBranchNotes(status), ...heldVersionNotes(status)]),
-    // Under a launcher, the user has cut the connections.
-    ...(status === null || disturbed !== null ? [] : connectionNotes(status)),
-    ...absenceNotes(members, status?.branches),
-    ...backlogNotes(members),
-    ...clockWarnings(members),
-  ];
+  const warnings = status === null ? [] : warningsOf(status);
+  const isDiverged = warnings.some(({ kind }) => kind === 'divergence');
   const alike = status?.branches === undefined ? 'All' : 'All voting members';
   return (
     <section class="card replicas" aria-label="Replicas">
       <header>
         <h2>Replicas</h2>
         <p class="hint">
-          {cluster.areAlike === true && diverged.length === 0
-            ? `${alike} have the same state.`
-            : ''}
+          {cluster.areAlike === true && !isDiverged ? `${alike} have the same state.` : ''}
         </p>
         {cluster.disturbed === null ? null : <GossipSwitch cluster={cluster} />}
       </header>
-      {diverged.length === 0 ? null : (
-        <div class="diverged" role="alert">
-          {diverged.map((sentence) => (
-            <p key={sentence} class="trouble">
-              <b>Diverged:</b> {sentence}.
-            </p>
-          ))}
-          <p>{DIVERGENCE_REMEDY}</p>
-        </div>
-      )}
-      {warnings.map((warning) => (
-        <p key={warning} class="trouble">
-          {warning}
-        </p>
-      ))}
+      <WarningsView warnings={warnings} isCutOff={(disturbed?.cutOff.length ?? 0) > 0} />
       {sitesOf(cluster).map((site) => (
         <SiteView key={site.zone} cluster={cluster} site={site} />
       ))}
@@ -144,7 +111,7 @@ function GossipSwitch({ cluster }: { cluster: Cluster }) {
 }
 
 function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStatus }) {
-  const { name, status, role, lagRecords, valueTS, waitsFor } = member;
+  const { name, status, role, lagRecords, valueTS } = member;
   const [trouble, setTrouble] = useState<string | null>(null);
   const attempt = async (action: () => Promise<unknown>): Promise<void> => {
     try {
@@ -155,7 +122,6 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
     }
     await cluster.look();
   };
-  const lag = lagNote(cluster.status?.members ?? [], name);
   const isGone = status.value === 'UNREACHABLE';
   return (
     <li class={isGone || status.value === 'OFFLINE' ? 'gone' : ''} data-replica={name}>
@@ -188,8 +154,6 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
       ) : (
         <Timestamp entries={cluster.shortened(valueTS)} />
       )}
-      {lag === null ? null : <p class="hint">{lag}</p>}
-      {waitsFor === null ? null : <p class="hint">waits for {waitsFor}</p>}
       <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['silent', 'cutOff']} />
       {trouble === null ? null : <p class="trouble">{trouble}</p>}
     </li>

@@ -1,0 +1,80 @@
+/** One status for each row of the table of warnings. A new row does not compile until it has a status here. */
+
+import type { BranchStatus } from '../../src/base/peer-lag.js';
+import type { ClusterStatus, MemberStatus } from '../../src/client/api.js';
+import type { WarningKind } from '../../src/client/warnings.js';
+import { MEMBER } from './terminal/fake-client.js';
+
+const BACKUP: MemberStatus = { ...MEMBER, name: 'rm-2', role: 'backup' };
+
+/** Two members, with changes to each. */
+export const statusWith = (
+  first: Partial<MemberStatus> = {},
+  second: Partial<MemberStatus> = {},
+): ClusterStatus => ({
+  clusterId: 'c0ffee',
+  epoch: 3,
+  view: MEMBER.view,
+  members: [
+    { ...MEMBER, ...first },
+    { ...BACKUP, ...second },
+  ],
+  frontends: [{ name: 'fe-1', address: '127.0.0.1:7100', pid: 1 }],
+});
+
+export const LAG = { name: 'rm-2', absentSinceMs: null, records: 1, oldestMs: null, catchUp: null };
+
+const BRANCH: BranchStatus = {
+  ...LAG,
+  name: 'shop-1',
+  absentMs: 0,
+  relay: 'rm-1',
+  unreached: [],
+  roundTripMs: 1,
+  serviceVersion: 1,
+  isOutdated: true,
+  differs: false,
+};
+
+const SILENT = { status: { value: 'UNREACHABLE', source: 'auto' }, lagRecords: null } as const;
+
+/** Each status comes with words that a screen must show: the finding, and the remedy if it has one. */
+export const TROUBLED: Readonly<Record<WarningKind, readonly [ClusterStatus, ...string[]]>> = {
+  branches: [{ ...statusWith(), branches: [BRANCH] }, 'is outdated', 'upgrade an outdated branch'],
+  heldVersion: [statusWith({ clusterVersionHeldBy: ['shop-1'] }), 'upgrade of hearsay at shop-1'],
+  ownBranch: [
+    { ...statusWith(SILENT, SILENT), branch: { ...MEMBER, name: 'shop-1', role: 'branch' } },
+    'shop-1 is a branch without a link',
+  ],
+  lag: [
+    statusWith({ backlog: { bytes: 0, isDamaged: true } }),
+    'the backlog of rm-1 is damaged: keep its data directory',
+  ],
+  waits: [statusWith({ waitsFor: 'the report of rm-2' }), 'rm-1 waits for the report of rm-2'],
+  connections: [
+    statusWith({ peerLags: [{ ...LAG, absentSinceMs: 0 }] }),
+    'rm-1 has no connection to rm-2',
+    'check firewalls and --advertise',
+  ],
+  majority: [statusWith({}, SILENT), 'no majority answers', 'run: hearsay recover'],
+  failedUpdates: [statusWith({ failedUpdates: 2 }), 'failed updates: 2 at rm-1'],
+  disk: [
+    statusWith({ disk: { level: 'full', freeBytes: 1, sizeBytes: 9, reserveBytes: 2 } }),
+    'DISK FULL: rm-1',
+    'enlarge the disk',
+  ],
+  limits: [statusWith({ limitsOff: 'no thread' }), 'LIMITS OFF: rm-1'],
+  math: [statusWith({ mathWarnings: ['<b>pow</b>'] }), 'MATH DIFFERS at rm-1: <b>pow</b>'],
+  absences: [
+    statusWith({ unsettledUpdates: 3, lostUpdates: 4 }),
+    'unsettled updates: 3 at rm-1',
+    '4 at rm-1',
+  ],
+  clocks: [statusWith({ clockAheadMs: 60_000 }), 'the clock of rm-1 is 60 s ahead'],
+  divergence: [
+    statusWith({ differsFrom: ['rm-2'] }),
+    'DIVERGED: the state of rm-1 differs from rm-2',
+    'hearsay rebuild NAME --from PEER',
+  ],
+  rebuilds: [statusWith({ rebuildsFrom: 'rm-2' }), 'rm-1 is leaving to be rebuilt from rm-2'],
+};
