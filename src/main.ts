@@ -15,6 +15,7 @@ import { troubleAt } from './tools/cli/ports.js';
 import { END_SIGNALS, outlivesTerminal, type Surroundings } from './tools/cli/surroundings.js';
 import { wordsToRun } from './tools/reload/standby.js';
 import { RealScheduler, SystemRandom } from './platform/runtime/system.js';
+import { allowDistantAddresses } from './platform/transport/dial-deadline.js';
 import * as zlib from 'node:zlib';
 
 const surroundings: Surroundings = {
@@ -94,6 +95,7 @@ async function main(): Promise<void> {
   const typed = process.argv.slice(2);
   expectNode();
   expectUtf8(typed);
+  allowDistantAddresses();
   const words = await wordsToRun(typed, surroundings.launcher);
   const status = await runCommandLine({ ...COMMANDS, ...LAB_COMMANDS }, words, surroundings);
   // Flush the pipe, then wait one turn for a write error.

@@ -233,8 +233,12 @@ export const LIMITS = {
   /** Time and input before a hello is accepted: twice a hello with a full timestamp. Beyond: closed. */
   helloMs: 5000,
   helloBytes: 192 * 1024,
-  /** Time to connect. Beyond: dialled again. */
+  /** Time to look up a name. A resolver waits 5 s for each silent name server. Beyond: dialled again. */
+  lookupMs: 30_000,
+  /** Time to connect, after the lookup. Beyond: dialled again. */
   dialMs: 5000,
+  /** Time for one of a name's addresses to answer. Beyond: the next address is tried. */
+  addressAttemptMs: 1500,
   /** A peer's silence, despite pings. Beyond: closed. */
   deadPeerMs: 10_000,
   /** Further silence on an idle link of a branch, or of a client in a crowd. Beyond: pinged. */

@@ -47,8 +47,8 @@ export interface ReplicaPlace {
    * of the two is complete.
    */
   begin(beginning: Beginning): Promise<Residence>;
-  /** Returns temporary storage for a download. */
-  newSpool(): Spool;
+  /** Returns temporary storage. The spool of a download stays open while `begin` archives the current identity. */
+  newSpool(use?: 'download'): Spool;
   /** Closes and archives the current identity, and returns its new location. Returns null if the data are only in memory. */
   putAway(): Promise<string | null>;
   /** Closes the current identity, so that another process may open it. */

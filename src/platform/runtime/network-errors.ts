@@ -98,9 +98,9 @@ function describeTlsTrouble(address: string, errorCode: string): string | null {
     case 'EPROTO':
       return `${address} does not support TLS, or not this version: use ws:// for a port without TLS`;
     case 'CERT_HAS_EXPIRED':
-      return `${certificate} has expired: renew it`;
+      return `${certificate} has expired: renew it, or set the clock of this machine right if it is ahead`;
     case 'CERT_NOT_YET_VALID':
-      return `${certificate} is not valid yet: check the clocks`;
+      return `${certificate} is not valid yet, so the clock of this machine is probably behind: set that clock right`;
     case 'ERR_TLS_CERT_ALTNAME_INVALID':
       return `${certificate} is for other names: issue one for this host name or IP address, or for the dns:// name`;
     case 'INVALID_PURPOSE':

@@ -18,6 +18,7 @@ export interface TransportLimits {
   readonly helloBytes: number;
   readonly httpIdleMs: number;
   readonly deadPeerMs: number;
+  readonly lookupMs: number;
   readonly dialMs: number;
   readonly closeMs: number;
 }

@@ -14,10 +14,14 @@ export function tunnelsThrough(url: string): OpenTunnel {
   const login = Buffer.from(`${unescape(username)}:${unescape(password)}`).toString('base64');
   const hasLogin = username + password !== '';
   const headers = hasLogin ? { 'Proxy-Authorization': `Basic ${login}` } : {};
-  return (target) => {
+  return (target, socketOptions) => {
     const remote = formatAddress(target);
     const failure = new AbortController();
-    const agent = new HttpsProxyAgent(origin, { headers, signal: failure.signal });
+    const agent = new HttpsProxyAgent(origin, {
+      ...socketOptions,
+      headers,
+      signal: failure.signal,
+    });
     let status: number | undefined;
     agent.once('proxyConnect', (answer: { statusCode: number }) => (status = answer.statusCode));
     return {

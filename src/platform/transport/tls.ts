@@ -114,8 +114,9 @@ export function createTlsServer({ server, tls, limits, report }: TlsServerInit):
 const tcpSocketOf = (socket: TLSSocket): Socket => Reflect.get(socket, '_parent') as Socket;
 
 const OWN_CERTIFICATE_TROUBLES: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: 'has expired: renew it',
-  CERT_NOT_YET_VALID: 'is not valid yet: check the clocks',
+  CERT_HAS_EXPIRED: "has expired: renew it, or set the peer's clock right if it is ahead",
+  CERT_NOT_YET_VALID:
+    "is not valid yet, so the peer's clock is probably behind: set that clock right",
   INVALID_PURPOSE: 'does not allow client authentication: issue one with serverAuth and clientAuth',
 };
 

@@ -15,6 +15,7 @@ import { LIMITS } from '../../base/limits.js';
 import { printable } from '../../base/printable.js';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
 import { formatAddress, type HostAndPort, parseDialled, schemeOf, undialable } from './address.js';
+import { DialDeadline, type SocketOptions } from './dial-deadline.js';
 import { Heartbeat } from './heartbeat.js';
 import { type TransportLimits, withDefaults } from './limits.js';
 import { describeRejection, dialOptions, type TlsAccess } from './tls.js';
@@ -43,7 +44,7 @@ interface Tunnel {
   fail(cause: Error | null): string | null;
 }
 
-export type OpenTunnel = (target: HostAndPort) => Tunnel;
+export type OpenTunnel = (target: HostAndPort, socketOptions: SocketOptions) => Tunnel;
 
 /** A silent peer counts as dead after 4 to 5 rounds: 8 to 10 s by default. */
 const SILENT_ROUNDS = 4;
@@ -87,26 +88,27 @@ export class WebSocketTransport implements Transport {
     return new Promise((resolve, reject) => {
       const url = `${schemeOf(address, this.#tls !== null)}://${remote}${parsed.path}`;
       const tls = this.#tls === null ? {} : dialOptions(this.#tls, parsed.host);
-      const tunnel = this.#openTunnel?.(parsed);
-      const webSocket = openWebSocket(url, this.limits, { ...tunnel?.options, ...tls }, asked);
+      const deadline = new DialDeadline(this.limits, () => {
+        rejectIfProxyFailed(null);
+        webSocket.terminate();
+      });
+      const tunnel = this.#openTunnel?.(parsed, deadline.socketOptions);
+      const options = { ...(tunnel?.options ?? deadline.socketOptions), ...tls };
+      const webSocket = openWebSocket(url, this.limits, options, asked);
       // A proxy's fault has no cause, because a refused connection would count as proof that the peer is dead.
       const rejectIfProxyFailed = (cause: Error | null): void => {
         const words = tunnel?.fail(cause) ?? null;
         if (words !== null) reject(new Error(words));
       };
       let upgrade: { readonly socket: Socket; readonly headers: IncomingHttpHeaders } | null = null;
-      let late = false;
-      const deadline = setTimeout(() => {
-        late = true;
-        rejectIfProxyFailed(null);
-        webSocket.terminate();
-      }, dialMs);
       const onError = (cause: Error) => {
-        clearTimeout(deadline);
+        deadline.cancel();
         rejectIfProxyFailed(cause);
-        const words = late
-          ? describeTimeout(remote, dialMs)
-          : describeDialError(remote, errorCodeOf(cause));
+        const code = deadline.missed === 'lookup' ? 'EAI_AGAIN' : errorCodeOf(cause);
+        const words =
+          deadline.missed === 'connection'
+            ? describeTimeout(remote, dialMs)
+            : describeDialError(remote, code);
         reject(new Error(words, { cause }));
       };
       // Not `once`: a second error after the first must find a listener, too.
@@ -122,7 +124,7 @@ export class WebSocketTransport implements Transport {
         upgrade = response;
       });
       webSocket.once('open', () => {
-        clearTimeout(deadline);
+        deadline.cancel();
         webSocket.off('error', onError);
         if (upgrade === null) return;
         const { socket, headers } = upgrade;

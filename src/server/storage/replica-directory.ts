@@ -96,10 +96,12 @@ export class ReplicaDirectory implements ReplicaPlace {
     return residence;
   }
 
-  newSpool(): Spool {
+  newSpool(use?: 'download'): Spool {
     const { path } = this.#init;
+    // Windows cannot rename a directory that has an open file, even a deleted one.
+    const isRenamed = use === 'download' && hasIdentity(path);
     // The directory is missing after `putAway`.
-    return new FileSpool(existsSync(path) ? path : dirname(path));
+    return new FileSpool(existsSync(path) && !isRenamed ? path : dirname(path));
   }
 
   async putAway(): Promise<string> {

@@ -241,6 +241,17 @@ describe('discovery by etcd', () => {
     expect(warnings()[0]).to.contain('e1:2379 did not answer within 3000 ms');
   });
 
+  it('waits longer if each call first waits for a silent name server', async () => {
+    etcd.put(RM_1, 'h1:7200');
+    const discovery = open('replica', ['e1:2379'], async (url, body, signal) => {
+      await new Promise<void>((resolve) => world.scheduler.after(5 * SECOND_MS, resolve));
+      signal.throwIfAborted();
+      return etcd.post(url, body, signal);
+    });
+    await world.passMs(20 * SECOND_MS);
+    expect(discovery.addresses()).to.deep.equal(['h1:7200']);
+  });
+
   it('looks again by itself where a watch is dead without a word', async () => {
     const discovery = open();
     await world.passMs(10);

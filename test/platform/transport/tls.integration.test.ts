@@ -117,6 +117,12 @@ describe('a port with TLS', () => {
     await eventually(() => served === 1, 'the connection');
   });
 
+  it('names the clock if a certificate is not valid yet', async () => {
+    const inAYear = new Date(Date.now() + 365 * 86_400_000);
+    identity = { ...(await makeCertificate(ca, 'localhost', inAYear)), ca: ca.cert };
+    expect(await refusalOf(own)).to.match(/not valid yet, so the clock of this machine is/);
+  });
+
   it('tells one who comes without TLS to write wss://', async () => {
     expect(await refusalOf(null)).to.match(/a port with TLS needs wss:\/\//);
   });

@@ -22,6 +22,9 @@ import {
 /** An etcd that has not answered by then is passed by. Healthy ones take milliseconds. */
 const CALL_MS = 3000;
 
+/** If every host misses that limit, a silent name server may delay each lookup by 5 s. Calls then get more time for a while. */
+const SLOW = { callMs: 15_000, forMs: 600_000 };
+
 /** Leaving is a courtesy: the lease runs out by itself. */
 const REVOKE_MS = 1000;
 
@@ -61,6 +64,9 @@ export class EtcdGateway {
   readonly #init: EtcdGatewayInit;
   readonly #underWay = new Set<Deadline>();
   #turn = 0;
+  /** The hosts whose latest call has timed out. */
+  readonly #silent = new Set<string>();
+  #slowUntilMs = 0;
   #isClosed = false;
 
   constructor(init: EtcdGatewayInit) {
@@ -147,7 +153,8 @@ export class EtcdGateway {
     take: TakeAnswer<Result>,
   ): Promise<Result> {
     if (this.#isClosed) throw new Error('the etcd client is closed');
-    return this.#call({ ...call, limitMs: CALL_MS }, take);
+    const isSlow = this.#init.scheduler.monotonicMs() < this.#slowUntilMs;
+    return this.#call({ ...call, limitMs: isSlow ? SLOW.callMs : CALL_MS }, take);
   }
 
   async #call<Result>(
@@ -167,10 +174,13 @@ export class EtcdGateway {
         deadline.signal,
       );
       isAnswered = true;
+      this.#silent.delete(host);
       if (status !== 200) throw new Error(statusWords(status, await textOf(body)));
       return await take(body, deadline);
     } catch (error) {
       if (this.#turn === turn) this.#turn++;
+      if (deadline.isOver && !isAnswered && this.#silent.add(host).size === hosts.length)
+        this.#slowUntilMs = scheduler.monotonicMs() + SLOW.forMs;
       if (deadline.isOver) throw new Error(describeTimeout(host, limitMs), { cause: error });
       const words = thrownText(error);
       throw new Error(isAnswered ? `${host}: ${words}` : words, { cause: error });

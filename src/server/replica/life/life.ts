@@ -626,7 +626,7 @@ export class ReplicaLife {
   async #join({ addresses = [], takeOver = [], lastReturn, ...wish }: JoinWish): Promise<void> {
     const { name, cluster } = this.#init;
     const seeds = this.#addressBook(addresses);
-    const download = new SnapshotDownload(() => this.#components.place.newSpool());
+    const download = new SnapshotDownload(() => this.#components.place.newSpool('download'));
     const restored = this.#restored;
     this.#restored = null;
     // The launcher that drew the cluster's id starts all replicas on one restored folder.
