@@ -276,7 +276,7 @@ export class ReplicaHost extends Host {
           if (restored === undefined || this.#initialState === this.#init) return null;
           return { stateHash: restored.takenAt, takenAt: restored.takenAt, file: 'memory' };
         },
-        expectsInitial: false,
+        readImport: null,
         onHalt: (error) => {
           if (!process.isAlive) return;
           // As a process prints it that ends with this.

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { strToU8, zipSync } from 'fflate';
-import { prepareInitialState } from '../../src/server/process/initial-state.js';
+import { prepareInitialState, readImport } from '../../src/server/process/initial-state.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';
@@ -47,7 +47,7 @@ describe('the initial state of an import', () => {
     const first = await prepare(at('ml'));
     expect(first.progress[0]).to.equal(0);
     expect(first.progress.at(-1)).to.equal(1);
-    expect(first.notices).to.have.length(1);
+    expect(first.notices.filter((line) => !line.startsWith('read '))).to.have.length(1);
     const { stateHash } = first;
     expect(await prepare(at('ml'))).to.deep.equal({ stateHash, progress: [], notices: [] });
     // An archive has other bytes, and is known from the second time on.
@@ -84,6 +84,31 @@ describe('the initial state of an import', () => {
     writeFileSync(at('ml/ratings.csv'), `${FILES['ratings.csv']}2,1,4.0,1\n`);
     const error: unknown = await prepare(at('ml')).catch((reason: unknown) => reason);
     expect(String(error)).to.contain('choose another --data');
+  });
+
+  it('is not needed by a replica of an existing cluster, if this release rejects the files', async () => {
+    const notices: string[] = [];
+    const wanted = {
+      ...{ service: movies, data: null, importFrom: at('ml'), onProgress: () => {} },
+      onNotice: (sentence: string) => notices.push(sentence),
+    };
+    const { filesHash } = await readImport(wanted);
+    const stricter = {
+      ...movies,
+      seed(...given: Parameters<typeof movies.seed>) {
+        movies.seed(...given);
+        throw new Error('a new rule');
+      },
+    };
+    expect(await readImport({ ...wanted, service: stricter })).to.deep.equal({
+      stateHash: null,
+      filesHash,
+    });
+    expect(notices.at(-1)).to.contain('a new rule');
+    writeFileSync(at('ml/ratings.csv'), FILES['ratings.csv'].replace('4.0', '4.5'));
+    expect((await readImport(wanted)).filesHash)
+      .to.be.a('string')
+      .and.not.equal(filesHash);
   });
 
   it('is taken from the data of an earlier import', async () => {

@@ -5,6 +5,7 @@ import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import { Conversation } from '../../src/server/shared/ask.js';
+import type { Import } from '../../src/server/shared/initial-hash.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handshake.js';
 import type { BeginningState, WantedCluster } from '../../src/server/replica/life/components.js';
 import { ReplicaLife } from '../../src/server/replica/life/life.js';
@@ -109,9 +110,10 @@ export class LifeWorld {
   async start(
     machine: Machine,
     cluster: Partial<WantedCluster> = {},
-    initialHash: string | null = null,
+    given: Import | string | null = null,
     replica = machine.name,
   ): Promise<void> {
+    const imported = typeof given === 'string' ? { stateHash: given, filesHash: null } : given;
     const { name, place, words, warnings, events } = machine;
     const { network, scheduler } = this.#world;
     const random = this.#random.child(`${name}-${this.#requestId++}`);
@@ -151,13 +153,16 @@ export class LifeWorld {
           if (machine.initial !== null) return machine.initial;
           const database = await openSqlDatabase();
           machine.service.createTables(database);
-          return { stateHash: initialHash ?? 'empty', database: database.export() };
+          const state = { stateHash: imported?.stateHash ?? 'empty', database: database.export() };
+          return typeof given === 'string'
+            ? state
+            : { ...state, filesHash: imported?.filesHash ?? null };
         },
         restored: async () =>
           machine.initial?.restored === undefined
             ? null
             : { stateHash: machine.initial.stateHash, takenAt: 'noon', file: 'initial-state' },
-        expectsInitial: initialHash !== null,
+        readImport: imported === null ? null : async () => imported,
         onOpen: (life) => {
           machine.opened = life;
         },

@@ -24,6 +24,7 @@ async function sqliteFile(sql: string): Promise<Uint8Array> {
 
 describe("a service's seed", () => {
   let folder: string;
+  let notices: string[];
   const write = (name: string, content: string | Uint8Array): void =>
     writeFileSync(join(folder, name), content);
 
@@ -45,7 +46,9 @@ describe("a service's seed", () => {
       },
     });
     const importFrom = from === null ? null : join(folder, from);
-    return prepareInitialState({ service, data: null, importFrom, onProgress() {} }).then(
+    notices = [];
+    const onNotice = (sentence: string) => notices.push(sentence.replaceAll(folder, '.'));
+    return prepareInitialState({ service, data: null, importFrom, onProgress() {}, onNotice }).then(
       () => result,
       String,
     );
@@ -109,6 +112,59 @@ describe("a service's seed", () => {
     mkdirSync(join(folder, 'inner'));
     write('inner/items.csv', 'id\n');
     expect(await outcomeOf((source) => source.has('items.csv'))).to.equal(true);
+  });
+
+  it('finds its database above a folder with uploaded CSV files', async () => {
+    write('old.sqlite', await sqliteFile(PRICES));
+    mkdirSync(join(folder, 'uploads'));
+    write('uploads/report.csv', 'day\n');
+    const optional: Seed = (source, put) => source.has('old.sqlite') && items(source, put);
+    expect(await outcomeOf(optional)).to.have.length(3);
+    write('old.sqlite-wal', 'changes');
+    expect(await outcomeOf(optional)).to.contain(`old.sqlite in ${folder} is incomplete`);
+    mkdirSync(join(folder, 'copy'));
+    write('copy/old.sqlite', '');
+    expect(await outcomeOf(optional)).to.contain('several files old.sqlite: name one of');
+  });
+
+  it('lists what it has read, and what it has left unread', async () => {
+    write('old.sqlite', await sqliteFile(`${PRICES}; CREATE TABLE orders (id)`));
+    for (const name of ['items.csv', 'more.csv', 'notes.txt']) write(name, 'id\n1\n2\n');
+    mkdirSync(join(folder, 'pictures'));
+    await outcomeOf((source, put) => {
+      const [header, first] = source.rows('more.csv');
+      const passes = [[...source.rows('items.csv')], [...source.rows('items.csv')]];
+      return [header, first, passes, items(source, put)];
+    });
+    expect(notices).to.deep.equal([
+      'read more.csv: 1 row, but not to its end',
+      'read items.csv: 2 rows',
+      'read table items of old.sqlite: 3 rows',
+      'left unread in .: notes.txt, pictures/, table orders of old.sqlite',
+    ]);
+    await outcomeOf((source) => source.has('shop.db'));
+    expect(notices[0]).to.equal('read no file of .; seed looked for shop.db');
+  });
+
+  it('reads text in a code page from an SQLite file, or reports the loss', async () => {
+    const namesFrom = async (...stored: Buffer[]) => {
+      const rows = stored.map((bytes) => `(CAST(x'${bytes.toString('hex')}' AS TEXT), x'ff')`);
+      write(
+        'old.sqlite',
+        await sqliteFile(
+          `CREATE TABLE items (id, "2024"); INSERT INTO items VALUES ${rows.join()}`,
+        ),
+      );
+      return ((await outcomeOf(items)) as SqlRow[]).map(({ id }) => id);
+    };
+    const old = (text: string) => Buffer.from(text, 'latin1');
+    const names = await namesFrom(Buffer.from('Zoë \ufffd'), old('Möller'), old('Müller'));
+    expect(names).to.deep.equal(['Zoë \ufffd', 'Möller', 'Müller']);
+    expect(notices.at(-1))
+      .to.contain('old.sqlite in . has text in items')
+      .and.contain('windows-1252');
+    expect(await namesFrom(old('Ann'), old('Père'))).to.deep.equal(['Ann', 'P\ufffdre']);
+    expect(notices.at(-1)).to.contain('column id of row 2, which may say "Père"');
   });
 
   const itemOf = ({ fields: [id = '', price = ''] }: SourceRow): SqlRow => ({ id, price });

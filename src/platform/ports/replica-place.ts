@@ -12,7 +12,7 @@ import type { Journal } from './journal.js';
 export interface Identity {
   /** Makes the member id from the replica's name; never the same in two places. */
   readonly nonce: string;
-  /** Hash of the state that the cluster started from. */
+  /** Names the state that the cluster started from, and perhaps its imported files (rule C1). */
   readonly initialHash: string;
   /** The cluster that it belongs to; null for a founder in `--members`, whose list gives the id. */
   readonly clusterId: string | null;

@@ -7,8 +7,10 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { wholeOf } from '../../base/byte-source.js';
-import { FatalError, HearsayError } from '../../base/errors.js';
+import { digestOf } from '../../base/digest.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { failureText } from '../../base/failure-text.js';
+import { orElse } from '../../base/or-else.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/contract/define.js';
@@ -17,7 +19,9 @@ import { StatementWarnings } from '../../engine/execution/statement-warnings.js'
 import { filesOfFolder, findImportFiles } from '../storage/import/find.js';
 import { RowTracer } from '../storage/import/row-tracer.js';
 import { importSourceOf, sourceOf } from '../storage/import/source.js';
-import type { FoundFiles } from '../storage/import/files.js';
+import { ImportSummary } from '../storage/import/summary.js';
+import type { Import } from '../shared/initial-hash.js';
+import type { FoundFiles, Reading } from '../storage/import/files.js';
 import {
   hasInitialState,
   type InitialState,
@@ -59,12 +63,51 @@ export interface InitialStateWanted {
  * state than the one in `importFrom`; FatalError when `data` cannot be used.
  */
 export async function prepareInitialState(wanted: InitialStateWanted): Promise<InitialState> {
+  const outcome = await findOrBuild(wanted);
+  if ('failure' in outcome) throw outcome.failure;
+  return outcome;
+}
+
+/**
+ * Like `prepareInitialState`, for a replica whose cluster exists. That replica does not need the state, and the release
+ * that seeded the cluster may have accepted the files. So a failure of `seed` is only reported.
+ */
+export async function readImport(wanted: InitialStateWanted): Promise<Import> {
+  const outcome = await findOrBuild(wanted);
+  if (!('failure' in outcome)) return importOf(outcome);
+  wanted.onNotice?.(`cannot import ${wanted.importFrom}: ${thrownText(outcome.failure)}`);
+  return { stateHash: null, filesHash: outcome.filesHash };
+}
+
+export const importOf = ({ stateHash, readings = [] }: InitialState): Import => ({
+  stateHash,
+  filesHash: filesHashOf(readings),
+});
+
+/** Names and missing files do not count, because a later release may look for others. */
+function filesHashOf(readings: readonly Reading[]): string | null {
+  const digests = new Set(readings.flatMap(({ digest }) => digest ?? []));
+  return digests.size === 0 ? null : digestOf([...digests].sort().join());
+}
+
+interface SeedFailure {
+  readonly failure: unknown;
+  /** The digest of the files that `seed` had opened. */
+  readonly filesHash: string | null;
+}
+
+async function findOrBuild(wanted: InitialStateWanted): Promise<InitialState | SeedFailure> {
   const { service, data, importFrom } = wanted;
   const kept = data === null ? null : await readKept(service, data);
   if (kept !== null && importFrom === null) return kept;
   const begun =
     importFrom === null ? await shippedState(wanted) : await imported(wanted, importFrom, kept);
   if (begun === kept) return kept;
+  if ('failure' in begun) {
+    // These are not the files that `kept` was built from.
+    if (kept?.readings !== undefined) throw begun.failure;
+    return begun;
+  }
   if (kept !== null && (await isOfEarlierVersion(service, kept, begun))) {
     wanted.onNotice?.(`${data} keeps the state that an earlier version built from this import`);
     const { readings } = begun;
@@ -161,7 +204,7 @@ async function imported(
   { service, onProgress, onNotice }: InitialStateWanted,
   from: string,
   kept: InitialState | null,
-): Promise<InitialState> {
+): Promise<InitialState | SeedFailure> {
   const made = hasInitialState(from) ? await readKept(service, from) : null;
   if (made !== null) return made.stateHash === kept?.stateHash ? kept : made;
   if (!(await asksForFiles(service))) {
@@ -172,14 +215,25 @@ async function imported(
   if (kept?.readings !== undefined && files.answersLike(kept.readings)) return kept;
   onProgress(0);
   const notices = new Set<string>();
-  const source = await importSourceOf(files, service.edition, (sentence) => notices.add(sentence));
-  const built = await build(service, source, onProgress, source.notice).catch(
-    async (error: unknown) => {
-      throw error instanceof FatalError ? await withFailedRow(error, service, source) : error;
-    },
+  const summary = new ImportSummary(files);
+  const source = await importSourceOf(
+    files,
+    service.edition,
+    (sentence) => notices.add(sentence),
+    summary,
   );
+  let built: InitialState;
+  try {
+    built = await build(service, source, onProgress, source.notice);
+  } catch (error) {
+    // A wrong guess about a file may be the cause.
+    for (const sentence of notices) onNotice?.(sentence);
+    const failure =
+      error instanceof FatalError ? await withFailedRow(error, service, source, files) : error;
+    return { failure, filesHash: orElse(() => filesHashOf(files.readings()), null) };
+  }
   onProgress(1);
-  for (const sentence of notices) onNotice?.(sentence);
+  for (const sentence of [...summary.sentences(), ...notices]) onNotice?.(sentence);
   return { ...built, readings: files.readings() };
 }
 
@@ -188,10 +242,13 @@ const withFailedRow = (
   failure: FatalError,
   service: Service,
   source: Required<Source>,
+  files: FoundFiles,
 ): Promise<FatalError> =>
   inDatabase(service.edition, async (database) => {
-    const tracer = new RowTracer(source, () =>
-      Number(database.get('SELECT total_changes() AS n')?.['n']),
+    const tracer = new RowTracer(
+      source,
+      (file) => files.folderOf(file),
+      () => Number(database.get('SELECT total_changes() AS n')?.['n']),
     );
     const again = await fillTables(service, database, tracer.source, () => {}).catch(
       (thrown: unknown) => thrown,

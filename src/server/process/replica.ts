@@ -32,7 +32,12 @@ import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
 import { membersOf, openAdapters, readiness, useLimits } from './adapters.js';
-import { prepareInitialState } from './initial-state.js';
+import {
+  importOf,
+  type InitialStateWanted,
+  prepareInitialState,
+  readImport,
+} from './initial-state.js';
 import type { LifeComponents, RestoredBackup, WantedCluster } from '../replica/life/components.js';
 import { ReplicaLife } from '../replica/life/life.js';
 import { quotaFrom } from '../replica/state/quota.js';
@@ -97,6 +102,10 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
       await release();
     }
   };
+  const wanted = (): InitialStateWanted => {
+    const say = (words: string): void => sinks.sink.say('info', words);
+    return { service, data, importFrom, onProgress: importProgress(say), onNotice: say };
+  };
   try {
     life = await ReplicaLife.start(
       {
@@ -120,13 +129,12 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         versions: options.versions ?? CLUSTER_VERSIONS,
         listen,
         pid: process.pid,
-        initial: () => {
-          const say = (words: string): void => sinks.sink.say('info', words);
-          const onProgress = importProgress(say);
-          return prepareInitialState({ service, data, importFrom, onProgress, onNotice: say });
+        initial: async () => {
+          const state = await prepareInitialState(wanted());
+          return { ...state, filesHash: importOf(state).filesHash };
         },
         restored: () => restoredBackupIn(data),
-        expectsInitial: importFrom !== null,
+        readImport: importFrom === null ? null : () => readImport(wanted()),
         tuning: {
           ...DEFAULT_TUNING,
           logLimit,

@@ -4,7 +4,8 @@ import { HearsayError } from '../../base/errors.js';
 import { isContinued, isRefilledFrom, type MemberId, type Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { clusterSupports, HEARSAY_VERSION, supports } from '../../compat/capabilities.js';
-import { DUPLICATE_NAME, OTHER_INITIAL_STATE } from '../../compat/wording.js';
+import { DUPLICATE_NAME } from '../../compat/wording.js';
+import { describeOtherImport, stateHashIn } from '../shared/initial-hash.js';
 import { replicasIn } from '../../log/membership.js';
 import type { Counterpart } from '../../replica/interface/events.js';
 import { isListed } from '../../replica/gossip/label.js';
@@ -112,9 +113,9 @@ export function refusalOf(
       `${expected} was expected at ${hello.address}, but ${hello.name} answered; correct the addresses`,
     );
   }
-  if (hello.initialHash !== own.initialHash) {
+  if (stateHashIn(hello.initialHash) !== stateHashIn(own.initialHash)) {
     return refusal(
-      `${hello.name} began with state ${hello.initialHash}, ${self.name} with ${own.initialHash}; ` +
+      `${hello.name} began with state ${stateHashIn(hello.initialHash)}, ${self.name} with ${stateHashIn(own.initialHash)}; ` +
         'start all replicas from the same data (--import)',
     );
   }
@@ -228,12 +229,8 @@ function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayE
     const code = mismatch.code === 'VERSION' ? 'VERSION' : 'REFUSED';
     return new HearsayError(code, `at ${self.name}: ${mismatch.message}`);
   }
-  if (hello.initialHash !== null && hello.initialHash !== initialHash) {
-    return refusal(
-      `${hello.name} ${OTHER_INITIAL_STATE} ${hello.initialHash}, the cluster began with ` +
-        `${initialHash}: leave --import out, because a joining replica copies the state of the cluster`,
-    );
-  }
+  if (hello.initialHash !== null && stateHashIn(hello.initialHash) !== stateHashIn(initialHash))
+    return refusal(describeOtherImport(hello.name, hello.initialHash, initialHash));
   if (hello.name === self.name) return duplicate(hello.name, self.memberId);
   const peer = peers.get(hello.name);
   if (peer !== undefined && peer.link !== null) {

@@ -11,7 +11,13 @@ import { join } from 'node:path';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { jsonIn } from '../../base/or-else.js';
 import type { Random } from '../../base/random.js';
-import { prepareInitialState } from '../../server/process/initial-state.js';
+import { importOf, prepareInitialState } from '../../server/process/initial-state.js';
+import {
+  compareImport,
+  IGNORED_IMPORT,
+  type Import,
+  stateHashIn,
+} from '../../server/shared/initial-hash.js';
 import type { Service } from '../../engine/contract/define.js';
 import { ifMissing, makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { hasIdentity, readIdentity } from '../../server/storage/replica-directory.js';
@@ -56,7 +62,7 @@ export interface ClusterPlan {
 
 /** Builds the initial state and chooses the replicas. No other launcher may use the folder: see `lockDataFolder`. */
 export async function planCluster(request: PlanRequest, random: Random): Promise<ClusterPlan> {
-  const { service, data, importFrom, scratch = null } = request;
+  const { data, importFrom, scratch = null } = request;
   const stateFolder = data ?? scratch;
   const state =
     stateFolder === null
@@ -67,7 +73,7 @@ export async function planCluster(request: PlanRequest, random: Random): Promise
       ? { replicas: [], founding: Founding.ephemeral(random) }
       : await openClusterFolder(data, random);
   if (data !== null && importFrom !== null && state !== null) {
-    await expectSameInitialState(data, service.name, folder.replicas, state.stateHash);
+    await expectSameImport(request, data, folder.replicas, importOf(state));
   }
   const { replicas, surplus, notice } = chooseReplicas(request.replicas, folder, data ?? '');
   if (notice !== null) request.onNotice?.(notice);
@@ -242,24 +248,27 @@ export function chooseReplicas(
 
 const numbersTo = (last: number): number[] => Array.from({ length: last }, (_, index) => index + 1);
 
-/**
- * Throws HearsayError INVALID if a replica began with another initial state: the replicas could never
- * converge.
- */
-async function expectSameInitialState(
+/** Throws HearsayError INVALID if the replicas began with another import, because they would ignore this one. */
+async function expectSameImport(
+  { service, onNotice }: PlanRequest,
   data: string,
-  service: string,
   replicas: readonly number[],
-  stateHash: string,
+  imported: Import,
 ): Promise<void> {
+  const notices = new Set<string>();
   for (const name of replicas.map(replicaName)) {
     const path = join(data, name);
-    const identity = await readIdentity({ path, service, name });
-    if (identity === null || identity.initialHash === stateHash) continue;
-    throw new HearsayError(
-      'INVALID',
-      `${path} began with another initial state (${identity.initialHash}) than the import gives ` +
-        `(${stateHash}): choose another --data, or omit --import to keep the existing data`,
-    );
+    const identity = await readIdentity({ path, service: service.name, name });
+    if (identity === null) continue;
+    const verdict = compareImport(imported, identity);
+    if (verdict === 'other') {
+      throw new HearsayError(
+        'INVALID',
+        `${path} began with another initial state (${stateHashIn(identity.initialHash)}) than the import gives ` +
+          `(${imported.stateHash}): choose another --data, or omit --import to keep the existing data`,
+      );
+    }
+    if (verdict !== 'same state') notices.add(`${data} ${IGNORED_IMPORT[verdict]}`);
   }
+  for (const notice of notices) onNotice?.(notice);
 }

@@ -131,6 +131,64 @@ describe('rows of a table', () => {
     ]);
   });
 
+  /** A file, its rows with `/` between the fields, and the words of its only notice. */
+  const GUESSES: readonly (readonly [string, string, string?])[] = [
+    ['Item;Price (EUR, net)\r\nBread;2,20\r\n', 'Item/Price (EUR, net) Bread/2,20'],
+    ['Item;Price,net\nBread;2,20\nTea;2\n', 'Item/Price,net Bread/2,20 Tea/2'],
+    ['Item\tPrice [EUR, net]\nBread\t2,20\n', 'Item/Price [EUR, net] Bread/2,20'],
+    ['id,size (w;h)\n1,2;3\n', 'id/size (w;h) 1/2;3'],
+    ['id,\tname\n1,\tx\n', 'id/\tname 1/\tx'],
+    [
+      'Name, first;Town\nRoe, Ann;Bonn\n',
+      'Name, first/Town Roe, Ann/Bonn',
+      'was split at ";", but ","',
+    ],
+    ['id,w;h\n1,2;3\n', 'id/w;h 1/2;3', 'add the first line "sep=;"'],
+    ['id, w|h\n1, 2|3\n', 'id/ w|h 1/ 2|3', 'but "|" fits'],
+    ['sep=;\nid,w;h\n1,2;3\n', 'id,w/h 1,2/3'],
+    ['Price\n2,20\n1,50\n', 'Price 2,20 1,50'],
+    ['Price (EUR, net)\n2,20\n3\n', 'Price (EUR, net) 2,20 3'],
+    ['name,price\nBread,2,20\nTea,1,50\n', '/name/price Bread/2/20 Tea/1/50', 'one field more'],
+    ['x\n1,5\n2,7\n', '/x 1/5 2/7', 'one field more'],
+    ['"x"\n"1",5\n"2",7\n', '/x 1/5 2/7'],
+    [
+      '"Prices"\n"name","price"\n"Tea","2"\n',
+      '/Prices name/price Tea/2',
+      'if that line is a title',
+    ],
+    ['Prices;\nname;price\nTea;2\n', 'Prices/ name/price Tea/2', 'if that line is a title'],
+    ['Prices;\nMay;\nname;price\n', 'Prices/ May/ name/price', 'if that line is a title'],
+    ['Prices\nname;price\nTea;2\n', 'Prices name;price Tea;2', 'if that line is a title'],
+    ['a\tb\nPizza 12" thin\t9\nDisc 5"\t1\n', 'a/b Pizza 12" thin/9 Disc 5"/1'],
+    ['a,b\nPizza 12",9\n"x, ""y""",1\n', 'a/b Pizza 12"/9 x, "y"/1'],
+    ['a\tb\n"Great" pizza\t{"k":"x\\"y"}\n', 'a/b "Great" pizza/{"k":"x\\"y"}'],
+    ['a\tb\n12"\t9\n"Heroes"\t1\n', 'a/b 12"/9 Heroes/1', 'read it with source.plainRows'],
+  ];
+  for (const [text, rows, notice] of GUESSES) {
+    it(`reads ${JSON.stringify(text)} ${notice === undefined ? 'without' : 'with'} a notice`, () => {
+      const notices: string[] = [];
+      const found = read(text, undefined, 7, (sentence) => notices.push(sentence));
+      expect(found.map(([, ...fields]) => fields.join('/')).join(' ')).to.equal(rows);
+      expect(notices).to.have.length(notice === undefined ? 0 : 1);
+      expect(notices.join()).to.include(notice ?? '');
+    });
+  }
+
+  it('chooses the separator by the rows if a header is recognised with several', () => {
+    const isHeader: IsHeader = ([first = '']) => first.startsWith('Item');
+    expect(read('Prices\nItem;Price (EUR, net)\nBread;2,20\n', isHeader)[1]).to.deep.equal([
+      3,
+      'Bread',
+      '2,20',
+    ]);
+  });
+
+  it('keeps rows apart after an inch mark, in every piece of a long file', () => {
+    const rows = read(`a,b\n${'12" pizza,"x\ny"\n'.repeat(10_001)}`, undefined, 4096);
+    expect(rows).to.have.length(10_002);
+    expect(rows.at(-1)).to.deep.equal([20_002, '12" pizza', 'x\ny']);
+  });
+
   it('takes blanks around quotes, and keeps them around other values', () => {
     expect(read('a, b\n "1, ""x""" , "2" \n" 3 ", 4\n')).to.deep.equal([
       [1, 'a', ' b'],
@@ -183,10 +241,9 @@ describe('rows of a table', () => {
       'line 4',
       'never closes',
     );
-    expectInvalid(() => read('a,b\n1,x"y\n'), 'line 2', 'in the middle of a value');
     expectInvalid(() => read('a,b\n1,"x"y\n'), 'line 2', 'closes before its value ends');
     expectInvalid(() => read('a,b\n1,"x" "y"\n'), 'line 2', 'closes before its value ends');
-    expectInvalid(() => read('a"b\n'), 'line 1', 'quote');
+    expectInvalid(() => read('a,b\n1,x "y,z"\n'), 'line 2', 'has 3 fields');
     const long = `a,b\n1,2\n"3,4\n${'5,6\n'.repeat(270_000)}`;
     expectInvalid(() => read(long, undefined, 65_536), 'line 3', 'never closes');
   });

@@ -8,6 +8,7 @@ import type { ReplicaPlace } from '../../../platform/ports/replica-place.js';
 import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import type { MemberAddress } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaSettings } from '../components.js';
+import type { Import } from '../../shared/initial-hash.js';
 
 export interface LifeComponents
   extends Omit<ReplicaComponents, 'journal' | 'backlog' | 'database'> {
@@ -35,6 +36,8 @@ export interface WantedCluster {
 /** A cluster's initial state. A restored backup also records which updates were executed. */
 export interface BeginningState {
   readonly stateHash: string;
+  /** The digest of the imported files, or null without an import. @default the founder records no digest */
+  readonly filesHash?: string | null;
   readonly database: ByteSource;
   /** Rejects if `database` is damaged. */
   readonly verify?: () => Promise<void>;
@@ -58,8 +61,8 @@ export interface LifeInit extends ReplicaSettings {
   readonly initial: () => Promise<BeginningState>;
   /** Called at a start without data. The replica then joins no cluster that began with another state. */
   readonly restored?: () => Promise<RestoredBackup | null>;
-  /** Data that began otherwise, or a cluster that did, are refused (`--import`). */
-  readonly expectsInitial: boolean;
+  /** Reads `--import`; null without that flag. The replica rejects data and clusters that began with another import. */
+  readonly readImport: (() => Promise<Import>) | null;
   /** Runs when the port is open, so that health checks can report what the process waits for. */
   readonly onOpen?: (life: { readonly waitsFor: string | null }) => void;
   /** The process must end, with the error's status; the life is over. */

@@ -1,6 +1,6 @@
 /** The identity in a data directory: created by founding or joining, then checked and counted at each start. */
 
-import { damaged, FatalError, HearsayError } from '../../../base/errors.js';
+import { damaged, FatalError } from '../../../base/errors.js';
 import { clusterIdAfter, memberIdOf } from '../../../base/ids.js';
 import type { Random } from '../../../base/random.js';
 import { NO_FORCED } from '../../../log/forced-log.js';
@@ -12,6 +12,7 @@ import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../replica/state.js';
 import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
 import type { Boot } from '../../../wire/membership-messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
+import { foundersHash } from '../../shared/initial-hash.js';
 import { withPast } from '../disk/restored-past.js';
 import { packSnapshot } from '../disk/snapshot.js';
 import type { BeginningState, LifeComponents, LifeInit } from './components.js';
@@ -39,7 +40,7 @@ export async function makeFirstIdentity(
   { name, versions, initial }: Pick<LifeInit, 'name' | 'versions' | 'initial'>,
   { place, random, address, wallMs, clusterId: wanted }: Founder,
 ): Promise<Residence> {
-  const { stateHash, database, restored, verify } = await initial();
+  const { stateHash, filesHash, database, restored, verify } = await initial();
   await verify?.();
   if (wanted === null && restored !== undefined) throw new FatalError(NEEDS_ONE_FOUNDER);
   const clusterId = wanted === undefined ? newClusterId(random, restored) : wanted;
@@ -47,8 +48,11 @@ export async function makeFirstIdentity(
   const founder = { name, id: memberIdOf(name, nonce), address };
   const begun = clusterId === null ? EMPTY_SNAPSHOT : foundedState(founder, versions[1]);
   const state = restored === undefined ? begun : withPast(begun, restored.past, wallMs);
+  // The founders of `--members` compare their hashes, and may have saved equal tables as different files.
+  const recordsFiles = clusterId !== null && restored === undefined && filesHash !== undefined;
+  const initialHash = recordsFiles ? foundersHash(stateHash, filesHash) : stateHash;
   return place.begin({
-    identity: { nonce, initialHash: stateHash, clusterId, generation: 0 },
+    identity: { nonce, initialHash, clusterId, generation: 0 },
     snapshot: packSnapshot(state, database),
     metadata: new Map(),
   });
@@ -91,25 +95,16 @@ const foundedState = (founder: Member, version: number): SnapshotState => ({
   forced: { ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT, mayVote: true },
 });
 
-/** Rejects with FatalError or INVALID if the existing data contradict `--members` or `--import`. */
-export async function expectSuitable(
-  { expectsInitial, initial }: Pick<LifeInit, 'expectsInitial' | 'initial'>,
-  { initialHash, clusterId }: Identity,
+/** Throws FatalError if the existing data contradict `--members`. */
+export function expectSuitable(
+  { clusterId }: Identity,
   where: string,
   listedId: string | null,
-): Promise<void> {
-  if (listedId === null ? clusterId === null : (clusterId ?? listedId) !== listedId) {
-    const made =
-      clusterId === null ? 'with --members' : `for cluster ${clusterId}, without these --members`;
-    throw new FatalError(`${where} was made ${made}: start it as it was, or choose another --data`);
-  }
-  if (!expectsInitial) return;
-  const { stateHash } = await initial();
-  if (stateHash === initialHash) return;
-  const message =
-    `${where} began with another initial state (${initialHash}) than the requested one ` +
-    `(${stateHash}): choose another --data, or leave --import out to keep the existing data`;
-  throw new HearsayError('INVALID', message);
+): void {
+  if (listedId === null ? clusterId !== null : (clusterId ?? listedId) === listedId) return;
+  const made =
+    clusterId === null ? 'with --members' : `for cluster ${clusterId}, without these --members`;
+  throw new FatalError(`${where} was made ${made}: start it as it was, or choose another --data`);
 }
 
 const BOOT = 'boot';

@@ -2,8 +2,8 @@
  * How a process joins an existing cluster (rule C1). This file has steps 1 to 3.
  *
  * 1. It surveys its seeds, and waits while they belong to different clusters (shared/which-cluster.ts).
- * 2. It sends a `joiner` hello, because it has no identity yet. The member checks service, initial state and name
- *    (`refusalOfJoiner` in ../handshake.ts).
+ * 2. It sends a `joiner` hello, because it has no identity yet. The member checks service and name
+ *    (`refusalOfJoiner` in ../handshake.ts), and the joiner checks its `--import`.
  * 3. It downloads that member's snapshot (../disk/snapshot-donor.ts serves it).
  * 4. It stores the snapshot under a new identity (`makeJoinedIdentity` in identity.ts), and life.ts starts a driver.
  * 5. The driver dials all members with a `replica` hello that has `joins` set (../meetings.ts). The replica is now a
@@ -26,6 +26,7 @@ import { type Asker, askReplica, type Conversation, PeerRefusal } from '../../sh
 import { decodeSignature, missingPart, signatureOf } from '../../shared/signatures/signature.js';
 import { type Survey, surveyClusters } from '../../shared/which-cluster.js';
 import { decodeSnapshot } from '../disk/snapshot.js';
+import type { ImportCheck } from './import-check.js';
 import type { SnapshotDownload } from './snapshot-download.js';
 
 /** Between two rounds of all addresses. */
@@ -49,6 +50,8 @@ export interface JoinInit extends Asker {
   readonly isPatient: boolean;
   /** The only member whose snapshot will do (rule C6). @default any member */
   readonly donor?: Name | null;
+  /** @default the process has no `--import` */
+  readonly importCheck?: ImportCheck | null;
 }
 
 export interface Joined {
@@ -117,6 +120,7 @@ export class Joiner {
       this.#conversation = conversation;
       try {
         if (hello.name !== (this.#init.donor ?? hello.name)) return null;
+        this.#init.importCheck?.expectCluster(hello);
         this.#expectKnownVersion(hello);
         this.#duplicateSinceMs = null;
         return { hello, snapshot: await this.#downloadSnapshot(hello, conversation) };

@@ -59,6 +59,7 @@ import {
   describeRestored,
   withRestoreRemedy,
 } from './restored-start.js';
+import { ImportCheck } from './import-check.js';
 import { SnapshotDownload } from './snapshot-download.js';
 import { beginStart } from './start.js';
 import { asksForRefill, WayBack } from './way-back.js';
@@ -67,7 +68,7 @@ export type { LifeComponents, LifeInit, WantedCluster } from './components.js';
 
 /** How one join differs from the settings of the process. */
 type JoinWish = Partial<
-  Pick<JoinInit, 'initialHash' | 'replaces' | 'clusterId' | 'isPatient' | 'donor'>
+  Pick<JoinInit, 'initialHash' | 'replaces' | 'clusterId' | 'isPatient' | 'donor' | 'importCheck'>
 > & {
   /** Known addresses of members, tried before the seeds. */
   readonly addresses?: readonly string[];
@@ -225,12 +226,9 @@ export class ReplicaLife {
       await residence.journal.close();
       return void this.#join(this.#returning);
     }
-    await expectSuitable(
-      this.#init,
-      residence.identity,
-      this.#components.place.where,
-      this.#listedId,
-    );
+    const { place } = this.#components;
+    expectSuitable(residence.identity, place.where, this.#listedId);
+    (await this.#importCheck())?.expectData(residence.identity, place.where);
     const givenUp = await resolveSecondCluster(residence, this.#asker);
     if (givenUp === null) return this.#serve(residence);
     void this.#rejoin(givenUp.first, givenUp.takeOver);
@@ -247,7 +245,7 @@ export class ReplicaLife {
       const remedy = 'give --init to found a cluster, or --join, --discover or --members';
       throw new HearsayError('INVALID', `${problem}: ${remedy}`);
     }
-    void this.#join({ initialHash: await this.#wantedHash() });
+    void this.#join({ importCheck: await this.#importCheck() });
   }
 
   /** If the cluster has formed already, its members end this identity, and the process joins. */
@@ -264,6 +262,15 @@ export class ReplicaLife {
       const remedy = 'if the cluster exists already, first start a member that has data';
       if (!clusterExists) throw new HearsayError('INVALID', `${objection.message}; ${remedy}`);
     }
+    const [clusterId, others] = [this.#listedId, this.#addressBook([]).addresses()];
+    const importCheck = await ImportCheck.againstFormed(
+      this.#init,
+      this.#components,
+      clusterId,
+      others,
+    );
+    if (this.#isOver) return;
+    if (importCheck !== null) return void this.#join({ importCheck, clusterId, replaces: true });
     await this.#serve(await this.#makeFirst(null));
   }
 
@@ -292,7 +299,7 @@ export class ReplicaLife {
       );
       void this.#rejoin(lookout.first, []);
     } else if (clusterExists) {
-      void this.#join({ initialHash: await this.#wantedHash(), isPatient: true });
+      void this.#join({ importCheck: await this.#importCheck(), isPatient: true });
     } else {
       if (this.#restored === null) expectFoundable(this.#components.service);
       const residence = await this.#makeFirst(clusterId ?? undefined);
@@ -302,9 +309,8 @@ export class ReplicaLife {
     }
   }
 
-  /** The hash of the initial state that the cluster must have begun with, or null for any. */
-  async #wantedHash(): Promise<string | null> {
-    return this.#init.expectsInitial ? (await this.#init.initial()).stateHash : null;
+  #importCheck(): Promise<ImportCheck | null> {
+    return ImportCheck.prepare(this.#init, this.#components.sink);
   }
 
   /** Joins the older cluster that still lists this replica as a member. */

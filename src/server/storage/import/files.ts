@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
+import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Gunzip, Inflate } from 'fflate';
 import { HearsayError, thrownText } from '../../../base/errors.js';
@@ -27,16 +28,30 @@ export interface Reading {
   readonly digest: string | null;
 }
 
+/** What lies in the import outside the folder of its tables. */
+export interface Surroundings {
+  /** Other folders that have an SQLite file. A seed gets such a file if it asks for its name. */
+  readonly databases: readonly { readonly label: string; readonly files: readonly StoredFile[] }[];
+  readonly subfolders: readonly string[];
+}
+
 export class FoundFiles {
   readonly label: string;
   readonly #files: readonly StoredFile[];
   readonly #bytesMax: number;
+  readonly #surroundings: Surroundings;
   readonly #opened = new Map<string, StoredFile>();
   /** Bytes read of each file that was opened, as it is stored. */
   readonly #read = new Map<StoredFile, number>();
   readonly #readings = new Map<string, Reading>();
 
-  constructor(label: string, files: readonly StoredFile[], bytesMax = IMPORT_FILE_BYTES_MAX) {
+  constructor(
+    label: string,
+    files: readonly StoredFile[],
+    bytesMax = IMPORT_FILE_BYTES_MAX,
+    surroundings: Surroundings = { databases: [], subfolders: [] },
+  ) {
+    this.#surroundings = surroundings;
     this.label = label;
     this.#files = files;
     this.#bytesMax = bytesMax;
@@ -61,6 +76,30 @@ export class FoundFiles {
     }
   }
 
+  /** The name in messages of the folder that has this file. */
+  folderOf(name: string): string {
+    return this.#foldersOf(name)[0]?.label ?? this.label;
+  }
+
+  /** The files and folders that were not opened. */
+  get unread(): readonly string[] {
+    const { databases, subfolders } = this.#surroundings;
+    const namesOf = (files: readonly StoredFile[]): string[] =>
+      files.filter((file) => !this.#read.has(file)).map(({ name }) => name);
+    return [
+      ...namesOf(this.#files),
+      ...subfolders.map((name) => `${name}/`),
+      ...databases.flatMap(({ label, files }) => namesOf(files).map((name) => join(label, name))),
+    ];
+  }
+
+  /** The names that were requested in vain. */
+  get missing(): readonly string[] {
+    return [...this.#readings.values()].flatMap(({ name, digest }) =>
+      digest === null ? name : [],
+    );
+  }
+
   /** How much of the files that were opened is read, 0 to 1. */
   get shareRead(): number {
     let read = 0;
@@ -83,9 +122,10 @@ export class FoundFiles {
   /** Whether these files match the readings of an earlier import. */
   answersLike(readings: readonly Reading[]): boolean {
     return readings.every(({ name, bytes, digest }) => {
-      const file = this.#find(name);
-      if (file === undefined || digest === null) return file === undefined && digest === null;
-      if (file.storedBytes !== bytes) return false;
+      // Releases up to 0.4.0 did not look in other folders.
+      if (digest === null) return fileNamed(name, this.#files) === undefined;
+      const [file, ...others] = this.#filesNamed(name);
+      if (file?.storedBytes !== bytes || others.length > 0) return false;
       readToTheEnd(this.#noted(name, file));
       return this.#readings.get(name)?.digest === digest;
     });
@@ -107,14 +147,26 @@ export class FoundFiles {
   }
 
   #find(name: string): StoredFile | undefined {
-    const named = (wanted: (found: string) => boolean) =>
-      this.#files.find((file) => wanted(file.name));
-    const plain = name.toLowerCase();
-    return (
-      named((found) => found === name) ??
-      named((found) => found.toLowerCase() === plain) ??
-      named((found) => found.toLowerCase() === `${plain}.gz`)
+    const [file, other] = this.#filesNamed(name);
+    if (other === undefined) return file;
+    const paths = this.#foldersOf(name).map(({ label }) => join(label, name));
+    throw new HearsayError(
+      'INVALID',
+      `the import has several files ${name}: name one of ${listed(paths)}`,
     );
+  }
+
+  #filesNamed(name: string): readonly StoredFile[] {
+    return this.#foldersOf(name).flatMap(({ files }) => fileNamed(name, files) ?? []);
+  }
+
+  /** A journal counts only beside its database. */
+  #foldersOf(name: string): Surroundings['databases'] {
+    const own = { label: this.label, files: this.#files };
+    const ending = SQLITE_JOURNALS.find((each) => name.endsWith(each)) ?? '';
+    const main = name.slice(0, name.length - ending.length);
+    if ([name, main].some((each) => fileNamed(each, own.files))) return [own];
+    return this.#surroundings.databases.filter(({ files }) => fileNamed(main, files));
   }
 
   #missing(name: string): HearsayError {
@@ -134,16 +186,25 @@ export class FoundFiles {
   }
 }
 
+function fileNamed(name: string, files: readonly StoredFile[]): StoredFile | undefined {
+  const plain = name.toLowerCase();
+  return (
+    files.find((file) => file.name === name) ??
+    files.find((file) => file.name.toLowerCase() === plain) ??
+    files.find((file) => file.name.toLowerCase() === `${plain}.gz`)
+  );
+}
+
 function readToTheEnd(pieces: Iterable<Uint8Array>): void {
   const iterator = pieces[Symbol.iterator]();
   while (iterator.next().done !== true);
 }
 
 /** Some names for a message, in their order. */
-export function listed(names: readonly string[]): string {
+export function listed(names: readonly string[], most = NAMES_SHOWN): string {
   if (names.length === 0) return 'nothing';
-  const shown = [...names].sort().slice(0, NAMES_SHOWN).join(', ');
-  return names.length > NAMES_SHOWN ? `${shown} and ${names.length - NAMES_SHOWN} more` : shown;
+  const shown = [...names].sort().slice(0, most).join(', ');
+  return names.length > most ? `${shown} and ${names.length - most} more` : shown;
 }
 
 const inMebibytes = (bytes: number): string => `${Math.ceil(bytes / (1024 * 1024))} MiB`;

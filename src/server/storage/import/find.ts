@@ -26,6 +26,7 @@ const NAMES_MAX = 10_000;
 
 const TABLE = /\.(?:csv|dat|data|item)(?:\.gz)?$/i;
 const DATABASE = /\.(?:sqlite|db)3?(?:\.gz)?$/i;
+const DATABASE_OR_JOURNAL = /\.(?:sqlite|db)3?(?:\.gz|-wal|-journal)?$/i;
 const GZIP = /\.gz$/i;
 const ZIP = /\.zip$/i;
 const ZIP_MAGIC = 'PK';
@@ -43,9 +44,24 @@ export async function findImportFiles(path: string): Promise<FoundFiles> {
   const withText = folders.filter((folder) => hasFile(folder, TABLE));
   const found = withText.length > 0 ? withText : folders;
   const [only] = found;
-  if (only !== undefined && found.length === 1) return new FoundFiles(only.label, only.files);
+  const databases = folders
+    .filter((folder) => !found.includes(folder))
+    .map(({ label, files }) => ({
+      label,
+      files: files.filter(({ name }) => DATABASE_OR_JOURNAL.test(name)),
+    }));
+  if (only !== undefined && found.length === 1)
+    return new FoundFiles(only.label, only.files, undefined, {
+      databases,
+      subfolders: only.subfolders,
+    });
   if (only !== undefined) {
-    const labels = found.map(({ label }) => label);
+    const labels = [
+      ...found.map(({ label }) => label),
+      ...databases.flatMap(({ label, files }) =>
+        files.flatMap(({ name }) => (DATABASE.test(name) ? join(label, name) : [])),
+      ),
+    ];
     throw invalid(`${path} holds several sets of tables: name one of ${listed(labels)}`);
   }
   const names = [...place.files, ...(await place.folders())].map((each) =>
@@ -106,6 +122,7 @@ function folderAt(path: string, label: string, names: { left: number }): ImportF
   return {
     label,
     files,
+    subfolders: folders,
     folders: async () => [
       ...folders.map((name) => folderAt(join(path, name), join(label, name), names)),
       ...(await Promise.all(packed.map((name) => readZip(join(path, name), join(label, name))))),
@@ -187,6 +204,8 @@ const invalid = (message: string): HearsayError => new HearsayError('INVALID', m
 export interface ImportFolder {
   readonly label: string;
   readonly files: readonly StoredFile[];
+  readonly subfolders: readonly string[];
+  /** Opens the subfolders and zip files. */
   readonly folders: () => Promise<readonly ImportFolder[]>;
 }
 
@@ -242,6 +261,7 @@ function folderIn(top: Folder, path: readonly string[]): Folder {
 const toImportFolder = ({ files, folders }: Folder, label: string): ImportFolder => ({
   label,
   files,
+  subfolders: [...folders.keys()],
   folders: async () =>
     [...folders].map(([name, folder]) => toImportFolder(folder, `${label}/${name}`)),
 });

@@ -33,7 +33,11 @@ export class RowTracer {
   readonly #current = new Set<string>();
   #use: Use | undefined;
 
-  constructor(source: Required<Source>, countWrites: () => number) {
+  constructor(
+    source: Required<Source>,
+    folderOf: (file: string) => string,
+    countWrites: () => number,
+  ) {
     this.#countWrites = countWrites;
     const { label } = source;
     const byLine =
@@ -41,7 +45,10 @@ export class RowTracer {
       ({ line, fields }) => [`${file} in ${label}, line ${line}`, fields];
     const byCount =
       (file: string, table: string): Describe<SqlRow> =>
-      (row, count) => [`${file} in ${label}, row ${count} of ${table}`, Object.values(row)];
+      (row, count) => [
+        `${file} in ${folderOf(file)}, row ${count} of ${table}`,
+        Object.values(row),
+      ];
     this.source = {
       ...source,
       rows: (file, ...rest) => this.#trace(file, () => source.rows(file, ...rest), byLine(file), 1),

@@ -7,6 +7,7 @@ import type { Source, SourceRow } from '../../../platform/ports/source.js';
 import type { FoundFiles } from './files.js';
 import { filesOfFolder } from './find.js';
 import { sqliteRows } from './sqlite-rows.js';
+import { type ImportSummary, tableIn } from './summary.js';
 import { tableRows } from './table-rows.js';
 import { type TableName, TablePlace, wholeLines } from './table-text.js';
 
@@ -24,12 +25,20 @@ export async function importSourceOf(
   files: FoundFiles,
   edition: Edition,
   notice: (sentence: string) => void,
+  summary: ImportSummary,
 ): Promise<Required<Source>> {
   const engine = await loadSqlJs({ edition });
+  const text = sourceOf(files, notice);
   return {
-    ...sourceOf(files, notice),
+    ...text,
     notice,
-    sqliteRows: (file, table) => sqliteRows(engine, files, file, table),
+    rows: (file, ...rest) => summary.counted(file, text.rows(file, ...rest), 1),
+    plainRows: (file, separator) => summary.counted(file, text.plainRows(file, separator)),
+    sqliteRows(file, table) {
+      const onTables = (tables: readonly string[]): void => summary.noteTables(file, tables);
+      const rows = sqliteRows(engine, files, file, table, { notice, onTables });
+      return summary.counted(tableIn(file, table), rows);
+    },
   };
 }
 

@@ -7,11 +7,18 @@ import type { SqlEngine } from '../../../engine/sqlite/sql-engine.js';
 import { sqliteMessage } from '../../../engine/sqlite/sql-failures.js';
 import type { ExactValue, SqlRow, SqlValue } from '../../../platform/ports/database.js';
 import { type FoundFiles, listed, SQLITE_JOURNALS, SQLITE_MAGIC } from './files.js';
+import { type RecoverText, REPLACEMENT, recoverText } from './sqlite-text.js';
 
 /** These bytes of the header are 2 in WAL mode, which a database in memory does not need. */
 const JOURNAL_MODE = [18, 20] as const;
 
-const TABLES = "SELECT name FROM sqlite_schema WHERE type IN ('table', 'view')";
+const TABLES = "SELECT name, type FROM sqlite_schema WHERE type IN ('table', 'view')";
+
+interface SqliteReports {
+  readonly notice: (sentence: string) => void;
+  /** Receives the names of the file's own tables. */
+  readonly onTables: (tables: readonly string[]) => void;
+}
 
 /** Throws HearsayError INVALID if the file is missing, damaged or in use, or lacks the table. */
 export function* sqliteRows(
@@ -19,8 +26,10 @@ export function* sqliteRows(
   files: FoundFiles,
   file: string,
   table: string,
+  { notice, onTables }: SqliteReports,
 ): Generator<SqlRow, void, undefined> {
-  const wrong = (what: string) => new HearsayError('INVALID', `${file} in ${files.label} ${what}`);
+  const about = (what: string): string => `${file} in ${files.folderOf(file)} ${what}`;
+  const wrong = (what: string) => new HearsayError('INVALID', about(what));
   const bytes = Buffer.concat([...files.chunks(file)]);
   if (bytes.toString('latin1', 0, SQLITE_MAGIC.length) !== SQLITE_MAGIC)
     throw wrong(
@@ -34,14 +43,16 @@ export function* sqliteRows(
   let database: SqlDatabase | undefined;
   try {
     database = new SqlDatabase(engine, 2, bytes.fill(1, ...JOURNAL_MODE));
-    const tables = database.all<{ name: string }>(TABLES).map(({ name }) => name);
+    const schema = database.all<{ name: string; type: string }>(TABLES);
+    const tables = schema.map(({ name }) => name);
     if (!tables.some((name) => name.toLowerCase() === table.toLowerCase()))
       throw wrong(`has no table ${table}; it holds ${listed(tables)}`);
-    const sql = `SELECT * FROM ${quoted(table)}`;
-    // A walk orders its values like the keys of an object, in which a name such as 2024 comes first.
-    const names = Object.keys(Object.fromEntries(database.columnsOf(sql).map((name) => [name, 0])));
-    for (const values of database.walkExactly(sql))
-      yield Object.fromEntries(names.map((name, at) => [name, withAllDigits(values[at] ?? null)]));
+    onTables(
+      schema.flatMap(({ name, type }) =>
+        type === 'view' || name.startsWith('sqlite_') ? [] : name,
+      ),
+    );
+    yield* rowsOf(database, table, (what) => notice(about(what)));
   } catch (cause) {
     if (cause instanceof HearsayError) throw cause;
     throw wrong(
@@ -49,6 +60,27 @@ export function* sqliteRows(
     );
   } finally {
     database?.close();
+  }
+}
+
+function* rowsOf(
+  database: SqlDatabase,
+  table: string,
+  notice: (what: string) => void,
+): Generator<SqlRow, void, undefined> {
+  const sql = `SELECT * FROM ${quoted(table)}`;
+  // A walk orders its values like the keys of an object, in which a name such as 2024 comes first.
+  const names = Object.keys(Object.fromEntries(database.columnsOf(sql).map((name) => [name, 0])));
+  let recover: RecoverText | undefined;
+  let row = 0;
+  const valueOf = (name: string, value: ExactValue): SqlValue => {
+    if (typeof value !== 'string' || !value.includes(REPLACEMENT)) return withAllDigits(value);
+    recover ??= recoverText(database, table, names, notice);
+    return recover(row, name, value);
+  };
+  for (const values of database.walkExactly(sql)) {
+    yield Object.fromEntries(names.map((name, at) => [name, valueOf(name, values[at] ?? null)]));
+    row++;
   }
 }
 
