@@ -77,7 +77,7 @@ export async function simulate<Known extends Service>(
   if (sum.updates > 0) return sum;
   throw new HearsayError(
     'INVALID',
-    `this proves nothing: no update that makeUpdate drew was done (${refusal ?? 'none was answered'})`,
+    `this proves nothing: no update from makeUpdate succeeded (${refusal ?? 'none was answered'})`,
   );
 }
 

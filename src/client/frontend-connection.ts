@@ -212,7 +212,7 @@ export class FrontendConnection {
   #dial(): void {
     const address = this.#book.next(this.#move?.to);
     this.#move = null;
-    if (address === undefined) return this.#retry(this.#book.trouble ?? 'none is known yet');
+    if (address === undefined) return this.#retry(this.#book.trouble ?? 'no address is known yet');
     this.#dialled = address;
     let isLate = false;
     const giveUp = (why: string): void => {
@@ -281,7 +281,7 @@ export class FrontendConnection {
     }
     this.#links.close(link, {
       kind: 'protocol-error',
-      message: `${message.kind} is not for a client`,
+      message: `a client accepts no message ${message.kind}`,
     });
   }
 

@@ -22,7 +22,7 @@ import { Login, type LoginHandlers, type LoginOptions } from './login.js';
 import { OwnCluster } from './own-cluster.js';
 
 export const DISCONNECTED = 'the front end disconnected';
-export const REPLACED = 'another cluster has replaced the one that was asked';
+export const REPLACED = 'another cluster has replaced the cluster that received this request';
 
 interface LinkInit extends Omit<ConnectionHandlers, 'objectionTo' | 'mayMove'>, LoginHandlers {
   readonly components: ClientComponents;

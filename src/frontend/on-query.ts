@@ -169,7 +169,7 @@ function secondRound(turn: Turn, pending: PendingQuery): void {
   if (Math.max(prev.size, alternative.size) > LIMITS.timestampEntries) {
     const message =
       `the timestamps of the request and of the replicas have more than ` +
-      `${LIMITS.timestampEntries} entries together; begin a new session`;
+      `${LIMITS.timestampEntries} entries together; connect a new client, or leave Hearsay-Timestamp out`;
     return failQuery(turn, pending, 'TOO_LARGE', message);
   }
   askMore(turn, pending, ASKED_AT_ONCE);

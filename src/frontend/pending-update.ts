@@ -47,7 +47,7 @@ export function* separate(turn: Turn, group: PendingUpdate): Generator<PendingUp
       unanswered.includes(name),
     );
     if (reachable.length < new Set(unanswered).size) pending.doubtful = true;
-    sendUpdate(turn, pending, reachable, 'apart from its group');
+    sendUpdate(turn, pending, reachable, 'alone, because its group was split');
     yield pending;
   }
 }

@@ -147,7 +147,7 @@ function admit(
   const own = state.pendingByClient.get(client) ?? 0;
   const full =
     own >= LIMITS.connectionRequests
-      ? `too many requests of this connection are under way (${own} of ${LIMITS.connectionRequests}); wait for some of them`
+      ? `too many requests of this connection are under way (${own} of ${LIMITS.connectionRequests}); await some answers before you send more`
       : openRequests(state) >= LIMITS.frontendRequests || state.pendingBytes >= LIMITS.queueBytes
         ? `${state.self.name} has ${openRequests(state)} requests under way; try again in 1 s`
         : wouldBeLate(state.paces[kind], timeoutMs, lastLatencyMs(state), nowMs)

@@ -31,7 +31,12 @@ export function tickUpdate(turn: Turn, pending: PendingUpdate): void {
   if (nowMs >= pending.recountAtMs) {
     const isHoped = nowMs < pending.recountUntilMs;
     pending.recountAtMs = nowMs + (isHoped ? RECOUNT_MS : ASK_AGAIN_MS);
-    sendUpdate(turn, pending, uncounted(turn, pending), 'its label was of another epoch');
+    sendUpdate(
+      turn,
+      pending,
+      uncounted(turn, pending),
+      'the members changed, so its copies are counted again',
+    );
   }
   if (nowMs >= pending.hedgeAtMs) {
     pending.hedgeAtMs = nowMs + state.hedgeAfterMs;

@@ -139,7 +139,7 @@ describe('a client whose front ends are found', () => {
   it('says that nobody is registered when it gives up', async () => {
     const failure = client.ready().catch((error: unknown) => error);
     await passMs(4000);
-    expect(await failure).to.include({ message: 'no front end: none is known yet' });
+    expect(await failure).to.include({ message: 'no front end: no address is known yet' });
   });
 
   it('goes to one that was not there at the start, and asks for news when one goes away', async () => {

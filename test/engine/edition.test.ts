@@ -379,7 +379,7 @@ describe('the declaration of an edition', () => {
 
   it('takes a new version, and cannot go back', async () => {
     await migrated(notes(1, 1), notes(2, 2), notes(2, 2), notes(3, 2));
-    expect(await errorOf(migrated(notes(1, 1), notes(1, 2)))).to.contain('takes `version: 2`');
+    expect(await errorOf(migrated(notes(1, 1), notes(1, 2)))).to.contain('requires `version: 2`');
     expect(await errorOf(migrated(notes(1, 2), notes(2, 1)))).to.contain('cannot go back');
     expect(await errorOf(migrated(notes(1, 1), notes(2, 2), notes(3, 1)))).to.contain(
       'cannot go back',

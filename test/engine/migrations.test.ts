@@ -131,7 +131,7 @@ describe('the tables of a service', () => {
       'other tables without a version',
       tables(1, FACTS),
       tables(1, WIDER),
-      /other tables than version 1 .* takes `version: 2` and `migrations: \{ 2: 'ALTER TABLE facts ADD COLUMN kind TEXT' \}`\n {2}there: {2}create table facts \(.*\n {2}wanted: .* kind text/,
+      /other tables than version 1 .* requires `version: 2` and `migrations: \{ 2: 'ALTER TABLE facts ADD COLUMN kind TEXT' \}`\n {2}there: {2}create table facts \(.*\n {2}wanted: .* kind text/,
     ],
     [
       'a version without steps',

@@ -58,7 +58,7 @@ export class ServiceEdition {
     if (this.number === 1 || isMarked(db) || written !== this.#version) return;
     const next = this.#version + 1;
     throw new FatalError(
-      `these data of ${this.#service} are of edition 1: \`edition: 2\` takes \`version: ${next}\` and ` +
+      `these data of ${this.#service} are of edition 1: \`edition: 2\` requires \`version: ${next}\` and ` +
         `\`migrations: { ${next}: '' }\``,
     );
   }

@@ -153,7 +153,7 @@ export class Migrations {
     if (written < version) {
       const missing =
         'literal' in proposal
-          ? `; they lack ${proposal.literal}, which takes version ${version + 1} if any data have reached version ${version}`
+          ? `; they lack ${proposal.literal}, which requires version ${version + 1} if any data have reached version ${version}`
           : '';
       throw new FatalError(
         `the migrations of ${this.#service} from version ${written} to ${version} do not produce the tables of ` +
@@ -167,7 +167,7 @@ export class Migrations {
     const obstacle = 'obstacle' in proposal ? `, but ${proposal.obstacle}` : '';
     throw new FatalError(
       `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
-        `tables takes \`version: ${next}\` and ${migration}${obstacle}\n${differences}`,
+        `tables requires \`version: ${next}\` and ${migration}${obstacle}\n${differences}`,
     );
   }
 

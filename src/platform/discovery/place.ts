@@ -100,7 +100,7 @@ function parseQuery(what: string, text: string, query: string): Said {
     ([name, file]) => !NAMES.includes(name) || (file === '') !== (name === 'tls'),
   );
   if (stranger === undefined) return Object.fromEntries(said);
-  const words = `after the ? stand tls, ca=FILE, cert=FILE, key=FILE and password=FILE, with & between them`;
+  const words = `the options after ? are tls, ca=FILE, cert=FILE, key=FILE and password=FILE, with & between them`;
   throw wrong(what, text, words);
 }
 

@@ -245,7 +245,8 @@ export class FrontendCluster {
       isAtBranch(state) &&
       !isOwnBranch(state, hello) &&
       this.#identity.clusterId === UNKNOWN_CLUSTER;
-    if (isStray) return new HearsayError('UNAVAILABLE', 'the branch has yet to name its cluster');
+    if (isStray)
+      return new HearsayError('UNAVAILABLE', 'the branch has not reported its cluster yet');
     if (isOwnBranch(state, hello)) this.#followBranch(hello);
     if (!isAtBranch(state) && this.#isSupersededBy(hello)) this.#leaveCluster(hello);
     if (this.#choice?.isOpen === true) {

@@ -18,7 +18,7 @@ import { mayOperate } from './branch-port.js';
 import type { FrontendParts } from './parts.js';
 
 const misdirected = ({ kind }: Message): HearsayError =>
-  new HearsayError('INVALID', `${kind} is not for a front end`);
+  new HearsayError('INVALID', `a front end accepts no message ${kind}`);
 
 export function onMessage(parts: FrontendParts, link: LinkId, message: Message): void {
   if (parts.cluster.isReplica(link)) return onReplicaMessage(parts, link, message);

@@ -121,7 +121,7 @@ async function findOrBuild(wanted: InitialStateWanted): Promise<InitialState | S
     throw new HearsayError(
       'INVALID',
       `${data} holds another initial state (${kept.stateHash}) than ${importFrom} gives ` +
-        `(${begun.stateHash}): choose another --data for this one, or leave the import out`,
+        `(${begun.stateHash}): choose another --data for this import, or leave --import out`,
     );
   }
   // Write even an unchanged state, so that the next start recognizes these files.

@@ -422,7 +422,7 @@ export class ReplicaDriver {
   #onOutdated(reason: string): void {
     const { state, sink, loop } = this.#replica;
     if (state.branches.outdated !== null) return;
-    sink.say('warn', `sends its updates, but takes no others: ${reason}`);
+    sink.say('warn', `sends its updates, but receives none: ${reason}`);
     loop.handle({ kind: 'outdated', reason, nowMs: loop.nowMs() });
   }
 

@@ -172,7 +172,7 @@ export class ClockWarning {
 
   checkDoubt(doubtedMs: number): void {
     if (doubtedMs === 0 && this.#doubts >= DOUBTS_BEFORE_WARNING)
-      this.#sink.say('info', `${this.#name} knows the time again`);
+      this.#sink.say('info', `${this.#name} trusts its time again`);
     this.#doubts = doubtedMs === 0 ? 0 : this.#doubts + 1;
     if (this.#doubts === DOUBTS_BEFORE_WARNING)
       this.#sink.say('warn', doubtedClockNote(this.#name, doubtedMs));

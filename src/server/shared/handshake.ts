@@ -80,7 +80,7 @@ export function clusterMismatch(own: ClusterIdentity, other: ClusterIdentity): H
   if (own.clusterId !== other.clusterId) {
     return new HearsayError(
       'INVALID',
-      `the peer belongs to cluster ${other.clusterId}, this process to ${own.clusterId}; join one of them, or give all processes the ` +
+      `the peer belongs to cluster ${other.clusterId}, this process to ${own.clusterId}; correct --join, or give all processes the ` +
         'same --members',
     );
   }

@@ -92,7 +92,7 @@ const script = new Script(readFileSync(file, 'latin1'), {
 });
 
 if (cacheMode === 'expect' && script.cachedDataRejected !== false) {
-  throw new Error(`this Node.js does not take ${compiledFile}`);
+  throw new Error(`this Node.js rejects ${compiledFile}`);
 }
 if (cacheMode === 'keep') {
   process.once('exit', () => {

@@ -89,7 +89,7 @@ export const newCommand = command({
     const way = relative('', path) || '.';
     const enter = way === '.' ? [] : [`  cd ${/\s/.test(way) ? `"${way}"` : way}`];
     const next = [...enter, ...template.steps.map((step) => `  ${step}`)];
-    stdout.write(printable(`${name} is in ${path}. Go on with`));
+    stdout.write(printable(`${name} is in ${path}. Next, run:`));
     stdout.write(`\n\n${next.map(printable).join('\n')}\n`);
     return 0;
   },

@@ -45,7 +45,7 @@ export const restoreCommand = command({
     data: flag('--data DIR', 'folder to restore into (default: the folder of "hearsay up")'),
     refill: toggle(
       '--refill',
-      "let the cluster's branches hand in the updates that the backup lacks",
+      "let the cluster's branches resend the updates that the backup lacks",
     ),
     point: group(
       {
@@ -94,7 +94,7 @@ export const restoreCommand = command({
 function describeBranches(branches: readonly string[], takenAt: string, refill: boolean): string {
   const names = branches.length === 0 ? 'the branches' : `the branches ${branches.join(', ')}`;
   if (refill)
-    return `${names} will hand in their updates; start the cluster at an address in their --join, and watch "hearsay status"`;
+    return `${names} will resend their updates; start the cluster at an address in their --join, and watch "hearsay status"`;
   return (
     `${names} hold the updates after ${takenAt}, of all sites, and will not connect to this cluster; ` +
     'to get those updates, repeat this command with --refill before you start the cluster'

@@ -64,7 +64,7 @@ async function revokeBranch(
   const away = members.filter(({ id }) => id === null).map((member) => member.name);
   if (away.length > 0)
     stderr.write(
-      `warning: ${away.join(', ')} did not answer, and may admit ${name} until back in touch with the other members\n`,
+      `warning: ${away.join(', ')} did not answer, and may admit ${name} until they reach the other members again\n`,
     );
   try {
     const retirement = await client.retire(name, { force: true });

@@ -31,7 +31,9 @@ export async function finishInterruptedRun(init: InterruptedRunInit): Promise<vo
     );
     if (trouble !== null) {
       const remedy = `start again, or delete ${code.file} to execute its updates with the present code`;
-      throw new FatalError(`the last run could not be finished (${trouble}): ${remedy}`);
+      throw new FatalError(
+        `the logged updates of the last run could not be executed (${trouble}): ${remedy}`,
+      );
     }
   }
   await code.remove();

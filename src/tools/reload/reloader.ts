@@ -191,7 +191,7 @@ export class Reloader {
       return this.#reportLater(thrownText(error), signal);
     }
     if (this.#isUp && isSame(compiled, earlier.compiled) && userClaims === this.#userClaims) {
-      if (this.#hasReportedProblem) say(`the saved code is the one that ${earlier.name} runs`);
+      if (this.#hasReportedProblem) say(`${earlier.name} already runs the saved code`);
       this.#hasReportedProblem = false;
       return;
     }

@@ -296,7 +296,7 @@ describe('discovery by etcd', () => {
     await world.passMs(10);
     expect(discovery.addresses()).to.deep.equal(['h2:7200']);
     expect(warnings()).to.deep.equal([
-      'warn: cannot use all that is in etcd: c/replicas/rm-1 holds "hello", which is not HOST:PORT; the other keys are used',
+      'warn: cannot use every key in etcd: c/replicas/rm-1 holds "hello", which is not HOST:PORT; the other keys are used',
     ]);
   });
 

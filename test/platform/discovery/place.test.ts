@@ -44,8 +44,8 @@ describe('what --discover takes', () => {
     'etcd://a:%@h1:2379/c': 'before the @ write USER:PASSWORD',
     'etcd://a:secret@h1:2379': 'not "etcd://a:…@h1:2379": etcd:// takes a prefix',
     'etcd://a@h1:2379/c': 'or USER, and at the end ?password=FILE',
-    'etcd://h1:2379/c?tls=FILE': 'after the ? stand tls, ca=FILE',
-    'etcd://h1:2379/c?user=a': 'after the ? stand tls, ca=FILE',
+    'etcd://h1:2379/c?tls=FILE': 'the options after ? are tls, ca=FILE',
+    'etcd://h1:2379/c?user=a': 'the options after ? are tls, ca=FILE',
     'consul://h1:8500': 'consul:// is not known',
     'http://h1:2379/c': 'http:// is not known',
   };

@@ -50,7 +50,7 @@ export class EtcdDiscovery implements Discovery {
     this.#gateway = new EtcdGateway({ ...components, hosts: init.hosts });
     this.#pause = new Pause(components);
     this.#viewTrouble = new Trouble(`look up ${WORDS[init.seeks]} in etcd`, say);
-    this.#keyTrouble = new Trouble('use all that is in etcd', say);
+    this.#keyTrouble = new Trouble('use every key in etcd', say);
     this.#view = new EtcdView({
       gateway: this.#gateway,
       prefix: `${init.prefix}/${FOLDERS[init.seeks]}/`,

@@ -63,7 +63,7 @@ export class Rehearsals {
   }
 
   onOverrun(what: string): void {
-    const line = `${this.#running} ${what} in a trial, so its checked updates travel singly for a while`;
+    const line = `${this.#running} ${what} in a dry run, so this replica checks its updates one at a time for a while`;
     this.#init.operations.onStopped(this.#running, line);
   }
 

@@ -79,7 +79,7 @@ export class WorkQueue {
   get waitsFor(): string | null {
     const body = this.#awaited;
     if (body === null) return null;
-    return `the members' verdict on update ${numberOf(body)} (${body.operation}), which does not end here`;
+    return `the members' verdict on update ${numberOf(body)} (${body.operation}), whose apply has exceeded its limit here`;
   }
 
   add(work: Work): void {
