@@ -10,6 +10,7 @@
  */
 
 import { ERROR_CODES, type ErrorCode } from '../base/errors.js';
+import { traceRequest } from '../base/followed-requests.js';
 import { LIMITS } from '../base/limits.js';
 import type { Answer, ClientQuery, Collected, Consistency, Declined } from '../wire/messages.js';
 import { isAtBranch, reachMembers } from './branch.js';
@@ -31,6 +32,7 @@ import {
   askMore,
   beginRound,
   idInRound,
+  nameOfRead,
   messageOf,
   openQuery,
   takeOver,
@@ -280,7 +282,13 @@ function failQuery(turn: Turn, pending: PendingQuery, code: ErrorCode, message: 
   for (const [index, call] of pending.calls.entries()) {
     if (call.isOver) continue;
     if (isShared && turn.nowMs < call.deadlineMs) advanceQuery(turn, openQuery(turn, [call]));
-    else failRead(turn, call, idInRound(pending, currentId(pending), index), code, message);
+    else {
+      const id = idInRound(pending, currentId(pending), index);
+      // The event of the failure lacks the operation, and no sent request has named it.
+      if (pending.tried.size === 0)
+        traceRequest(turn, id, () => ({ event: nameOfRead(call), id: String(id) }));
+      failRead(turn, call, id, code, message);
+    }
   }
 }
 

@@ -142,6 +142,17 @@ describe('a causal query at the front end', () => {
     expect(asked(frontend.flush(), 'cancel')).to.have.members([1, 2, 3]);
   });
 
+  it('names the operation in the event log, also if it could ask no replica', () => {
+    const frontend = new TestFrontend({ up: [] });
+    Object.assign(frontend.state.tuning, { trace: true });
+    const effects = [
+      ...frontend.query({ operation: 'average', timeoutMs: 1000 }),
+      ...frontend.wait(1100),
+    ];
+    const events = effects.flatMap((effect) => (effect.kind === 'trace' ? effect.trace.event : []));
+    expect(events).to.deep.equal(['query average', 'query failed']);
+  });
+
   it('passes on what a replica waited for in vain', () => {
     const { frontend, first } = querying({ timeoutMs: 1000 });
     frontend.declines(first, 'TIMEOUT', 'rm-2 alone holds it');
