@@ -115,6 +115,15 @@ export function connectionNotes({ members, branch }: ClusterStatus): string[] {
   return [...hidden, ...apart];
 }
 
+/** What a replica does with each status that an operator can set. */
+export const STATUS_MEANINGS = {
+  ACTIVE: 'takes requests, and reports ACTIVE under any load',
+  OVERLOADED: 'still takes requests, but front ends prefer ACTIVE replicas',
+  OFFLINE: 'drained; takes no requests, but still gossips and votes',
+  random: 'switches among ACTIVE, OVERLOADED and OFFLINE every 3 to 10 s',
+  auto: 'reports ACTIVE or OVERLOADED by its measured load, as after a start',
+} as const;
+
 /** A replica with a new disk serves nothing until it is a member, whatever its load. */
 export const statusOf = ({ status, isMember }: MemberStatus): string =>
   isMember === false && status.value === 'ACTIVE' ? 'JOINING' : status.value;

@@ -1,4 +1,5 @@
 import { printableJson } from '../../base/printable.js';
+import { STATUS_MEANINGS } from '../../client/member-notes.js';
 import { statusTable } from '../lines/status-table.js';
 import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { either, processName, valueType } from '../../platform/flags/values.js';
@@ -16,6 +17,11 @@ const statusInAnyCase = {
 export const statusCommand = command({
   about: 'shows all replicas and front ends, and can set the status of a replica',
   notes: [
+    ...STATUSES.map((status) => `${status}: ${STATUS_MEANINGS[status]}.`),
+    'A status that you set lasts until you change it or the replica restarts. The table marks it ' +
+      'with (hand) or (random). An OFFLINE primary hands its role over at once, and an OVERLOADED primary after 5 s.',
+    'LAG counts the records that a replica lacks. COUNTED says whether the replica is in sync, and ' +
+      'so serves fresh reads. Of the front ends, only the one that answered shows its PID.',
     'The STATE column is a hash of the whole state of each replica. It shows "-" while a replica is ' +
       'still hashing a large state: run the command again.',
     'Branches get one summary, and a row only if they need attention. A closed branch is no fault.',
