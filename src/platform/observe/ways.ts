@@ -146,10 +146,10 @@ export function wayLines(
   const more = past.length > known.length ? `${past.length} updates, the last ones ` : '';
   return [
     `${way.operation} ${way.id}`,
-    `done         ${way.doneMs === null ? 'not yet, as far as is known' : after(way.doneMs)}`,
-    `taken by     ${steps(way.taken)}`,
+    `done         ${way.doneMs === null ? 'no answer is known yet' : after(way.doneMs)}`,
+    `accepted by  ${steps(way.taken)}`,
     `executed at  ${steps(way.executed)}`,
-    `knew of      ${past.length === 0 ? 'no other recent update' : more + known.join(', ')}`,
+    `depends on   ${past.length === 0 ? 'no other recent update' : more + known.join(', ')}`,
     '',
     ...events.map(
       (event) => `${after(event.at).padStart(9)}  ${event.host}  ${describeEvent(event)}`,

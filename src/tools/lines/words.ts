@@ -64,7 +64,8 @@ export function parseCommand(
       throw new HearsayError('INVALID', 'log has no one-line answer: run `hearsay log` instead');
     case 'help': {
       const [about] = rest;
-      if (rest.length > 1) throw new HearsayError('INVALID', 'help takes one name, or none');
+      if (rest.length > 1)
+        throw new HearsayError('INVALID', 'help takes at most one name, as in help OPERATION');
       return {
         kind: 'help',
         operation: about === undefined ? null : findOperation(about.text, operations),

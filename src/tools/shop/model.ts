@@ -338,7 +338,7 @@ export function noticeOf({ sent, notice }: ShopModel): Notice | null {
   const reason =
     sent.kind === 'register'
       ? ' (the postcode services are slow)'
-      : ' (the replicas may be agreeing on a new primary, or too few of them are up)';
+      : ' (the replicas may be electing a new primary, or too few replicas are running)';
   return {
     role: 'warning',
     text: `${progressText(sent)} …${time}${sent.seconds < SLOW_SECONDS ? '' : reason}`,

@@ -34,6 +34,8 @@ export type KeyAction =
   /** Changes the quantity of the selected dish. */
   | { readonly kind: 'quantity'; readonly by: 1 | -1 | 'none' }
   | { readonly kind: 'empty-cart' | 'cancel-order' | 'refresh' }
+  /** An unbound key, while the shop asks whether to cancel an order. */
+  | { readonly kind: 'keep-order' }
   | { readonly kind: 'open-replicas' }
   /** Selects the status that `set-status` sends. */
   | { readonly kind: 'choose-status'; readonly by: 1 | -1 }

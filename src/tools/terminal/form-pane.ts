@@ -103,7 +103,7 @@ function hintOf(
   if (!isTyped) return { text: 'Press Enter to fill in this form.', role: 'faint' };
   const argument = operation.arguments[draft.active];
   if (argument === undefined)
-    return { text: 'It takes no arguments: Enter runs it.', role: 'faint' };
+    return { text: 'This operation has no arguments. Press Enter to run it.', role: 'faint' };
   return { text: promptFor(argument), role: 'faint' };
 }
 

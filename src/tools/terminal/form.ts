@@ -57,7 +57,7 @@ export function submit(state: State, operation: OperationDescription): Step {
     ({ required }, index) => required && texts[index] === '',
   );
   if (empty >= 0 && !draft.confirmsEmpty) {
-    const note = `${operation.arguments[empty]?.name} is empty: Enter again sends it empty`;
+    const note = `${operation.arguments[empty]?.name} is empty: fill it in, or press Enter again to send it empty`;
     return noted({ active: empty, note, confirmsEmpty: true });
   }
   const pairs = operation.arguments.flatMap(({ name, required }, index): Pair[] => {

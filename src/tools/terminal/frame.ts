@@ -9,7 +9,7 @@ import { helpLines } from './help-pane.js';
 import { insideLines } from './inside.js';
 import { bindingsIn } from './keymap.js';
 import { beside, box, insideOf, isTooSmall, layoutOf, positionNote, SMALLEST } from './layout.js';
-import { clip, fit, type Line, pad, span, type Span, wrap } from './line.js';
+import { clip, fit, type Line, lineWidth, pad, span, type Span, wrap } from './line.js';
 import { detailLines, logHints, logLines } from './log/log-pane.js';
 import { logViewOf, unseenIn } from './log/view.js';
 import { replicasLines } from './replicas.js';
@@ -242,7 +242,7 @@ function statusBar(state: State): Line {
 /** Draws the available keys, the current hint, or the filter prompt. */
 function keyBar(state: State): Line {
   if (state.hint !== null) return fit([span(` ${state.hint}`, 'strong')], state.size.columns);
-  const keys = keySpans(state);
+  const keys = keySpans(state, state.size.columns - 1);
   if (state.prompt === null) return fit([span(' '), ...keys], state.size.columns);
   const prompt = [
     span(' filter /', 'strong'),
@@ -252,14 +252,21 @@ function keyBar(state: State): Line {
   return fit([...prompt, ...keys], state.size.columns);
 }
 
-function keySpans(state: State): Span[] {
-  const seen = new Set<string>();
-  return bindingsIn(state).flatMap(({ shown, brief }) => {
-    if (brief === null || seen.has(brief)) return [];
-    seen.add(brief);
+/** A narrow bar omits these labels, in this order. */
+const DISPENSABLE = ['zoom', 'field', 'level', 'filter', 'inside', 'back', 'next'];
+
+function keySpans(state: State, width: number): Line {
+  const keys = new Map<string, string>();
+  for (const { shown, brief } of bindingsIn(state)) {
     // The bar is short, so it shows only the first key of a binding.
-    const [key = ''] = shown.split(', ');
-    const gap = seen.size === 1 ? '' : '  ';
-    return [span(gap), span(key, 'strong'), span(` ${brief}`, 'faint')];
-  });
+    if (brief !== null && !keys.has(brief)) keys.set(brief, shown.split(', ')[0] ?? '');
+  }
+  const spans = (): Line =>
+    [...keys].flatMap(([brief, key], index) => [
+      span(index === 0 ? '' : '  '),
+      span(key, 'strong'),
+      span(` ${brief}`, 'faint'),
+    ]);
+  for (const brief of DISPENSABLE) if (lineWidth(spans()) > width) keys.delete(brief);
+  return spans();
 }

@@ -1,4 +1,4 @@
-/** Draws the help page: the keys for this service, and a legend of words and colours. */
+/** Draws the help page: first steps, the keys for this service, and a legend of words and colours. */
 
 import { keymapOf } from './keymap.js';
 import { type Line, pad, span, wrap } from './line.js';
@@ -17,11 +17,36 @@ export function helpLines(state: State, width: number): Line[] {
     ),
     [],
   ]);
-  return [...keys, [span('Words and colours', 'strong')], ...legend(width)];
+  return [
+    [span('First steps', 'strong')],
+    ...entryLines(state.shop === null ? FIRST_STEPS : FIRST_ORDER, width),
+    ...entryLines(CLUSTER_STEPS, width),
+    [],
+    ...keys,
+    [span('Words and colours', 'strong')],
+    ...legend(width),
+  ];
 }
 
+type Entry = readonly [word: Line[number], meaning: string];
+
+const step = (keys: string, meaning: string): Entry => [span(keys, 'strong'), meaning];
+
+const FIRST_STEPS = [
+  step('Up, Down, Enter', 'choose an operation, fill in its form, and run it'),
+  step('4', 'browse the gossip, with every message of an update'),
+];
+const FIRST_ORDER = [
+  step('Enter, then 2', 'add a dish, and go to the checkout'),
+  step('a, F4', 'show all operations, and the gossip'),
+];
+const CLUSTER_STEPS = [
+  step('s, F5', 'set a replica ACTIVE, OVERLOADED or OFFLINE'),
+  step('i, F6', 'look inside a replica'),
+];
+
 function legend(width: number): Line[] {
-  const entries: readonly (readonly [Line[number], string])[] = [
+  const entries: readonly Entry[] = [
     [span('query', 'query'), 'reads data'],
     [span('update', 'update'), 'changes data exactly once at every replica'],
     [
@@ -40,10 +65,19 @@ function legend(width: number): Line[] {
     [span('REFUSED', 'bad'), 'errors; "outcome unknown": the update may have taken effect'],
     [span('at rm-1:12'), 'a timestamp: includes the first 12 updates that rm-1 accepted'],
     [
+      span('rm-1:12→13'),
+      'a timestamp that moves: the replica has executed one more record of rm-1',
+    ],
+    [span('!0:6'), "in a timestamp: counts the primary's decisions, such as forced updates"],
+    [
       span('*3', 'warning'),
       'inside a replica: a dependency that the value timestamp does not cover',
     ],
   ];
+  return entryLines(entries, width);
+}
+
+function entryLines(entries: readonly Entry[], width: number): Line[] {
   return entries.flatMap(([word, meaning]) =>
     wrap(meaning, width - KEY_WIDTH - 2, 'faint').map((line, index): Line => {
       const lead = index === 0 ? word.text : '';

@@ -65,7 +65,9 @@ export interface Key {
 }
 
 const LEVEL = 'query consistency level: auto, fresh, causal';
-const REPLICAS = 'list the replicas, to look inside or set a status';
+const REPLICAS = 'list the replicas with warnings, and set a status';
+const INSIDE = 'look inside a replica: its timestamps and its log';
+const OPEN_INSIDE = { kind: 'open-inside', by: 0 } as const;
 const RAW = 'switch between JSON and tables';
 
 /** The keys for every service. */
@@ -93,7 +95,7 @@ export const KEYMAP: readonly Section[] = [
       bind('left h', 'Left, h', 'previous status', { kind: 'choose-status', by: -1 }),
       bind('right l tab', 'Right, l', 'next status', { kind: 'choose-status', by: 1 }, 'status'),
       bind('enter', 'Enter', 'set the selected status', { kind: 'set-status' }, 'set'),
-      bind('i', 'i', 'look inside the selected replica', { kind: 'open-inside', by: 0 }, 'inside'),
+      bind('i f6', 'i, F6', 'look inside the selected replica', OPEN_INSIDE, 'inside'),
       bind('escape s f5 q', 'Esc, s, F5, q', 'close', { kind: 'back' }, 'close'),
       bind('? f1', '?, F1', 'this help', { kind: 'toggle-help' }, 'help'),
     ],
@@ -106,7 +108,7 @@ export const KEYMAP: readonly Section[] = [
       bind('S-tab', 'Shift-Tab', 'previous replica', { kind: 'open-inside', by: -1 }),
       bind('left h', 'Left, h', 'scroll the origins left', { kind: 'shift', by: -1 }),
       bind('right l', 'Right, l', 'scroll the origins right', { kind: 'shift', by: 1 }),
-      bind('escape i q', 'Esc, i, q', 'back to the list', { kind: 'back' }, 'back'),
+      bind('escape i f6 q', 'Esc, i, F6, q', 'back to the list', { kind: 'back' }, 'back'),
       bind('? f1', '?, F1', 'this help', { kind: 'toggle-help' }, 'help'),
     ],
   },
@@ -144,7 +146,8 @@ export const KEYMAP: readonly Section[] = [
       bind('z', 'z', 'maximize or restore this panel', { kind: 'toggle-zoom' }, 'zoom'),
       bind('c', 'c', LEVEL, { kind: 'cycle-level' }, 'level'),
       bind('r', 'r', RAW, { kind: 'toggle-raw' }),
-      bind('s', 's', REPLICAS, { kind: 'open-replicas' }),
+      bind('s', 's', REPLICAS, { kind: 'open-replicas' }, 'statuses'),
+      bind('i', 'i', INSIDE, OPEN_INSIDE, 'inside'),
       bind('1', '1', 'to the operations', { kind: 'focus', panel: 'operations' }),
       bind('2', '2', 'to the form', { kind: 'focus', panel: 'form' }),
       bind('3', '3', 'to the results', { kind: 'focus', panel: 'results' }),
@@ -163,7 +166,8 @@ export const KEYMAP: readonly Section[] = [
       bind('f1', 'F1', 'this help', { kind: 'toggle-help' }, 'help'),
       bind('f2', 'F2', LEVEL, { kind: 'cycle-level' }, 'level'),
       bind('f3', 'F3', RAW, { kind: 'toggle-raw' }),
-      bind('f5', 'F5', REPLICAS, { kind: 'open-replicas' }),
+      bind('f5', 'F5', REPLICAS, { kind: 'open-replicas' }, 'statuses'),
+      bind('f6', 'F6', INSIDE, OPEN_INSIDE, 'inside'),
     ],
   },
   {
@@ -250,6 +254,7 @@ export const takesText = (state: State): boolean => TEXT_CONTEXTS.includes(conte
 export function actionOf(key: Key, state: State): KeyAction | null {
   const found = bindingsIn(state).find(({ keys }) => keys.includes(key.name));
   if (found !== undefined) return found.action;
+  if (state.shop?.cancelling != null) return { kind: 'keep-order' };
   if (!takesText(state) || /^\p{Control}?$/u.test(key.character)) return null;
   return { kind: 'edit', edit: { kind: 'insert', text: key.character } };
 }
@@ -317,7 +322,8 @@ export const SHOP_KEYMAP: readonly Section[] = [
       bind('4', '4', 'to my details', { kind: 'go', page: 'details' }),
       bind('r', 'r', 'reload', { kind: 'refresh' }),
       bind('a', 'a', 'all operations, and the gossip of the replicas', SWITCH, 'operations'),
-      bind('s', 's', REPLICAS, { kind: 'open-replicas' }),
+      bind('s', 's', REPLICAS, { kind: 'open-replicas' }, 'statuses'),
+      bind('i', 'i', INSIDE, OPEN_INSIDE, 'inside'),
       bind('?', '?', 'this help', { kind: 'toggle-help' }, 'help'),
       bind('q', 'q', 'quit', { kind: 'quit' }, 'quit'),
     ],
@@ -332,7 +338,8 @@ export const SHOP_KEYMAP: readonly Section[] = [
       bind('f1', 'F1', 'this help', { kind: 'toggle-help' }, 'help'),
       bind('f2', 'F2', LEVEL, { kind: 'cycle-level' }),
       bind('f4', 'F4', 'all operations', SWITCH, 'operations'),
-      bind('f5', 'F5', REPLICAS, { kind: 'open-replicas' }),
+      bind('f5', 'F5', REPLICAS, { kind: 'open-replicas' }, 'statuses'),
+      bind('f6', 'F6', INSIDE, OPEN_INSIDE, 'inside'),
     ],
   },
   {

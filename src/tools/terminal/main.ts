@@ -46,7 +46,10 @@ export function hasTerminal(): boolean {
 /** Takes over the terminal. Throws HearsayError INVALID if there is none. */
 export function runTerminal(client: InspectingClient, { onQuit }: TerminalInit): Terminal {
   if (!hasTerminal()) {
-    throw new HearsayError('INVALID', 'there is no terminal to draw on; pipe lines in instead');
+    throw new HearsayError(
+      'INVALID',
+      'the full-screen client needs a terminal; without one, pipe one request per line to its input',
+    );
   }
   return new TerminalClient(client, onQuit);
 }

@@ -5,29 +5,21 @@
 
 import type { ClusterStatus, MemberStatus } from '../../client/api.js';
 import { branchSummary, isUnlinked } from '../../client/branch-notes.js';
-import { roleOf, statusOf } from '../../client/member-notes.js';
+import { roleOf, STATUS_MEANINGS, statusOf } from '../../client/member-notes.js';
 import { faultsFirst, warningsOf } from '../../client/warnings.js';
+import { openInside } from './inside.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
-import { only, type Step } from './request.js';
+import { andThen, only, type Step } from './request.js';
 import { around, clamp, type Move, scrolled } from './scroll.js';
 import { type Replicas, type SettableStatus, type Size, type State, STATUSES } from './state.js';
-
-/** Explains each status to the user. */
-const MEANING: Readonly<Record<SettableStatus, string>> = {
-  ACTIVE: 'reports ACTIVE under any load',
-  OVERLOADED: 'reports OVERLOADED, so front ends prefer other replicas',
-  OFFLINE: 'drained; takes no requests, but still gossips and votes',
-  random: 'changes its status at random, for experiments',
-  auto: 'reports its measured status',
-};
 
 /** The pause between status requests. */
 const ASK_AGAIN_MS = 1000;
 
-export function openReplicas(state: State): Step {
+export function openReplicas(state: State, leadsInside: boolean): Step {
   const id = state.nextId;
   const replicas: Replicas = {
-    ...{ id, status: null, failure: null },
+    ...{ id, status: null, failure: null, leadsInside },
     ...{ chosen: null, value: 'ACTIVE', note: null },
   };
   return {
@@ -47,8 +39,9 @@ export function statusReceived(state: State, id: number, answer: ClusterStatus |
   const names = answer.members.map(({ name }) => name);
   const stays = replicas.chosen !== null && names.includes(replicas.chosen);
   const chosen = stays ? replicas.chosen : (names[0] ?? null);
-  const known = { ...replicas, status: answer, failure: null, chosen };
-  return { state: { ...state, replicas: known }, requests };
+  const known = { ...replicas, status: answer, failure: null, chosen, leadsInside: false };
+  const listed = { state: { ...state, replicas: known }, requests };
+  return replicas.leadsInside ? andThen(listed, (next) => openInside(next, 0)) : listed;
 }
 
 export function moveChosen(state: State, replicas: Replicas, action: Move): State {
@@ -67,7 +60,7 @@ export function chooseStatus(state: State, replicas: Replicas, by: 1 | -1): Stat
 export function setStatus(state: State, replicas: Replicas): Step {
   const { id, chosen: name, value } = replicas;
   if (name === null) return only(state);
-  const note = { text: `asking ${name} to be ${value} …`, role: 'faint' } as const;
+  const note = { text: `setting ${name} to ${value} …`, role: 'faint' } as const;
   return {
     state: { ...state, replicas: { ...replicas, note } },
     requests: [{ kind: 'set-status', id, name, value }],
@@ -85,8 +78,8 @@ export function statusSet(
   const { name, value, error } = done;
   const note =
     error === null
-      ? ({ text: `${name}: ${MEANING[value]}`, role: 'good' } as const)
-      : ({ text: `${name} is not ${value}: ${error}`, role: 'bad' } as const);
+      ? ({ text: `${name} is set to ${value}`, role: 'good' } as const)
+      : ({ text: `cannot set ${name} to ${value}: ${error}`, role: 'bad' } as const);
   return { ...state, replicas: { ...replicas, note } };
 }
 
@@ -161,7 +154,8 @@ function headLines(status: ClusterStatus, columns: number): Line[] {
 function memberLine(member: MemberStatus, chosen: string | null): Line {
   const { name, status, lagRecords, counted, address } = member;
   const isChosen = name === chosen;
-  const shown = status.source === 'auto' ? statusOf(member) : `${status.value} (${status.source})`;
+  const source = status.source === 'hand' ? 'manual' : status.source;
+  const shown = source === 'auto' ? statusOf(member) : `${status.value} (${source})`;
   return [
     span(isChosen ? ' ▸ ' : '   ', 'strong'),
     span(pad(name, WIDTHS.name), isChosen ? 'selected' : 'plain'),
@@ -196,6 +190,6 @@ function choiceLines({ chosen, value }: Replicas, columns: number): Line[] {
   const choices = STATUSES.map((each) => span(` ${each} `, each === value ? 'selected' : 'plain'));
   return [
     [span(`set ${chosen} to `, 'faint'), ...choices],
-    ...wrap(`${value}: ${MEANING[value]}`, columns, 'faint'),
+    ...wrap(`${value}: ${STATUS_MEANINGS[value]}`, columns, 'faint'),
   ];
 }

@@ -237,6 +237,8 @@ export interface Replicas {
   readonly chosen: string | null;
   /** The status that Enter sets. */
   readonly value: SettableStatus;
+  /** The user asked to look inside, which begins when the first answer names the replicas. */
+  readonly leadsInside: boolean;
   /** The error of the latest status request, or null. */
   readonly failure: string | null;
   /** The result of the latest attempt to set a status. */

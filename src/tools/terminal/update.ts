@@ -24,7 +24,7 @@ import {
 import { only, type Step } from './request.js';
 import { resultLines } from './results-pane.js';
 import { type Move, scrolled } from './scroll.js';
-import { askAll, shopAnswered } from './shop/calls.js';
+import { askAll, keepOrder, shopAnswered } from './shop/calls.js';
 import { isShopKey, onShopKey } from './shop/keys.js';
 import {
   draftOf,
@@ -41,14 +41,14 @@ const NEXT_LEVEL: Readonly<Record<Consistency, Consistency>> = {
   causal: 'auto',
 };
 
-/** Actions that the user did not cause. They leave the hint in place. */
+/** Actions that the user did not cause. They leave hints and questions in place. */
 const BACKGROUND_ACTIONS: readonly Action['kind'][] = [
   ...(['started', 'resized', 'frontend-changed', 'waited', 'answered', 'status-received'] as const),
   ...(['status-set', 'inspected', 'logged'] as const),
 ];
 
 export function update(before: State, action: Action): Step {
-  const state = BACKGROUND_ACTIONS.includes(action.kind) ? before : { ...before, hint: null };
+  const state = BACKGROUND_ACTIONS.includes(action.kind) ? before : dismissed(before, action);
   const { shop, replicas } = state;
   const isCovered = state.help !== null || replicas !== null;
   const isOrdering = shop !== null && state.screen === 'shop' && !isCovered;
@@ -73,13 +73,13 @@ export function update(before: State, action: Action): Step {
     case 'started':
       return askAll(state);
     case 'open-replicas':
-      return openReplicas(state);
+      return openReplicas(state, false);
     case 'set-status':
       return replicas === null ? only(state) : setStatus(state, replicas);
     case 'status-received':
       return statusReceived(state, action.id, action.answer);
     case 'open-inside':
-      return openInside(state, action.by);
+      return replicas === null ? openReplicas(state, true) : openInside(state, action.by);
     case 'inspected':
       return inspected(state, action.id, action.answer);
     case 'answered': {
@@ -89,6 +89,12 @@ export function update(before: State, action: Action): Step {
     default:
       return only(next(state, action));
   }
+}
+
+/** Any action of the user ends the hint. It also ends the question whether to cancel an order, unless it confirms. */
+function dismissed(before: State, action: Action): State {
+  const state = { ...before, hint: null };
+  return action.kind === 'cancel-order' ? state : keepOrder(state);
 }
 
 /** Inserts pasted text into the focused field. Pasted letters never act as keys. */
@@ -125,6 +131,7 @@ function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): 
     case 'quantity':
     case 'empty-cart':
     case 'cancel-order':
+    case 'keep-order':
     case 'refresh':
       return state;
     case 'switch-screen':

@@ -153,11 +153,11 @@ describe('commands that show events', () => {
       return done;
     }
 
-    it("tells the last update's way, and what it knew of", async () => {
+    it("tells the last update's way, and its dependencies", async () => {
       expect(await traced('trace')).to.equal(0);
       const text = world.stdout.text;
-      expect(text).to.match(/^set secondone:1\ndone +\+4 ms\ntaken by +rm-1 \+1 ms\n/);
-      expect(text).to.match(/\nknew of +set firsto:1\n/);
+      expect(text).to.match(/^set secondone:1\ndone +\+4 ms\naccepted by +rm-1 \+1 ms\n/);
+      expect(text).to.match(/\ndepends on +set firsto:1\n/);
       expect(text).to.contain('fe-1  update set second:1 → rm-1 rm-2');
     });
 

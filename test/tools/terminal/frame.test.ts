@@ -33,13 +33,13 @@ const AT_START = `
 └────────────────┘└────────────────────────────────────────────────────────────┘
 ┌─ 4 gossip and timestamps ──────────────────────────────────────── following ─┐
 │Send an update and watch it spread.                                           │
-│Each update gets one line: the replicas that accepted and executed it, and its│
-│latency.                                                                      │
+│Each replica gets a line with its messages, and with how its timestamp moves. │
+│                                                                              │
 │                                                                              │
 │                                                                              │
 └──────────────────────────────────────────────────────────────────────────────┘
  user 42 │ via 127.0.0.1:7100 │ level auto │ nothing seen yet
- Enter open  / filter  z zoom  c level  ? help  q quit  Tab next  Esc back`;
+ Enter open  / filter  s statuses  i inside  ? help  q quit  Tab next  Esc back`;
 
 const AFTER_AN_ANSWER = `
 ┌─ 1 movies ─────┐┌─▸2 search ───────────────────────────────────────── query ─┐
@@ -65,7 +65,7 @@ const AFTER_AN_ANSWER = `
 │                                                                              │
 └──────────────────────────────────────────────────────────────────────────────┘
  user 42 │ via 127.0.0.1:7100 │ level auto → fresh │ rm-1:12 rm-2:3
- Enter run  Down field  Tab next  Esc back  F1 help  F2 level  Ctrl-C quit`;
+ Enter run  Tab next  Esc back  F1 help  F5 statuses  F6 inside  Ctrl-C quit`;
 
 describe('the screen', () => {
   it('tells a newcomer what to do', () => {

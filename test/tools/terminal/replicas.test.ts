@@ -44,6 +44,23 @@ describe('the list of replicas', () => {
     expect(pressed(typed, 'f5').replicas).not.to.equal(null);
   });
 
+  it('is in the key bar and on the first screen of the help, as is the look inside', () => {
+    const bar = (...keys: string[]) =>
+      screenOf(pressed(startState(), ...keys))
+        .split('\n')
+        .at(-1);
+    expect(bar()).to.match(/s statuses {2}i inside.*q quit/);
+    expect(bar('4')).to.match(/s statuses {2}i inside.*q quit/);
+    expect(bar('2')).to.match(/F5 statuses {2}F6 inside.*Ctrl-C quit/);
+    expect(screenOf(pressed(startState(), '?'))).to.match(/s, F5 .*OFFLINE[^]*i, F6 +look inside/);
+  });
+
+  it('leads straight inside a replica with i, and only once', () => {
+    const inside = looked(pressed(startState(), 'i'));
+    expect(inside.inside?.name).to.equal('rm-1');
+    expect(looked(pressed(inside, 'escape')).inside).to.equal(null);
+  });
+
   it('shows role, status and address of each replica, the epoch and the primary', () => {
     const state = looked(pressed(startState(), 's'));
     const [, head, , , ...rows] = screenOf(state)
@@ -52,7 +69,7 @@ describe('the list of replicas', () => {
     expect(head).to.equal('cluster c0ffee   epoch 3   view 7 led by rm-1');
     expect(rows.slice(0, 5)).to.deep.equal([
       ' ▸ rm-1     primary   ACTIVE               0       yes      127.0.0.1:7200',
-      '   rm-2     backup    OFFLINE (hand)       0       yes      127.0.0.1:7200',
+      '   rm-2     backup    OFFLINE (manual)     0       yes      127.0.0.1:7200',
       '   rm-3     learner   ACTIVE               12      no       127.0.0.1:7200',
       '   rm-4     -         UNREACHABLE          -       -        127.0.0.1:7200',
       '   fe-1     front end                                       127.0.0.1:7100',
@@ -104,12 +121,12 @@ describe('the list of replicas', () => {
     const open = looked(pressed(startState(), 's'));
     const { state, requests } = press(open, 'down', 'right', 'right', 'enter');
     expect(requests).to.deep.equal([{ kind: 'set-status', id: 1, name: 'rm-2', value: 'OFFLINE' }]);
-    expect(screenOf(state)).to.contain('asking rm-2 to be OFFLINE');
+    expect(screenOf(state)).to.contain('setting rm-2 to OFFLINE');
     const set = { kind: 'status-set', id: 1, name: 'rm-2', value: 'OFFLINE' } as const;
     const done = update(state, { ...set, error: null }).state;
-    expect(screenOf(done)).to.contain('rm-2: drained; takes no requests');
+    expect(screenOf(done)).to.contain('rm-2 is set to OFFLINE');
     const refused = update(state, { ...set, error: 'it is gone' }).state;
-    expect(screenOf(refused)).to.contain('rm-2 is not OFFLINE: it is gone');
+    expect(screenOf(refused)).to.contain('cannot set rm-2 to OFFLINE: it is gone');
     expect(screenOf(looked(refused)), 'it stays until a key is pressed').to.contain('it is gone');
   });
 

@@ -51,11 +51,11 @@ describe('the terminal client in a terminal', () => {
     terminal.press('Right');
     await terminal.see(/OFFLINE: drained; takes no requests/);
     terminal.press('Enter');
-    await terminal.see(/rm-2 +backup +OFFLINE \(hand\)/);
+    await terminal.see(/rm-2 +backup +OFFLINE \(manual\)/);
     terminal.press('End');
     await terminal.see(/set rm-3 to/);
     terminal.press('Enter');
-    await terminal.see(/rm-3 is not OFFLINE: rm-3 cannot be reached/);
+    await terminal.see(/cannot set rm-3 to OFFLINE: rm-3 cannot be reached/);
     // Both bars are cut to the width.
     terminal.resize(60, 18);
     await terminal.see(/nothing seen y…\n Right status/);

@@ -106,7 +106,9 @@ describe('the form', () => {
   it('asks before it sends an empty text', () => {
     const asked = press(start, 'G', 'enter', '1', 'enter');
     expect(asked.requests).to.deep.equal([]);
-    expect(noteOf(asked.state)).to.equal('tag is empty: Enter again sends it empty');
+    expect(noteOf(asked.state)).to.equal(
+      'tag is empty: fill it in, or press Enter again to send it empty',
+    );
     const { requests } = press(asked.state, 'enter');
     expect(requests[0]).to.have.deep.nested.property('call.args', { movieId: 1, tag: '' });
     expect(press(asked.state, 'x', 'backspace', 'enter').requests).to.deep.equal([]);

@@ -216,7 +216,8 @@ function querySummary(events: Events): string {
   const waits = events.find(({ event }) => event.endsWith(' waits'));
   const waited = waits === undefined ? '' : `; ${waits.host} ${waits.detail} first`;
   const subject = first?.event.split(' ', 1)[0] ?? '';
-  return `${subject} ${operationOf(events)}${answer}${waited}${endOf(events)}`;
+  const request = `${subject} ${operationOf(events)}`.trimEnd();
+  return `${request}${answer}${waited}${endOf(events)}`;
 }
 
 /** `fetch → rm-1 asks for rm-2:3..5; got 3 records` */

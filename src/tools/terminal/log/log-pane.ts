@@ -6,6 +6,7 @@ import type { TraceEvent } from '../../../wire/messages.js';
 import { dropCells, type Line, pad, plainText, type Role, span, wrap } from '../line.js';
 import type { LogLine, LogState, Size, State } from '../state.js';
 import { headOf, type LogItem, summaryOf } from './items.js';
+import { replicaSteps } from './steps.js';
 import { logViewOf } from './view.js';
 
 /** The line of an event, coloured by what happened. */
@@ -16,16 +17,48 @@ export function logLineOf(event: TraceEvent): LogLine {
 /** Creates a log line for a message of the launcher or this client. */
 export const noticeLine = (text: string): LogLine => ({ text, role: 'warning', event: null });
 
-/** Draws the visible items. */
+/** Draws the visible items. The newest update also shows its replicas, unless the user browses the log. */
 export function logLines(state: State, { columns, rows }: Size): Line[] {
   const { items, start, end, chosen } = logViewOf(state, rows);
-  return items.slice(start, end).map((item, index) => {
+  const visible = items.slice(start, end);
+  const lines = visible.map((item, index): Line => {
     const isChosen = state.focus === 'log' && start + index === chosen;
     const line = itemLine(item, state.log);
     return isChosen
       ? [span(pad(`▸${plainText(line)}`, columns), 'selected')]
       : [span(' '), ...line];
   });
+  const newest = visible.findLastIndex(({ kind }) => kind === 'update');
+  const update = visible[newest];
+  if (update === undefined || state.focus === 'log' || state.log.pause !== null) return lines;
+  // The steps displace older items, but neither their update nor later items.
+  const steps = stepLines(update, rows - (visible.length - newest));
+  return lines.toSpliced(newest + 1, 0, ...steps).slice(-rows);
+}
+
+/** The width of the time at the start of a line, with its margin. */
+const TIME_COLUMNS = 13;
+
+/** Draws one line for each replica of an update, in at most `rows` lines. */
+function stepLines(update: LogItem, rows: number): Line[] {
+  const events = update.lines.flatMap(({ event }) => event ?? []);
+  const steps = replicaSteps(events);
+  // Like the update's duration, the delays do not include its check.
+  const beganMs = events.find(({ event }) => !event.startsWith('check '))?.at ?? 0;
+  const hostWidth = Math.max(5, ...steps.map(({ host }) => host.length));
+  const width = Math.max(0, ...steps.map(({ messages }) => messages.length));
+  const lines = steps.map(({ host, atMs, messages, timestamp }): Line => {
+    const delay = `+${Math.max(0, Math.round(atMs - beganMs))} ms`;
+    return [
+      span(`${delay.padStart(TIME_COLUMNS)} `, 'faint'),
+      span(`${pad(host, hostWidth)}   ${pad(messages, width)}  `),
+      span(timestamp, 'strong'),
+    ];
+  });
+  if (lines.length <= rows) return lines;
+  if (rows < 2) return [];
+  const rest = `… and ${lines.length - rows + 1} more replicas; 4 shows all`;
+  return [...lines.slice(0, rows - 1), [span(`${' '.repeat(TIME_COLUMNS)} ${rest}`, 'faint')]];
 }
 
 /** Draws one item. Time and host do not scroll sideways. */
@@ -53,7 +86,7 @@ export function logHints(items: readonly LogItem[]): string[] {
   if (items.some(({ kind }) => kind !== 'cluster' && kind !== 'routine')) return [];
   return [
     'Send an update and watch it spread.',
-    'Each update gets one line: the replicas that accepted and executed it, and its latency.',
+    'Each replica gets a line with its messages, and with how its timestamp moves.',
   ];
 }
 

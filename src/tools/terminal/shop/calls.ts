@@ -46,7 +46,7 @@ export const withNotice = (state: State, role: Notice['role'], text: string): St
 
 /** Opens a page and reloads its data. */
 export function goTo(state: State, page: Page): Step {
-  return ask(withShop(state, { page, notice: null, cancelling: null }), QUESTIONS[page]);
+  return ask(withShop(state, { page, notice: null }), QUESTIONS[page]);
 }
 
 /** Loads the current page, and the data that a first order needs. */
@@ -121,6 +121,13 @@ export function cancelOrder(state: State, shop: Shop): Step {
   );
 }
 
+/** Ends the question whether to cancel an order, if it is open. */
+export function keepOrder(state: State): State {
+  const orderId = state.shop?.cancelling ?? null;
+  if (orderId === null) return state;
+  return withShop(withNotice(state, 'good', `You keep order ${orderId}.`), { cancelling: null });
+}
+
 /** Submits the details form, or marks the missing field. */
 export function saveDetails(state: State, shop: Shop): Step {
   if (shop.sent !== null) return only(state);
@@ -185,7 +192,7 @@ function notSaved(state: State, { operations, page }: Shop, failure: Failure): S
   const { definite, message } = failure;
   const note = definite
     ? message
-    : `${message} (not known whether it was saved: Enter tries again)`;
+    : `${message} (your details may not be saved: press Enter to retry)`;
   const noted = noteProblem(state, operations.register, note);
   const where = page === 'details' ? 'the form says why' : 'press 4 to see why';
   return withNotice(

@@ -41,13 +41,6 @@ export const isShopKey = (action: { readonly kind: string }): action is ShopKey 
   KINDS.some((kind) => kind === action.kind);
 
 export function onShopKey(state: State, shop: Shop, action: ShopKey): Step {
-  if (shop.cancelling !== null && action.kind !== 'cancel-order') {
-    return onKey(withShop(state, { cancelling: null, notice: null }), shop, action);
-  }
-  return onKey(state, shop, action);
-}
-
-function onKey(state: State, shop: Shop, action: ShopKey): Step {
   switch (action.kind) {
     case 'go':
       return goTo(state, action.page);

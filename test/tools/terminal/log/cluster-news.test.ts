@@ -93,7 +93,8 @@ describe('the event log of a cluster that changes', () => {
     const other = await world.client(['fe-2']);
     await world.until(other.update('set', { key: 'a', value: 1 }));
     await world.run(1000);
-    expect(pane()).to.have.length(2);
+    expect(pane()).to.have.length(6);
+    for (const step of pane().slice(2)) expect(step).to.match(/gossip ← rm-.* rm-\d:0→1/);
     expect(pane()[1]).to.match(/^set \S+ → rm-\d rm-\d, then rm-\d rm-\d; done in \d+ ms$/);
   });
 });

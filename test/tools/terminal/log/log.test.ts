@@ -34,9 +34,22 @@ const withoutTime = (lines: readonly string[]): string[] =>
 describe('the log of what a cluster does', () => {
   const rated = told(startState(), eventsOfRating(START_MS));
 
-  it('has one line for all that one rating comes to', () => {
+  it('shows the messages and the timestamp of each replica below the newest update', () => {
     expect(withoutTime(logOn(rated))).to.deep.equal([
       ' fe-1  rate sessio:1 → rm-1 rm-2, then rm-3 rm-4; done in 35 ms',
+      '        +1 ms rm-1    update ← fe-1, gossip ← rm-2  rm-1:1→2 rm-2:1→2',
+      '        +1 ms rm-2    update ← fe-1, gossip ← rm-1  rm-1:1→2 rm-2:1→2',
+      '       +12 ms rm-3    gossip ← rm-2 rm-1            rm-1:1→2 rm-2:1→2',
+      '       +27 ms rm-4    gossip ← rm-2 rm-1            rm-1:1→2 rm-2:1→2',
+    ]);
+  });
+
+  it('shortens those lines to keep the update and later lines in view', () => {
+    const lines = withoutTime(logOn(logged(rated, 'later')));
+    expect(lines[0]).to.include('rate sessio:1');
+    expect(lines.slice(-2).map((line) => line.trim())).to.deep.equal([
+      '… and 2 more replicas; 4 shows all',
+      'later',
     ]);
   });
 
@@ -83,14 +96,14 @@ describe('the log of what a cluster does', () => {
 
   it('shows who had the chosen update when, and every line of it where there is room', () => {
     const shown = screenOf(pressed(rated, '4'));
-    expect(shown).to.match(/taken by +rm-1 \+1 ms, rm-2 \+1 ms/);
+    expect(shown).to.match(/accepted by +rm-1 \+1 ms, rm-2 \+1 ms/);
     expect(shown).to.match(/executed at +rm-1 \+1 ms, rm-2 \+2 ms, rm-3 \+12 ms/);
     const large = told(startState({ columns: 160, rows: 90 }), eventsOfRating(START_MS));
     expect(screenOf(pressed(large, '4')).match(/ \+\d+ ms {2}(rm|fe)-/g)).to.have.length(
       eventsOfRating(START_MS).length,
     );
     expect(screenOf(pressed(rated, '4', '1')), 'elsewhere the form stands there').to.include('▸1');
-    expect(screenOf(pressed(rated, '4', '1'))).not.to.include('taken by');
+    expect(screenOf(pressed(rated, '4', '1'))).not.to.include('accepted by');
   });
 
   it('keeps time and host in view when it is moved to the right', () => {

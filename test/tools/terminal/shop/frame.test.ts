@@ -31,7 +31,7 @@ const MENU = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
 
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ !0:3 rm-1:2
- Enter add  - less  / search  a operations  ? help  q quit  Tab next  Esc back`;
+ Enter add  - less  / search  a operations  s statuses  ? help  q quit  Tab next`;
 
 const CHECKOUT = `
  We are open
@@ -57,7 +57,7 @@ const CHECKOUT = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
 
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ !0:3 rm-1:2
- Enter choose  a operations  ? help  q quit  Tab next  Esc back`;
+ Enter choose  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
 
 const DETAILS = `
  We are open
@@ -83,7 +83,7 @@ const DETAILS = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
  Your details were not saved: the form says why.
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ !0:3 rm-1:2
- Enter save  Tab next  Esc back  F1 help  F4 operations  Ctrl-C quit`;
+ Enter save  Tab next  F1 help  F4 operations  F5 statuses  Ctrl-C quit`;
 
 const ORDERING = `
  We are open
@@ -106,10 +106,10 @@ const ORDERING = `
 │                                              ││                              │
 │Enter: order at this price                    ││                              │
 └──────────────────────────────────────────────┘└──────────────────────────────┘
- Ordering … 4 s (the replicas may be agreeing on a new primary, or too few of
- them are up)
+ Ordering … 4 s (the replicas may be electing a new primary, or too few
+ replicas are running)
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ copies 2 │ !0:3 rm-1:2
- Enter choose  a operations  ? help  q quit  Tab next  Esc back`;
+ Enter choose  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
 
 const ORDERS = `
  We are open
@@ -135,7 +135,7 @@ const ORDERS = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
  Thank you! Order 2 is placed: £9.99 in total.
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ copies 2 │ !0:3 rm-1:2
- x cancel it  a operations  ? help  q quit  Tab next  Esc back`;
+ x cancel it  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
 
 describe('the ordering screen, seen', () => {
   it('is a menu with a cart, a checkout with a bill, and a form', async () => {

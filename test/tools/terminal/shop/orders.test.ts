@@ -38,9 +38,9 @@ describe('an order', () => {
     const customer = await readyToOrder();
     customer.isHeld = true;
     customer.press('enter');
-    expect(customer.screen).to.include('Ordering …').and.not.include(' s ');
+    expect(customer.screen).to.include('Ordering …').and.not.match(/\d s /);
     customer.wait(4);
-    expect(customer.screen).to.include('Ordering … 4 s (the replicas may be agreeing on a new');
+    expect(customer.screen).to.include('Ordering … 4 s (the replicas may be electing a new');
     customer.press('1', 'j', 'enter', 'k', 'enter');
     customer.answer();
     expect(customer.shop.page).to.equal('menu');
@@ -112,6 +112,15 @@ describe('my orders', () => {
     expect(customer.screen).to.include('Order 2 is cancelled. Your refund is £15.49.');
     expect(customer.screen).to.match(/▸ 2 +cancelled/);
     expect(stockOf(customer, 'pie')).to.equal(3);
+  });
+
+  it('are kept by any other key, bound or not', async () => {
+    const customer = await withTwoOrders();
+    for (const keys of [['n'], ['y'], ['f9'], ['?', '?'], ['a', 'a']]) {
+      customer.press('x', ...keys);
+      expect(customer.screen).to.include('You keep order 2.').and.not.include('Cancel order');
+    }
+    expect(stockOf(customer, 'pie')).to.equal(2);
   });
 
   it('are cancelled once only', async () => {
@@ -194,7 +203,7 @@ describe('my details', () => {
     customer.fail('register', TIMEOUT);
     expect(customer.screen).to.include('press 4 to see why');
     customer.press('4');
-    expect(customer.screen).to.include('(not known whether it was');
+    expect(customer.screen).to.include('(your details may not');
   });
 
   it('are walked by Tab, by way of each field', async () => {
