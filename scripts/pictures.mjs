@@ -37,11 +37,11 @@ function startCluster(service, size) {
   });
 }
 
-async function photograph(service, name, act, size = ['2', '4'], height = 580) {
+async function photograph(service, name, act, size = ['2', '4'], height = 720) {
   const { up, address } = await startCluster(service, size);
   const browser = await chromium.launch({ executablePath });
   try {
-    const page = await browser.newPage({ viewport: { width: 1180, height } });
+    const page = await browser.newPage({ viewport: { width: 1280, height } });
     await page.goto(address);
     await act(page);
     await page.evaluate('document.activeElement?.blur(); scrollTo(0, 0)');
@@ -54,12 +54,17 @@ async function photograph(service, name, act, size = ['2', '4'], height = 580) {
 
 async function rateFilms(page) {
   await page.waitForSelector('[data-replica=rm-4]');
-  for (const [film, stars] of Object.entries({ 1: 4.5, 2: 3, 3: 2.5 })) {
+  for (const [film, stars] of Object.entries({
+    'Toy Story': 4.5,
+    Casablanca: 5,
+    'The Matrix': 4,
+  })) {
     await page.selectOption('.operations select', 'rate');
-    await page.fill('[name=movieId]', film);
+    await page.fill('[name=film]', film);
+    await page.click('[role=option]');
     await page.fill('[name=rating]', `${stars}`);
     await page.click('.operations [type=submit]');
-    await page.waitForSelector(`.results li:first-child code:has-text("movieId=${film}")`);
+    await page.waitForSelector(`.results li:first-child code:has-text("rating=${stars}")`);
   }
   await page.waitForSelector('text=All have the same state.');
   // A selection pauses the diagram, so the last events must be in view first.
@@ -75,6 +80,7 @@ async function orderFood(page) {
     await page.click(`button[aria-label="Add ${dish}"]`);
   }
   await page.selectOption('.cart select', 'collect');
+  await page.getByLabel('Tip in pounds').fill('1.50');
   await page.click('button:text("Order for")');
   await page.waitForSelector('text=Thank you!');
   await page.click('button[aria-label="Add Squeaky Halloumi Fingers"]');
@@ -116,7 +122,7 @@ async function captureTerminal() {
       await sleep(100);
     }
   };
-  const size = ['-x', '110', '-y', '27'];
+  const size = ['-x', '110', '-y', '30'];
   tmux(
     '-f',
     '/dev/null',
@@ -132,7 +138,7 @@ async function captureTerminal() {
     await type(['Enter', '1', 'Enter'], /3\.99/);
     await type(
       ['Escape', ...Array(10).fill('Down'), 'Enter', '1', 'Down', '4', '.', '5', 'Enter'],
-      /then rm-\d rm-\d/,
+      /then rm-\d rm-\d[^]*(?:rm-\d:0→1 rm-\d:0→1[^]*){4}/,
     );
     return tmux('capture-pane', '-p', '-e');
   } finally {
@@ -195,7 +201,7 @@ async function showWaitingQuery(page) {
 const PICTURES = {
   gossip: (name) => photograph('movies', name, rateFilms),
   order: (name) => photograph('hungry', name, orderFood),
-  regions: (name) => photograph('kv', name, cutOffRegion, ['--regions', '3'], 1140),
+  regions: (name) => photograph('kv', name, cutOffRegion, ['--regions', '3'], 1100),
   playground: (name) => photograph('kv', name, showWaitingQuery, ['1', '1'], 720),
   terminal: photographTerminal,
 };

@@ -1,13 +1,14 @@
-/** Names the updates of the diagram. */
+/** Names the updates and queries of the diagram. */
 
 import { operationOf, isSentUpdate } from '../../platform/observe/ways.js';
+import type { TraceEvent } from '../../wire/messages.js';
 import type { Dot } from './diagram.js';
 
 export interface Caption {
   readonly host: string;
   readonly x: number;
   readonly text: string;
-  /** The updates that the caption names. */
+  /** The requests that the caption names. */
   readonly ids: readonly string[];
 }
 
@@ -26,6 +27,24 @@ export function namedDots(dots: readonly Dot[]): Dot[] {
   }
   for (const { event } of sent.values()) firstOf.delete(event.id ?? '');
   return [...sent.values(), ...firstOf.values()].sort((one, other) => one.x - other.x);
+}
+
+/** Names a query that a front end sends to replicas: by its operation, or as the check before an update. */
+function sentQueryOf({ event, to }: TraceEvent): string | null {
+  const [, subject, operation = null] = /^(query|check) (\S+)$/.exec(event) ?? [];
+  if (to === undefined) return null;
+  return subject === 'check' ? subject : operation;
+}
+
+/** Returns the dots that carry a query's name: the first dot at which its front end sends it. */
+export function queryDots(dots: readonly Dot[]): Dot[] {
+  const firstOf = new Map<string, Dot>();
+  for (const dot of dots) {
+    if (sentQueryOf(dot.event) === null) continue;
+    const key = `${dot.event.host} ${dot.event.id}`;
+    if (!firstOf.has(key)) firstOf.set(key, dot);
+  }
+  return [...firstOf.values()];
 }
 
 interface Draft extends Caption {
@@ -51,7 +70,7 @@ export function captionsOf(
       captions.push(draft);
       lastOf.set(host, draft);
     }
-    const operation = operationOf(dot.event) ?? '';
+    const operation = operationOf(dot.event) ?? sentQueryOf(dot.event) ?? '';
     draft.ids.push(id);
     draft.counts.set(operation, (draft.counts.get(operation) ?? 0) + 1);
     draft.text = [...draft.counts]

@@ -151,7 +151,7 @@ describe('hearsay sql', () => {
     try {
       const page = await browser.newPage();
       await page.goto(url);
-      await page.click('.tables summary');
+      await page.click('.tabs :text("Tables")');
       await page.click('.tables nav button:text-is("entries")');
       await page.waitForSelector('.tables output:text-is("rows 1 to 25")');
       const keys = (): Promise<string[]> =>
@@ -179,7 +179,7 @@ describe('hearsay sql', () => {
         constructor(url) { super(url.replace('localhost', '127.0.0.1')); }
       }`);
       await page.goto(url.replace('127.0.0.1', 'localhost'));
-      await page.click('.tables summary');
+      await page.click('.tabs :text("Tables")');
       await page.waitForSelector('.tables nav button:text-is("entries")');
     } finally {
       await closePages();

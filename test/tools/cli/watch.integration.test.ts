@@ -199,7 +199,7 @@ describe('hearsay up --watch', () => {
     try {
       const page = browser ? await browser.newPage() : null;
       await page?.goto(up.urls('fe')[0]?.replace('ws:', 'http:') ?? '');
-      await page?.click('.tables summary');
+      await page?.click('.tabs :text("Tables")');
       await page?.click('.tables nav button:text-is("forced")');
       await page?.waitForSelector('.tables nav button.on:text-is("forced")');
       await edit({ columns, header: `${version}, ${migrations}` }, /^reloaded tally, version 2/m);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { captionsOf, namedDots } from '../../../src/tools/page/captions.js';
+import { captionsOf, namedDots, queryDots } from '../../../src/tools/page/captions.js';
 import { Diagram } from '../../../src/tools/page/diagram.js';
 import type { TraceEvent } from '../../../src/wire/messages.js';
 
@@ -49,5 +49,23 @@ describe('the names of updates in the diagram', () => {
     expect(captions).to.deep.equal(['fe-1: set, add ×5']);
     const counts = captionsFor(adds).map((text) => Number(/×(\d+)/.exec(text)?.[1] ?? 1));
     expect(counts.reduce((sum, count) => sum + count)).to.equal(12);
+  });
+});
+
+describe('the names of queries in the diagram', () => {
+  it('stand once, where the front end first sends the query or check', () => {
+    const diagram = new Diagram();
+    diagram.add([
+      { at: 0, host: 'fe-1', event: 'query average', id: '1', to: 'rm-1' },
+      { at: 1, host: 'rm-1', event: 'query average', id: '1', from: 'fe-1' },
+      { at: 200, host: 'fe-1', event: 'query average', id: '1', to: 'rm-2' },
+      { at: 2000, host: 'fe-1', event: 'check rate', id: '2', to: 'rm-1' },
+    ]);
+    const captions = captionsOf(
+      queryDots(diagram.dots),
+      ({ x }) => x,
+      () => 1,
+    );
+    expect(captions.map(({ text }) => text)).to.deep.equal(['average', 'check']);
   });
 });

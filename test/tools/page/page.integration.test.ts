@@ -224,7 +224,7 @@ describe('the page', () => {
     expect(await page.title()).to.equal('hearsay');
   });
 
-  it('looks inside the replicas only while the card is open, and shows arguments as text', async () => {
+  it('looks inside the replicas only while that tab is open, and shows arguments as text', async () => {
     // Counts the answers, which alone have this key.
     let inspections = 0;
     let statuses = 0;
@@ -242,11 +242,11 @@ describe('the page', () => {
     await page.reload();
     await ask('set', { key: 'inside', value: '<img src=x>' });
     expect(await inspectionsAfterTwoStatuses()).to.equal(0);
-    await page.click('.inside summary');
+    await page.click('.tabs :text("Inside")');
     const newest = page.locator('[aria-label="Inside rm-3"] [data-status=discardable]').first();
     await newest.filter({ hasText: 'set key="inside" value="<img src=x>"' }).waitFor();
     expect(await page.locator('.inside img').count()).to.equal(0);
-    await page.click('.inside summary');
+    await page.click('.tabs :text("Events")');
     const atClosing = await inspectionsAfterTwoStatuses();
     expect(atClosing).to.be.above(0);
     expect(await inspectionsAfterTwoStatuses()).to.equal(atClosing);

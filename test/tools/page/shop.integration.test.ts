@@ -70,6 +70,15 @@ describe('the shop of the page', () => {
     expect(await page.textContent('[role=status]')).to.include('Your refund is £');
   });
 
+  it('keeps the order in view at the end of the menu, and bills a tip', async () => {
+    await page.locator('.course button:enabled').last().click();
+    expect((await page.locator(ORDER).boundingBox())?.y).to.be.within(0, 680);
+    await page.getByLabel('Tip in pounds').fill('1.50');
+    await page.waitForSelector('.cart tr:has-text("Tip"):has-text("£1.50")');
+    await page.click(ORDER);
+    await page.waitForSelector('.orders li:has-text("a tip of £1.50")');
+  });
+
   it('asks a new user for an address before a delivery', async () => {
     await page.fill('[aria-label=user]', 'newcomer');
     await page.keyboard.press('Tab');

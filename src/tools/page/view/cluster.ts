@@ -15,7 +15,7 @@ import {
   type PlainTimestamp,
 } from '../../../browser.js';
 import type { ControlAction, TraceEvent } from '../../../wire/messages.js';
-import { namedDots } from '../captions.js';
+import { namedDots, queryDots } from '../captions.js';
 import { Diagram, type Dot } from '../diagram.js';
 import { Unrepeated } from '../../../platform/observe/event-filter.js';
 import { LOG_REFUSED } from '../../../platform/observe/trace.js';
@@ -64,7 +64,7 @@ export class Cluster {
   needsToken = false;
   /** The page's token is no administrator's, so the diagram stays empty. */
   isLogRefused = false;
-  /** The dots that carry the name of an update. */
+  /** The dots that carry the name of an update or a query. */
   named: readonly Dot[] = [];
   /** The branches that the user has chosen to see in detail. Null until the status names branches. */
   #shownBranches: readonly string[] | null = null;
@@ -268,7 +268,8 @@ export class Cluster {
         ({ host, to = '', from = '' }) => ![host, to, from].some((name) => hidden.has(name)),
       ),
     );
-    this.named = namedDots(this.diagram.dots);
+    const { dots } = this.diagram;
+    this.named = [...namedDots(dots), ...queryDots(dots)].sort((one, other) => one.x - other.x);
     for (const event of events) this.ways.add(event);
     this.#onChange();
   }

@@ -14,22 +14,31 @@ import {
   draw,
   fitToScreen,
   labelWidthOf,
+  LANE_TOP,
   type Swimlanes,
   nearestDot,
   viewOf,
 } from './drawing.js';
 import { Legend } from './legend.js';
 
-const HEIGHT = 330;
 const ZOOM_MAX = 6;
 const ZOOM_MIN = 0.15;
 /** Empty room at the right, where the next events come. */
 const AHEAD = 60;
 
-/** Leaves room for a lane's name, its zone and a note. */
-const LANE_HEIGHT_MIN = 46;
+/** The diagram fills its card, but leaves each lane room for its name and a note, and for its zone if it has one. */
+const LANE_HEIGHT_MIN = 32;
+const ZONED_LANE_HEIGHT_MIN = 46;
 
-export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Swimlanes }) {
+export function DiagramView({
+  cluster,
+  lanes,
+  isHidden,
+}: {
+  cluster: Cluster;
+  lanes: Swimlanes;
+  isHidden: boolean;
+}) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const [follows, setFollows] = useState(true);
   const [choice, setChoice] = useState<Choice | null>(null);
@@ -51,6 +60,11 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Swiml
     setChoice({ dot, update, past });
     setFollows(false);
   };
+  /** A selection would fade all new events. */
+  const togglePause = (): void => {
+    if (!follows) setChoice(null);
+    setFollows(!follows);
+  };
   const zoomBy = (factor: number, at?: number): void => {
     const view = now.current;
     const width = canvas.current?.clientWidth ?? 0;
@@ -71,7 +85,7 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Swiml
   });
   const onKey = (event: KeyboardEvent): void => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
-    if (event.key === ' ') setFollows(!follows);
+    if (event.key === ' ') togglePause();
     else if (event.key === 'Escape') setChoice(null);
     else if (event.key === '+') zoomBy(1.5);
     else if (event.key === '-') zoomBy(1 / 1.5);
@@ -80,26 +94,25 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Swiml
     event.preventDefault();
   };
 
+  const hosts = cluster.diagram.lanes;
+  const hasZones = hosts.some((host) => cluster.diagram.zoneOf(host) !== '');
+  const laneHeight = hasZones ? ZONED_LANE_HEIGHT_MIN : LANE_HEIGHT_MIN;
   return (
-    <section class="card gossip" aria-label="Events">
-      <header>
-        <h2>Events</h2>
-        <Legend />
-        <div class="buttons">
-          <button type="button" onClick={() => zoomBy(1 / 1.5)} title="Zoom out (-)">
-            −
-          </button>
-          <button type="button" onClick={() => zoomBy(1.5)} title="Zoom in (+)">
-            +
-          </button>
-          <button type="button" class={follows ? '' : 'on'} onClick={() => setFollows(!follows)}>
-            {follows ? 'Pause' : 'Follow'}
-          </button>
-        </div>
-      </header>
+    <section class="gossip" aria-label="Events" hidden={isHidden}>
+      <div class="buttons">
+        <button type="button" onClick={() => zoomBy(1 / 1.5)} title="Zoom out (-)">
+          −
+        </button>
+        <button type="button" onClick={() => zoomBy(1.5)} title="Zoom in (+)">
+          +
+        </button>
+        <button type="button" class={follows ? '' : 'on'} onClick={togglePause}>
+          {follows ? 'Pause' : 'Follow'}
+        </button>
+      </div>
       <canvas
         ref={canvas}
-        style={{ height: `${Math.max(HEIGHT, cluster.diagram.lanes.length * LANE_HEIGHT_MIN)}px` }}
+        style={{ minHeight: `${LANE_TOP + hosts.length * laneHeight}px` }}
         tabIndex={0}
         role="img"
         aria-label="Space-time diagram of all processes: arrow keys go from event to event"
@@ -114,20 +127,28 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Swiml
         }}
         {...pointer}
       />
-      {cluster.isLogRefused ? (
-        <p class="hint">To see the events, enter a token with the role admin.</p>
-      ) : choice === null ? (
-        <p class="hint">
-          Each dot is an event, and each colour an update. Click an update to see its dependencies
-          and how it reached every replica.
-        </p>
-      ) : choice.update === null ? (
-        <p class="hint">
-          <b>{choice.dot.event.host}</b> {describeEvent(choice.dot.event)}
-        </p>
-      ) : (
-        <WayView cluster={cluster} id={choice.update} past={choice.past} />
-      )}
+      <Legend>
+        <li class="accepted">accepted</li>
+        <li class="executed">executed</li>
+        <li class="lost">connection lost</li>
+      </Legend>
+      <footer>
+        {cluster.isLogRefused ? (
+          <p class="hint">To see the events, enter a token with the role admin.</p>
+        ) : choice === null ? (
+          <p class="hint">
+            Time runs to the right. Clients talk to a front end (fe), which asks the replicas (rm).
+            Each update has its own colour. Click one of its dots to see how it reached every
+            replica, and what it depends on.
+          </p>
+        ) : choice.update === null ? (
+          <p class="hint">
+            <b>{choice.dot.event.host}</b> {describeEvent(choice.dot.event)}
+          </p>
+        ) : (
+          <WayView cluster={cluster} id={choice.update} past={choice.past} />
+        )}
+      </footer>
     </section>
   );
 }
@@ -155,6 +176,7 @@ function startDrawing(element: HTMLCanvasElement, cluster: Cluster, now: FrameSt
   let frame = requestAnimationFrame(function loop() {
     frame = requestAnimationFrame(loop);
     const { clientWidth: width, clientHeight: height } = element;
+    if (width === 0) return;
     const { diagram } = cluster;
     const labelWidth = labelWidthOf(diagram);
     if (now.follows) {
@@ -241,8 +263,7 @@ function WayView({
   past: ReadonlySet<string>;
 }) {
   const way = cluster.ways.get(id);
-  if (way === null)
-    return <p class="hint">This update is too old: the page has dropped its events.</p>;
+  if (way === null) return <p class="hint">The page has dropped the events of this old update.</p>;
   const after = (atMs: number): string => `${Math.max(0, Math.round(atMs - way.beganMs))} ms`;
   const steps = (all: readonly Step[]) =>
     all
@@ -262,23 +283,29 @@ function WayView({
         <b class={`update-${(way.number % 7) + 1}`}>{way.operation}</b>{' '}
         {way.sent.length === 0 ? '' : `through ${way.sent.map(({ host }) => host).join(' and ')} `}
         {way.doneMs === null ? 'has no known answer' : `was done after ${after(way.doneMs)}`}
-        {isEverywhere ? `, and every replica had it after ${after(last)}.` : '.'}
+        {isEverywhere ? `, and every replica had executed it after ${after(last)}.` : '.'}
       </p>
       <dl>
-        <dt>accepted by</dt>
-        <dd>
-          <ul>{steps(way.taken)}</ul>
-        </dd>
-        <dt>executed at</dt>
-        <dd>
-          <ul>{steps(way.executed)}</ul>
-        </dd>
-        <dt>depends on</dt>
-        <dd>
-          {past.size === 0
-            ? 'no update in the diagram'
-            : `${past.size} ${past.size === 1 ? 'update' : 'updates'}, highlighted above; all other updates are concurrent or later`}
-        </dd>
+        <div>
+          <dt>accepted by</dt>
+          <dd>
+            <ul>{steps(way.taken)}</ul>
+          </dd>
+        </div>
+        <div>
+          <dt>executed at</dt>
+          <dd>
+            <ul>{steps(way.executed)}</ul>
+          </dd>
+        </div>
+        <div>
+          <dt>depends on</dt>
+          <dd>
+            {past.size === 0
+              ? 'no update in the diagram'
+              : `${past.size} ${past.size === 1 ? 'update' : 'updates'}, highlighted above; all other updates are concurrent or later`}
+          </dd>
+        </div>
       </dl>
     </div>
   );

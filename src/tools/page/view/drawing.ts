@@ -170,8 +170,10 @@ export function draw(
   for (const dot of diagram.dots) {
     const x = xOf(dot);
     if (!isSeen(x)) continue;
-    const { id = '' } = dot.event;
+    const { id = '', event, to = '' } = dot.event;
     context.globalAlpha = choice?.dot === dot || isChosen(id) ? 1 : 0.15;
+    const lostY = event === 'disconnected' ? rows.get(to) : undefined;
+    if (lostY !== undefined) drawLoss(context, x, yOf(dot), lostY, colours);
     drawDot(context, dot, x, yOf(dot), colourOf(ways, id, colours), colours);
   }
   const shown = named.filter((dot) => xOf(dot) > view.labelWidth && xOf(dot) < view.width);
@@ -268,16 +270,33 @@ function drawDot(
     context.fillStyle = warning;
     context.fillText(event, x - 4, y - 10);
   } else if (MARKS.has(event)) {
-    context.fillStyle = subject === 'disconnected' ? warning : text;
+    context.fillStyle = text;
     context.fillText(MARKS.get(event) ?? '', x - 4, y - 10);
   } else {
     circle(context, x, y, 1, faint);
   }
 }
 
+/** Draws a cross on the lane of a lost process, and a dotted line from the process that noticed the loss. */
+function drawLoss(
+  context: CanvasRenderingContext2D,
+  x: number,
+  y: number,
+  lostY: number,
+  { warning }: Colours,
+): void {
+  context.strokeStyle = warning;
+  context.lineWidth = 1;
+  context.setLineDash([2, 4]);
+  line(context, x, y, x, lostY);
+  context.setLineDash([]);
+  context.lineWidth = 2;
+  line(context, x - 5, lostY - 5, x + 5, lostY + 5);
+  line(context, x - 5, lostY + 5, x + 5, lostY - 5);
+}
+
 const MARKS: ReadonlyMap<string, string> = new Map([
   ['started', 'starts'],
-  ['disconnected', '×'],
   ['is primary', 'primary'],
   ['ordered configure', 'new members'],
 ]);
@@ -321,13 +340,11 @@ function drawLabels(
       context.strokeStyle = faint;
       line(context, 6, y, 6 + context.measureText(lane).width, y);
     }
-    const notes = [
-      ...(silent.includes(lane) ? ['no gossip'] : []),
-      ...(cutOff.includes(lane) ? ['cut off'] : []),
-    ];
+    // A lane has room for one note. Its dashes also show that it is muted.
+    const note = cutOff.includes(lane) ? 'cut off' : silent.includes(lane) ? 'no gossip' : '';
     context.font = SMALL;
     context.fillStyle = warning;
-    for (const [index, note] of notes.entries()) context.fillText(note, 6, y + 12 * (index + 1));
+    context.fillText(note, 6, y + 12);
     context.font = FONT;
   }
 }

@@ -1,11 +1,10 @@
-/** Shows the inside of the chosen replicas. It asks only while it is open, and the front end answers only administrators. */
+/** Shows the inside of the chosen replicas. The front end answers only administrators. */
 
 import { useEffect, useState } from 'preact/hooks';
 import { thrownText } from '../../../base/errors.js';
 import type { Inspection } from '../../../base/inspection.js';
-import type { PageClient } from '../../../browser.js';
+import type { ClusterStatus, PageClient } from '../../../browser.js';
 import { inspectableIn } from '../../../client/inspection-notes.js';
-import type { Cluster } from './cluster.js';
 import { InspectionView } from './inspection-view.js';
 
 /** The pause between an answer and the next request, so that requests never pile up. */
@@ -13,44 +12,33 @@ const REFRESH_MS = 500;
 
 const REPLICAS_AT_FIRST = 4;
 
-export function InsideView({ cluster: { client, status } }: { cluster: Cluster }) {
-  const [isOpen, setOpen] = useState(false);
-  return (
-    <details class="card inside" onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>
-        <h2>Inside the replicas</h2>
-      </summary>
-      {isOpen && client !== null && status !== null ? (
-        <Chooser client={client} names={inspectableIn(status)} />
-      ) : null}
-    </details>
-  );
-}
-
-function Chooser({ client, names }: { client: PageClient; names: readonly string[] }) {
+export function InsideView({ client, status }: { client: PageClient; status: ClusterStatus }) {
+  const names = inspectableIn(status);
   const [choice, setChoice] = useState<readonly string[] | null>(null);
   const chosen = choice ?? names.slice(0, REPLICAS_AT_FIRST);
   const toggle = (name: string): void =>
     setChoice(chosen.includes(name) ? chosen.filter((each) => each !== name) : [...chosen, name]);
   return (
-    <>
-      <nav aria-label="replicas to look inside">
-        {names.map((name) => (
-          <button
-            key={name}
-            type="button"
-            class={chosen.includes(name) ? 'on' : ''}
-            aria-pressed={chosen.includes(name)}
-            onClick={() => toggle(name)}
-          >
-            {name}
-          </button>
-        ))}
-      </nav>
-      <p class="hint">
-        Each column counts the records of one replica. The replica timestamp covers what is on disk,
-        and the value timestamp what is executed.
-      </p>
+    <section class="inside" aria-label="Inside the replicas">
+      <header>
+        <nav aria-label="replicas to look inside">
+          {names.map((name) => (
+            <button
+              key={name}
+              type="button"
+              class={chosen.includes(name) ? 'on' : ''}
+              aria-pressed={chosen.includes(name)}
+              onClick={() => toggle(name)}
+            >
+              {name}
+            </button>
+          ))}
+        </nav>
+        <p class="hint">
+          Each column counts the records of one replica. The replica timestamp covers what is on
+          disk, and the value timestamp what is executed.
+        </p>
+      </header>
       <div class="inspections">
         {names
           .filter((name) => chosen.includes(name))
@@ -58,7 +46,7 @@ function Chooser({ client, names }: { client: PageClient; names: readonly string
             <Inspector key={name} client={client} name={name} />
           ))}
       </div>
-    </>
+    </section>
   );
 }
 

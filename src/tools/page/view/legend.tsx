@@ -1,5 +1,7 @@
 /** Explains the colours of the diagram's arrows. */
 
+import type { ComponentChildren } from 'preact';
+
 const LEGEND = [
   ['request', 'request and answer'],
   ['gossip', 'gossip'],
@@ -7,12 +9,14 @@ const LEGEND = [
   ['order', 'order by the primary'],
 ] as const;
 
-export function Legend() {
+/** `children` are further items. */
+export function Legend({ children }: { children?: ComponentChildren }) {
   return (
     <ul class="legend">
       {LEGEND.map(([kind, words]) => (
         <li class={kind}>{words}</li>
       ))}
+      {children}
     </ul>
   );
 }

@@ -3,14 +3,9 @@
 import { render } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
 import { shopOperations } from '../../shop/model.js';
-import { Cluster, hostsOf } from './cluster.js';
-import { DiagramView } from './diagram-view.js';
-import type { Swimlanes } from './drawing.js';
-import { InsideView } from './inside-view.js';
-import { OperationsView } from './operations-view.js';
-import { ReplicasView } from './replicas-view.js';
+import { Cluster } from './cluster.js';
+import { ClusterView } from './cluster-view.js';
 import { ShopView } from './shop-view.js';
-import { TablesView } from './tables-view.js';
 
 /** The front end's `--page-user`. */
 const FIRST_USER = decodeURIComponent(document.body.dataset['user'] ?? '1');
@@ -74,7 +69,10 @@ function Page() {
             </button>
           </nav>
         ) : null}
-        <p class="where">
+        <p
+          class="where"
+          title="The epoch counts changes of the members, and the view counts elections of a primary."
+        >
           {status === null
             ? ''
             : `epoch ${status.epoch}, ${status.view === null ? 'no primary' : `view ${status.view.n}`}`}
@@ -115,29 +113,9 @@ function Page() {
           {trouble}
         </p>
       )}
-      {isOrdering ? (
-        <ShopView client={client} />
-      ) : (
-        <main>
-          <DiagramView cluster={cluster} lanes={lanesOf(cluster)} />
-          <ReplicasView cluster={cluster} />
-          <OperationsView cluster={cluster} />
-          <InsideView cluster={cluster} />
-          <TablesView cluster={cluster} />
-        </main>
-      )}
+      {isOrdering ? <ShopView client={client} /> : <ClusterView cluster={cluster} />}
     </>
   );
-}
-
-/** Lists the processes that are down, muted or cut off. */
-function lanesOf({ status, disturbed }: Cluster): Swimlanes {
-  const gone = (status?.members ?? [])
-    .filter((member) => ['UNREACHABLE', 'OFFLINE'].includes(member.status.value))
-    .map(({ name }) => name);
-  const { silent = [], cutOff = [], held = {}, branches = {} } = disturbed ?? {};
-  const closed = Object.keys(held).filter((name) => name in branches);
-  return { gone: [...gone, ...closed.flatMap(hostsOf)], silent, cutOff };
 }
 
 const root = document.getElementById('page');

@@ -1,10 +1,12 @@
 /** Shows a form for each operation that the front end describes. */
 
-import { useState } from 'preact/hooks';
-import { HearsayError } from '../../../browser.js';
+import { useEffect, useState } from 'preact/hooks';
+import { type ArgumentDescription, HearsayError, type PageClient } from '../../../browser.js';
 import { readArguments } from '../../lines/arguments.js';
 import type { Consistency, OperationDescription } from '../../../wire/messages.js';
+import { exampleOf } from '../examples.js';
 import type { Cluster } from './cluster.js';
+import { choiceOf, type FilmChoice, FilmField, findFilms, hasFilms } from './film-field.js';
 
 const RESULTS_KEPT = 20;
 
@@ -16,27 +18,37 @@ interface Result {
 }
 
 export function OperationsView({ cluster }: { cluster: Cluster }) {
-  const operations = cluster.client?.operations ?? [];
+  const { client } = cluster;
+  const operations = client?.operations ?? [];
   const [name, setName] = useState('');
-  const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
+  const [texts, setTexts] = useState<ReadonlyMap<string, string>>(new Map());
   const [consistency, setConsistency] = useState<Consistency>('auto');
   const [chosenSite, setSite] = useState('');
   const [results, setResults] = useState<readonly Result[]>([]);
+  const [running, setRunning] = useState(0);
+  const [film, setFilm] = useFilm(client);
   const operation = operations.find((each) => each.name === name) ?? operations[0];
-  if (operation === undefined) return null;
+  if (client === null || operation === undefined) return null;
+  const isFilm = (key: string): boolean => key === 'movieId' && hasFilms(client);
+  const textOf = (argument: ArgumentDescription): string =>
+    isFilm(argument.name)
+      ? film.movieId
+      : (texts.get(argument.name) ?? exampleOf(client.service, argument));
   const { branches = {}, held = {} } = cluster.disturbed ?? {};
   const sites = Object.keys(branches).filter((branch) => branch !== cluster.status?.branch?.name);
   const site = sites.includes(chosenSite) ? chosenSite : '';
 
   const ask = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const pairs = operation.arguments.flatMap(({ name: key, required }) => {
-      const text = texts[key] ?? '';
-      return text === '' && !required ? [] : [[key, text] as const];
+    const pairs = operation.arguments.flatMap((argument) => {
+      const text = textOf(argument);
+      return text === '' && !argument.required ? [] : [[argument.name, text] as const];
     });
     const asked = [operation.name, ...pairs.map(([key, text]) => `${key}=${text}`)].join(' ');
     const beganMs = performance.now();
+    setRunning((count) => count + 1);
     const result = await answerOf(cluster, site, operation, pairs, consistency);
+    setRunning((count) => count - 1);
     const note = `${site === '' ? '' : `at ${site}, `}${result.note}, ${Math.round(performance.now() - beganMs)} ms`;
     setResults((before) => [{ asked, ...result, note }, ...before].slice(0, RESULTS_KEPT));
   };
@@ -44,6 +56,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
     <section class="card operations" aria-label="Try it">
       <header>
         <h2>Try it</h2>
+        <p class="hint">{running > 0 ? 'waiting for the answer …' : ''}</p>
       </header>
       <form onSubmit={(event) => void ask(event)}>
         {sites.length === 0 ? null : (
@@ -76,20 +89,27 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
           </select>
         </label>
         <p class="hint">{operation.about}</p>
-        {operation.arguments.map(({ name: key, required, type, about }) => (
-          <label key={`${operation.name} ${key}`}>
-            {key}
-            {required ? '' : ' (optional)'}
-            <input
-              name={key}
-              value={texts[key] ?? ''}
-              placeholder={type}
-              title={about}
-              autocomplete="off"
-              onInput={(event) => setTexts({ ...texts, [key]: event.currentTarget.value })}
-            />
-          </label>
-        ))}
+        {operation.arguments.map((argument) =>
+          isFilm(argument.name) ? (
+            <FilmField key="film" client={client} choice={film} onChange={setFilm} />
+          ) : (
+            <label key={`${operation.name} ${argument.name}`}>
+              {argument.name}
+              {argument.required ? '' : ' (optional)'}
+              {argument.about === '' ? '' : `: ${argument.about}`}
+              <input
+                name={argument.name}
+                value={textOf(argument)}
+                placeholder={argument.type}
+                title={argument.type}
+                autocomplete="off"
+                onInput={(event) =>
+                  setTexts(new Map(texts).set(argument.name, event.currentTarget.value))
+                }
+              />
+            </label>
+          ),
+        )}
         <div class="buttons">
           {operation.kind === 'query' ? (
             <select
@@ -97,7 +117,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
               value={consistency}
               onChange={(event) => setConsistency(event.currentTarget.value as Consistency)}
             >
-              <option value="auto">as fresh as possible</option>
+              <option value="auto">fresh if possible</option>
               <option value="fresh">fresh</option>
               <option value="causal">causal</option>
             </select>
@@ -107,6 +127,12 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
           </button>
         </div>
       </form>
+      {results.length > 0 ? null : (
+        <p class="hint first">
+          Answers appear here. A query only reads. Choose an update under Operation, and watch it
+          spread to all replicas.
+        </p>
+      )}
       <ol class="results" aria-live="polite">
         {results.map(({ asked, answer, note, isWrong }) => (
           <li class={isWrong ? 'wrong' : ''}>
@@ -120,6 +146,19 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
   );
 }
 
+/** Holds the chosen film, which is at first the first film of the service. */
+function useFilm(client: PageClient | null): [FilmChoice, (choice: FilmChoice) => void] {
+  const [first, setFirst] = useState<FilmChoice>({ movieId: '', title: '' });
+  const [chosen, setChosen] = useState<FilmChoice | null>(null);
+  useEffect(() => {
+    if (client === null || !hasFilms(client)) return;
+    void findFilms(client, 'search', { limit: 1 }).then((found) => {
+      if (typeof found !== 'string' && found[0] !== undefined) setFirst(choiceOf(found[0]));
+    });
+  }, [client]);
+  return [chosen ?? first, setChosen];
+}
+
 async function answerOf(
   cluster: Cluster,
   site: string,
@@ -131,7 +170,8 @@ async function answerOf(
     if (cluster.disturbed?.held[site] !== undefined)
       throw new HearsayError('UNAVAILABLE', `${site} is closed: open it first`, { definite: true });
     const client = site === '' ? cluster.client : await cluster.clientAt(site);
-    if (client === null) throw new HearsayError('UNAVAILABLE', 'there is no connection yet');
+    if (client === null)
+      throw new HearsayError('UNAVAILABLE', 'the page has no connection to a front end yet');
     const args = readArguments(operation, pairs);
     if (operation.kind === 'query') {
       const { value, guarantee } = await client.query(operation.name, args, { consistency });

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../../browser.js';
+import { STATUS_MEANINGS, statusOf } from '../../../client/member-notes.js';
 import { warningsOf } from '../../../client/warnings.js';
 import { BranchesView } from './branches-view.js';
 import { Buttons } from './buttons.js';
@@ -13,7 +14,7 @@ const STATUSES = ['auto', 'ACTIVE', 'OVERLOADED', 'OFFLINE', 'random'] as const;
 
 /** The faults that the page can inject if a launcher started the cluster. */
 const FAULTS = [
-  ['kill', 'Kill', 'kill -9; the launcher restarts the process'],
+  ['kill', 'Kill', 'ends the process at once (kill -9); it restarts after a second'],
   ['pause', 'Pause', 'freezes the process; its connections stay open'],
   ['stop', 'Stop', 'shuts the process down until you start it'],
 ] as const;
@@ -25,6 +26,7 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
   const alike = status?.branches === undefined ? 'All' : 'All voting members';
   return (
     <section class="card replicas" aria-label="Replicas">
+      <WarningsView warnings={warnings} disturbed={disturbed} />
       <header>
         <h2>Replicas</h2>
         <p class="hint">
@@ -32,10 +34,11 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
         </p>
         {cluster.disturbed === null ? null : <GossipSwitch cluster={cluster} />}
       </header>
-      <WarningsView warnings={warnings} isCutOff={(disturbed?.cutOff.length ?? 0) > 0} />
-      {sitesOf(cluster).map((site) => (
-        <SiteView key={site.zone} cluster={cluster} site={site} />
-      ))}
+      <div class="sites">
+        {sitesOf(cluster).map((site) => (
+          <SiteView key={site.zone} cluster={cluster} site={site} />
+        ))}
+      </div>
       <BranchesView cluster={cluster} />
     </section>
   );
@@ -77,7 +80,7 @@ function SiteView({ cluster, site }: { cluster: Cluster; site: Site }) {
         ))}
       </ul>
       {cluster.disturbed === null && zone === '' ? null : (
-        <ul aria-label="Front ends">
+        <ul class="frontends" aria-label="Front ends">
           {frontends.map(({ name, address }) => (
             <li key={name} data-frontend={name}>
               <div class="head">
@@ -123,38 +126,44 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
     await cluster.look();
   };
   const isGone = status.value === 'UNREACHABLE';
+  const chosen = status.source === 'hand' ? status.value : status.source;
+  const setting = STATUSES.find((each) => each === chosen) ?? 'auto';
   return (
     <li class={isGone || status.value === 'OFFLINE' ? 'gone' : ''} data-replica={name}>
       <div class="head">
         <b>{name}</b>
         {role === 'primary' ? <span class="badge">primary</span> : null}
-        <span class={`status ${status.value.toLowerCase()}`}>{status.value}</span>
-        <span class="lag">
+        <span class={`status ${status.value.toLowerCase()}`}>{statusOf(member)}</span>
+        <span class="lag" title="records that another replica holds, and this replica lacks">
           {lagRecords === null || lagRecords === 0 ? '' : `${lagRecords} behind`}
         </span>
+      </div>
+      {valueTS === null ? (
+        <p class="timestamp">no timestamp</p>
+      ) : (
+        <Timestamp entries={cluster.shortened(valueTS)} />
+      )}
+      {setting === 'auto' ? null : <p class="hint">{STATUS_MEANINGS[setting]}</p>}
+      <div class="faults">
+        {' '}
+        <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['cutOff', 'silent']} />
         <select
           aria-label={`status of ${name}`}
+          title={STATUS_MEANINGS[setting]}
           disabled={isGone}
-          value={status.source === 'auto' ? 'auto' : ''}
+          value={setting}
           onChange={(event) => {
             const value = event.currentTarget.value as (typeof STATUSES)[number];
             void attempt(async () => cluster.client?.setStatus(name, value));
           }}
         >
-          <option value="" disabled>
-            set status
-          </option>
           {STATUSES.map((value) => (
-            <option value={value}>{value.toLowerCase()}</option>
+            <option value={value} title={STATUS_MEANINGS[value]}>
+              status: {value.toLowerCase()}
+            </option>
           ))}
         </select>
       </div>
-      {valueTS === null ? (
-        <p class="timestamp">unknown</p>
-      ) : (
-        <Timestamp entries={cluster.shortened(valueTS)} />
-      )}
-      <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['silent', 'cutOff']} />
       {trouble === null ? null : <p class="trouble">{trouble}</p>}
     </li>
   );
@@ -170,9 +179,12 @@ function Timestamp({ entries }: { entries: Readonly<Record<string, number>> }) {
   useEffect(() => {
     before.current = entries;
   });
-  if (sorted.length === 0) return <p class="timestamp">nothing yet</p>;
+  if (sorted.length === 0) return <p class="timestamp">no updates yet</p>;
   return (
-    <p class="timestamp" title="vector timestamp: how many updates of each replica it reflects">
+    <p
+      class="timestamp"
+      title="value timestamp: how many records of each replica this replica has executed"
+    >
       {sorted.map(([origin, count]) => (
         <span
           key={`${origin} ${count}`}

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useReducer, useState } from 'preact/hooks';
 import type { PageClient } from '../../../browser.js';
-import type { Details } from '../../shop/answers.js';
+import type { Bill, Details } from '../../shop/answers.js';
 import {
   billOf,
   cancelQuestion,
@@ -122,6 +122,12 @@ function CheckoutView({ driver }: { driver: ShopDriver }) {
                 <td>{pounds(total)}</td>
               </tr>
             ))}
+            {extrasOf(cost).map(([name, pence]) => (
+              <tr key={name}>
+                <td>{name}</td>
+                <td>{pounds(pence)}</td>
+              </tr>
+            ))}
           </table>
           {bill?.short.map(({ item, left }) => (
             <p class="trouble">
@@ -147,7 +153,7 @@ function CheckoutView({ driver }: { driver: ShopDriver }) {
             <input
               inputMode="decimal"
               value={shop.tipText}
-              placeholder="none"
+              placeholder="optional, like 1.50"
               onInput={({ currentTarget: { value } }) =>
                 driver.changeOrder({ tipText: value, tip: readPounds(value) })
               }
@@ -168,6 +174,15 @@ function CheckoutView({ driver }: { driver: ShopDriver }) {
   );
 }
 
+/** Lists what the total has besides the dishes. */
+function extrasOf(bill: Bill | undefined): (readonly [name: string, pence: number])[] {
+  const extras = [
+    ['Delivery', bill?.delivery.price ?? 0],
+    ['Tip', bill?.tip ?? 0],
+  ] as const;
+  return extras.filter(([, pence]) => pence > 0);
+}
+
 function OrdersView({ driver }: { driver: ShopDriver }) {
   const { orders } = driver.shop.answers;
   return (
@@ -182,12 +197,13 @@ function OrdersView({ driver }: { driver: ShopDriver }) {
       </header>
       {orders?.length === 0 ? <p class="hint">None yet.</p> : null}
       <ul>
-        {orders?.map(({ orderId, status, items: dishes, total }) => (
+        {orders?.map(({ orderId, status, items: dishes, tip, total }) => (
           <li key={orderId} class={status === 'cancelled' ? 'gone' : ''}>
             <div>
               <b>Order {orderId}</b> {status}
               <small>
                 {dishes.map(({ name, quantity }) => `${quantity} × ${name}`).join(', ')}
+                {tip > 0 ? `, and a tip of ${pounds(tip)}` : ''}
               </small>
             </div>
             <span class="price">{pounds(total)}</span>

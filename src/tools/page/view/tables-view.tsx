@@ -28,20 +28,7 @@ interface Shown extends Position {
   readonly trouble: string | null;
 }
 
-export function TablesView({ cluster }: { cluster: Cluster }) {
-  const { client } = cluster;
-  const [isOpen, setOpen] = useState(false);
-  return (
-    <details class="card tables" onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>
-        <h2>Tables</h2>
-      </summary>
-      {isOpen && client !== null ? <Browser cluster={cluster} client={client} /> : null}
-    </details>
-  );
-}
-
-function Browser({ cluster, client }: { cluster: Cluster; client: PageClient }) {
+export function TablesView({ cluster, client }: { cluster: Cluster; client: PageClient }) {
   const [wanted, setWanted] = useState<Position>({ table: null, offsets: [0] });
   const [shown, setShown] = useState<Shown | null>(null);
 
@@ -73,7 +60,7 @@ function Browser({ cluster, client }: { cluster: Cluster; client: PageClient }) 
   const hasMore = answer !== null && (answer.truncated || answer.rows.length > PAGE_ROWS);
   const turnTo = (turned: readonly number[]) => () => setWanted({ table, offsets: turned });
   return (
-    <>
+    <section class="tables" aria-label="Tables">
       <nav aria-label="tables">
         {tables.map((name) => (
           <button
@@ -107,7 +94,7 @@ function Browser({ cluster, client }: { cluster: Cluster; client: PageClient }) 
         </button>
         <output class="hint">{answer === null ? '' : rangeOf(offset, rows.length, hasMore)}</output>
       </div>
-    </>
+    </section>
   );
 }
 

@@ -1,0 +1,164 @@
+/** Lets the user choose a film by its title, or by its number. Each of the two fields follows the other. */
+
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { HearsayError, type PageClient } from '../../../browser.js';
+
+const MATCHES_SHOWN = 6;
+
+/** A search waits for a pause in the typing, because each query also appears in the diagram. */
+const TYPING_MS = 200;
+
+export interface Film {
+  readonly movieId: number;
+  readonly title: string;
+}
+
+/** Whether the service is the film service, whose argument `movieId` gets this field. */
+export const hasFilms = ({ service, operations }: PageClient): boolean =>
+  service === 'movies' &&
+  ['search', 'movie'].every((name) => operations.some((each) => each.name === name));
+
+/** Returns the films of the query `search` or `movie`, or the message of its error. */
+export async function findFilms(
+  client: PageClient,
+  query: 'search' | 'movie',
+  args: Readonly<Record<string, unknown>>,
+): Promise<readonly Film[] | string> {
+  try {
+    // No update changes a title, so any replica can answer.
+    const { value } = await client.query(query, args, { consistency: 'causal' });
+    return [value].flat().filter(isFilm);
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    return error.message;
+  }
+}
+
+const isFilm = (value: unknown): value is Film =>
+  typeof value === 'object' && value !== null && 'movieId' in value && 'title' in value;
+
+/** The texts of both fields. */
+export interface FilmChoice {
+  readonly movieId: string;
+  readonly title: string;
+}
+
+export const choiceOf = ({ movieId, title }: Film): FilmChoice => ({
+  movieId: String(movieId),
+  title,
+});
+
+export function FilmField({
+  client,
+  choice,
+  onChange,
+}: {
+  client: PageClient;
+  choice: FilmChoice;
+  onChange: (choice: FilmChoice) => void;
+}) {
+  const [matches, setMatches] = useState<readonly Film[]>([]);
+  const [trouble, setTrouble] = useState<string | null>(null);
+  const titleInput = useRef<HTMLInputElement>(null);
+  const cancelSearch = useRef(() => {});
+  useEffect(() => () => cancelSearch.current(), []);
+
+  const choose = (film: Film): void => {
+    setMatches([]);
+    onChange(choiceOf(film));
+  };
+  /** Empties the other field at once, so that a request never goes to the previous film. */
+  const search = (typed: FilmChoice, args: Readonly<Record<string, unknown>> | null): void => {
+    cancelSearch.current();
+    setMatches([]);
+    setTrouble(null);
+    onChange(typed);
+    if (args === null) return;
+    let isCurrent = true;
+    const ask = async (): Promise<void> => {
+      const found = await findFilms(client, 'movieId' in args ? 'movie' : 'search', args);
+      if (!isCurrent) return;
+      if (typeof found === 'string') return setTrouble(found);
+      const [best] = found;
+      if (best === undefined) return setTrouble('No film has these words in its title.');
+      if (document.activeElement !== titleInput.current) return choose(best);
+      setMatches(found);
+      onChange({ ...typed, movieId: String(best.movieId) });
+    };
+    const timer = window.setTimeout(() => void ask(), TYPING_MS);
+    cancelSearch.current = () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  };
+  const at = matches.findIndex(({ movieId }) => String(movieId) === choice.movieId);
+  const marked = matches[at];
+  const onKey = (event: KeyboardEvent): void => {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (marked === undefined || (step === undefined && event.key !== 'Enter')) return;
+    event.preventDefault();
+    if (step === undefined) return choose(marked);
+    onChange({ ...choice, movieId: String((matches[at + step] ?? marked).movieId) });
+  };
+  return (
+    <div class="film">
+      <label>
+        Film
+        <input
+          ref={titleInput}
+          name="film"
+          role="combobox"
+          aria-expanded={matches.length > 0}
+          aria-controls="films"
+          aria-activedescendant={marked && `film-${marked.movieId}`}
+          value={choice.title}
+          placeholder="type a title"
+          autocomplete="off"
+          onFocus={(event) => event.currentTarget.select()}
+          onBlur={() => marked && choose(marked)}
+          onKeyDown={onKey}
+          onInput={({ currentTarget: { value: title } }) =>
+            search(
+              { title, movieId: '' },
+              title.trim() === '' ? null : { title, limit: MATCHES_SHOWN },
+            )
+          }
+        />
+      </label>
+      <label>
+        movieId
+        <input
+          name="movieId"
+          inputMode="numeric"
+          required
+          value={choice.movieId}
+          autocomplete="off"
+          onInput={({ currentTarget: { value: movieId } }) =>
+            search(
+              { title: '', movieId },
+              /^\d+$/.test(movieId) ? { movieId: Number(movieId) } : null,
+            )
+          }
+        />
+      </label>
+      <div id="films" role="listbox" aria-label="Films" hidden={matches.length === 0}>
+        {matches.map((film) => (
+          <div
+            key={film.movieId}
+            id={`film-${film.movieId}`}
+            role="option"
+            aria-selected={film === marked}
+            // A click would come after the blur, which closes the list.
+            onMouseDown={(event) => {
+              event.preventDefault();
+              choose(film);
+            }}
+          >
+            {film.title}
+          </div>
+        ))}
+      </div>
+      {trouble === null ? null : <p class="trouble">{trouble}</p>}
+    </div>
+  );
+}
