@@ -36,6 +36,7 @@ export const NEEDS = [
       'tools/cli/up.integration.',
       'tools/cli/watch.integration.',
       'tools/page/board.integration.',
+      'tools/terminal/first-hour.integration.',
       'tools/terminal/terminal.integration.',
     ],
   },

@@ -2,15 +2,14 @@
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { cpSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { reservePorts } from '../../../lab/processes/ports.js';
 import { type Nginx, startNginx } from '../../integration/support/nginx.js';
 import { until } from '../cli/hearsay-process.js';
-import { PROJECT, ProjectCopy } from '../../tooling/project-copy.js';
+import { dependenciesOf, installPacked, linkPackages, PACKAGE } from '../../tooling/packed.js';
+import { ProjectCopy } from '../../tooling/project-copy.js';
 
-const PACKAGE = 'node_modules/hearsay';
 const HEARSAY = `${PACKAGE}/dist/src/program/main.js`;
 const PROCESSES = ['rm-1', 'rm-2', 'rm-3', 'fe-1', 'fe-2', 'server', 'nginx'] as const;
 type Name = (typeof PROCESSES)[number];
@@ -30,24 +29,11 @@ export class BoardSite {
     return `https://127.0.0.1:${this.#port('nginx')}`;
   }
 
-  /** Links the declared dependencies instead of downloading them. */
   async install(): Promise<void> {
     const { project } = this;
-    const packing = ['pack', '--json', '--ignore-scripts', '--pack-destination', project.folder];
-    const { stdout } = await promisify(execFile)('npm', packing, { cwd: PROJECT });
-    const [{ filename }] = JSON.parse(stdout) as [{ filename: string }];
-    mkdirSync(project.path(PACKAGE), { recursive: true });
-    await this.#run('tar', '-xzf', filename, '--strip-components=1', '-C', PACKAGE);
+    await installPacked(project);
     cpSync(project.path(`${PACKAGE}/examples/board`), project.folder, { recursive: true });
-    const dependencies = ['.', PACKAGE].flatMap((folder) => {
-      const manifest = readFileSync(project.path(`${folder}/package.json`), 'utf8');
-      return Object.keys((JSON.parse(manifest) as { dependencies: object }).dependencies);
-    });
-    for (const name of new Set([...dependencies, '.bin/esbuild'])) {
-      const link = project.path(`node_modules/${name}`);
-      mkdirSync(dirname(link), { recursive: true });
-      symlinkSync(join(PROJECT, 'node_modules', name), link);
-    }
+    linkPackages(project, [...dependenciesOf(project.folder), '.bin/esbuild']);
     await this.#run('npm', 'run', 'build');
     await this.#run(process.execPath, HEARSAY, 'key', 'make', 'tokens.key');
     this.#ports = await reservePorts(PROCESSES.length);
