@@ -14,7 +14,7 @@ const STATUSES = ['auto', 'ACTIVE', 'OVERLOADED', 'OFFLINE', 'random'] as const;
 
 /** The faults that the page can inject if a launcher started the cluster. */
 const FAULTS = [
-  ['kill', 'Kill', 'ends the process at once (kill -9); it restarts after a second'],
+  ['kill', 'Kill', 'ends the process at once (kill -9); the launcher restarts it'],
   ['pause', 'Pause', 'freezes the process; its connections stay open'],
   ['stop', 'Stop', 'shuts the process down until you start it'],
 ] as const;
@@ -145,7 +145,6 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
       )}
       {setting === 'auto' ? null : <p class="hint">{STATUS_MEANINGS[setting]}</p>}
       <div class="faults">
-        {' '}
         <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['cutOff', 'silent']} />
         <select
           aria-label={`status of ${name}`}
