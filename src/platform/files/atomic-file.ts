@@ -22,6 +22,7 @@ import { type ByteSource, piecesOf, rangeOf } from '../../base/byte-source.js';
 import { LIMITS } from '../../base/limits.js';
 import { fileBytes, writeAt } from './file-bytes.js';
 import { flush, flushData } from './flush.js';
+import { isBadSector } from './readable-bytes.js';
 
 /** The suffix of a temporary name. */
 const UNFINISHED_SUFFIX = '.unfinished';
@@ -148,10 +149,15 @@ export async function writeCheckedFile(
 
 /** Verifies what {@link writeCheckedFile} wrote under the same label. */
 export async function readCheckedFile(path: string, label: string): Promise<CheckedContent> {
-  const file = openCheckedFile(path, label);
-  if (file === null) return { kind: 'absent' };
-  const reason = await file.findDamage();
-  return reason === null ? { kind: 'whole', bytes: file.bytes } : { kind: 'damaged', reason };
+  try {
+    const file = openCheckedFile(path, label);
+    if (file === null) return { kind: 'absent' };
+    const reason = await file.findDamage();
+    return reason === null ? { kind: 'whole', bytes: file.bytes } : { kind: 'damaged', reason };
+  } catch (error) {
+    if (!isBadSector(error)) throw error;
+    return { kind: 'damaged', reason: 'the disk cannot read a sector' };
+  }
 }
 
 export interface UnverifiedFile {
@@ -220,8 +226,14 @@ async function isDirectory(path: string): Promise<boolean> {
 /** Creates `path` if it is missing, and deletes temporary files left by a crash. */
 export async function openDirectoryOfFiles(path: string): Promise<void> {
   await makeDirectory(path);
-  for (const name of await readdir(path)) {
-    if (isUnfinished(name)) await rm(join(path, name));
+  await removeUnfinished(path);
+}
+
+/** Deletes the temporary files that a crash has left in a folder. */
+export async function removeUnfinished(folder: string): Promise<void> {
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    if (entry.isFile() && isUnfinished(entry.name))
+      await rm(join(folder, entry.name), { force: true });
   }
 }
 

@@ -1,10 +1,11 @@
-/** Keeps a text in a file. */
+/** Keeps a JSON object in a file, with a checksum. */
 
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { thrownText } from '../../base/errors.js';
 import type { KeptText } from '../ports/kept-text.js';
 import { makeDirectory, writeFileAtomically } from './atomic-file.js';
+import { isIntactOrUnchecked, withChecksum } from './checked-json.js';
 
 export class KeptFile implements KeptText {
   readonly #path: string | null;
@@ -27,14 +28,16 @@ export class KeptFile implements KeptText {
 
   read<Value>(schema: { parse(json: unknown): Value }): Value | null {
     try {
-      return schema.parse(JSON.parse(this.text));
+      const json: unknown = JSON.parse(this.text);
+      const value = schema.parse(json);
+      return isIntactOrUnchecked(json, value) ? value : null;
     } catch {
       return null;
     }
   }
 
-  write(value: unknown, onTrouble: (words: string) => void): void {
-    const text = `${JSON.stringify(value)}\n`;
+  write(value: object, onTrouble: (words: string) => void): void {
+    const text = `${JSON.stringify(withChecksum(value))}\n`;
     const path = this.#path;
     if (text === this.text) return;
     this.#text = text;

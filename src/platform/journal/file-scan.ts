@@ -3,13 +3,11 @@
  * log, and a damaged table is unusable as a whole. Each group has its own number and checksum, so a scan needs no index.
  */
 
-import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readAroundBadSectors } from '../files/readable-bytes.js';
 import { decodeGroup, HEADER_BYTES, NUMBER_AT } from './group-log.js';
-
-/** Each block of a log begins with a header, which may interrupt a value (LevelDB's doc/log_format.md). */
-const BLOCK_BYTES = 32 * 1024;
-const BLOCK_HEADER_BYTES = 7;
+import { isLog, isTable, levelFilesIn } from './level-files.js';
+import { withoutBlockHeaders } from './level-log.js';
 
 /** In a log, a value follows its length. In a table, the end of the key and 8 further bytes lie between the two. */
 const GAPS_IN_LOG = [0];
@@ -30,11 +28,10 @@ export interface ScannedFiles {
 export async function scanFiles(folder: string): Promise<ScannedFiles> {
   const groups = new Map<number, Uint8Array>();
   let [trimmed, mayBeStale] = [0, false];
-  for (const name of (await readdir(folder)).sort()) {
-    const isLog = name.endsWith('.log');
-    if (!isLog && !name.endsWith('.ldb')) continue;
-    const file = await readFile(join(folder, name));
-    const values = isLog
+  for (const name of await levelFilesIn(folder)) {
+    if (!isLog(name) && !isTable(name)) continue;
+    const { bytes: file } = await readAroundBadSectors(join(folder, name));
+    const values = isLog(name)
       ? valuesIn(withoutBlockHeaders(file), GAPS_IN_LOG)
       : valuesIn(file, GAPS_IN_TABLE);
     for (const { number, bytes } of values) {
@@ -46,13 +43,6 @@ export async function scanFiles(folder: string): Promise<ScannedFiles> {
     }
   }
   return { groups, trimmed, mayBeStale };
-}
-
-function withoutBlockHeaders(log: Buffer): Buffer {
-  const blocks: Buffer[] = [];
-  for (let at = 0; at < log.length; at += BLOCK_BYTES)
-    blocks.push(log.subarray(at + BLOCK_HEADER_BYTES, at + BLOCK_BYTES));
-  return Buffer.concat(blocks);
 }
 
 interface Value {

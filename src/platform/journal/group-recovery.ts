@@ -2,15 +2,17 @@
  * Opens the update log and verifies every group. If a group is missing or corrupt, a new database replaces the
  * damaged one. It holds the groups before the first loss, the readable later groups, and a damage note. The note
  * stays until the next append, so a crash cannot hide the damage. The original files are kept.
+ * What a crash alone can leave is no damage: an unfinished table, a torn manifest, or a torn last write.
  */
 
 import { existsSync } from 'node:fs';
-import { copyFile, link, mkdir, readdir, readFile, rm } from 'node:fs/promises';
+import { link, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { FatalError } from '../../base/errors.js';
 import type { JournalDamage, JournalGroup } from '../ports/journal.js';
 import { makeDirectory, renameWithRetries, syncDirectory } from '../files/atomic-file.js';
+import { readAroundBadSectors } from '../files/readable-bytes.js';
 import { reasonOf } from '../files/remedies.js';
 import {
   DAMAGE_KEY,
@@ -25,12 +27,13 @@ import {
   TRIMMED_KEY,
 } from './group-log.js';
 import { type ScannedFiles, scanFiles } from './file-scan.js';
-import { entriesOf, isDamaged, type Level, openLevel } from './level-database.js';
-import { findTableDamage } from './table-check.js';
+import { entriesOf, isCorrupt, type Level, openLevel } from './level-database.js';
+import { checkLevelFiles, isLog, isTable, type LevelCheck, levelFilesIn } from './level-files.js';
 
 /** The advice when a directory cannot be used as it is. */
 export const MOVE_AWAY =
-  'move the whole directory away to rejoin with the data of the other replicas, which loses the updates that only this replica holds';
+  "move this replica's directory away, and restart with --replace, or restore a backup if there is no other member; " +
+  'both lose the updates that only this replica holds';
 
 /** The note in the database, as JSON: damage without the groups after it; `movedTo` is a bare name. */
 type DamageNote = Omit<JournalDamage, 'readable'>;
@@ -50,7 +53,9 @@ export async function openGroups(init: GroupLogInit): Promise<OpenedGroups> {
   await finishReplacement(paths);
   const opened = (await openOnce(paths, init)) ?? (await openOnce(paths, init));
   if (opened !== null) return opened;
-  throw new FatalError(`${paths.groups} is damaged again just after it was rebuilt`);
+  throw new FatalError(
+    `${paths.groups} is damaged again just after its repair: copy the data directory to another disk, and restart there`,
+  );
 }
 
 /** Returns null after replacing a damaged database. The caller then opens it again. */
@@ -58,31 +63,32 @@ async function openOnce(paths: GroupPaths, init: GroupLogInit): Promise<OpenedGr
   const exists = await holdsDatabase(paths.groups);
   if (!exists && !init.create) {
     throw new FatalError(
-      `the update log in ${paths.groups} is missing: put it back, or ${MOVE_AWAY}`,
+      `the write-ahead log in ${paths.groups} is missing: put that folder back, or ${MOVE_AWAY}`,
     );
   }
   await makeDirectory(paths.groups);
-  // LevelDB rewrites its files while it opens: links keep them as they were.
+  // LevelDB deletes its log while it opens, damaged or not. So the links of an interrupted start stay too.
   await linkFiles(paths.groups, paths.opening);
-  const { level, unopenable } = await openOrSalvage(paths, !exists);
+  const { level, isRepaired, fault } = exists
+    ? await openOrRepair(paths)
+    : { level: await openLevel(paths.groups, true), isRepaired: false, fault: null };
   try {
     const note = await readJsonEntry<DamageNote>(level, DAMAGE_KEY);
     const expected = note === null ? init.writtenAtLeast : 0;
     // Without this entry, trimmed groups count as damage.
     const trimmed = (await readJsonEntry<number>(level, TRIMMED_KEY)) ?? 0;
     const { lastGroup, wrong } = await verify(level, trimmed, expected);
-    if (wrong === null && unopenable === null) {
+    if (wrong === null && !isRepaired) {
       await rm(paths.opening, { recursive: true });
+      // LevelDB does not sync its rename of CURRENT.
+      await syncDirectory(paths.groups);
       const damage = note && (await describeDamage(paths, level, note));
       return { level, trimmed, lastGroup, damage };
     }
-    const reason =
-      unopenable === null
-        ? `${wrong}`
-        : `${wrong ?? 'no group is known to be lost'}; damaged files of LevelDB: ${unopenable}`;
-    const movedTo = await freshFolder(paths.folder);
+    const findings = [wrong, fault].filter((finding) => finding !== null);
+    const reason = findings.length > 0 ? findings.join('; ') : (note?.reason ?? null);
     const remains = { level, scanned: await scanFiles(paths.opening), trimmed, expected };
-    await rebuild(remains, paths, { reason, movedTo: basename(movedTo) }, note);
+    const movedTo = await rebuild(remains, paths, reason, note);
     await level.close();
     await replaceGroups(paths, movedTo);
     return null;
@@ -92,47 +98,39 @@ async function openOnce(paths: GroupPaths, init: GroupLogInit): Promise<OpenedGr
   }
 }
 
-/** Opens the database, or else a repaired copy. `unopenable` gives the reason for the repair. */
-async function openOrSalvage(
-  paths: GroupPaths,
-  create: boolean,
-): Promise<{ level: Level; unopenable: string | null }> {
-  const damagedTables = await findDamagedTables(paths.groups);
-  const [first] = damagedTables;
-  if (first !== undefined) {
-    const level = await openRepaired(paths, damagedTables);
-    return { level, unopenable: `${first.name}: ${first.damage}` };
-  }
-  try {
-    return { level: await openLevel(paths.groups, create), unopenable: null };
-  } catch (error) {
-    if (!isDamaged(error)) throw error;
-    return { level: await openRepaired(paths, []), unopenable: reasonOf(error) };
-  }
+interface Opened extends Pick<LevelCheck, 'fault'> {
+  readonly level: Level;
+  /** The database is a repaired copy. */
+  readonly isRepaired: boolean;
 }
 
-interface DamagedTable {
-  readonly name: string;
-  readonly damage: string;
-}
-
-/** LevelDB trusts its table files, and a corrupt one would crash the process. */
-async function findDamagedTables(folder: string): Promise<DamagedTable[]> {
-  const found: DamagedTable[] = [];
-  for (const name of await readdir(folder)) {
-    const isTable = name.endsWith('.ldb');
-    const damage = isTable ? findTableDamage(await readFile(join(folder, name))) : null;
-    if (damage !== null) found.push({ name, damage });
+async function openOrRepair(paths: GroupPaths): Promise<Opened> {
+  const check = await checkLevelFiles(paths.groups);
+  let { fault } = check;
+  if (fault === null && check.hasManifest) {
+    // LevelDB would delete these tables too, but might first reuse a name, and so overwrite the kept file.
+    for (const name of check.unlisted) await rm(join(paths.groups, name));
+    try {
+      return { level: await openLevel(paths.groups, false), isRepaired: false, fault };
+    } catch (error) {
+      if (!isCorrupt(error)) throw error;
+      fault = reasonOf(error);
+    }
   }
-  return found;
+  return { level: await openRepaired(paths, check), isRepaired: true, fault };
 }
 
-/** Lets LevelDB save what it can from all other files, on a copy: a repair may fail half-way. */
-async function openRepaired(paths: GroupPaths, without: readonly DamagedTable[]): Promise<Level> {
-  await linkFiles(paths.opening, paths.repaired);
-  for (const { name } of without) await rm(join(paths.repaired, name));
-  await ClassicLevel.repair(paths.repaired);
-  return openLevel(paths.repaired, false);
+/** Lets LevelDB save what it can from the logs and the intact tables, on a copy: a repair may fail half-way. */
+async function openRepaired(paths: GroupPaths, check: LevelCheck): Promise<Level> {
+  await mkdir(paths.repaired);
+  const skipped = new Set([...check.unlisted, ...check.damagedTables]);
+  for (const name of await levelFilesIn(paths.groups)) {
+    if (!holdsGroups(name) || skipped.has(name)) continue;
+    const transfer = check.unreadableLogs.includes(name) ? copy : linkOrCopy;
+    await transfer(join(paths.groups, name), join(paths.repaired, name));
+  }
+  if ((await readdir(paths.repaired)).length > 0) await ClassicLevel.repair(paths.repaired);
+  return openLevel(paths.repaired, true);
 }
 
 /** Reads all groups. `wrong` describes the problem with the group after `lastGroup`, if any. */
@@ -168,15 +166,19 @@ interface Remains {
   readonly expected: number;
 }
 
-/** Builds a new database from all intact groups. `earlier` is the note of damage that no append has cleared yet. */
+/**
+ * Builds a new database from all intact groups. `reason` is null if nothing but a crash is known to have happened, and
+ * `earlier` is the note of damage that no append has cleared yet. Returns the folder for the damaged files, if there are any.
+ */
 async function rebuild(
   { level: damaged, scanned, expected, ...remains }: Remains,
   paths: GroupPaths,
-  cause: Pick<DamageNote, 'reason' | 'movedTo'>,
+  reason: string | null,
   earlier: DamageNote | null,
-): Promise<void> {
+): Promise<string | null> {
   await rm(paths.rebuilt, { recursive: true, force: true });
   const level = await openLevel(paths.rebuilt, true);
+  let movedTo: string | null = null;
   try {
     const trimmed = Math.max(remains.trimmed, scanned.trimmed);
     if (trimmed > 0) await level.put(TRIMMED_KEY, encodeTrimmed(trimmed));
@@ -196,11 +198,21 @@ async function rebuild(
       if (bytes !== null) await level.put(groupKey(kind, number), encodeGroup(number, bytes));
     }
     const groupsLost = firstGroup <= lastGroup || earlier?.groupsLost === true;
-    const note = { ...cause, firstGroup, lastGroup, groupsLost };
-    await level.put(DAMAGE_KEY, encodeNote(note), { sync: true });
+    if (reason !== null || groupsLost) {
+      movedTo = await freshFolder(paths.folder);
+      const cause = {
+        reason: reason ?? `group ${firstGroup} is missing`,
+        movedTo: basename(movedTo),
+      };
+      await level.put(DAMAGE_KEY, encodeNote({ ...cause, firstGroup, lastGroup, groupsLost }));
+    }
   } finally {
     await level.close();
   }
+  // A synced write would flush only the newest of LevelDB's logs. Opening moves all logs into synced tables.
+  await (await openLevel(paths.rebuilt, false)).close();
+  await syncDirectory(paths.rebuilt);
+  return movedTo;
 }
 
 /** The groups from `first` to `last` that can be read, one by one: damage ends any longer read. */
@@ -244,7 +256,11 @@ async function describeDamage(
 
 /** Returns null if the entry is missing or damaged. */
 async function readJsonEntry<Value>(level: Level, key: Buffer): Promise<Value | null> {
-  const value = await level.get(key).catch(() => undefined);
+  // After a repair, `get` may return a replaced value, because it expects newer values in newer tables.
+  const [value] = await level
+    .values({ gte: key, lte: key })
+    .all()
+    .catch(() => []);
   const bytes = value && decodeGroup(1, value);
   // The checksum shows that the bytes are as they were written.
   return bytes ? (JSON.parse(Buffer.from(bytes).toString()) as Value) : null;
@@ -254,7 +270,7 @@ const encodeNote = (note: DamageNote) => encodeGroup(1, Buffer.from(JSON.stringi
 
 // A damaged database is replaced in four steps, any of which a crash may interrupt:
 // 1. Build `groups.rebuilt`.
-// 2. Move the original files to `damaged-DATE`.
+// 2. Link the original files into `damaged-DATE`.
 // 3. Rename `groups` to `groups.discarded`.
 // 4. Rename `groups.rebuilt` to `groups`.
 // One complete database always exists. If `groups` is missing, only step 4 remains.
@@ -273,49 +289,56 @@ function groupPathsIn(folder: string) {
   };
 }
 
+const holdsGroups = (name: string): boolean => isLog(name) || isTable(name);
+
 /** Whether the folder has LevelDB's CURRENT file or any data file. */
 async function holdsDatabase(folder: string): Promise<boolean> {
   if (!existsSync(folder)) return false;
-  const names = await readdir(folder);
-  return names.some((name) => name === 'CURRENT' || /\.(?:log|ldb)$/.test(name));
+  return (await levelFilesIn(folder)).some((name) => name === 'CURRENT' || holdsGroups(name));
 }
 
 /** Puts `groups.rebuilt` in the place of `groups`, and the files as they were into `movedTo`. */
-async function replaceGroups(paths: GroupPaths, movedTo: string): Promise<void> {
-  await renameWithRetries(paths.opening, join(movedTo, basename(paths.groups)));
-  await syncDirectory(movedTo);
-  await renameWithRetries(paths.groups, paths.discarded);
-  await renameWithRetries(paths.rebuilt, paths.groups);
+async function replaceGroups(paths: GroupPaths, movedTo: string | null): Promise<void> {
+  if (movedTo !== null) await linkFiles(paths.opening, join(movedTo, basename(paths.groups)));
   await syncDirectory(paths.folder);
-  for (const leftover of [paths.discarded, paths.repaired]) {
-    await rm(leftover, { recursive: true, force: true });
-  }
+  await renameWithRetries(paths.groups, paths.discarded);
+  await finishReplacement(paths);
 }
 
-/** Completes an interrupted replacement, and deletes temporary folders. */
+/** Does step 4 of a replacement that has got so far, and deletes temporary folders. */
 async function finishReplacement(paths: GroupPaths): Promise<void> {
   if (!existsSync(paths.groups) && existsSync(paths.rebuilt)) {
     await renameWithRetries(paths.rebuilt, paths.groups);
     await syncDirectory(paths.folder);
   }
-  for (const leftover of [paths.opening, paths.repaired, paths.rebuilt, paths.discarded]) {
-    await rm(leftover, { recursive: true, force: true });
+  // Beside `groups.discarded`, the kept files belong to the replaced database.
+  if (existsSync(paths.discarded)) {
+    await removeFolders(paths.opening);
+    await syncDirectory(paths.folder);
   }
+  await removeFolders(paths.repaired, paths.rebuilt, paths.discarded);
 }
 
-/** Hard-links a database's files, which preserves them when LevelDB replaces them. */
-async function linkFiles(from: string, to: string): Promise<void> {
-  await rm(to, { recursive: true, force: true });
-  await mkdir(to);
-  for (const entry of await readdir(from, { withFileTypes: true })) {
-    const { name } = entry;
-    if (name === 'LOCK' || !entry.isFile()) continue;
-    // Not every file system has links.
-    await link(join(from, name), join(to, name)).catch(() =>
-      copyFile(join(from, name), join(to, name)),
-    );
-  }
+async function removeFolders(...folders: readonly string[]): Promise<void> {
+  for (const folder of folders) await rm(folder, { recursive: true, force: true });
 }
+
+/** Durably adds hard links to a database's files to a folder. They preserve the files when LevelDB deletes them. */
+async function linkFiles(from: string, to: string): Promise<void> {
+  await makeDirectory(to);
+  for (const name of await levelFilesIn(from)) {
+    await rm(join(to, name), { force: true });
+    await linkOrCopy(join(from, name), join(to, name));
+  }
+  await syncDirectory(to);
+}
+
+/** Not every file system has links. */
+const linkOrCopy = (from: string, to: string): Promise<void> =>
+  link(from, to).catch(() => copy(from, to));
+
+const copy = async (from: string, to: string): Promise<void> =>
+  writeFile(to, (await readAroundBadSectors(from)).bytes);
 
 /** Creates an unused folder `damaged-DATE` in `folder`. */
 async function freshFolder(folder: string): Promise<string> {

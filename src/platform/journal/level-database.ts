@@ -10,7 +10,7 @@ import type { ClassicLevel } from 'classic-level';
 import { isError } from '../../base/any-realm.js';
 import { FatalError } from '../../base/errors.js';
 import { hasCode } from '../files/atomic-file.js';
-import { bareReasonOf, reasonOf } from '../files/remedies.js';
+import { attempt, bareReasonOf, reasonOf } from '../files/remedies.js';
 
 export type Level = ClassicLevel<Buffer, Buffer>;
 
@@ -43,14 +43,20 @@ const HELD_HERE = 'already held by process';
  * Opens the database in `folder`; `create` makes it when there is none.
  * Throws FatalError when this or another process has it open, or when it cannot be opened.
  */
-export async function openLevel(folder: string, create: boolean): Promise<Level> {
+export const openLevel = (folder: string, create: boolean): Promise<Level> =>
+  open(folder, { createIfMissing: create });
+
+async function open(
+  folder: string,
+  options: { createIfMissing: boolean; errorIfExists?: boolean },
+): Promise<Level> {
   const { ClassicLevel } = await loadLevel();
   const path = await realPathOf(resolve(folder));
   if (openHere().has(path)) {
     const cause = Object.assign(new Error(HELD_HERE), { code: 'LEVEL_LOCKED' });
     throw lockFailure(dirname(folder), folder, cause);
   }
-  const level: Level = new ClassicLevel(path, { ...OPTIONS, createIfMissing: create });
+  const level: Level = new ClassicLevel(path, { ...OPTIONS, ...options });
   openHere().add(path);
   try {
     await level.open();
@@ -109,10 +115,30 @@ function lockOwner(file: string): number | null {
   }
 }
 
-/** {@link openLevel} failed because of what is in the files, not because they could not be read. */
-export function isDamaged(error: unknown): boolean {
-  const reason = reasonOf(error);
-  return /^Corruption|No such file|does not exist \(create_if_missing is false\)/.test(reason);
+/** {@link openLevel} failed because of what is in the files. Unlike the system's messages, this word is never translated. */
+export const isCorrupt = (error: unknown): boolean => bareReasonOf(error).startsWith('Corruption');
+
+/** {@link openLevel} failed although it got the lock. */
+const isUnopenable = (error: unknown): boolean =>
+  isError(error) &&
+  isError(error.cause) &&
+  hasCode(error.cause, 'LEVEL_DATABASE_NOT_OPEN') &&
+  !hasCode(error.cause.cause, 'LEVEL_LOCKED');
+
+/** Deletes a database that no process has open. Throws FatalError. */
+export async function destroyLevel(folder: string): Promise<void> {
+  await expectUnused(folder);
+  const { ClassicLevel } = await loadLevel();
+  await attempt(`delete ${folder}`, () => ClassicLevel.destroy(folder));
+}
+
+/** Throws FatalError if a process has the database open. LevelDB locks before it reads, so this changes no data. */
+export async function expectUnused(folder: string): Promise<void> {
+  try {
+    await (await open(folder, { createIfMissing: false, errorIfExists: true })).close();
+  } catch (error) {
+    if (!isUnopenable(error)) throw error;
+  }
 }
 
 /**
@@ -122,9 +148,9 @@ export function isDamaged(error: unknown): boolean {
 export async function lockFolder(folder: string): Promise<() => Promise<void>> {
   const path = join(folder, 'lock');
   const level = await openLevel(path, true).catch(async (error: unknown) => {
-    if (!isDamaged(error)) throw error;
-    // The database is empty, and it is free: LevelDB locks before it reads.
-    await (await loadLevel()).ClassicLevel.destroy(path);
+    if (!isUnopenable(error)) throw error;
+    // The database is empty. If it cannot be deleted, the first error says why.
+    await destroyLevel(path).catch(() => Promise.reject(error));
     return openLevel(path, true);
   });
   return () => level.close();

@@ -3,10 +3,8 @@
  * reported as lost. Opening verifies every group, and compares their count with the tail mark and the snapshots.
  */
 
-import { closeSync, constants, fsync, openSync, readSync, writeSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.js';
 import { wholeOf } from '../../base/byte-source.js';
 import { FatalError } from '../../base/errors.js';
@@ -29,6 +27,7 @@ import { reasonOf } from '../files/remedies.js';
 import { GroupLog } from './group-log.js';
 import { MOVE_AWAY, openGroups } from './group-recovery.js';
 import { lockFolder } from './level-database.js';
+import { TailMark } from './tail-mark.js';
 import { JournalWrites } from './writes.js';
 
 const META_KEY = /^[a-z][a-z0-9-]{0,63}$/;
@@ -70,7 +69,12 @@ export async function openLevelJournal({
     const writtenAtLeast = Math.max(tail.read(), newestSnapshot);
     const log = new GroupLog(await openGroups({ folder, create, writtenAtLeast }));
     opened.push(() => log.close());
-    if (log.damage !== null) await snapshots.moveAway(log.damage.firstGroup, log.damage.movedTo);
+    if (log.damage !== null) {
+      await snapshots.moveAway(log.damage.firstGroup, log.damage.movedTo);
+      // The first append deletes the damage note. A crash must not bring back the mark of the lost groups.
+      tail.write(log.lastGroup);
+      await tail.flush();
+    }
     return new LevelJournal({ folder, log, tail, snapshots, unlock });
   } catch (error) {
     for (const close of opened.reverse()) await close();
@@ -112,7 +116,8 @@ export class LevelJournal implements Journal {
     const { log, tail } = this.#parts;
     return this.#writes.append(`group ${log.lastGroup + 1}`, bytes.length, async () => {
       await log.append(bytes);
-      if (process.platform === 'darwin') await tail.flushDrive();
+      // On macOS, LevelDB's sync leaves the data in the drive's cache. Node's sync flushes that cache.
+      if (process.platform === 'darwin') await tail.flush();
       if (!this.#writes.hasEnded) tail.write(log.lastGroup);
     });
   }
@@ -176,55 +181,6 @@ export class LevelJournal implements Journal {
   }
 }
 
-// The tail mark stores the newest group's number outside LevelDB, which silently drops a damaged end of its log.
-// Fewer groups than the mark means that acknowledged groups are lost. The mark is written after the group is
-// durable, and needs no flush: after a power failure it may be too low, but never too high.
-
-const NUMBER_BYTES = 8;
-const MARK_BYTES = NUMBER_BYTES + 4;
-
-export class TailMark {
-  readonly #file: number;
-  readonly #buffer = Buffer.alloc(MARK_BYTES);
-
-  /** Opens the file at `path`, or makes it. */
-  constructor(path: string) {
-    // Neither of the usual flags does "read and write in place, make when missing".
-    this.#file = openSync(path, constants.O_RDWR | constants.O_CREAT);
-  }
-
-  /** Returns the last number written, or 0 if the mark is missing or corrupt. */
-  read(): number {
-    const length = readSync(this.#file, this.#buffer, 0, MARK_BYTES, 0);
-    if (length !== MARK_BYTES) return 0;
-    return this.#buffer.readUInt32BE(NUMBER_BYTES) === this.#checksum()
-      ? Number(this.#buffer.readBigUInt64BE(0))
-      : 0;
-  }
-
-  /** A synchronous write into the page cache: a few microseconds, less than handing it to a thread. */
-  write(number: number): void {
-    this.#buffer.writeBigUInt64BE(BigInt(number));
-    this.#buffer.writeUInt32BE(this.#checksum(), NUMBER_BYTES);
-    writeSync(this.#file, this.#buffer, 0, MARK_BYTES, 0);
-  }
-
-  /** Flushes the drive's cache. On macOS Node's fsync does this (F_FULLFSYNC), but LevelDB's does not. */
-  flushDrive(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      fsync(this.#file, (error) => (error === null ? resolve() : reject(error)));
-    });
-  }
-
-  close(): void {
-    closeSync(this.#file);
-  }
-
-  #checksum(): number {
-    return crc32(this.#buffer.subarray(0, NUMBER_BYTES));
-  }
-}
-
 // Each snapshot is a checked file, named after the last group that it may reflect. A 10 MB snapshot delays appends
 // by 24 ms as a file, but by 60 ms in LevelDB. Files also survive damage to the update log.
 
@@ -274,6 +230,8 @@ export class SnapshotFiles {
   async moveAway(firstGroup: number, to: string): Promise<void> {
     const late = (await this.numbers()).filter((number) => number >= Math.max(firstGroup, 1));
     if (late.length === 0) return;
+    // An operator may have deleted that folder after an interrupted start.
+    await makeDirectory(to);
     for (const number of late)
       await renameWithRetries(this.#path(number), join(to, fileName(number)));
     await syncDirectory(to);

@@ -2,8 +2,8 @@
 
 export interface KeptText {
   readonly text: string;
-  /** Returns null if the text does not fit the schema. */
+  /** Returns null if the text is damaged, or does not fit the schema. */
   read<Value>(schema: { parse(json: unknown): Value }): Value | null;
   /** Takes effect at once, and reaches the disk later. */
-  write(value: unknown, onTrouble: (words: string) => void): void;
+  write(value: object, onTrouble: (words: string) => void): void;
 }

@@ -5,9 +5,8 @@
  */
 
 import { existsSync } from 'node:fs';
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.js';
 import type { Spool } from '../../base/byte-source.js';
 import { FatalError } from '../../base/errors.js';
@@ -27,7 +26,9 @@ import {
   syncDirectory,
   writeFileAtomically,
 } from '../../platform/files/atomic-file.js';
+import { hasRightChecksum, withChecksum } from '../../platform/files/checked-json.js';
 import { FileSpool } from '../../platform/files/file-bytes.js';
+import { readAroundBadSectors } from '../../platform/files/readable-bytes.js';
 import { SegmentFolder } from './segment-folder.js';
 import { readKeptUpdates, writeKeptUpdates } from './kept-updates.js';
 import { MOVE_AWAY } from '../../platform/journal/group-recovery.js';
@@ -86,8 +87,8 @@ export class ReplicaDirectory implements ReplicaPlace {
   async promote(): Promise<Residence> {
     const { path } = this.#init;
     await attempt(`copy ${UNSETTLED_FILE}`, async () => {
-      const bytes = await readFile(join(path, UNSETTLED_FILE)).catch(ifMissing(null));
-      if (bytes !== null) await writeFileAtomically(join(this.#next, UNSETTLED_FILE), [bytes]);
+      const file = await readAroundBadSectors(join(path, UNSETTLED_FILE)).catch(ifMissing(null));
+      if (file !== null) await writeFileAtomically(join(this.#next, UNSETTLED_FILE), [file.bytes]);
     });
     await this.putAway();
     await attempt(`take over ${this.#next}`, () => renameDurably(this.#next, path));
@@ -208,7 +209,9 @@ export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDi
     // Read again under the journal's lock, since another process may have been creating the directory.
     const identity = await readIdentity(init);
     if (identity === null && journal.lastGroup > 0) {
-      throw new FatalError(`${init.path} holds an update log, but its ${IDENTITY_FILE} is missing`);
+      throw new FatalError(
+        `${init.path} holds a write-ahead log, but its ${IDENTITY_FILE} is missing: put that file back, or ${MOVE_AWAY}`,
+      );
     }
     if (identity !== null) await copyIdentity(init.path);
     return new DataDirectory(init, journal, identity);
@@ -255,11 +258,17 @@ export class DataDirectory {
   }
 }
 
-/** Rejects a directory that has foreign files and no hearsay.json. */
+/** What file systems, file managers and container platforms put into an empty folder. */
+const SYSTEM_FILE =
+  /^(\.DS_Store|\._.*|\.(git)?keep|\.snapshots?|\.zfs|lost\+found|Thumbs\.db|desktop\.ini|@eaDir|System Volume Information)$/i;
+
+/** Rejects a directory that has foreign files, unless hearsay has begun to use it. */
 async function checkContents(path: string): Promise<void> {
   const names = await readdir(path);
-  if (names.includes(IDENTITY_FILE)) return;
-  const foreign = names.filter((name) => name !== JOURNAL_FOLDER && !isUnfinished(name));
+  if (names.includes(IDENTITY_FILE) || existsSync(join(path, JOURNAL_FOLDER, 'lock'))) return;
+  const foreign = names.filter(
+    (name) => name !== JOURNAL_FOLDER && !isUnfinished(name) && !SYSTEM_FILE.test(name),
+  );
   if (foreign.length === 0) return;
   const shown = foreign.slice(0, 5).join(', ') + (foreign.length > 5 ? ', …' : '');
   throw new FatalError(
@@ -293,14 +302,15 @@ export async function readIdentity({
 }
 
 async function writeIdentity(path: string, identity: IdentityFile): Promise<void> {
-  const text = JSON.stringify({ ...identity, checksum: checksumOf(identity) }, null, 2);
+  // Without a checksum, a flipped bit in the nonce would turn this replica into another member.
+  const text = JSON.stringify(withChecksum(identity), null, 2);
   await attempt(`write ${IDENTITY_FILE} to ${path}`, () =>
     writeFileAtomically(join(path, IDENTITY_FILE), [Buffer.from(`${text}\n`)]),
   );
 }
 
 const textOf = (file: string): Promise<string | null> =>
-  readFile(file, 'utf8').catch(ifMissing(null));
+  readAroundBadSectors(file).then(({ bytes }) => bytes.toString(), ifMissing(null));
 
 async function copyIdentity(path: string): Promise<void> {
   await attempt(`copy ${IDENTITY_FILE} in ${path}`, async () => {
@@ -326,23 +336,9 @@ function hasOtherFormat(text: string | null): boolean {
   return !isIntact(JSON.stringify({ ...found, format: FORMAT }));
 }
 
-function isIntact(text: string | null): boolean {
-  const { checksum, ...identity } = Object(jsonIn(text ?? '')) as { checksum?: unknown };
-  return checksum === checksumOf(identity);
-}
+const isIntact = (text: string | null): boolean => hasRightChecksum(jsonIn(text ?? ''));
 
 function parseIdentity(file: string, text: string): IdentityFile {
-  try {
-    const { checksum, ...identity } = JSON.parse(text) as IdentityFile & { checksum: string };
-    // A format that does not exist yet may compute its checksum in another way.
-    if (identity.format !== FORMAT || checksum === checksumOf(identity)) return identity;
-  } catch {
-    // Invalid JSON is reported below, like a wrong checksum.
-  }
+  if (isIntact(text) || hasOtherFormat(text)) return JSON.parse(text) as IdentityFile;
   throw new FatalError(`${file} is damaged: restore it from a copy, or ${MOVE_AWAY}`);
-}
-
-/** Without a checksum, a flipped bit in the nonce would turn this replica into another member. */
-function checksumOf(identity: object): string {
-  return crc32(JSON.stringify(identity)).toString(16).padStart(8, '0');
 }

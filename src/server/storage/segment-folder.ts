@@ -3,16 +3,17 @@
  * and content, so a start reads only the heads.
  */
 
-import { open, readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { SegmentStore, StoredSegment } from '../../platform/ports/segment-store.js';
 import {
   ifMissing,
-  isUnfinished,
   makeDirectory,
+  removeUnfinished,
   writeFileAtomically,
 } from '../../platform/files/atomic-file.js';
+import { readAroundBadSectors } from '../../platform/files/readable-bytes.js';
 
 const PREFIX_BYTES = 12;
 const SUFFIX = '.segment';
@@ -31,32 +32,29 @@ export class SegmentFolder implements SegmentStore {
 
   async list(): Promise<readonly StoredSegment[]> {
     const segments: StoredSegment[] = [];
+    await removeUnfinished(this.#path).catch(ifMissing(null));
     for (const name of await readdir(this.#path).catch(ifMissing([]))) {
-      if (isUnfinished(name)) await rm(join(this.#path, name), { force: true });
-      else if (NAME.test(name)) segments.push(await this.#readHead(Number.parseInt(name, 10)));
+      if (NAME.test(name)) segments.push(await this.#readHead(Number.parseInt(name, 10)));
     }
     return segments.sort((one, other) => one.number - other.number);
   }
 
   async #readHead(number: number): Promise<StoredSegment> {
-    const file = await open(this.#fileOf(number));
-    try {
-      const { size } = await file.stat();
-      const prefix = Buffer.alloc(PREFIX_BYTES);
-      await file.read(prefix, 0, PREFIX_BYTES, 0);
-      const bytes = size - PREFIX_BYTES - prefix.readUInt32BE(0);
-      // A prefix of zeros would pass as an empty head with its checksum.
-      if (bytes <= 0 || prefix.readUInt32BE(0) === 0) return { number, head: null, bytes: size };
-      const head = Buffer.alloc(prefix.readUInt32BE(0));
-      await file.read(head, 0, head.length, PREFIX_BYTES);
-      return { number, head: crc32(head) === prefix.readUInt32BE(4) ? head : null, bytes };
-    } finally {
-      await file.close();
-    }
+    const path = this.#fileOf(number);
+    const { size } = await stat(path);
+    const { bytes: prefix } = await readAroundBadSectors(path, PREFIX_BYTES);
+    const headBytes = prefix.length < PREFIX_BYTES ? 0 : prefix.readUInt32BE(0);
+    const bytes = size - PREFIX_BYTES - headBytes;
+    // A prefix of zeros would pass as an empty head with its checksum.
+    if (bytes <= 0 || headBytes === 0) return { number, head: null, bytes: size };
+    const start = await readAroundBadSectors(path, PREFIX_BYTES + headBytes);
+    const head = start.bytes.subarray(PREFIX_BYTES);
+    return { number, head: crc32(head) === prefix.readUInt32BE(4) ? head : null, bytes };
   }
 
   async read(number: number): Promise<Uint8Array | null> {
-    const file = await readFile(this.#fileOf(number)).catch(ifMissing(null));
+    const found = await readAroundBadSectors(this.#fileOf(number)).catch(ifMissing(null));
+    const file = found?.bytes ?? null;
     if (file === null || file.length < PREFIX_BYTES) return null;
     const content = file.subarray(PREFIX_BYTES + file.readUInt32BE(0));
     return content.length > 0 && crc32(content) === file.readUInt32BE(8) ? content : null;

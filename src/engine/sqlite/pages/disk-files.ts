@@ -11,6 +11,7 @@ import { wholeOf } from '../../../base/byte-source.js';
 import { damaged } from '../../../base/errors.js';
 import { readCheckedFile, writeCheckedFile } from '../../../platform/files/atomic-file.js';
 import { readAt, writeAt } from '../../../platform/files/file-bytes.js';
+import { isBadSector } from '../../../platform/files/readable-bytes.js';
 import { PAGE_BYTES } from './page-file.js';
 
 /** The version of all three files. */
@@ -68,9 +69,13 @@ export class DiskFiles {
 
   /** Reads and verifies consecutive pages. */
   read(first: number, count: number): Uint8Array {
-    const bytes = readAt(this.#pages, first * PAGE_BYTES, count * PAGE_BYTES);
-    const sums = readAt(this.#sums, first * SUM_BYTES, count * SUM_BYTES);
-    if (bytes.length === count * PAGE_BYTES && sumsOf(first, bytes).equals(sums)) return bytes;
+    try {
+      const bytes = readAt(this.#pages, first * PAGE_BYTES, count * PAGE_BYTES);
+      const sums = readAt(this.#sums, first * SUM_BYTES, count * SUM_BYTES);
+      if (bytes.length === count * PAGE_BYTES && sumsOf(first, bytes).equals(sums)) return bytes;
+    } catch (error) {
+      if (!isBadSector(error)) throw error;
+    }
     const which = count === 1 ? `page ${first}` : `one of pages ${first} to ${first + count - 1}`;
     throw damaged({ what: `${which} is damaged` }, REJOIN);
   }
