@@ -153,7 +153,7 @@ export type WaitingUpdate<Known extends Operations = AnyOperations> = QueuedUpda
 
 export type FailedUpdate<Known extends Operations = AnyOperations> = QueuedUpdate<Known> & Failure;
 
-/** Consecutive done updates that a restore or a branch's dead disk has lost. The device no longer has their contents. */
+/** Consecutive updates that a restore, a branch's dead disk or damage to the store's folder has lost. The device no longer has their contents. */
 export interface LostUpdates {
   /** The id of the first update. */
   readonly id: string;

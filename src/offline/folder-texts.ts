@@ -3,8 +3,8 @@
  * only such a log (rule A42). The caller runs one exchange at a time.
  */
 
+import { crc32 } from 'node:zlib';
 import { HearsayError, thrownText } from '../base/errors.js';
-import { syncDirectory } from '../platform/files/atomic-file.js';
 import type { Level } from '../platform/journal/level-database.js';
 import {
   KEY_END,
@@ -14,19 +14,27 @@ import {
   type TextRead,
   type TextStore,
 } from '../platform/ports/text-store.js';
-import { FIRST, keyAt, positionOf } from './folder-keys.js';
+import { CHECKED, FIRST, keyAt, positionOf } from './folder-keys.js';
+import { type Change, openCache, put, writeDurably } from './folder-level.js';
 
-/** Begins an entry, whose key and text follow in two lines. An empty entry is free, and any other is of release 0.3.0. */
-const MARK = '#';
+// An entry is `%`, a checksum, the key, a line break and the text. An empty entry is free.
 
-function keyIn(entry: Buffer, position: number): string {
-  const isMarked = entry.toString('latin1', 0, 1) === MARK;
-  if (isMarked) return entry.toString('latin1', 1, entry.indexOf('\n'));
-  return LOG_ENTRIES + keyAt(position).toString('hex');
+const BODY_AT = 9;
+
+const headOf = (body: Buffer | string): string => `%${crc32(body).toString(16).padStart(8, '0')}`;
+
+const entryOf = (body: string): string => headOf(body) + body;
+
+const isIntact = (entry: Buffer): boolean =>
+  entry.toString('latin1', 0, BODY_AT) === headOf(entry.subarray(BODY_AT));
+
+const keyIn = (entry: Buffer): string => entry.toString('latin1', BODY_AT, entry.indexOf('\n'));
+
+/** Release 0.4.0 wrote `#` in place of the checksum. An entry of release 0.3.0 is only a text. */
+function fromRelease(entry: string, position: number): string {
+  const key = LOG_ENTRIES + keyAt(position).toString('hex');
+  return entryOf(entry.startsWith('#') ? entry.slice(1) : `${key}\n${entry}`);
 }
-
-const textIn = (entry: string): string =>
-  entry.startsWith(MARK) ? entry.slice(entry.indexOf('\n') + 1) : entry;
 
 export class FolderTexts implements TextStore {
   readonly #level: Level;
@@ -36,11 +44,16 @@ export class FolderTexts implements TextStore {
   #keys: string[] = [];
   #last = 0;
 
-  /** Reads all entries, to learn their keys. */
-  static async open(level: Level): Promise<FolderTexts> {
-    const texts = new FolderTexts(level);
-    await texts.#load();
-    return texts;
+  /** Reads all entries, to verify them and to learn their keys. After damage, the store is empty. */
+  static async open(folder: string): Promise<FolderTexts> {
+    const texts = new FolderTexts(await openCache(folder));
+    try {
+      await texts.#load();
+      return texts;
+    } catch (error) {
+      await texts.close();
+      throw error;
+    }
   }
 
   private constructor(level: Level) {
@@ -75,22 +88,39 @@ export class FolderTexts implements TextStore {
 
   async #load(): Promise<void> {
     const first = Number((await this.#level.get(FIRST))?.toString() ?? 1);
-    // Damage leaves gaps, with which release 0.3.0 could not open the log.
-    const gaps = new Map<number, string>();
+    const isChecked = (await this.#level.get(CHECKED)) !== undefined;
+    const rewritten = new Map<number, string>();
+    let isDamaged = false;
     this.#last = first - 1;
-    for await (const [key, entry] of this.#level.iterator({
+    for await (const [key, stored] of this.#level.iterator({
       gte: keyAt(first),
       highWaterMarkBytes: 1 << 20,
     })) {
       const position = positionOf(key);
-      for (let gap = this.#last + 1; gap < position; gap++) gaps.set(gap, '');
+      // Damage leaves gaps, with which release 0.3.0 could not open the log.
+      for (let gap = this.#last + 1; gap < position; gap++) {
+        rewritten.set(gap, '');
+        this.#free.push(gap);
+      }
       this.#last = position;
+      const converted =
+        isChecked || stored.length === 0 ? null : fromRelease(stored.toString(), position);
+      if (converted !== null) rewritten.set(position, converted);
+      const entry = converted === null ? stored : Buffer.from(converted);
       if (entry.length === 0) this.#free.push(position);
-      else this.#positions.set(keyIn(entry, position), position);
+      else if (isIntact(entry)) this.#positions.set(keyIn(entry), position);
+      else {
+        isDamaged = true;
+        this.#positions.set(`damaged ${position}`, position);
+      }
     }
     this.#keys = [...this.#positions.keys()].sort();
-    await this.#write(gaps);
-    for (const position of gaps.keys()) this.#free.push(position);
+    // The other entries may be useless without the damaged one, and no catalogue may list them.
+    const entries = new Map([
+      ...rewritten,
+      ...this.#entriesFor(isDamaged ? [{ deleted: '' }] : []),
+    ]);
+    await this.#write(entries, isChecked ? [] : [put(CHECKED, '')]);
   }
 
   /** Applies changes to the keys in memory, and returns the entries to write, by position. */
@@ -98,7 +128,7 @@ export class FolderTexts implements TextStore {
     const entries = new Map<number, string>();
     for (const change of changes) {
       if ('key' in change) {
-        entries.set(this.#place(change.key), `${MARK}${change.key}\n${change.text}`);
+        entries.set(this.#place(change.key), entryOf(`${change.key}\n${change.text}`));
         continue;
       }
       const [from, to] = this.#rangeOf(change.deleted);
@@ -121,16 +151,12 @@ export class FolderTexts implements TextStore {
     return position;
   }
 
-  async #write(entries: ReadonlyMap<number, string>): Promise<void> {
-    if (entries.size === 0) return;
-    const operations = Array.from(
-      entries,
-      ([position, entry]) =>
-        ({ type: 'put', key: keyAt(position), value: Buffer.from(entry) }) as const,
-    );
-    await this.#level.batch(operations, { sync: true });
-    // On macOS, LevelDB's sync leaves the data in the drive's cache. Node's sync flushes that cache.
-    if (process.platform === 'darwin') await syncDirectory(this.#level.location);
+  async #write(entries: ReadonlyMap<number, string>, more: Change[] = []): Promise<void> {
+    const changes = [
+      ...Array.from(entries, ([position, entry]) => put(keyAt(position), entry)),
+      ...more,
+    ];
+    if (changes.length > 0) await writeDurably(this.#level, changes);
   }
 
   async #read({ prefix, hasTexts }: TextRead): Promise<Map<string, string>> {
@@ -138,7 +164,12 @@ export class FolderTexts implements TextStore {
     const entries = hasTexts
       ? await this.#level.getMany(keys.map((key) => keyAt(this.#positions.get(key) as number)))
       : [];
-    return new Map(keys.map((key, at) => [key, textIn(entries[at]?.toString() ?? '')]));
+    const textOf = (key: string, entry: Buffer | undefined): string => {
+      if (entry === undefined || !isIntact(entry) || keyIn(entry) !== key)
+        throw new Error('an entry is damaged, so the rows will be downloaded again');
+      return entry.toString('utf8', entry.indexOf('\n') + 1);
+    };
+    return new Map(keys.map((key, at) => [key, hasTexts ? textOf(key, entries[at]) : '']));
   }
 
   #rangeOf(prefix: string): [from: number, to: number] {

@@ -24,6 +24,8 @@ export interface RowPlatform {
   readonly hasLog: HasLog;
   /** The same database also opens as a log, whose `clear` deletes the texts. */
   readonly openTexts: (storage: string, user: string) => Promise<TextStore>;
+  /** Opens a log of rows in the form of release 0.3.0. @default as the store's log */
+  readonly openLog?: OpenLog;
 }
 
 /** Release 0.3.0 has a log for each of so many scopes, and the log `slots`. */
@@ -42,11 +44,12 @@ export interface RowFiles {
 }
 
 export function rowFilesOf(
-  { hasLog, openTexts }: RowPlatform,
-  openLog: OpenLog,
+  platform: RowPlatform,
+  openStoreLog: OpenLog,
   storage: string,
   user: string,
 ): RowFiles {
+  const { hasLog, openTexts, openLog = openStoreLog } = platform;
   return {
     has: (name) => hasLog(`${storage}/rows/${name}`, user),
     openTexts: () => openTexts(`${storage}/rows/${TEXTS_SLOT}`, user),

@@ -30,7 +30,7 @@ export class UpdateLists {
       lost: frozen([...lost]),
     };
     const count = lost.reduce((sum, each) => sum + each.count, 0);
-    const message = `after a restore or the loss of a disk, the cluster lacks ${count} of this user's earlier updates, whose contents this device no longer has: check the data, and enter them again`;
+    const message = `after a restore, or a lost or damaged disk, the cluster lacks ${count} of this user's earlier updates, whose contents this device no longer has: check the data, and enter them again`;
     if (count === 0) this.#error = null;
     else if (message !== this.#error?.message) this.#error = new HearsayError('EXPIRED', message);
     return this.#lists;

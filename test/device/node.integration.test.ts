@@ -14,7 +14,7 @@ import {
   type Service,
   startCluster,
 } from '../../src/index.js';
-import { FOLDER_ROWS, openFolder } from '../../src/offline/folder.js';
+import { FOLDER_ROWS } from '../../src/offline/folder.js';
 import { keyAt } from '../../src/offline/folder-keys.js';
 import { openLevel } from '../../src/platform/journal/level-database.js';
 import { closing } from '../../src/offline/stored-rows.js';
@@ -22,6 +22,8 @@ import { openStore, type QueryState, type Store } from '../../src/offline-node.j
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import type { TextExchange } from '../../src/platform/ports/text-store.js';
 import { errorOf } from '../offline/scene.js';
+
+const { openLog: openRowLog } = FOLDER_ROWS;
 
 describe('rows in a folder', () => {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-rows-'));
@@ -110,7 +112,7 @@ describe('rows in a folder', () => {
     await store.close();
     expect(filesWith('Tuesday')).to.not.deep.equal([]);
     for (const name of [...Array(16).keys(), 'slots']) {
-      const log = await openFolder(`${storage}/rows/${name}`, 'bob');
+      const log = await openRowLog(`${storage}/rows/${name}`, 'bob');
       await closing(log, log.clear());
     }
     expect(filesWith('Tuesday')).to.deep.equal([]);
@@ -132,7 +134,7 @@ describe('rows in a folder', () => {
       reads: [{ prefix: '', hasTexts: true }],
     });
     expect([...found]).to.deep.equal(['a3', 'b1', 'b2', 'd'].map((key) => [key, put(key).text]));
-    const log = await openFolder(folder, 'ann');
+    const log = await openRowLog(folder, 'ann');
     expect(await closing(log, log.exchange(0, []))).to.have.length(5);
   });
 

@@ -25,6 +25,7 @@ import {
   type Store,
   type StoreOptions,
 } from '../../src/offline-node.js';
+import { keyAt } from '../../src/offline/folder-keys.js';
 import { errorOf } from './scene.js';
 import { OPTIMISTIC, SHOP, type Shop } from './shop.js';
 
@@ -168,16 +169,16 @@ describe('a store in a folder', () => {
     expect(await sold('diary')).to.equal(1);
   });
 
-  it('refuses a folder that has lost an entry, and a path that is a file', async () => {
+  it('refuses a released folder that has lost an entry, and a path that is a file', async () => {
     const store = await open({}, NOWHERE);
     await store.update('sell', { item: 'lost' });
     await store.update('sell', { item: 'lost' });
     expect(await errorOf(open())).to.match(/this process has it open/);
     await store.close();
-    const level = new ClassicLevel<Buffer>(join(storage, String(readdirSync(storage)[0])), {
-      keyEncoding: 'buffer',
-    });
-    await level.del((await level.keys().all())[1] as Buffer);
+    const folder = join(storage, String(readdirSync(storage)[0]));
+    rmSync(folder, { recursive: true });
+    const level = new ClassicLevel<Buffer>(folder, { keyEncoding: 'buffer' });
+    await level.put(keyAt(2), '[1,{"kind":"dismiss","id":"a:1"}]');
     await level.close();
     expect(await errorOf(open())).to.match(/^UNAVAILABLE: .* is damaged: save a copy/);
     expect(await errorOf(open({ storage: keyFile }))).to.match(

@@ -3,11 +3,8 @@
  * log, and a damaged table is unusable as a whole. Each group has its own number and checksum, so a scan needs no index.
  */
 
-import { join } from 'node:path';
-import { readAroundBadSectors } from '../files/readable-bytes.js';
 import { decodeGroup, HEADER_BYTES, NUMBER_AT } from './group-log.js';
-import { isLog, isTable, levelFilesIn } from './level-files.js';
-import { withoutBlockHeaders } from './level-log.js';
+import { contentsOf } from './level-files.js';
 
 /** In a log, a value follows its length. In a table, the end of the key and 8 further bytes lie between the two. */
 const GAPS_IN_LOG = [0];
@@ -28,13 +25,8 @@ export interface ScannedFiles {
 export async function scanFiles(folder: string): Promise<ScannedFiles> {
   const groups = new Map<number, Uint8Array>();
   let [trimmed, mayBeStale] = [0, false];
-  for (const name of await levelFilesIn(folder)) {
-    if (!isLog(name) && !isTable(name)) continue;
-    const { bytes: file } = await readAroundBadSectors(join(folder, name));
-    const values = isLog(name)
-      ? valuesIn(withoutBlockHeaders(file), GAPS_IN_LOG)
-      : valuesIn(file, GAPS_IN_TABLE);
-    for (const { number, bytes } of values) {
+  for await (const { bytes: file, isLog } of contentsOf(folder)) {
+    for (const { number, bytes } of valuesIn(file, isLog ? GAPS_IN_LOG : GAPS_IN_TABLE)) {
       // Both notes are stored like a first group, as JSON.
       const text = number === 1 ? Buffer.from(bytes).toString('latin1') : '';
       if (/^\d+$/.test(text)) trimmed = Math.max(trimmed, Number(text));

@@ -6,13 +6,12 @@
  */
 
 import { existsSync } from 'node:fs';
-import { link, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
+import { REPLACE_REPLICA } from '../../base/damage-remedies.js';
 import { FatalError } from '../../base/errors.js';
 import type { JournalDamage, JournalGroup } from '../ports/journal.js';
 import { makeDirectory, renameWithRetries, syncDirectory } from '../files/atomic-file.js';
-import { readAroundBadSectors } from '../files/readable-bytes.js';
 import { reasonOf } from '../files/remedies.js';
 import {
   DAMAGE_KEY,
@@ -29,11 +28,7 @@ import {
 import { type ScannedFiles, scanFiles } from './file-scan.js';
 import { entriesOf, isCorrupt, type Level, openLevel } from './level-database.js';
 import { checkLevelFiles, isLog, isTable, type LevelCheck, levelFilesIn } from './level-files.js';
-
-/** The advice when a directory cannot be used as it is. */
-export const MOVE_AWAY =
-  "move this replica's directory away, and restart with --replace, or restore a backup if there is no other member; " +
-  'both lose the updates that only this replica holds';
+import { linkOrCopy, openRepairedCopy } from './level-repair.js';
 
 /** The note in the database, as JSON: damage without the groups after it; `movedTo` is a bare name. */
 type DamageNote = Omit<JournalDamage, 'readable'>;
@@ -63,7 +58,7 @@ async function openOnce(paths: GroupPaths, init: GroupLogInit): Promise<OpenedGr
   const exists = await holdsDatabase(paths.groups);
   if (!exists && !init.create) {
     throw new FatalError(
-      `the write-ahead log in ${paths.groups} is missing: put that folder back, or ${MOVE_AWAY}`,
+      `the write-ahead log in ${paths.groups} is missing: put that folder back, or ${REPLACE_REPLICA}`,
     );
   }
   await makeDirectory(paths.groups);
@@ -117,20 +112,11 @@ async function openOrRepair(paths: GroupPaths): Promise<Opened> {
       fault = reasonOf(error);
     }
   }
-  return { level: await openRepaired(paths, check), isRepaired: true, fault };
-}
-
-/** Lets LevelDB save what it can from the logs and the intact tables, on a copy: a repair may fail half-way. */
-async function openRepaired(paths: GroupPaths, check: LevelCheck): Promise<Level> {
-  await mkdir(paths.repaired);
-  const skipped = new Set([...check.unlisted, ...check.damagedTables]);
-  for (const name of await levelFilesIn(paths.groups)) {
-    if (!holdsGroups(name) || skipped.has(name)) continue;
-    const transfer = check.unreadableLogs.includes(name) ? copy : linkOrCopy;
-    await transfer(join(paths.groups, name), join(paths.repaired, name));
-  }
-  if ((await readdir(paths.repaired)).length > 0) await ClassicLevel.repair(paths.repaired);
-  return openLevel(paths.repaired, true);
+  return {
+    level: await openRepairedCopy(paths.groups, paths.repaired, check),
+    isRepaired: true,
+    fault,
+  };
 }
 
 /** Reads all groups. `wrong` describes the problem with the group after `lastGroup`, if any. */
@@ -256,11 +242,7 @@ async function describeDamage(
 
 /** Returns null if the entry is missing or damaged. */
 async function readJsonEntry<Value>(level: Level, key: Buffer): Promise<Value | null> {
-  // After a repair, `get` may return a replaced value, because it expects newer values in newer tables.
-  const [value] = await level
-    .values({ gte: key, lte: key })
-    .all()
-    .catch(() => []);
+  const value = await level.get(key).catch(() => undefined);
   const bytes = value && decodeGroup(1, value);
   // The checksum shows that the bytes are as they were written.
   return bytes ? (JSON.parse(Buffer.from(bytes).toString()) as Value) : null;
@@ -332,13 +314,6 @@ async function linkFiles(from: string, to: string): Promise<void> {
   }
   await syncDirectory(to);
 }
-
-/** Not every file system has links. */
-const linkOrCopy = (from: string, to: string): Promise<void> =>
-  link(from, to).catch(() => copy(from, to));
-
-const copy = async (from: string, to: string): Promise<void> =>
-  writeFile(to, (await readAroundBadSectors(from)).bytes);
 
 /** Creates an unused folder `damaged-DATE` in `folder`. */
 async function freshFolder(folder: string): Promise<string> {

@@ -28,7 +28,7 @@ const READ_AHEAD_BYTES = 1024 * 1024;
  * Loads the package on demand, and keeps it out of an application's bundle, where it cannot find its native code.
  * Next.js imports `hearsay/offline` on the server, even for a component that opens its store in the browser.
  */
-const loadLevel = () => import(/* webpackIgnore: true */ 'classic-level');
+export const loadLevel = () => import(/* webpackIgnore: true */ 'classic-level');
 
 /**
  * The real paths of the databases that this thread has open, in any copy of this package. LevelDB compares only the text

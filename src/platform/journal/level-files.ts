@@ -6,7 +6,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readAroundBadSectors } from '../files/readable-bytes.js';
-import { recordsOfLog, tablesOfManifest } from './level-log.js';
+import { readLog, tablesOfManifest, withoutBlockHeaders } from './level-log.js';
 import { findTableDamage } from './table-check.js';
 
 /** Other programs leave names such as `._000005.ldb` and `000005 (copy).ldb`. */
@@ -23,12 +23,24 @@ export async function levelFilesIn(folder: string): Promise<string[]> {
     .sort();
 }
 
+/** Yields the bytes of each log and table. Each stored value is in one piece there, unless damage has hit it. */
+export async function* contentsOf(
+  folder: string,
+): AsyncGenerator<{ bytes: Buffer; isLog: boolean }> {
+  for (const name of await levelFilesIn(folder)) {
+    if (!isLog(name) && !isTable(name)) continue;
+    const { bytes } = await readAroundBadSectors(join(folder, name));
+    yield { bytes: isLog(name) ? withoutBlockHeaders(bytes) : bytes, isLog: isLog(name) };
+  }
+}
+
 export interface LevelCheck {
+  readonly isEmpty: boolean;
   /** Describes damage that no crash can cause, or is null. */
   readonly fault: string | null;
   /** False also after a power cut that has torn the manifest, or undone a rename of `CURRENT`. */
   readonly hasManifest: boolean;
-  /** LevelDB would drop a part of a log in silence. A power cut can cause that in the last write. */
+  /** LevelDB would drop a part of a log in silence. A crash can cause that in the last write. */
   readonly hasBrokenLog: boolean;
   /** The manifest does not list these tables: they are unfinished or obsolete. */
   readonly unlisted: readonly string[];
@@ -67,9 +79,17 @@ export async function checkLevelFiles(folder: string): Promise<LevelCheck> {
   for (const name of names.filter(isLog)) {
     const { bytes, hasBadSector } = await read(name);
     if (hasBadSector) unreadableLogs.push(name);
-    hasBrokenLog ||= recordsOfLog(bytes) === null;
+    hasBrokenLog ||= readLog(bytes).end !== 'whole';
   }
   const [fault = null] = faults;
   const hasManifest = listed !== null;
-  return { fault, hasManifest, hasBrokenLog, unlisted, damagedTables, unreadableLogs };
+  return {
+    isEmpty: names.length === 0,
+    fault,
+    hasManifest,
+    hasBrokenLog,
+    unlisted,
+    damagedTables,
+    unreadableLogs,
+  };
 }

@@ -7,6 +7,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.js';
 import { wholeOf } from '../../base/byte-source.js';
+import { REJOIN_CLUSTER } from '../../base/damage-remedies.js';
 import { FatalError } from '../../base/errors.js';
 import type {
   Journal,
@@ -25,7 +26,7 @@ import {
 } from '../files/atomic-file.js';
 import { reasonOf } from '../files/remedies.js';
 import { GroupLog } from './group-log.js';
-import { MOVE_AWAY, openGroups } from './group-recovery.js';
+import { openGroups } from './group-recovery.js';
 import { lockFolder } from './level-database.js';
 import { TailMark } from './tail-mark.js';
 import { JournalWrites } from './writes.js';
@@ -150,7 +151,8 @@ export class LevelJournal implements Journal {
     const content = await readCheckedFile(path, `metadata ${key}`);
     if (content.kind !== 'damaged') return content.kind === 'whole' ? wholeOf(content.bytes) : null;
     const what = `${path} is damaged (${content.reason})`;
-    throw new FatalError(`${what}: ${MOVE_AWAY}`, { damage: { what, key } });
+    const ifAlone = 'if this replica is the whole cluster, delete that file and restart; if not,';
+    throw new FatalError(`${what}: ${ifAlone} ${REJOIN_CLUSTER}`, { damage: { what, key } });
   }
 
   async writeMeta(key: string, value: Uint8Array | null): Promise<void> {

@@ -9,8 +9,13 @@ const [LENGTH_AT, TYPE_AT] = [4, 6];
 /** The types of the fragments that end a record. */
 const [FULL, LAST] = [1, 4];
 
-/** Returns the records, or null if a checksum is wrong. Like LevelDB, it ignores a last record that a crash has cut short. */
-export function recordsOfLog(log: Buffer): Buffer[] | null {
+export interface LogContent {
+  readonly records: readonly Buffer[];
+  /** What follows those records. LevelDB takes a record that is cut short for the end. */
+  readonly end: 'whole' | 'cut short' | 'corrupt';
+}
+
+export function readLog(log: Buffer): LogContent {
   const records: Buffer[] = [];
   let fragments: Buffer[] = [];
   for (let at = 0; at + HEADER_BYTES <= log.length; ) {
@@ -20,9 +25,10 @@ export function recordsOfLog(log: Buffer): Buffer[] | null {
       continue;
     }
     const end = at + HEADER_BYTES + log.readUInt16LE(at + LENGTH_AT);
-    if (end - at > room) return null;
-    if (end > log.length) break;
-    if (log.readUInt32LE(at) !== levelChecksum(log, at + TYPE_AT, end)) return null;
+    if (end - at > room) return { records, end: 'corrupt' };
+    if (end > log.length) return { records, end: 'cut short' };
+    if (log.readUInt32LE(at) !== levelChecksum(log, at + TYPE_AT, end))
+      return { records, end: 'corrupt' };
     fragments.push(log.subarray(at + HEADER_BYTES, end));
     if (log[at + TYPE_AT] === FULL || log[at + TYPE_AT] === LAST) {
       records.push(Buffer.concat(fragments));
@@ -30,7 +36,7 @@ export function recordsOfLog(log: Buffer): Buffer[] | null {
     }
     at = end;
   }
-  return records;
+  return { records, end: fragments.length === 0 ? 'whole' : 'cut short' };
 }
 
 /** Joins the values that the header of a block interrupts. This needs no intact header. */
@@ -51,7 +57,8 @@ const [DELETED_TABLE, NEW_TABLE] = [6, 7];
 
 /** Returns the numbers of the tables that make up the database, or null if the manifest is empty or damaged. */
 export function tablesOfManifest(manifest: Buffer): Set<number> | null {
-  const edits = recordsOfLog(manifest) ?? [];
+  const { records: edits, end } = readLog(manifest);
+  if (end === 'corrupt' || edits.length === 0) return null;
   const tables = new Set<number>();
   try {
     for (const edit of edits) applyEdit(new LevelReader(edit), tables);
@@ -59,7 +66,7 @@ export function tablesOfManifest(manifest: Buffer): Set<number> | null {
     if (error instanceof LevelDamage) return null;
     throw error;
   }
-  return edits.length === 0 ? null : tables;
+  return tables;
 }
 
 function applyEdit(edit: LevelReader, tables: Set<number>): void {

@@ -4,6 +4,7 @@
  */
 
 import {
+  appendFileSync,
   existsSync,
   readdirSync,
   readFileSync,
@@ -232,6 +233,60 @@ describe('a journal whose files were damaged', () => {
       expect(await expectPrefixOrNamedDamage(`${pattern} removed`)).to.equal(left);
       await restore();
     }
+  });
+
+  it('takes nothing for damage that a crash alone can leave', async () => {
+    const unfinished = () =>
+      writeFileSync(
+        join(folder, 'groups', '000099.ldb'),
+        readFileSync(tableFile()).subarray(0, 99),
+      );
+    const tearManifest = () => appendFileSync(onlyFile(/^MANIFEST/), Buffer.alloc(40));
+    const undoRename = () => writeFileSync(onlyFile(/^CURRENT$/), 'MANIFEST-000001\n');
+    for (const leftovers of [
+      [unfinished],
+      [tearManifest],
+      [undoRename],
+      [unfinished, tearManifest],
+    ]) {
+      for (const leave of leftovers) leave();
+      const journal = await open();
+      expect(journal.damage).to.equal(null);
+      expect(await groupsOf(journal)).to.deep.equal(WRITTEN);
+      await journal.close();
+      expect(readdirSync(folder).sort()).to.deep.equal([
+        'groups',
+        'lock',
+        'metadata',
+        'snapshots',
+        'tail',
+      ]);
+      await restore();
+    }
+  });
+
+  it('still saves the groups behind the damage if a crash interrupts the first start', async () => {
+    const bytes = readFileSync(logFile());
+    bytes.write('G', bytes.indexOf(bytesOf('group 8')));
+    writeFileSync(logFile(), bytes);
+    await cp(join(folder, 'groups'), join(folder, 'groups.opening'), { recursive: true });
+    // LevelDB drops the rest of the block, and deletes the log.
+    const level = new ClassicLevel(join(folder, 'groups'));
+    await level.open();
+    await level.close();
+    expect((await open()).damage?.readable.map(({ number }) => number)).to.deep.equal([
+      9, 10, 11, 12,
+    ]);
+  });
+
+  it('finds no damage again if a crash follows the first append after damage', async () => {
+    changeTable();
+    const journal = await open();
+    const tail = readFileSync(join(folder, 'tail'));
+    await journal.append(bytesOf('next'));
+    await journal.close();
+    writeFileSync(join(folder, 'tail'), tail);
+    expect((await open()).damage).to.equal(null);
   });
 
   it('keeps the later groups that can still be read, and the files as they were', async () => {

@@ -49,6 +49,12 @@ describe('a data directory', () => {
     return directory;
   }
 
+  it('is made in a folder that has only the files of the system', async () => {
+    await mkdir(join(path, 'lost+found'), { recursive: true });
+    writeFileSync(join(path, '.DS_Store'), '');
+    expect((await open()).identity).to.equal(null);
+  });
+
   async function makeOne(): Promise<void> {
     await (await open()).create(beginning('initial'));
     await closeAll();
