@@ -36,6 +36,7 @@ import {
 } from './folder-records.js';
 import { entryText, readEntry, summaryText } from './format.js';
 import { salvageState } from './salvage.js';
+import { closing } from './stored-rows.js';
 
 /** Has the outline of the last record, because LevelDB silently drops a damaged end of its log. No earlier release has this file. */
 export const TAIL_FILE = 'tail';
@@ -183,7 +184,7 @@ async function readReleasedLog(folder: string): Promise<FolderRecord[]> {
       ? openLevel(folder, false)
       : openRepairedCopy(folder, join(folder, REPAIRED_FOLDER), check);
   const level = check.fault === null ? await open() : null;
-  const found = await (level && valuesIn(level).finally(() => level.close()));
+  const found = level && (await closing(level, valuesIn(level)));
   if (found === null) {
     const remedy = 'save a copy, then delete that folder, which loses its unsent updates';
     throw new Error(`${folder} is damaged: ${remedy}`);

@@ -5,6 +5,7 @@
  */
 
 import { assert } from '../base/assert.js';
+import { REPLACE_REPLICA } from '../base/damage-remedies.js';
 import type { MemberId } from '../base/ids.js';
 import type { Random } from '../base/random.js';
 import type { ForcedTransition } from '../log/forced-log.js';
@@ -107,9 +108,7 @@ function haltWhereAlone({ state, effects }: ReplicaTurn): void {
   const { membership, self } = state;
   const hasPeers = membership.configuration.members.length > 1 || self.branch !== undefined;
   if (membership.isForming || hasPeers) return;
-  const message =
-    `the journal of ${self.name} is damaged, and what is left of it knows of no other member: put the data ` +
-    'directory back from a copy if there never was one, or move it away, so that the replica rejoins the cluster; both lose the updates that only this directory holds';
+  const message = `the journal of ${self.name} is damaged, and its readable part lists no other member: ${REPLACE_REPLICA}`;
   effects.push({ kind: 'halt', message });
 }
 

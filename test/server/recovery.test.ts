@@ -138,7 +138,7 @@ describe('a replica that comes back from its disk', () => {
     const error = await recover(disk).catch((reason: unknown) => reason);
     expect(error).to.be.instanceOf(FatalError);
     expect((error as FatalError).message).to.match(
-      /^the data directory contradicts itself .*move it/,
+      /^the data directory contradicts itself .*rejoins with its updates/,
     );
   });
 

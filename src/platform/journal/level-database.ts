@@ -150,7 +150,9 @@ export async function lockFolder(folder: string): Promise<() => Promise<void>> {
   const level = await openLevel(path, true).catch(async (error: unknown) => {
     if (!isUnopenable(error)) throw error;
     // The database is empty. If it cannot be deleted, the first error says why.
-    await destroyLevel(path).catch(() => Promise.reject(error));
+    await destroyLevel(path).catch(() => {
+ throw error;
+});
     return openLevel(path, true);
   });
   return () => level.close();

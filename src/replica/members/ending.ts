@@ -3,6 +3,7 @@
  * unsupported version. The next identity resubmits the updates that only this identity holds.
  */
 
+import { RESTORE_BACKUP } from '../../base/damage-remedies.js';
 import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
 import { canRun } from '../../compat/capabilities.js';
 import { copiesIn, type Final } from '../../log/membership.js';
@@ -279,7 +280,7 @@ export function endIfIrreparable(turn: MembersTurn): void {
     );
   const remedy = hasPeers
     ? 'move its data directory away to accept the loss: it then rejoins with the data of the other members'
-    : 'it is the only member, so move its data directory away and restore a backup ("hearsay help restore")';
+    : `it is the only member, so ${RESTORE_BACKUP}`;
   turn.effects.push({ kind: 'halt', message: `${cause}; ${remedy}` });
 }
 

@@ -9,6 +9,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { assert } from '../../base/assert.js';
 import type { Spool } from '../../base/byte-source.js';
+import { REPLACE_REPLICA } from '../../base/damage-remedies.js';
 import { FatalError } from '../../base/errors.js';
 import { jsonIn } from '../../base/or-else.js';
 import { keyOf, type UpdateBody } from '../../log/record.js';
@@ -31,7 +32,6 @@ import { FileSpool } from '../../platform/files/file-bytes.js';
 import { readAroundBadSectors } from '../../platform/files/readable-bytes.js';
 import { SegmentFolder } from './segment-folder.js';
 import { readKeptUpdates, writeKeptUpdates } from './kept-updates.js';
-import { MOVE_AWAY } from '../../platform/journal/group-recovery.js';
 import { type LevelJournal, openLevelJournal } from '../../platform/journal/level-journal.js';
 import { attempt, reasonOf } from '../../platform/files/remedies.js';
 
@@ -210,7 +210,7 @@ export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDi
     const identity = await readIdentity(init);
     if (identity === null && journal.lastGroup > 0) {
       throw new FatalError(
-        `${init.path} holds a write-ahead log, but its ${IDENTITY_FILE} is missing: put that file back, or ${MOVE_AWAY}`,
+        `${init.path} holds a write-ahead log, but its ${IDENTITY_FILE} is missing: put that file back, or ${REPLACE_REPLICA}`,
       );
     }
     if (identity !== null) await copyIdentity(init.path);
@@ -340,5 +340,5 @@ const isIntact = (text: string | null): boolean => hasRightChecksum(jsonIn(text 
 
 function parseIdentity(file: string, text: string): IdentityFile {
   if (isIntact(text) || hasOtherFormat(text)) return JSON.parse(text) as IdentityFile;
-  throw new FatalError(`${file} is damaged: restore it from a copy, or ${MOVE_AWAY}`);
+  throw new FatalError(`${file} is damaged: restore it from a copy, or ${REPLACE_REPLICA}`);
 }

@@ -111,20 +111,13 @@ describe('the files of a replica on a worn disk', () => {
   it('lose one segment of the backlog or history', async () => {
     const { backlog } = directory;
     const content = bytesOf(GROUPS.join());
-    for (const number of [1, 2, 3]) await backlog.write(number, bytesOf('head'), content);
-    using _ = await badSector(join(path, 'backlog/1.segment'), 0);
-    using __ = await badSector(join(path, 'backlog/2.segment'), SECTOR_BYTES);
-    expect((await backlog.list()).map(({ head }) => head !== null)).to.deep.equal([
-      false,
-      true,
-      true,
-    ]);
-    const contents = await Promise.all([1, 2, 3].map((number) => backlog.read(number)));
-    expect(contents.map((each) => each?.length)).to.deep.equal([
-      undefined,
-      undefined,
-      content.length,
-    ]);
+    for (const number of [1, 2]) await backlog.write(number, bytesOf('head'), content);
+    for (const at of [0, SECTOR_BYTES]) {
+      using _ = await badSector(join(path, 'backlog/1.segment'), at);
+      expect((await backlog.list()).map(({ head }) => head !== null)).to.deep.equal([at > 0, true]);
+      expect(await backlog.read(1)).to.equal(null);
+      expect(await backlog.read(2)).to.have.length(content.length);
+    }
   });
 
   it('report an unreadable page as damage, and read the other pages', async () => {
@@ -157,7 +150,7 @@ describe('the files of a replica on a worn disk', () => {
   it('never return changed public keys, and read those of release 0.4.0', async () => {
     const [file, value] = [join(path, 'keys.json'), { key: 'abcdef' }];
     const read = () => new KeptFile(file).read(z.object({ key: z.string() }));
-    new KeptFile(file).write(value, expect.fail);
+    new KeptFile(file).write(value, (words) => expect.fail(words));
     await until('the file', async () => read() !== null);
     for (const flipped of flipsOf(readFileSync(file).subarray(0, -1))) {
       writeFileSync(file, flipped);

@@ -8,6 +8,7 @@ import { closeSync, constants, fdatasyncSync, ftruncateSync, openSync } from 'no
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { wholeOf } from '../../../base/byte-source.js';
+import { REJOIN_CLUSTER, REPLACE_REPLICA } from '../../../base/damage-remedies.js';
 import { damaged } from '../../../base/errors.js';
 import { readCheckedFile, writeCheckedFile } from '../../../platform/files/atomic-file.js';
 import { readAt, writeAt } from '../../../platform/files/file-bytes.js';
@@ -19,10 +20,6 @@ const FORMAT = 1;
 const CHECKPOINT = 'checkpoint';
 const SUM_BYTES = 4;
 const LINE_FEED = 0x0a;
-
-const REPLACE =
-  "move this replica's directory away and restart with --replace, or restore a backup if it has no peer; both lose the updates that only this replica holds";
-const REJOIN = `restart this replica while another member runs, so that it rejoins with its updates; otherwise ${REPLACE}`;
 
 export interface DiskPlace {
   readonly folder: string;
@@ -77,7 +74,7 @@ export class DiskFiles {
       if (!isBadSector(error)) throw error;
     }
     const which = count === 1 ? `page ${first}` : `one of pages ${first} to ${first + count - 1}`;
-    throw damaged({ what: `${which} is damaged` }, REJOIN);
+    throw damaged({ what: `${which} is damaged` }, REJOIN_CLUSTER);
   }
 
   /** Saves all or nothing. `savedCount` is the number of pages at the previous checkpoint. */
@@ -132,7 +129,7 @@ export class DiskFiles {
     const content = await readCheckedFile(join(this.#place.folder, CHECKPOINT), CHECKPOINT);
     if (content.kind === 'absent') return null;
     if (content.kind === 'damaged') {
-      throw damaged({ what: `the checkpoint is damaged (${content.reason})` }, REJOIN);
+      throw damaged({ what: `the checkpoint is damaged (${content.reason})` }, REJOIN_CLUSTER);
     }
     const whole = wholeOf(content.bytes);
     const headAt = whole.indexOf(LINE_FEED) + 1;
@@ -142,7 +139,7 @@ export class DiskFiles {
       throw new Error(`it has format ${format}, not format ${FORMAT}; upgrade hearsay to read it`);
     }
     if (member !== this.#place.member) {
-      throw new Error(`it belongs to ${member}, not to ${this.#place.member}; ${REPLACE}`);
+      throw new Error(`it belongs to ${member}, not to ${this.#place.member}; ${REPLACE_REPLICA}`);
     }
     const pagesAt = headAt + headBytes;
     return {

@@ -7,6 +7,7 @@ import { isError } from '../../../base/any-realm.js';
 import { InvariantError } from '../../../base/assert.js';
 import { type OnProgress, wholeOf, withProgress } from '../../../base/byte-source.js';
 import { describeBytes } from '../../../base/bytes.js';
+import { REJOIN_CLUSTER, RESTORE_BACKUP } from '../../../base/damage-remedies.js';
 import { damaged, FatalError, HearsayError } from '../../../base/errors.js';
 import { isOrigin } from '../../../base/ids.js';
 import { ForcedLog, type ForcedTransition, NO_FORCED, orderedIn } from '../../../log/forced-log.js';
@@ -37,9 +38,6 @@ import {
 export const MUST_RECOVER = 'must-recover';
 /** The journal's metadata that name the external database of the state. */
 const KEPT_IN = 'state-kept-in';
-
-const MOVE_AWAY =
-  'restart it while another member runs, so that it rejoins with its updates; or move it away, which loses the updates that only this replica holds';
 
 const PAST_THE_END: JournalPlace = {
   records: Number.POSITIVE_INFINITY,
@@ -94,7 +92,7 @@ export async function recoverReplica(
 
 /** All checksums hold, yet the contents do not fit together. A restart would fail in the same way. */
 function contradiction(cause: InvariantError): FatalError {
-  const remedy = `report this, and ${MOVE_AWAY}`;
+  const remedy = `report this, and ${REJOIN_CLUSTER}`;
   const what = `the data directory contradicts itself (${cause.message})`;
   return new FatalError(`${what}; ${remedy}`, { cause, damage: { what } });
 }
@@ -103,11 +101,11 @@ function contradiction(cause: InvariantError): FatalError {
 export function describeDamage(damage: JournalDamage, isBranch: boolean): string {
   const { firstGroup, reason, movedTo, groupsLost } = damage;
   if (!groupsLost)
-    return `the journal was damaged (${reason}), and all its groups are saved; the damaged files are in ${movedTo}`;
+    return `the journal was damaged (${reason}), but no update is lost; check the disk; the damaged files are in ${movedTo}`;
   const what = `the journal is damaged from group ${firstGroup} on (${reason})`;
   if (isBranch)
     return `${what}; the damaged files are in ${movedTo}, and the readable updates are saved`;
-  return `${what}; that part was moved to ${movedTo} and is fetched again from the other members`;
+  return `${what}; the damaged files were moved to ${movedTo}, and this replica needs the lost updates from the other members`;
 }
 
 async function readAll(stores: Stores): Promise<RecoveredReplica> {
@@ -168,7 +166,7 @@ function expectPlace(number: number, place: JournalPlace, expected: JournalPlace
   const what =
     `group ${number} of the journal says that ${place.records} records and ${place.transitions} transitions ` +
     `come before it, and there are ${records} and ${transitions}`;
-  throw damaged({ what }, `put the data directory back from a copy, or ${MOVE_AWAY}`);
+  throw damaged({ what }, REJOIN_CLUSTER);
 }
 
 /** The timestamp of everything durable: the snapshot plus these records. An older snapshot still names dropped origins. */
@@ -195,8 +193,7 @@ function refuseDamage({ damage }: Journal): void {
   if (damage === null || !damage.groupsLost) return;
   throw new FatalError(
     `the journal is damaged from group ${damage.firstGroup} on (${damage.reason}) and there is no other ` +
-      `member to repair it from; what was there is in ${damage.movedTo}; put the data directory back ` +
-      'from a copy, or move it away to start empty, which loses all data',
+      `member to repair it from; the damaged files are in ${damage.movedTo}; ${RESTORE_BACKUP}`,
   );
 }
 
@@ -207,7 +204,7 @@ function readGroup(bytes: Uint8Array, what: string): Required<JournalContent> {
     return { ...content, place };
   } catch (error) {
     throw new FatalError(
-      `${what} of the journal is intact but cannot be read; was it written by a newer version?`,
+      `${what} of the journal is intact but cannot be read: start the release of hearsay that ran here last`,
       { cause: error },
     );
   }
@@ -241,7 +238,7 @@ async function chooseSnapshot(
       `the state of this replica is in ${keptIn}: give --state again, or name a PostgreSQL with --previous-state`,
     );
   }
-  throw damaged({ what: 'the data directory has no intact snapshot' }, MOVE_AWAY);
+  throw damaged({ what: 'the data directory has no intact snapshot' }, REJOIN_CLUSTER);
 }
 
 const outdatedDirectory = (where: string | undefined): FatalError =>

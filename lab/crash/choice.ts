@@ -1,0 +1,85 @@
+/** Orders the crash points of a run so that any first part of the list has as many different situations as possible. */
+
+import type { Random } from '../../src/base/random.js';
+import { type Crash, CRASHES } from './disk.js';
+import type { Failure, Operation } from './recording.js';
+import { SUBJECT } from './stage.js';
+
+export interface CrashPoint {
+  /** The operations that precede the crash. */
+  readonly count: number;
+  readonly crash: Crash;
+}
+
+/** Each point has several torn states. */
+const TEARS = 3;
+
+const KINDS = Object.keys(CRASHES) as Crash['kind'][];
+
+export const describeOperation = ({ kind, path, target }: Operation): string =>
+  `${kind} ${path}${target && ` to ${target}`}`;
+
+/** Operations that differ only in their numbers are the same situation. */
+const situationOf = (operation: Operation): string =>
+  describeOperation(operation).replaceAll(/\d+/g, 'N');
+
+const isOfSubject = ({ path }: Operation): boolean => path.startsWith(SUBJECT);
+
+export const drawCrash = (random: Random): Crash => ({
+  kind: random.pick(KINDS),
+  seed: random.below(2 ** 32),
+});
+
+/** Returns the points after each of the subject's operations, and after each acknowledgement, by situation. */
+export function crashPointsIn(operations: readonly Operation[], random: Random): CrashPoint[][] {
+  return bySituation(
+    operations.flatMap((operation, at) => {
+      if (!isOfSubject(operation) && operation.kind !== 'acknowledged') return [];
+      return KINDS.flatMap((kind) =>
+        Array.from({ length: kind === 'torn writes' ? TEARS : 1 }, () => {
+          const point = { count: at + 1, crash: { kind, seed: random.below(2 ** 32) } };
+          return [`${kind} ${situationOf(operation)}`, point] as const;
+        }),
+      );
+    }),
+  );
+}
+
+/** Returns a failure for each of the subject's writes and syncs, by situation. */
+export function failuresIn(operations: readonly Operation[]): Failure[][] {
+  const calls = operations.filter(
+    (each) => isOfSubject(each) && (each.kind === 'write' || each.kind === 'sync'),
+  );
+  return bySituation(
+    calls.flatMap((operation, at) =>
+      (['ENOSPC', 'EIO'] as const).map(
+        (code) => [`${code} ${situationOf(operation)}`, { call: at + 1, code }] as const,
+      ),
+    ),
+  );
+}
+
+function bySituation<Item>(items: readonly (readonly [situation: string, item: Item])[]): Item[][] {
+  const groups = new Map<string, Item[]>();
+  for (const [situation, item] of items)
+    groups.set(situation, [...(groups.get(situation) ?? []), item]);
+  return [...groups.values()];
+}
+
+/** Yields one random item of each group, then a second one of each, and so on. */
+export function* inTurns<Item>(
+  groups: readonly (readonly Item[])[],
+  random: Random,
+): Generator<Item> {
+  const shuffled = <Each>(items: readonly Each[]): Each[] =>
+    items
+      .map((item) => ({ item, rank: random.below(2 ** 32) }))
+      .sort((one, other) => one.rank - other.rank)
+      .map(({ item }) => item);
+  for (
+    let open = shuffled(groups.map(shuffled));
+    open.length > 0;
+    open = open.filter((group) => group.length > 0)
+  )
+    for (const group of open) yield* group.splice(-1);
+}

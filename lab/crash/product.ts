@@ -1,0 +1,81 @@
+/** A private copy of a built product, with the test's service beside it. A fault can be planted in the copy. */
+
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { assert } from '../../src/base/assert.js';
+import { serviceText } from './services.js';
+
+/** Each fault replaces a text in the command's bundle. The test must find all of them. */
+export const PLANTED_FAULTS = {
+  'no-file-sync': [/await flush\(file\d*\);/, ''],
+  'no-folder-sync': [/await flush\(directory\d*\);/, ''],
+  'early-acknowledgement': [
+    /this\.#init\.journal\.append\((bytes\d*)\)\.then\(/,
+    'Promise.resolve(this.last).then(() => void (this.last = this.#init.journal.append($1))).then(',
+  ],
+} as const;
+
+export type PlantedFault = keyof typeof PLANTED_FAULTS;
+
+const SHIPPED = [
+  'package.json',
+  'dist/sqlite-wasm',
+  'dist/src/program',
+  'dist/src/library',
+  'dist/src/page',
+];
+
+const TILL_LIBRARY = `export { openStore } from 'hearsay/offline';
+export { onDevice } from 'hearsay/device';
+export { default as service } from './service-1.mjs';
+`;
+
+export class Product {
+  readonly command: string;
+  /** The module through which a till reaches this copy. */
+  readonly tillLibrary: string;
+  readonly #folder: string;
+
+  constructor(checkout: string, folder: string, fault: PlantedFault | null) {
+    const copy = join(folder, 'node_modules', 'hearsay');
+    mkdirSync(copy, { recursive: true });
+    for (const path of SHIPPED) {
+      const filter = (name: string): boolean => !name.endsWith('.map');
+      cpSync(join(checkout, path), join(copy, path), { recursive: true, filter });
+    }
+    for (const name of readdirSync(join(checkout, 'node_modules')).filter(
+      (each) => each !== 'hearsay',
+    ))
+      symlinkSync(join(checkout, 'node_modules', name), join(folder, 'node_modules', name));
+    this.#folder = folder;
+    this.command = join(copy, 'dist/src/program/main.js');
+    this.tillLibrary = join(folder, 'till.mjs');
+    writeFileSync(this.tillLibrary, TILL_LIBRARY);
+    for (const version of [1, 2] as const)
+      writeFileSync(this.service(version), serviceText(version));
+    if (fault !== null) plant(join(copy, 'dist/src/program'), fault);
+  }
+
+  service(version: 1 | 2): string {
+    return join(this.#folder, `service-${version}.mjs`);
+  }
+}
+
+function plant(program: string, fault: PlantedFault): void {
+  const [sought, replacement] = PLANTED_FAULTS[fault];
+  const [bundle = '', ...codeCaches] = readdirSync(program)
+    .filter((name) => name.startsWith('command-'))
+    .sort();
+  const text = readFileSync(join(program, bundle), 'latin1');
+  assert(sought.test(text), `${bundle} has no place for the fault ${fault}`);
+  writeFileSync(join(program, bundle), text.replace(sought, replacement), 'latin1');
+  for (const name of codeCaches) rmSync(join(program, name));
+}

@@ -1,0 +1,197 @@
+/** Each exit for a damaged data directory names a remedy, and that remedy works with the shipped command. */
+
+import { spawnSync } from 'node:child_process';
+import {
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { Product } from '../../lab/crash/product.js';
+import { KV } from '../../lab/crash/services.js';
+import { Stage, Stopped, SUBJECT } from '../../lab/crash/stage.js';
+import { reservePorts } from '../../lab/processes/ports.js';
+import { REJOIN_CLUSTER, REPLACE_REPLICA, RESTORE_BACKUP } from '../../src/base/damage-remedies.js';
+
+const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
+
+describe('a replica that exits because of damage', () => {
+  const scratch = mkdtempSync(join(tmpdir(), 'hearsay-remedies-'));
+  const [root, pristine, backup] = ['data', 'pristine', 'backup'].map((name) =>
+    join(scratch, name),
+  ) as [string, string, string];
+  const directory = join(root, SUBJECT, SUBJECT);
+  let product: Product;
+  let ports: number[];
+  let stage: Stage;
+  let sold: string[];
+
+  function newStage(): void {
+    stage = new Stage({ product, root, ports, recording: null, failure: null, idPrefix: 'sale' });
+  }
+
+  const start = (...flags: string[]): void =>
+    stage.serve(SUBJECT, KV, ['--listen', stage.address(SUBJECT), '--state', 'disk', ...flags]);
+  const FOUNDS = ['--init', '--cluster-id', 'remedies00000001'];
+  const startPeer = (): void =>
+    stage.serve('first', KV, [...FOUNDS, '--listen', stage.address('first')]);
+  const joins = (): string[] => ['--join', stage.address('first')];
+
+  async function expectServing(): Promise<void> {
+    await stage.says(SUBJECT, `${SUBJECT}: is ready`);
+    await stage.until('all sales', async () => {
+      const found = (await stage.sales(SUBJECT, 'fresh'))?.map(({ id }) => id) ?? [];
+      return sold.every((id) => found.includes(id));
+    });
+  }
+
+  async function expectExit(remedy: string, ...flags: string[]): Promise<void> {
+    start(...flags);
+    const end = await stage.until('the exit', () => false).catch((error: unknown) => error);
+    expect(end, stage.output)
+      .to.be.instanceOf(Stopped)
+      .and.include({ message: `${SUBJECT} has ended with 4` });
+    expect(stage.output).to.include(remedy);
+    newStage();
+  }
+
+  async function keepPristine(): Promise<void> {
+    sold = stage.acknowledged;
+    await stage.stop('SIGKILL');
+    cpSync(root, pristine, { recursive: true });
+  }
+
+  function flip(path: string, text?: string): void {
+    const bytes = readFileSync(join(directory, path));
+    const at = text === undefined ? bytes.length >> 1 : bytes.lastIndexOf(text);
+    bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+    writeFileSync(join(directory, path), bytes);
+  }
+
+  const remove = (...paths: string[]): void => {
+    for (const path of paths) rmSync(join(directory, path), { recursive: true });
+  };
+
+  const inFolder = (folder: string, ending: string): string[] =>
+    readdirSync(join(directory, folder)).flatMap((name) =>
+      name.endsWith(ending) ? [join(folder, name)] : [],
+    );
+
+  const identities = ['hearsay.json', 'journal/identity.json'];
+  /** The replica cannot read its journal. */
+  const UNOPENABLE: Record<string, () => void> = {
+    'a missing log': () => remove('journal/groups'),
+    'a missing identity': () => remove(...identities),
+    'a damaged identity': () => identities.forEach((path) => flip(path)),
+  };
+  const REJOINABLE: Record<string, () => void> = {
+    'a damaged checkpoint': () => flip('state/checkpoint'),
+    'a damaged page': () => flip('state/pages', 'SQLite format'),
+    'damaged snapshots': () => {
+      remove('state', 'journal/metadata/state-kept-in');
+      for (const path of inFolder('journal/snapshots', '.snapshot')) flip(path);
+    },
+    'damaged metadata': () => flip('journal/metadata/boot'),
+  };
+
+  before(async () => {
+    product = new Product(CHECKOUT, scratch, null);
+    ports = await reservePorts(6);
+  });
+  afterEach(() => stage.stop('SIGKILL'));
+  after(() => rmSync(scratch, { recursive: true }));
+
+  function restoresPristineFiles(): void {
+    beforeEach(() => {
+      rmSync(root, { recursive: true, force: true });
+      cpSync(pristine, root, { recursive: true });
+      newStage();
+    });
+    after(() => {
+      for (const path of [root, pristine]) rmSync(path, { recursive: true });
+    });
+  }
+
+  describe('as the only member', () => {
+    before(async () => {
+      newStage();
+      start(...FOUNDS);
+      await stage.says(SUBJECT, `${SUBJECT}: is ready`);
+      await stage.sell(SUBJECT, 3);
+      await stage.command(SUBJECT, 'backup', backup);
+      await keepPristine();
+    });
+    restoresPristineFiles();
+
+    for (const [name, damage] of Object.entries({ ...UNOPENABLE, ...REJOINABLE })) {
+      it(`names the restore after ${name}`, async () => {
+        damage();
+        await expectExit(RESTORE_BACKUP, ...FOUNDS);
+      });
+    }
+
+    it('exits at every start after the loss of an update, and serves after the restore', async () => {
+      flip(String(inFolder('journal/groups', '.log')[0]), 'sale-2');
+      for (let starts = 0; starts < 3; starts++) await expectExit(RESTORE_BACKUP, ...FOUNDS);
+      renameSync(join(root, SUBJECT), join(root, 'moved'));
+      const words = [product.command, 'restore', backup, '--data', join(root, SUBJECT)];
+      expect(spawnSync(process.execPath, words).status).to.equal(0);
+      start('--init');
+      await expectServing();
+    });
+
+    it('serves after the deletion of damaged metadata', async () => {
+      const paths = inFolder('journal/metadata', '');
+      for (const path of paths) flip(path);
+      await expectExit('delete that file', ...FOUNDS);
+      remove(...paths);
+      start(...FOUNDS);
+      await expectServing();
+      await stage.sell(SUBJECT, 1, 'forced');
+    });
+  });
+
+  describe('as one of three members', () => {
+    const startPeers = (): void => {
+      startPeer();
+      stage.serve('second', KV, ['--listen', stage.address('second'), ...joins()]);
+    };
+
+    before(async () => {
+      newStage();
+      startPeers();
+      start(...joins());
+      for (const name of [SUBJECT, 'second'] as const) await stage.says(name, `${name}: is ready`);
+      await stage.sell(SUBJECT, 3);
+      await keepPristine();
+    });
+    restoresPristineFiles();
+
+    for (const [name, damage] of Object.entries(REJOINABLE)) {
+      it(`rejoins beside another member after ${name}`, async () => {
+        damage();
+        await expectExit(REJOIN_CLUSTER, ...joins());
+        startPeers();
+        await stage.says('first', 'first-fe: is ready');
+        start(...joins());
+        await expectServing();
+      });
+    }
+
+    it('is replaced after the loss of its log', async () => {
+      remove('journal/groups');
+      await expectExit(REPLACE_REPLICA, ...joins());
+      renameSync(directory, `${directory}-moved`);
+      startPeers();
+      start('--replace', ...joins());
+      await expectServing();
+    });
+  });
+});
