@@ -52,8 +52,10 @@ export async function testCrashes(
   const totalWeight = open.reduce((sum, { weight }) => sum + weight, 0);
   const result = { states: 0, afterFailure: 0, inRecovery: 0, findings: [] as Finding[] };
   let hasFailed = false;
-  const isOver = (): boolean => hasFailed ||
-    options.signal?.aborted === true || result.findings.length >= (options.findings ?? 1);
+  const isOver = (): boolean =>
+    hasFailed ||
+    options.signal?.aborted === true ||
+    result.findings.length >= (options.findings ?? 1);
   const onFinding = (finding: Finding): void => {
     result.findings.push(finding);
     options.onFinding?.(finding);
@@ -78,10 +80,13 @@ export async function testCrashes(
       }
     };
     const jobs = await Promise.allSettled(
-Array.from({ length: options.jobs ?? 2 }, () => work().catch((error: unknown) => {
- hasFailed = true;
- throw error;
-})));
+      Array.from({ length: options.jobs ?? 2 }, () =>
+        work().catch((error: unknown) => {
+          hasFailed = true;
+          throw error;
+        }),
+      ),
+    );
     for (const job of jobs) if (job.status === 'rejected') throw job.reason;
     return result;
   } finally {

@@ -17,7 +17,7 @@ const SMALL_LOG = ['--log-limit', '100'];
 /** A founder with a given id does not wait for another cluster to call. */
 const FOUNDS = ['--init', '--cluster-id', 'crashpoints00001'];
 /** LevelDB moves its log into a table in the background once the log has 4 MiB. */
-const LARGE_UPDATES = 43;
+const LARGE_UPDATES = 72;
 
 const flagsOf = (name: ProcessName, { state }: Setup): string[] =>
   name === SUBJECT ? [...SMALL_LOG, '--state', state] : SMALL_LOG;

@@ -15,7 +15,7 @@ export interface SalesService {
   readonly list: Call;
 }
 
-const LARGE_TEXT = 'x'.repeat(100_000);
+const LARGE_TEXT = 'x'.repeat(60_000);
 
 /** A replica with a built-in service starts in less than half the time. */
 export const KV: SalesService = {

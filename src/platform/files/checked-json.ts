@@ -20,4 +20,5 @@ export function hasRightChecksum(json: unknown): boolean {
  * it. Any further field may be a checksum with a damaged name.
  */
 export const isIntactOrUnchecked = (json: unknown, known: unknown): boolean =>
-  hasRightChecksum(json) || Object.keys(Object(json) as object).every((key) => key in Object(known));
+  hasRightChecksum(json) ||
+  Object.keys(Object(json) as object).every((key) => key in Object(known));

@@ -151,8 +151,8 @@ export async function lockFolder(folder: string): Promise<() => Promise<void>> {
     if (!isUnopenable(error)) throw error;
     // The database is empty. If it cannot be deleted, the first error says why.
     await destroyLevel(path).catch(() => {
- throw error;
-});
+      throw error;
+    });
     return openLevel(path, true);
   });
   return () => level.close();
