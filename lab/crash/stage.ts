@@ -19,6 +19,7 @@ export const NAMES = [SUBJECT, 'first', 'second'] as const;
 export type ProcessName = (typeof NAMES)[number];
 
 const FINDS_DAMAGE = /damage|corrupt/i;
+const REPORTS_FAILURE = /EIO|ENOSPC|Input\/output error|No space left/;
 
 export interface Sale {
   readonly id: string;
@@ -121,11 +122,14 @@ export class Stage {
     });
   }
 
+  /** A process that has reported a failed write may retry only much later, so that ends the wait too. */
   says(name: ProcessName, text: string): Promise<void> {
-    return this.until(
-      `${name} to log "${text}"`,
-      () => this.#outputs.get(name)?.includes(text) === true,
-    );
+    return this.until(`${name} to log "${text}"`, () => {
+      const output = this.#outputs.get(name) ?? '';
+      if (this.#init.failure !== null && REPORTS_FAILURE.test(output))
+        throw new Stopped(`${name} has reported the failure`);
+      return output.includes(text);
+    });
   }
 
   /** Returns all sales, or null if the front end has no answer at present. */
