@@ -17,9 +17,6 @@ const WORK_WITHOUT_FOLDER = [
   ...['pino', 'thread-stream'],
 ];
 
-/** ws loads these packages if they are installed. */
-const OPTIONAL_PACKAGES = ['bufferutil', 'utf-8-validate'];
-
 const pathOf = (module) => module.slice('// '.length, module.indexOf('\n'));
 const packageOf = (name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)[0];
 
@@ -55,22 +52,26 @@ export async function inAscii(bundle) {
 }
 
 /** Throws if a bundle needs a package, a thread's file or a folder that an installation lacks. */
-export function expectComplete(root, { outputs }) {
-  const { dependencies, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json')));
-  const installed = [
-    ...Object.keys({ ...dependencies, ...peerDependencies }),
-    ...OPTIONAL_PACKAGES,
-  ];
-  for (const [path, { imports }] of Object.entries(outputs)) {
-    if (!/\.c?js$/.test(path)) continue;
-    for (const { path: name, external } of imports) {
-      if (!external || isBuiltin(name) || /^[#<]/.test(name)) continue;
-      if (installed.includes(packageOf(name))) continue;
-      throw new Error(`${path} imports ${name}: bundle it, or add it to the dependencies`);
-    }
+export function expectComplete(root, { inputs, outputs }) {
+  expectDeclaredPackages(root, inputs);
+  for (const path of Object.keys(outputs).filter((each) => /\.c?js$/.test(each))) {
     const text = readFileSync(join(root, path), 'utf8');
     expectThreadFiles(join(root, path), text);
     expectNoOwnFolder(text);
+  }
+}
+
+/** Skips the bundled packages. Their missing imports are optional, or esbuild would have failed. */
+function expectDeclaredPackages(root, inputs) {
+  const { dependencies, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json')));
+  const declared = { ...dependencies, ...peerDependencies };
+  for (const [path, { imports }] of Object.entries(inputs)) {
+    if (path.includes('node_modules/')) continue;
+    for (const { path: name, external } of imports) {
+      if (!external || isBuiltin(name) || /^[#<.]/.test(name) || packageOf(name) in declared)
+        continue;
+      throw new Error(`${path} imports ${name}: bundle it, or add it to the dependencies`);
+    }
   }
 }
 

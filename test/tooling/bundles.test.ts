@@ -70,7 +70,15 @@ describe("the build's checks", () => {
       project.write('bundle.js', text);
       try {
         expect(() =>
-          checks.expectComplete(project.folder, { outputs: { 'bundle.js': { imports } } }),
+          checks.expectComplete(project.folder, {
+            inputs: {
+              'node_modules/debug/node.js': {
+                imports: [{ path: 'supports-color', external: true }],
+              },
+              'src/a.ts': { imports },
+            },
+            outputs: { 'bundle.js': {} },
+          }),
         ).to.throw(message);
       } finally {
         project.remove();
