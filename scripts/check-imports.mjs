@@ -12,6 +12,10 @@ const CORE = `${DATA} type:wire compat`;
 const FORMATS = `${DATA} wire compat`;
 const DRIVER = `${FORMATS} platform/ports platform/runtime platform/observe engine zod`;
 const SERVER_DRIVER = `${DRIVER} server/shared server/metrics type:server/flags`;
+/** A driver sees the core's events, effects and state, and no layer. */
+const REPLICA_CORE = ['interface', 'state', 'step', 'questions', 'snapshots', 'load', 'inspection']
+  .map((name) => `replica/${name}`)
+  .join(' ');
 const CLIENT = 'base timestamp wire compat platform type:engine';
 
 /**
@@ -46,10 +50,10 @@ const MAY_IMPORT = {
 
   'server/metrics': 'platform/ports',
   'server/shared': `${SERVER_DRIVER} fflate`,
-  'server/replica': `${SERVER_DRIVER} replica`,
+  'server/replica': `${SERVER_DRIVER} ${REPLICA_CORE}`,
   'server/frontend': `${SERVER_DRIVER} frontend`,
   'server/http': `${SERVER_DRIVER} type:server/frontend`,
-  server: `${FORMATS} replica platform engine services node pino prom-client csv-parse fflate yauzl`,
+  server: `${FORMATS} ${REPLICA_CORE} platform engine services node pino prom-client csv-parse fflate yauzl`,
   client: `${CLIENT} jose`,
   offline: `${CLIENT} client node`,
   device: `${CLIENT} offline engine sql.js`,

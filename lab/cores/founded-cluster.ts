@@ -194,7 +194,7 @@ export class FoundedCluster extends Cluster {
     if (records.length === 0 || isBusy || !this.isMember(node)) return;
     // Resubmit the updates that only the previous identity held.
     node.takenOver = [];
-    this.step(node, { kind: 'resubmit', records, wallMs: this.wallMs });
+    this.step(node, { kind: 'resubmit', records });
   }
 
   /** Stops the process. If only its identity has ended, the process joins again. */

@@ -11,7 +11,7 @@ import {
   type ReplicaState,
   type SnapshotState,
 } from '../../src/replica/state.js';
-import { retirementOf } from '../../src/server/replica/handshake.js';
+import { retirementOf } from '../../src/replica/members/newcomers.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Retired } from '../../src/wire/membership-messages.js';

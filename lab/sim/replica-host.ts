@@ -161,6 +161,10 @@ export class ReplicaHost extends Host {
     return this.#place.disks;
   }
 
+  get unsettled(): MemoryResidence['unsettled'] {
+    return this.#place.present?.unsettled ?? [];
+  }
+
   /** The snapshots on its disk, or the backup from which it is about to found a cluster. */
   get storedStates(): Uint8Array[] {
     const { initialState } = this.#initialState;

@@ -140,6 +140,8 @@ export const LIMITS = {
   doneRuns: 1000,
   /** Time for which replicas remember an idle store (rule A39). Beyond: its unanswered updates are unknown. */
   storeMemoryMs: 100 * 24 * 3_600_000,
+  /** Ids of forgotten sessions, about 70 bytes a session (rule D14). Beyond: older unsettled updates may be in effect. */
+  idArchiveBytes: 4 * 1024 * 1024,
   /** Stores of one user that replicas remember for that time. Beyond: further stores are remembered for a day. */
   userStores: 100_000,
   /** Unconfirmed forced results of one store, as JSON. Beyond: after a day a value is null, and a refusal unknown. */

@@ -27,6 +27,16 @@ export class Intervals {
     this.#intervals = intervals.map(([first, last]) => [first, last]);
   }
 
+  static union(...lists: (readonly Interval[])[]): Interval[] {
+    const merged: [number, number][] = [];
+    for (const [first, last] of lists.flat().sort(([one], [other]) => one - other)) {
+      const before = merged.at(-1);
+      if (before === undefined || before[1] + 1 < first) merged.push([first, last]);
+      else before[1] = Math.max(before[1], last);
+    }
+    return merged;
+  }
+
   has(n: number): boolean {
     const interval = this.#intervals[firstEndingAtOrAfter(this.#intervals, n)];
     return interval !== undefined && interval[0] <= n;
@@ -104,11 +114,15 @@ export class ExecutedTable {
     return this.#sessions.size;
   }
 
-  /** Forgets the sessions whose last stamp is older than this, ms. */
-  forgetBefore(physicalMs: number): void {
-    for (const [session, { latest }] of this.#sessions) {
-      if (latest.physicalMs < physicalMs) this.#sessions.delete(session);
+  /** Forgets the sessions whose last stamp is older than this, and returns them. */
+  forgetBefore(physicalMs: number): ExecutedEntries {
+    const forgotten: ExecutedEntries[number][] = [];
+    for (const [session, { executed, latest }] of this.#sessions) {
+      if (latest.physicalMs >= physicalMs) continue;
+      forgotten.push([session, executed.entries(), latest]);
+      this.#sessions.delete(session);
     }
+    return forgotten;
   }
 
   /** A copy, for a snapshot. */

@@ -33,9 +33,13 @@ export class IdTable {
     }
   }
 
-  /** Whether the state's tables have each executed update with this stamp. */
+  /** The state's tables have each executed update with a stamp from this time on. */
+  get completeFromMs(): number {
+    return Math.max(this.#sinceMs, this.#horizonMs);
+  }
+
   isComplete({ physicalMs }: Stamp): boolean {
-    return physicalMs >= Math.max(this.#sinceMs, this.#horizonMs);
+    return physicalMs >= this.completeFromMs;
   }
 
   /** Whether all replicas had reported a floor above this stamp (rule A32). */

@@ -118,7 +118,7 @@ export interface KeptMembership {
   readonly seals?: KeptSeals;
   /** The entry that has dropped an origin, if a branch may lack the records. Omitted if there are none. */
   readonly droppedAt?: readonly (readonly [Origin, number])[];
-  /** Omitted if there are none. */
+  /** A name's last entry is in force, and its earlier entries are revoked keys. Omitted if there are none. */
   readonly credentials?: readonly Credential[];
 }
 
@@ -142,6 +142,7 @@ export class Membership {
   readonly #retired: Map<MemberId, VectorTimestamp>;
   readonly #generations: number[];
   readonly #credentials: Map<Name, string | null>;
+  readonly #revoked: Credential[];
   #plan: string;
   #seals: Seals;
   /** A logged configuration that is not known to be committed. It already counts for quorums (rules C). */
@@ -159,6 +160,9 @@ export class Membership {
     this.#retired = new Map(kept.retired);
     this.#generations = [...kept.generations];
     this.#credentials = new Map(kept.credentials?.map(({ name, publicKey }) => [name, publicKey]));
+    this.#revoked = (kept.credentials ?? []).filter(
+      ({ name, publicKey }) => publicKey !== this.#credentials.get(name),
+    );
     this.#plan = kept.plan;
     this.#seals = kept.seals === undefined ? Seals.none : new Seals(kept.seals);
   }
@@ -230,6 +234,11 @@ export class Membership {
   /** The public key of each enrolled branch, and null for each revoked branch. */
   get credentials(): ReadonlyMap<Name, string | null> {
     return this.#credentials;
+  }
+
+  /** Returns the branch whose key this was until its revocation, or null (rule M6). */
+  revokedFrom(publicKey: string): Name | null {
+    return this.#revoked.find((each) => each.publicKey === publicKey)?.name ?? null;
   }
 
   /** Recovery generation: 0 until a majority was lost for good (rules F). */
@@ -362,9 +371,14 @@ export class Membership {
           this.#settled.set(origin, { final, cut: change.cut });
         }
         break;
-      case 'credential':
-        this.#credentials.set(change.name, change.publicKey);
+      case 'credential': {
+        const { name, publicKey } = change;
+        const earlier = this.#credentials.get(name) ?? null;
+        if (earlier !== null && publicKey === null)
+          this.#revoked.push({ name, publicKey: earlier });
+        this.#credentials.set(name, publicKey);
         break;
+      }
       case 'seal':
         this.#seal(change);
         break;
@@ -461,7 +475,10 @@ export class Membership {
       ...(this.#seals.all.length > 0 && { seals: this.#seals.kept() }),
       ...(this.#droppedAt.size > 0 && { droppedAt: [...this.#droppedAt] }),
       ...(this.#credentials.size > 0 && {
-        credentials: [...this.#credentials].map(([name, publicKey]) => ({ name, publicKey })),
+        credentials: [
+          ...this.#revoked,
+          ...[...this.#credentials].map(([name, publicKey]) => ({ name, publicKey })),
+        ],
       }),
     };
   }

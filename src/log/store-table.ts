@@ -7,6 +7,7 @@ import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { openingOf, storeOf } from '../base/session-owner.js';
 import type { Stamp } from '../timestamp/stamp.js';
+import { type Interval, Intervals } from './executed-table.js';
 import type { UpdateBody, UpdateId } from './record.js';
 import type { ForcedResult } from './results-table.js';
 
@@ -29,7 +30,7 @@ type StoreRecord = [
   latestMs: number,
   runs: Run[],
   /** Ascending intervals of numbers that may have had an effect. */
-  vague: [first: number, last: number][],
+  vague: Interval[],
   results: KeptResult[],
 ];
 
@@ -207,13 +208,7 @@ function addToRuns(record: StoreRecord, { session, n }: Id): void {
 
 /** Closes the lowest gap if there are too many. */
 function addVague(record: StoreRecord, first: number, last: number): void {
-  const merged: StoreRecord[4] = [];
-  record[4].push([first, last]);
-  for (const next of record[4].sort(([one], [other]) => one - other)) {
-    const before = merged.at(-1);
-    if (before === undefined || before[1] + 1 < next[0]) merged.push(next);
-    else before[1] = Math.max(before[1], next[1]);
-  }
+  const merged = Intervals.union(record[4], [[first, last]]);
   const [lowest, second] = merged;
   if (merged.length > VAGUE_INTERVALS && lowest && second)
     merged.splice(0, 2, [lowest[0], second[1]]);

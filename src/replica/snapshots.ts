@@ -105,6 +105,7 @@ function stateOf(state: ReplicaState): Omit<SnapshotState, 'forced' | 'log'> {
     latest,
     results: forced.results.kept(),
     ids: state.ids.kept(),
+    archive: state.archive.kept(),
     lastRecords: state.lastRecords.kept(),
     membership: membership.isForming ? null : membership.kept(),
   };

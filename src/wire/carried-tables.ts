@@ -1,11 +1,12 @@
 /**
- * Carries the tables of stores (rule A39), ids (L6) and last records (L5) among the results of a snapshot, so that earlier
+ * Carries the tables of stores (rule A39), ids (L6, D14) and last records (L5) among the results of a snapshot, so that earlier
  * releases still read snapshots and backups. Each table is a session without executed numbers, which no client can create. An empty
  * session of the same id follows. An earlier release keeps only that second session, and so never passes on an outdated table.
  */
 
 import { digestOf } from '../base/digest.js';
 import type { SessionId } from '../base/ids.js';
+import type { KeptArchive } from '../log/id-archive.js';
 import type { KeptIds } from '../log/id-table.js';
 import type { LastRecord } from '../log/last-records.js';
 import type { KeptResults, KeptSession } from '../log/results-table.js';
@@ -16,6 +17,7 @@ import { malformed } from './unpack.js';
 
 const STORES = 'hearsay-stores-1' as SessionId;
 const IDS = 'hearsay-ids-1' as SessionId;
+const ARCHIVE = 'hearsay-archive-1' as SessionId;
 const LAST = 'hearsay-last-1' as SessionId;
 const RECORDS_A_TEXT = 64;
 
@@ -23,6 +25,7 @@ interface Tables {
   readonly results: KeptResults;
   readonly stores?: KeptStores;
   readonly ids?: KeptIds | undefined;
+  readonly archive?: KeptArchive | undefined;
   readonly lastRecords?: readonly LastRecord[];
 }
 
@@ -30,10 +33,12 @@ interface WithRecords {
   readonly records: readonly string[];
 }
 
-export function joinTables({ results, stores, ids, lastRecords = [] }: Tables): KeptResults {
+export function joinTables(tables: Tables): KeptResults {
+  const { results, stores, ids, archive, lastRecords = [] } = tables;
   const sessions = [
     ...(stores === undefined ? [] : carriersOf(STORES, textsOf(stores))),
     ...(ids === undefined ? [] : carriersOf(IDS, textsOf(ids))),
+    ...(archive === undefined ? [] : carriersOf(ARCHIVE, textsOf(archive))),
     ...(lastRecords.length === 0 ? [] : carriersOf(LAST, [JSON.stringify(lastRecords)])),
     ...results.sessions,
   ];
@@ -59,17 +64,19 @@ function carriersOf(id: SessionId, texts: readonly string[]): KeptSession[] {
 }
 
 const isCarrier = ([session, , executed]: KeptSession): boolean =>
-  executed.length === 0 && [STORES, IDS, LAST].includes(session);
+  executed.length === 0 && [STORES, IDS, ARCHIVE, LAST].includes(session);
 
 export function splitTables({ latest, sessions }: KeptResults): Tables {
   const carriers = sessions.filter(isCarrier);
   const stores = tableOf(textsIn(carriers, STORES), 'stores') as KeptStores | undefined;
   const ids = tableOf(textsIn(carriers, IDS), 'ids') as KeptIds | undefined;
+  const archive = tableOf(textsIn(carriers, ARCHIVE), 'archived ids') as KeptArchive | undefined;
   const [last] = textsIn(carriers, LAST);
   return {
     results: { latest, sessions: sessions.filter((session) => !isCarrier(session)) },
     ...(stores && { stores }),
     ...(ids && { ids }),
+    ...(archive && { archive }),
     ...(last && { lastRecords: parsed(last, 'last records') as LastRecord[] }),
   };
 }

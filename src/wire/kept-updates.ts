@@ -7,6 +7,11 @@ import type { UpdateBody } from '../log/record.js';
 import { PHYSICAL_MAX_MS } from '../timestamp/stamp.js';
 import { checkArguments } from './arguments.js';
 
+export interface KeptUpdate extends UpdateBody {
+  /** The replica that listed this update knew the archive of ids (rule D14). The releases up to 0.4.0 did not. */
+  readonly isChecked?: boolean | undefined;
+}
+
 const text = z.string().max(LIMITS.stringLength);
 
 const UPDATES = z.array(
@@ -18,10 +23,11 @@ const UPDATES = z.array(
     operation: text,
     args: z.record(z.string(), z.unknown()),
     user: text,
+    isChecked: z.boolean().optional(),
   }),
 );
 
-export function parseKeptUpdates(json: string): UpdateBody[] {
+export function parseKeptUpdates(json: string): KeptUpdate[] {
   const { data } = UPDATES.safeParse(JSON.parse(json));
   if (data === undefined) throw new Error('it is not a list of updates');
   for (const { args } of data) checkArguments(args);

@@ -2,7 +2,7 @@
 
 import type * as reader from '../../src/server/replica/history/reader.js';
 import type * as copier from '../../src/server/replica/history/copier.js';
-import type * as shared from '../../src/server/replica/history/shared-records.js';
+import type * as shared from '../../src/replica/shared-records.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
@@ -29,7 +29,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     rule: 'A30',
     about: 'the feed delivers a record that only one replica holds',
     wrappers: [
-      wrap<typeof shared>('src/server/replica/history/shared-records.ts', {
+      wrap<typeof shared>('src/replica/shared-records.ts', {
         isShared: () => () => true,
       }),
     ],

@@ -1,14 +1,16 @@
 /** Bugs in the way back of a branch (rules L). */
 
 import type * as ids from '../../src/base/ids.js';
+import type * as archive from '../../src/log/id-archive.js';
 import type * as refill from '../../src/log/refill.js';
 import type * as resubmit from '../../src/replica/gossip/resubmit.js';
 import type * as fence from '../../src/replica/members/fence.js';
+import type * as copy from '../../src/replica/members/older-copy.js';
+import type * as replaced from '../../src/server/replica/backlog/replaced-records.js';
 import type * as past from '../../src/server/replica/disk/restored-past.js';
 import type * as history from '../../src/server/replica/history/history.js';
 import type * as heritage from '../../src/server/replica/succession/heritage.js';
 import type * as note from '../../src/server/replica/succession/misfit-note.js';
-import type * as copy from '../../src/server/replica/succession/older-copy.js';
 import type * as stored from '../../src/server/replica/succession/stored-updates.js';
 import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
@@ -59,6 +61,17 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    id: 'old-ids-are-forgotten',
+    rule: 'D14',
+    about: 'the ids of forgotten sessions are not archived',
+    wrappers: [
+      wrap<typeof archive>('src/log/id-archive.ts', {
+        IdArchive: (real) => override(real, { add() {} }),
+      }),
+    ],
+    test: { file: 'test/world/second-mishap.test.ts', title: 'that an earlier rejoin has brought' },
+  },
+  {
     id: 'nothing-is-salvaged',
     rule: 'L3',
     about: 'the records behind the damage are given up',
@@ -101,7 +114,9 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     rule: 'L5',
     about: 'a member on an older copy accepts a branch that knows more',
     wrappers: [
-      wrap<typeof copy>(`${FOLDER}/older-copy.ts`, { refusalOfWitness: () => () => null }),
+      wrap<typeof copy>('src/replica/members/older-copy.ts', {
+        refusalOfWitness: () => () => null,
+      }),
     ],
     test: { file, title: 'has forgotten entries' },
   },
@@ -142,7 +157,9 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     id: 'resumed-copy-is-accepted',
     rule: 'L5',
     about: 'nothing exposes a branch that has resumed with its memory',
-    wrappers: [wrap<typeof copy>(`${FOLDER}/older-copy.ts`, { lastRecordsFor: () => () => [] })],
+    wrappers: [
+      wrap<typeof copy>('src/replica/members/older-copy.ts', { lastRecordsFor: () => () => [] }),
+    ],
     test: { file, title: 'takes 5 sales of a branch that has resumed' },
   },
   {
@@ -150,7 +167,7 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
     rule: 'L5',
     about: "a member does not compare a branch's last records with its backlog",
     wrappers: [
-      wrap<typeof copy>(`${FOLDER}/older-copy.ts`, {
+      wrap<typeof replaced>('src/server/replica/backlog/replaced-records.ts', {
         replacedInBacklog: () => () => Promise.resolve(undefined),
       }),
     ],
@@ -164,7 +181,7 @@ export const WAY_BACK_MUTANTS: readonly Mutant[] = [
       wrap<typeof ids>(
         'src/base/ids.ts',
         { isRefilledFrom: () => () => true },
-        'src/server/replica/life/way-back.ts',
+        'src/server/replica/life/other-clusters.ts',
       ),
     ],
     test: { file, title: 'attracts no branch without the option' },

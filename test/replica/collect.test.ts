@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { laggards } from '../../src/replica/gossip/compaction.js';
 import { snapshotForJoiner, reflectedBy, snapshotOf } from '../../src/replica/snapshots.js';
-import { isShared } from '../../src/server/replica/history/shared-records.js';
+import { isShared } from '../../src/replica/shared-records.js';
 import type { Heartbeat } from '../../src/wire/messages.js';
 import { anUpdateEntry } from '../log/support.js';
 import {

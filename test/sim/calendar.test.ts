@@ -93,9 +93,9 @@ describe('sites that restart every night', function () {
     for (let index = 0; calendar.days < DAYS; index++)
       await mishaps.strike(turn[index % turn.length] ?? 'restore');
     expect(await calendar.audit()).to.deep.equal([]);
-    const { days, waived, settled } = calendar;
+    const { days, waived, operator } = calendar;
     if (isSeason)
-      console.log(`${days} days: ${waived.size} sales unreadable, ${settled.size} settled`);
+      console.log(`${days} days: ${waived.size} sales unreadable, ${operator.listed.size} settled`);
   });
 
   it('shorten their timestamps after an upgrade, although they are never all connected', async () => {

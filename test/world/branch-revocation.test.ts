@@ -93,6 +93,20 @@ describe('revoking a branch', () => {
     );
   });
 
+  it('admits a revoked key under no name, also after a new credential and a restart from snapshots', async () => {
+    await start(false);
+    for (const key of [KEY, null, 'B'.repeat(43), null])
+      await scene.world.until(operator.setCredential(SHOP, key));
+    await scene.visit(await scene.clientAt('rm-1'));
+    for (const name of ['rm-1', 'rm-2', 'rm-3']) await scene.restart(name);
+    await scene.world.run(5000);
+    operator = (await scene.clientAt('rm-2')) as BackupClient;
+    for (const name of [SHOP, 'br-9'])
+      expect((await scene.failureOf(operator.setCredential(name, KEY))).message).to.include(
+        'this key was revoked as the credential of br-1',
+      );
+  });
+
   it('enrols no branch while a replica of 0.3.0 could not read the entry', async () => {
     scene = new BranchScene({ replicas: 1, branches: 0 });
     scene.world.replica('rm-1').versions = [1, 5];

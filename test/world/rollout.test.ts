@@ -10,7 +10,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
 import { statusTable } from '../../src/tools/lines/status-table.js';
 import { Api } from '../../src/server/http/api.js';
-import { SIGNATURES } from '../../src/server/replica/peer-versions.js';
+import { OTHER_KEYS } from '../../src/server/replica/metadata.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import type { Message } from '../../src/wire/messages.js';
 import { ask } from '../server/api/support.js';
@@ -301,7 +301,7 @@ describe('the roll-out of a service', function () {
       wrapTransport: (host, inner) => new TappedTransport(inner, { change: change(host) }),
     });
     await world.crash('rm-1');
-    world.replica('rm-1').disk?.metadata.delete(SIGNATURES);
+    world.replica('rm-1').disk?.metadata.delete(OTHER_KEYS.signatures);
     for (const host of ['rm-1', 'fe-1']) earlier.delete(host);
     for (const restarts of [false, true]) {
       if (restarts) for (const name of ['fe-2', 'fe-3']) world.crashFrontend(name);

@@ -10,6 +10,7 @@ import type { ClientHost } from '../client-host.js';
 import { converge, shrinks } from '../liveness.js';
 import type { ReplicaHost } from '../replica-host.js';
 import type { World } from '../world.js';
+import { Operator } from './operator.js';
 import { readableSales, salesIn } from './readable-sales.js';
 
 const DAY_MS = 24 * 3_600_000;
@@ -29,13 +30,17 @@ export interface Day {
   readonly afternoonMs?: number;
   /** The afternoon ends once every open site has rejoined, and an operator has settled its updates. */
   readonly endsAtRest?: boolean;
+  /** The operator does not settle those updates today. */
+  readonly leavesUnsettled?: boolean;
+  /** All sites have been off for so many nights. @default 1 */
+  readonly nights?: number;
   /** Changes disks while all sites are off. */
   readonly atNight?: () => void;
   /** Sites whose tills start new sessions, because the disk has lost what they have seen. */
   readonly newTills?: readonly string[];
   /** Sites that cannot serve in the morning. Their new tills sell in the evening. */
   readonly lateTills?: readonly string[];
-  /** Sites whose damage may keep them from selling. */
+  /** Sites whose damage may leave no readable state. With a state, they must sell. */
   readonly mayFail?: readonly string[];
 }
 
@@ -46,8 +51,7 @@ export class Calendar {
   readonly logRecords: number[] = [];
   /** The sales that no disk could read after a mishap, and that no member had. */
   readonly waived = new Set<string>();
-  /** The sales that an operator had to resubmit. */
-  readonly settled = new Set<string>();
+  readonly operator: Operator;
   readonly #world: World;
   readonly #random: Random;
   readonly #tills = new Map<ReplicaHost, ClientHost>();
@@ -59,6 +63,7 @@ export class Calendar {
   constructor(world: World) {
     this.#world = world;
     this.#random = world.random.child('calendar');
+    this.operator = new Operator(world);
   }
 
   get days(): number {
@@ -69,7 +74,7 @@ export class Calendar {
   async play(day: Day = {}): Promise<void> {
     const { closed = [], cutOff = [], afternoonMs = 2000, lateTills = [], mayFail = [] } = day;
     const world = this.#world;
-    await this.#night();
+    await this.#night(day.nights ?? 1);
     if (day.atNight !== undefined) this.#strike(day.atNight);
     for (const [site, till] of this.#tills) {
       if (![...(day.newTills ?? []), ...lateTills].includes(site.name)) continue;
@@ -88,13 +93,16 @@ export class Calendar {
     await world.run(MORNING_MS);
     const late = open.filter(({ name }) => lateTills.includes(name));
     const early = open.filter(
-      (site) => !late.includes(site) && (site.isMember || !mayFail.includes(site.name)),
+      (site) => !late.includes(site) && (site.driver !== null || !mayFail.includes(site.name)),
     );
     await world.until(Promise.all(early.map((site) => this.#sell(site))));
     const office = early.find(({ name }) => !cutOff.includes(name));
     if (office !== undefined) await world.until(this.#withdraw(office));
     if (day.endsAtRest === true) await this.#rest(open, afternoonMs);
     else await world.run(afternoonMs);
+    const isUnsettled = open.some(({ driver }) => driver?.report(false).unsettledUpdates !== 0);
+    if (day.endsAtRest === true && day.leavesUnsettled !== true && isUnsettled)
+      await this.operator.settle();
     await world.until(Promise.all(late.map((site) => this.#sell(site))));
     if (late.length > 0) await world.run(1000);
     this.origins.push(Math.max(...open.map(originsAt)));
@@ -124,16 +132,22 @@ export class Calendar {
 
   /** Waives the sales that a mishap has destroyed. */
   #strike(mishap: () => void): void {
-    const { sites, replicas } = this.#world;
+    const before = this.#readable;
     mishap();
-    const kept = new Set([
-      ...sites.flatMap(({ disks }) => disks.flatMap(readableSales)),
-      ...replicas.flatMap((member) => salesIn(member.storedStates)),
-    ]);
-    for (const id of this.#sales) if (!kept.has(id)) this.waived.add(id);
+    const after = this.#readable;
+    for (const id of this.#sales) if (before.has(id) && !after.has(id)) this.waived.add(id);
   }
 
-  /** Waits until no open site stands in, and settles the updates that were too old. */
+  get #readable(): Set<string> {
+    const { sites, replicas } = this.#world;
+    return new Set([
+      ...sites.flatMap(({ disks }) => disks.flatMap(readableSales)),
+      ...sites.flatMap(({ unsettled }) => unsettled.map(({ args }) => String(args['id']))),
+      ...replicas.flatMap((member) => salesIn(member.storedStates)),
+    ]);
+  }
+
+  /** Waits until no open site stands in. */
   async #rest(open: readonly ReplicaHost[], withinMs: number): Promise<void> {
     const world = this.#world;
     const clusterOf = ({ driver }: ReplicaHost): unknown => driver?.report(false)['members'];
@@ -148,43 +162,21 @@ export class Calendar {
       await world.run(1000);
     }
     await world.run(2000);
-    for (const site of open) {
-      if (site.driver?.report(false)['unsettledUpdates'] !== 0)
-        await world.until(this.#settle(site));
-    }
-  }
-
-  /** A new stamp would let an old offer outlive its withdrawal, so the operator resubmits only sales. */
-  async #settle(site: ReplicaHost): Promise<void> {
-    const host = this.#world.newClient([site.name]);
-    this.#confine(host, site);
-    await host.client.ready();
-    const { updates } = await host.client.unsettledAt(site.name, {
-      action: 'list',
-      ids: [],
-      from: 0,
-    });
-    for (const { id, operation, args } of updates) {
-      const action = operation === 'offer' ? 'discard' : 'resubmit';
-      await host.client.unsettledAt(site.name, { action, ids: [id], from: 0 });
-      if (operation === 'sell') this.settled.add(String(args['id']));
-    }
-    host.vanish();
   }
 
   /** Some sites shut down in order, and some lose power. The tills sleep, and keep their sessions. */
-  async #night(): Promise<void> {
+  async #night(nights: number): Promise<void> {
     const world = this.#world;
     for (const site of world.sites) {
       await world.until(this.#random.chance(1, 3) ? site.crash() : site.shutDown());
     }
     await world.run(100);
     for (const till of this.#tills.values()) till.freeze();
-    await world.run(DAY_MS - (world.scheduler.monotonicMs() % DAY_MS));
+    await world.run(nights * DAY_MS - (world.scheduler.monotonicMs() % DAY_MS));
     for (const till of this.#tills.values()) till.thaw();
     world.network.mendAll();
     for (const [site, till] of this.#tills) this.#confine(till, site);
-    this.#day++;
+    this.#day += nights;
   }
 
   async #sell(site: ReplicaHost): Promise<void> {

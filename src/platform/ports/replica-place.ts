@@ -5,6 +5,7 @@
 
 import type { ByteSource, Spool } from '../../base/byte-source.js';
 import type { UpdateBody } from '../../log/record.js';
+import type { KeptUpdate } from '../../wire/kept-updates.js';
 import type { SegmentStore } from './segment-store.js';
 import type { Journal } from './journal.js';
 
@@ -29,12 +30,14 @@ export interface Residence {
   readonly backlog: SegmentStore;
 }
 
+export type MetadataEntry = readonly [key: string, value: Uint8Array];
+
 export interface Beginning {
   readonly identity: Identity;
   /** The state that it begins with, as a snapshot's bytes. */
   readonly snapshot: ByteSource;
-  /** Values of the new journal's metadata, by key. */
-  readonly metadata: ReadonlyMap<string, Uint8Array>;
+  /** The new journal's metadata. They are read before the previous identity is archived. */
+  readonly metadata: Iterable<MetadataEntry> | AsyncIterable<MetadataEntry>;
 }
 
 export interface ReplicaPlace {
@@ -43,8 +46,7 @@ export interface ReplicaPlace {
   /** Opens the current identity, or returns null if there is none. Rejects with FatalError if it is unusable. */
   open(): Promise<Residence | null>;
   /**
-   * Creates and opens an identity, and archives the previous one, whose journal must be closed. After a crash, one
-   * of the two is complete.
+   * Creates and opens an identity, and closes and archives the previous one. After a crash, one of the two is complete.
    */
   begin(beginning: Beginning): Promise<Residence>;
   /** Returns temporary storage. The spool of a download stays open while `begin` archives the current identity. */
@@ -60,6 +62,6 @@ export interface ReplicaPlace {
   /** Durably adds updates that no replica will execute, and returns their location. */
   keep(which: 'lost-forced', updates: readonly UpdateBody[]): Promise<string>;
   /** Reads the updates that were too old to resubmit (rule D13). Each identity inherits them. */
-  unsettled(): Promise<readonly UpdateBody[]>;
-  saveUnsettled(updates: readonly UpdateBody[]): Promise<void>;
+  unsettled(): Promise<readonly KeptUpdate[]>;
+  saveUnsettled(updates: readonly KeptUpdate[]): Promise<void>;
 }

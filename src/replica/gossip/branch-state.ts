@@ -22,4 +22,6 @@ export class BranchesState {
   storedReports: ReadonlyMap<MemberId | null, VectorTimestamp> = new Map();
   /** Why this branch takes no records until its service is upgraded, or null (rule K8). */
   outdated: string | null = null;
+  /** This branch stands in. It serves even if damage has cost it the entry that lists it (rule L3). */
+  standsIn = false;
 }

@@ -157,7 +157,7 @@ export function forgetOld(turn: Turn): void {
   if (beforeMs < compaction.horizonMs + STEP_MS) return;
   compaction.horizonMs = beforeMs;
   compaction.rememberedFromMs = Math.max(compaction.rememberedFromMs, floorMs);
-  executed.forgetBefore(beforeMs);
+  state.archive.add(executed.forgetBefore(beforeMs));
   state.ids.forgetBefore(beforeMs, state.latest);
   state.stores.forgetIdle(beforeMs);
   turn.effects.push({ kind: 'forget', beforeMs });

@@ -5,8 +5,8 @@ import { AMONG_MEMBERS, FROM_BRANCH, TO_BRANCH } from './link-state.js';
 import type { GossipState, Peer } from './state.js';
 
 /** Whether the configuration lists this replica as a branch. Before that, a branch is an ordinary learner. */
-export const isBranch = ({ membership, self }: GossipState): boolean =>
-  membership.isBranch(self.memberId);
+export const isBranch = ({ membership, self, branches }: GossipState): boolean =>
+  membership.isBranch(self.memberId) || branches.standsIn;
 
 export const isBranchPeer = ({ policy }: Peer): boolean => policy === TO_BRANCH;
 

@@ -16,6 +16,7 @@ import type { MemberId, Name, Origin } from '../../base/ids.js';
 import { CausalQueue } from '../../log/causal-queue.js';
 import { type ExecutedEntries, ExecutedTable } from '../../log/executed-table.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
+import { IdArchive, type KeptArchive } from '../../log/id-archive.js';
 import { IdTable, type KeptIds } from '../../log/id-table.js';
 import { type LastRecord, LastRecords } from '../../log/last-records.js';
 import { type KeptStores, StoreTable } from '../../log/store-table.js';
@@ -289,6 +290,7 @@ export interface GossipState {
   readonly executed: ExecutedTable;
   readonly stores: StoreTable;
   readonly ids: IdTable;
+  readonly archive: IdArchive;
   readonly lastRecords: LastRecords;
   /** The greatest stamp applied. */
   latest: Stamp;
@@ -344,6 +346,7 @@ export interface GossipSnapshot {
   /** A snapshot of an earlier release lacks these three tables. */
   readonly stores?: KeptStores;
   readonly ids?: KeptIds | undefined;
+  readonly archive?: KeptArchive | undefined;
   readonly lastRecords?: readonly LastRecord[];
   readonly latest: Stamp;
   /** The start of the update log. The journal has the rest. */
@@ -364,6 +367,7 @@ export function emptyGossipState(
   for (const [origin, final] of membership.dropped) {
     for (const entries of [received, durable, value]) entries.close(origin, final);
   }
+  const ids = new IdTable(snapshot);
   return {
     membership,
     label: { epoch: membership.configuration.epoch, isStartGranted: membership.isForming },
@@ -376,7 +380,9 @@ export function emptyGossipState(
     unexecuted: new CausalQueue(value),
     executed: new ExecutedTable(snapshot.executed),
     stores: new StoreTable(snapshot),
-    ids: new IdTable(snapshot),
+    ids,
+    // An earlier release has kept no archive.
+    archive: new IdArchive(snapshot.archive ?? { sinceMs: ids.completeFromMs, records: [] }),
     lastRecords: new LastRecords(snapshot.lastRecords),
     latest: snapshot.latest,
     waiting: new WaitIndex(),

@@ -69,8 +69,6 @@ export type ReplicaEffect =
   | { readonly kind: 'configured' }
   /** Delete the service's tombstones with a stamp older than this, ms. No update needs them. */
   | { readonly kind: 'forget'; readonly beforeMs: number }
-  /** Save resubmitted updates that are too old to execute, for an operator. */
-  | { readonly kind: 'unsettled'; readonly bodies: readonly UpdateBody[] }
   /**
    * Ends this identity. The process rejoins as a new member, and resubmits the updates that only it holds. After
    * `removed`, which an operator requested, the process may exit instead.

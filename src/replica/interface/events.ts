@@ -18,7 +18,16 @@ import type {
 import type { BranchKind } from './identity.js';
 
 /** Why a replica's data do not fit its cluster. */
-export type Misfit = 'retired' | 'rolled-back' | 'void' | 'behind' | 'damaged' | 'restored';
+export const REJOIN_REASONS = [
+  'retired',
+  'rolled-back',
+  'void',
+  'behind',
+  'damaged',
+  'restored',
+] as const;
+
+export type Misfit = (typeof REJOIN_REASONS)[number];
 
 /** The kinds that the driver answers itself, or turns into other events. */
 export const DRIVER_KINDS = [
@@ -178,9 +187,6 @@ export type ReplicaEvent = {
       readonly kind: 'resubmit';
       readonly records: readonly LogRecord[];
       readonly hasMore?: boolean;
-      /** The driver has proved that no replica has forgotten the time of these updates (rule L2). */
-      readonly isRemembered?: boolean;
-      readonly wallMs: number;
     }
   /** The driver has found that the data do not fit the cluster (rule L1). */
   | { readonly kind: 'misfit'; readonly reason: Misfit; readonly message: string }

@@ -60,10 +60,8 @@ function isAnswered(turn: MembersTurn, { link, message, deadlineMs }: Credential
   return true;
 }
 
-function objectionTo(
-  { configuration, credentials, isForming }: Membership,
-  { name, publicKey }: Credential,
-): Objection | null {
+function objectionTo(membership: Membership, { name, publicKey }: Credential): Objection | null {
+  const { configuration, credentials, isForming } = membership;
   if (isForming) return ['UNAVAILABLE', 'the cluster is still forming; start all its members'];
   if (configuration.members.some((member) => member.name === name))
     return ['INVALID', `${name} is a voting member, and only a branch has a credential`];
@@ -81,6 +79,12 @@ function objectionTo(
       'credentials need cluster version 6: upgrade all voting members and branches',
     ];
   if (known === publicKey) return null;
+  const owner = membership.revokedFrom(publicKey);
+  if (owner !== null)
+    return [
+      'REFUSED',
+      `this key was revoked as the credential of ${owner}, and stays locked out; make a new credential with: hearsay enrol ${name} FILE`,
+    ];
   if (typeof known === 'string')
     return [
       'REFUSED',

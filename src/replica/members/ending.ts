@@ -168,6 +168,7 @@ function standIn(
   message: string,
 ): void {
   state.ending.standsIn = { isNeeded: hasServedAlone(state, finals) };
+  state.branches.standsIn = state.self.branch !== undefined;
   state.telling.told = null;
   effects.push({ kind: 'stand-in', reason, message });
   for (const link of state.peerByLink.keys())
@@ -282,6 +283,28 @@ export function endIfIrreparable(turn: MembersTurn): void {
     ? 'move its data directory away to accept the loss: it then rejoins with the data of the other members'
     : `it is the only member, so ${RESTORE_BACKUP}`;
   turn.effects.push({ kind: 'halt', message: `${cause}; ${remedy}` });
+}
+
+/** Names an own record that the members lack, and that this branch cannot send. Returns null if there is none (rule L3). */
+export function strandedRecord(
+  state: MembersState,
+  isInBacklog: (origin: Origin, seq: number) => boolean,
+): string | null {
+  if (!isBranch(state)) return null;
+  const { self, durable, forced, membership, peerByLink, log } = state;
+  const members = [...peerByLink.values()].filter(({ epoch }) => epoch > 0);
+  // A member that is ahead in the forced log may have dropped the origin.
+  const isBehind = members.some(
+    ({ standing }) => (standing?.commit ?? Infinity) > forced.log.commit,
+  );
+  if (members.length === 0 || isBehind) return null;
+  for (const [origin, count] of durable.value()) {
+    if (memberOfOrigin(origin) !== self.memberId || membership.finalOf(origin) !== null) continue;
+    const next = 1 + Math.max(...members.map(({ timestamp }) => timestamp.get(origin)));
+    if (next <= count && !log.contains(origin, next) && !isInBacklog(origin, next))
+      return `${origin}:${next}`;
+  }
+  return null;
 }
 
 /** Halts a process that cannot run the cluster's version. Skipping entries would make its state diverge. */

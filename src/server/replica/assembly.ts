@@ -1,6 +1,6 @@
 /** Builds the parts of a replica's driver, and connects them with each other. */
 
-import { clockAheadMs, clockDoubtedMs } from '../../replica/gossip/clocks.js';
+import { clockAheadMs, clockDoubtedMs } from '../../replica/questions.js';
 import { queueLength } from '../../replica/load.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { MemberReport } from '../../wire/status.js';
@@ -16,7 +16,9 @@ import { EventRelay } from './event-relay.js';
 import type { RecoveredReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
 import { Rebuilder } from './succession/rebuild.js';
-import { Resubmission } from './succession/resubmission.js';
+import { Losses } from './succession/loss-note.js';
+import type { ResubmissionInit } from './succession/resubmission.js';
+import { StoredInheritance } from './succession/stored-inheritance.js';
 import { StrandedRecords } from './succession/stranded-records.js';
 import { UnsettledUpdates } from './succession/unsettled.js';
 import { ChangeFeed, type RecoveredHistory } from './history/feed.js';
@@ -144,7 +146,12 @@ export function assemble(
   const rebuilder = new Rebuilder(context);
   const rejections = new Rejections(state);
   const unsettled = new UnsettledUpdates(context, disk.writer);
-  const resubmission = new Resubmission(context, disk.writer, unsettled);
+  const losses = new Losses(context.journal, scheduler, init.lossNote ?? null);
+  const forResubmission: ResubmissionInit = {
+    ...{ context, losses, writer: disk.writer },
+    rememberedAt: (link) => meetings.rememberedAt(link),
+  };
+  const storedInheritance = new StoredInheritance(forResubmission, unsettled);
   const branchReports = new BranchReports(context, disk.backlog.progress, reports);
   const branchQuestions = new BranchQuestions(context);
   const clockWarning = new ClockWarning(init.name, sink);
@@ -173,7 +180,7 @@ export function assemble(
     unsettled,
     new StrandedRecords(context, backlog.segments),
     rejections,
-    new OwnReport(context, { reserve: disk.reserve, unsettled }),
+    new OwnReport(context, { reserve: disk.reserve, unsettled, losses }),
     branchReports,
     branchQuestions,
     rollout.peers,
@@ -196,7 +203,8 @@ export function assemble(
       math,
     },
     ...{ admission, work, meetings, disk, feed, status, comparison, notices, wholeTables },
-    ...{ branchGuard, rebuilder, rejections, resubmission, unsettled, eventLog },
+    ...{ branchGuard, rebuilder, rejections, unsettled, losses, eventLog },
+    ...{ forResubmission, storedInheritance },
     ...{ branchReports, branchQuestions },
   };
 }

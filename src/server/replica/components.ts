@@ -5,19 +5,19 @@ import { FatalError } from '../../base/errors.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 import { replicasIn } from '../../log/membership.js';
-import type { LogRecord, UpdateBody } from '../../log/record.js';
+import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { DiskSpace } from '../../platform/ports/disk-space.js';
 import type { FollowDisturbance } from '../../platform/ports/disturbance.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { SegmentStore } from '../../platform/ports/segment-store.js';
 import type { Journal } from '../../platform/ports/journal.js';
+import type { MetadataEntry } from '../../platform/ports/replica-place.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
 import type { Arithmetic } from '../../engine/environment/arithmetic.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
-import { isBranch } from '../../replica/gossip/roles.js';
-import { isMember } from '../../replica/gossip/label.js';
+import { isBranch, isMember } from '../../replica/questions.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { Misfit, ReplicaEvent } from '../../replica/interface/events.js';
 import type {
@@ -30,13 +30,14 @@ import type { AddressSource } from '../../platform/runtime/address-book.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { Links } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
+import type { KeptUpdate } from '../../wire/kept-updates.js';
 import type { Boot } from '../../wire/membership-messages.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
 import type { ReplicaFlags } from '../flags.js';
 import type { StateLoading } from './disk/recovery.js';
 import type { ReplicaMeter } from './meter.js';
 import type { ServiceState } from './state/service-state.js';
-import type { LastReturn } from './succession/last-return.js';
+import type { LossNote } from './succession/loss-note.js';
 
 export interface ReplicaComponents {
   readonly scheduler: Scheduler;
@@ -86,13 +87,14 @@ export interface Cause {
 /** An identity is over. */
 export interface IdentityEnd {
   readonly reason: Extract<ReplicaEffect, { kind: 'end' }>['reason'];
-  readonly message: string;
-  /** Accepted updates that no other replica has, in order. */
-  readonly records: readonly LogRecord[];
+  /** An operator has removed this replica, and nothing here awaits the cluster or an operator. */
+  readonly staysOut: boolean;
+  /** The donor, if this replica has left to be rebuilt (rule C6). */
+  readonly rebuildsFrom: Name | null;
+  /** The first metadata of the next identity. They are read from the ended identity's journal, which closes after that. */
+  readonly inheritance: AsyncIterable<MetadataEntry>;
   /** Forced updates that were committed here, and that a later generation does not have (rules F). */
   readonly lost: readonly UpdateBody[];
-  /** How many records are lost to damage (rule L3). */
-  readonly unreadable: number;
   /** The other replicas that the identity knew. */
   readonly others: readonly MemberAddress[];
 }
@@ -126,24 +128,24 @@ export interface ReplicaInit extends ReplicaSettings {
   /** The donor of a rebuild that an earlier start accepted (rule C6). @default null */
   readonly rebuildsFrom?: MemberId | null;
   /** The stored updates that were too old to resubmit (rule D13). */
-  readonly unsettled?: readonly UpdateBody[];
-  readonly saveUnsettled?: (updates: readonly UpdateBody[]) => Promise<void>;
+  readonly unsettled?: readonly KeptUpdate[];
+  readonly saveUnsettled?: (updates: readonly KeptUpdate[]) => Promise<void>;
   /** The previous identity still accepts updates, which this identity logs before it takes over (rule D12). */
   readonly hasStandIn?: boolean;
   /** An earlier start, or the damage at this start, has ended this identity (rule L1). */
   readonly misfit?: Cause | null;
   /** The latest starts of this directory, this start included (rule L5). @default none */
   readonly starts?: readonly Boot[];
-  /** How the previous identity ended. @default null */
-  readonly lastReturn?: LastReturn | null;
+  /** What earlier identities have lost. @default null */
+  readonly lossNote?: LossNote | null;
   /** Called when this identity is over and serves on. Without this callback the identity ends at once. */
   readonly onStandIn?: ((cause: Cause, others: readonly MemberAddress[]) => void) | undefined;
   /** A replica of another cluster came, and was refused, or has answered at an address of this branch. */
   readonly onStranger?: (hello: Hello) => void;
   /** Called after a fatal error has stopped the replica. */
   readonly onHalt: (error: FatalError) => void;
-  /** Called after this identity has ended and closed its journal. */
-  readonly onEnd?: (end: IdentityEnd, rebuildsFrom: Name | null) => void;
+  /** Called after this identity has ended. Only its journal is still open. */
+  readonly onEnd?: (end: IdentityEnd) => void;
 }
 
 /** The objects that a replica's driver shares with its helpers. */

@@ -8,12 +8,15 @@ import type { Name } from '../../base/ids.js';
 import { STARTED } from '../../platform/observe/trace.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Listener } from '../../platform/ports/transport.js';
-import { withDroppedOrigins } from '../../replica/gossip/branches.js';
-import { isBranch } from '../../replica/gossip/roles.js';
-import { isListed } from '../../replica/gossip/label.js';
+import {
+  hearsOfPrimary,
+  isBranch,
+  isListed,
+  lostMajority,
+  type OlderCopy,
+  withDroppedOrigins,
+} from '../../replica/questions.js';
 import { isBusy } from '../../replica/load.js';
-import { hearsOfPrimary } from '../../replica/members/ending.js';
-import { lostMajority } from '../../replica/members/lost-majority.js';
 import type { ReplicaState } from '../../replica/state.js';
 import { startReplica, step } from '../../replica/step.js';
 import { CoreLoop } from '../../platform/runtime/core-loop.js';
@@ -29,11 +32,15 @@ import { recoverBacklog, unreadableBacklog } from './backlog/backlog.js';
 import { readBranchReports } from './branches/branch-reports.js';
 import { type EndEffect, followMembers, perform, reviewRollout } from './effects.js';
 import { recoverReplica } from './disk/recovery.js';
-import { identityEnd, inheritance, type Stored } from './succession/own-updates.js';
-import { HandIn, type Testator } from './succession/hand-in.js';
-import type { OlderCopy } from './succession/older-copy.js';
+import {
+  inheritance,
+  inheritedMetadata,
+  lostForcedUpdates,
+  othersOf,
+  type Stored,
+} from './succession/own-updates.js';
+import { type FormerIdentity, Resubmission } from './succession/resubmission.js';
 import type { Predecessor } from './succession/heritage.js';
-import { type LastReturn, writeLastReturn } from './succession/last-return.js';
 import { partsOf, SALVAGED } from './succession/stored-updates.js';
 import { type Written, writtenToFounder } from './succession/second-cluster.js';
 import { historyMsOf, recoverHistory } from './history/feed.js';
@@ -111,7 +118,7 @@ export class ReplicaDriver {
     if (standings.isNew && components.watchdog !== undefined) await standings.save();
     if (init.misfit != null && !driver.#loop.isStopped) {
       driver.endAsMisfit(init.misfit);
-      await driver.#replica.resubmission.showSalvaged();
+      await driver.#showSalvaged();
     }
     if (!driver.#loop.isStopped) await driver.#open();
     return driver;
@@ -254,16 +261,9 @@ export class ReplicaDriver {
     };
   }
 
-  /** Begins to log the updates of the identity that this successor replaces. */
-  handIn(from: Testator): HandIn {
-    const { disk, meetings } = this.#replica;
-    return new HandIn(this.#replica.context, disk.writer, from, (link) =>
-      meetings.rememberedAt(link),
-    );
-  }
-
-  noteReturn(last: LastReturn): Promise<void> {
-    return writeLastReturn(this.#replica.journal, last);
+  /** Prepares to log the updates of the identity that this successor replaces. */
+  resubmissionFrom(former: FormerIdentity): Resubmission {
+    return new Resubmission(this.#replica.forResubmission, former);
   }
 
   /** Describes what a membership change or this start waits for; null if nothing. */
@@ -271,9 +271,14 @@ export class ReplicaDriver {
     return obstacleOf(this.#replica);
   }
 
-  /** Names the remedy if the majority is known to be gone for good. */
-  get lostMajority(): string | null {
-    return lostMajority(this.#replica.state);
+  /** Describes what keeps this identity from serving in full, or is null. */
+  get waitsToServe(): string | null {
+    const { state, init } = this.#replica;
+    if (this.isBranch) return this.waitsFor;
+    if (this.isMember || this.isRejected)
+      return this.waitsFor ?? (this.isCounted ? null : 'the updates of the other members');
+    const role = init.branch === true ? 'a branch' : 'a member';
+    return lostMajority(state) ?? `the primary to make it ${role}, once it has caught up`;
   }
 
   /** Whether rejected records cut this replica off from the majority. */
@@ -331,12 +336,26 @@ export class ReplicaDriver {
   }
 
   async #release(): Promise<void> {
+    await this.#releaseAllButJournal();
+    await this.#replica.journal.close();
+  }
+
+  async #releaseAllButJournal(): Promise<void> {
     await this.#listener?.close();
     // The journal's lock also guards the history, the backlog, and a state on disk.
     await this.#replica.backlog.close();
     if (this.#replica.feed.history !== null) await this.#replica.history?.close();
     this.#replica.service.close();
-    await this.#replica.journal.close();
+  }
+
+  /** Shows a damaged branch's salvaged updates to its clients. No peer gets these records, so their age is harmless. */
+  async #showSalvaged(): Promise<void> {
+    const { state, loop, disk } = this.#replica;
+    for await (const records of this.#stored.salvaged()) {
+      if (loop.isStopped || !isListed(state)) return;
+      loop.handle({ kind: 'resubmit', records, hasMore: true, nowMs: loop.nowMs() });
+      await disk.writer.drained();
+    }
   }
 
   async #open(): Promise<void> {
@@ -468,19 +487,31 @@ export class ReplicaDriver {
   /** Ends this identity, and passes the updates that only it has to the next identity. */
   async #end(effect: EndEffect): Promise<void> {
     if (this.#loop.isStopped) return;
-    const { state, sink, init } = this.#replica;
-    sink.say(effect.reason === 'removed' ? 'info' : 'warn', effect.message);
-    this.#stop(effect.message);
-    const end = await identityEnd(state, effect, this.#stored).catch(unreadableBacklog);
-    if (end instanceof FatalError) return init.onHalt(end);
-    await this.#release();
-    this.#replica.init.onEnd?.(end, this.#replica.rebuilder.donor);
+    const { state, sink, init, context, losses, unsettled, rebuilder } = this.#replica;
+    const { reason, message, finals } = effect;
+    sink.say(reason === 'removed' ? 'info' : 'warn', message);
+    this.#stop(message);
+    const lost = await lostForcedUpdates(state, finals, this.#stored).catch(unreadableBacklog);
+    if (lost instanceof FatalError) return init.onHalt(lost);
+    const isLeaving =
+      reason === 'removed' && rebuilder.donor === null && state.ending.standsIn === null;
+    if (isLeaving && unsettled.count > 0)
+      sink.say(
+        'warn',
+        `rejoins, because it holds ${unsettled.count} unsettled updates: settle them with "hearsay unsettled", and retire ${init.name} again`,
+      );
+    await this.#releaseAllButJournal();
+    init.onEnd?.({
+      ...{ reason, lost, others: othersOf(state), rebuildsFrom: rebuilder.donor },
+      staysOut: isLeaving && unsettled.count === 0,
+      inheritance: inheritedMetadata(context, effect, this.#stored, losses.recent),
+    });
   }
 
   get #stored(): Stored {
-    const { resubmission, disk, journal } = this.#replica;
+    const { storedInheritance, disk, journal } = this.#replica;
     return {
-      inherited: () => resubmission.pending(),
+      inherited: () => storedInheritance.pending(),
       salvaged: () => partsOf(journal, SALVAGED),
       backlog: () => disk.backlog.segments.contents(),
     };

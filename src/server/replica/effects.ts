@@ -5,7 +5,7 @@ import { FatalError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { Assembly } from './assembly.js';
-import { MUST_RECOVER } from './disk/recovery.js';
+import { writeMetadata } from './metadata.js';
 import { othersOf } from './succession/own-updates.js';
 import { deleteUpdates, SALVAGED } from './succession/stored-updates.js';
 import type { Work } from './work/work-queue.js';
@@ -68,9 +68,6 @@ export function perform(
         links.flush();
         links.close(effect.link, { kind: 'normal', message: effect.message });
         break;
-      case 'unsettled':
-        replica.unsettled.add(effect.bodies);
-        break;
       case 'stand-in':
         replica.sink.say('warn', effect.message);
         replica.meetings.stop();
@@ -109,7 +106,7 @@ function probe({ meetings, loop }: Assembly, peer: Name): void {
 function onRepaired({ sink, journal, onWriteFailure }: Assembly): void {
   sink.say('info', 'all records of the damaged journal are restored');
   deleteUpdates(journal, SALVAGED)
-    .then(() => journal.writeMeta(MUST_RECOVER, null))
+    .then(() => writeMetadata(journal, 'must-recover', null))
     .catch(onWriteFailure);
 }
 
@@ -118,7 +115,7 @@ export function followMembers(replica: Assembly): void {
   if (replica.loop.isStopped) return;
   replica.branchGuard.follow();
   replica.meetings.follow();
-  replica.resubmission.submitIfDue();
+  replica.storedInheritance.resubmitIfDue();
   reviewRollout(replica);
 }
 

@@ -4,7 +4,7 @@ import { doubtedClockNote } from '../../base/doubted-clock.js';
 import type { Random } from '../../base/random.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
-import { CLOCK_WRONG_MS } from '../../replica/gossip/clocks.js';
+import { CLOCK_WRONG_MS } from '../../replica/questions.js';
 import type { ReplicaStatus, SetStatus, StatusValue } from '../../wire/messages.js';
 
 /** How often the load is sampled while the status is about to change, and otherwise. */

@@ -11,8 +11,16 @@ import type { KeepConnected, Transport } from '../../platform/ports/transport.js
 import { errorCodeOf } from '../../platform/runtime/network-errors.js';
 import { meteredPauseMs } from '../../platform/runtime/retry.js';
 import type { Counterpart } from '../../replica/interface/events.js';
-import { isMember } from '../../replica/gossip/label.js';
-import type { Peer } from '../../replica/gossip/state.js';
+import {
+  isAhead,
+  isMember,
+  type OlderCopy,
+  ownOlderCopy,
+  type Peer,
+  refusalOfWitness,
+  reportsOf,
+  retirementOf,
+} from '../../replica/questions.js';
 import { AddressBook, type AddressSource } from '../../platform/runtime/address-book.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
@@ -21,21 +29,8 @@ import type { Hello, MemberAddress, ReplicaHello } from '../../wire/messages.js'
 import { anonymous, askAll } from '../shared/ask.js';
 import { Dialled } from '../shared/dialled.js';
 import type { BacklogSegments } from './backlog/segments.js';
-import {
-  counterpartOf,
-  refusalOf,
-  replicaHello,
-  type ReplicaIntroduction,
-  retirementOf,
-} from './handshake.js';
-import {
-  isAhead,
-  type OlderCopy,
-  ownOlderCopy,
-  refusalOfWitness,
-  replacedInBacklog,
-  reportsOf,
-} from './succession/older-copy.js';
+import { counterpartOf, refusalOf, replicaHello, type ReplicaIntroduction } from './handshake.js';
+import { replacedInBacklog } from './backlog/replaced-records.js';
 import { QuietLinks } from './quiet-links.js';
 
 /**

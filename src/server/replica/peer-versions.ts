@@ -23,9 +23,7 @@ import {
   signatureOf,
 } from '../shared/signatures/signature.js';
 import type { ReplicaComponents } from './components.js';
-
-/** The key in the journal's metadata. */
-export const SIGNATURES = 'signatures';
+import { OTHER_KEYS } from './metadata.js';
 
 const STORED = z.object({
   own: z.instanceof(Uint8Array),
@@ -67,7 +65,7 @@ export class PeerVersions {
 
   /** Loads what the journal has. Call `review` before the replica serves. */
   static async load(init: PeerVersionsInit, state: ReplicaState): Promise<PeerVersions> {
-    const bytes = await init.journal.readMeta(SIGNATURES);
+    const bytes = await init.journal.readMeta(OTHER_KEYS.signatures);
     return new PeerVersions(init, state, STORED.safeParse(bytes && unpack(bytes)).data);
   }
 
@@ -187,7 +185,7 @@ export class PeerVersions {
       known: this.#replicas.list(),
       followsEarlierRelease: this.#followsEarlierRelease,
     };
-    await journal.writeMeta(SIGNATURES, pack(stored));
+    await journal.writeMeta(OTHER_KEYS.signatures, pack(stored));
   }
 
   /** Changes whenever a write is due. */

@@ -4,9 +4,7 @@ import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId } from '../../platform/runtime/links.js';
-import { covers } from '../../replica/gossip/branches.js';
-import { isBranch, isBranchLink } from '../../replica/gossip/roles.js';
-import type { MemberPeer } from '../../replica/members/state.js';
+import { covers, isBranch, isBranchLink, type MemberPeer } from '../../replica/questions.js';
 import type { ReplicaState } from '../../replica/state.js';
 
 export class QuietLinks {

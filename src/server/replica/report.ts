@@ -5,21 +5,21 @@ import type { BranchReport, PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import { branchesIn } from '../../log/membership.js';
 import { absentReplicas, OTHER_BRANCHES } from '../../log/refill.js';
-import { isBranchPeer } from '../../replica/gossip/roles.js';
 import {
   clockAheadMs,
   clockDoubtedMs,
+  floorAheadMs,
+  isBranchPeer,
+  isListed,
+  logBytes,
   stampsAheadMs,
+  toldEpoch,
   trustedTime,
-} from '../../replica/gossip/clocks.js';
-import { logBytes } from '../../replica/gossip/compaction.js';
-import { floorAheadMs } from '../../replica/gossip/horizon.js';
-import { isListed, toldEpoch } from '../../replica/gossip/label.js';
-import { waitsFor } from '../../replica/members/operators.js';
+  waitsFor,
+} from '../../replica/questions.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { MemberReport } from '../../wire/status.js';
 import type { Assembly } from './assembly.js';
-import { recentReturn } from './succession/last-return.js';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -80,7 +80,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): MemberRepor
     awaited: absentReplicas(state.membership).map(({ id }) => nameOf(id)),
     ...refillReport(state, loop.nowMs()),
     unsettledUpdates: replica.unsettled.count,
-    lostUpdates: recentReturn(replica)?.lost ?? 0,
+    lostUpdates: replica.losses.recent?.lost ?? 0,
     standsIn: state.ending.standsIn !== null,
     clusterVersion: state.membership.configuration.version,
     clusterVersionHeldBy: rollout.peers.holdingBack,
@@ -156,7 +156,7 @@ export function replicaFigures(replica: Assembly) {
     updatesExecuted: updates.executed,
     failedUpdates: service.failedCount,
     unsettledUpdates: replica.unsettled.count,
-    lostUpdates: recentReturn(replica)?.lost ?? 0,
+    lostUpdates: replica.losses.recent?.lost ?? 0,
     awaitedReplicas: absentReplicas(state.membership).length,
     timestampEntries: state.received.value().size,
     applyErrors: service.failures,

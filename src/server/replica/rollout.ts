@@ -9,7 +9,7 @@ import { ROWS } from '../../base/rows-query.js';
 import { listed } from '../../base/phrases.js';
 import { bodiesIn, type ForcedEntry } from '../../log/forced-log.js';
 import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
-import { isBranch } from '../../replica/gossip/roles.js';
+import { isBranch } from '../../replica/questions.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects.js';
 import type { LinkId, Objection } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';

@@ -65,7 +65,7 @@ export class MemoryPlace implements ReplicaPlace {
     this.#next = disk;
     const journal = new MemoryJournal(disk);
     await journal.saveSnapshot({ throughGroup: 0, bytes: snapshot });
-    for (const [key, value] of metadata) await journal.writeMeta(key, value);
+    for await (const [key, value] of metadata) await journal.writeMeta(key, value);
     await journal.close();
     return this.#install({ identity, disk });
   }

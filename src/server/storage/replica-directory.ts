@@ -246,7 +246,7 @@ export class DataDirectory {
     if (this.#identity !== null) throw new FatalError(`${this.#init.path} exists already`);
     const { path, service, name } = this.#init;
     await this.journal.saveSnapshot({ throughGroup: 0, bytes: snapshot });
-    for (const [key, value] of metadata) await this.journal.writeMeta(key, value);
+    for await (const [key, value] of metadata) await this.journal.writeMeta(key, value);
     const createdAt = new Date().toISOString();
     await writeIdentity(path, { format: FORMAT, service, name, createdAt, ...identity });
     await copyIdentity(path);

@@ -124,8 +124,10 @@ async function restore(
       data,
       clusterIdAfter(clusterId, random.nonce(CLUSTER_NONCE), restored.refills),
     );
-    const enrolled =
-      state.membership?.credentials?.filter(({ publicKey }) => publicKey !== null) ?? [];
+    // A name's last entry is in force.
+    const enrolled = [
+      ...new Map(state.membership?.credentials?.map((each) => [each.name, each])).values(),
+    ].filter(({ publicKey }) => publicKey !== null);
     if (enrolled.length > 0) transfer.warn(credentialsWarning(enrolled.map(({ name }) => name)));
     return branchesOfBackup(header, state);
   } finally {

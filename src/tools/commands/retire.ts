@@ -13,6 +13,7 @@ export const retireCommand = command({
   about: 'removes a running or dead replica or branch from the cluster for good',
   notes: [
     'A running replica hands over its updates, renames its data folder to NAME.retired-DATE and exits.',
+    'A replica that holds unsettled updates stays: first settle them with "hearsay unsettled".',
     'The cluster awaits the updates of an unreachable replica, until you give --force.',
     'Retiring a branch needs an answer from every voting member, unless you give --force.',
     'A branch that was away hands in its updates and rejoins if it returns. To lock it out, give --revoke.',
@@ -33,6 +34,7 @@ export const retireCommand = command({
     return changeMembers({ cluster, json }, surroundings, async (client) => {
       if (revoke) return revokeBranch(client, name, surroundings);
       const before = await client.status();
+      await checkHeldUpdates(client, before, name, surroundings);
       const warning = lastCopyWarning(before, name);
       if (warning !== null) {
         surroundings.stderr.write(`${printable(warning)}\n`);
@@ -78,6 +80,33 @@ async function revokeBranch(
       definite,
     });
   }
+}
+
+/** Rejects if the replica is connected and holds unsettled updates, because it would only rejoin (rule D13). */
+async function checkHeldUpdates(
+  client: BackupClient,
+  { members, branches = [] }: ClusterStatus,
+  name: string,
+  { stderr }: Surroundings,
+): Promise<void> {
+  const report =
+    members.find((each) => each.name === name) ??
+    branches.find((each) => each.name === name)?.health;
+  const { unsettledUpdates = 0, lostUpdates = 0 } = report ?? {};
+  if (lostUpdates > 0)
+    stderr.write(`warning: ${name} has lost an estimated ${lostUpdates} updates to damage\n`);
+  if (unsettledUpdates === 0) return;
+  const holds = `${name} holds ${unsettledUpdates} unsettled updates`;
+  // A branch's report may be some seconds old.
+  const page = await client
+    .unsettledAt(name, { action: 'list', ids: [], from: 0 })
+    .catch(() => null);
+  if (page === null) stderr.write(`warning: ${holds}, which stay on its disk until it returns\n`);
+  else if (page.updates.length > 0)
+    throw new HearsayError(
+      'REFUSED',
+      `${holds}, which no other replica has: first resubmit or discard them with "hearsay unsettled"`,
+    );
 }
 
 /** Returns a warning if at most one reachable replica would remain, otherwise null. */

@@ -16,7 +16,8 @@ export const unsettledCommand = command({
   about: 'lists, resubmits or discards updates that returned too late',
   notes: [
     'A resubmitted update gets the present write time, so it wins over later edits and removals.',
-    'An update from the moment of the cut may have taken effect already. A discarded update is lost.',
+    'The list marks each update that may have taken effect already, and "resubmit --all" skips those updates.',
+    'A discarded update is lost.',
     'Exit status: 0 done, 2 no such update, 3 outcome unknown (safe to repeat).',
   ],
   options: {
@@ -27,44 +28,73 @@ export const unsettledCommand = command({
     ).default('list'),
     id: argument('ID', 'the update; put -- before an id that begins with a dash'),
     all: toggle('--all', 'resubmit or discard every unsettled update, oldest first'),
+    force: toggle('--force', 'with resubmit --all: include updates that may have taken effect'),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
   },
 
-  check({ action, id, all }) {
+  check({ action, id, all, force }) {
+    if (force && !(all && action === 'resubmit')) throw usageError('--force is for resubmit --all');
     if (action === 'list' && id !== undefined) throw usageError('unsettled list takes no id');
     if (action !== 'list' && all === (id !== undefined))
       throw usageError(`unsettled ${action} needs either the id of an update or --all`);
   },
 
-  run: ({ action, id, cluster, json }, surroundings) =>
+  run: ({ action, id, force, cluster, json }, surroundings) =>
     printAnswer({ cluster, json }, surroundings, async (client) => {
+      const warn = (line: string): void => void surroundings.stderr.write(`warning: ${line}\n`);
       const listing = await listUnsettled(client);
-      for (const name of listing.unreachable)
-        surroundings.stderr.write(`warning: ${name} cannot be reached, and may hold more\n`);
+      for (const name of listing.unreachable) warn(`${name} cannot be reached, and may hold more`);
       if (action === 'list') {
         if (json) return printableJson(listing);
         return listing.updates.map(describe).join('\n\n') || 'no unsettled updates';
       }
       const named = listing.updates.filter((update) => update.id === (id ?? update.id));
-      const chosen = named.filter(({ isForced }) => action === 'discard' || isForced !== true);
-      if (chosen.length < named.length) {
-        const why = `${named.length - chosen.length} forced updates cannot be resubmitted: repeat them through your application, and discard them here`;
-        if (id !== undefined) throw new HearsayError('INVALID', why);
-        surroundings.stderr.write(`warning: ${why}\n`);
-      }
-      if (id !== undefined && chosen.length === 0)
+      if (id !== undefined && named.length === 0)
         throw new HearsayError('INVALID', `${id} is not in the list of "hearsay unsettled"`);
+      const isOne = id !== undefined;
+      const chosen = action === 'discard' ? named : toResubmit(named, { isOne, force, warn });
       await settleUpdates(client, action, chosen);
       if (json) return printableJson({ [DONE[action]]: chosen.map((update) => update.id) });
       return `${chosen.length} ${DONE[action]}`;
     }),
 });
 
+interface Choice {
+  /** The operator has named the update by its id. */
+  readonly isOne: boolean;
+  readonly force: boolean;
+  readonly warn: (line: string) => void;
+}
+
+/** Leaves out the updates that cannot run again, and those that might take effect twice (rule D14). */
+function toResubmit(named: readonly HeldUpdate[], { isOne, force, warn }: Choice): HeldUpdate[] {
+  const causal = named.filter(({ isForced }) => isForced !== true);
+  if (causal.length < named.length) {
+    const why = `${named.length - causal.length} forced updates cannot be resubmitted: repeat them through your application, and discard them here`;
+    if (isOne) throw new HearsayError('INVALID', why);
+    warn(why);
+  }
+  if (isOne || force) return causal;
+  const chosen = causal.filter(({ effect }) => effect !== 'unknown');
+  if (chosen.length < causal.length)
+    warn(
+      `${causal.length - chosen.length} updates stay listed, because they may have taken effect already: check your data, then discard or resubmit each by its id, or add --force`,
+    );
+  const unchecked = chosen.filter(({ effect }) => effect === undefined).length;
+  if (unchecked > 0)
+    warn(
+      `${unchecked} updates were listed by an earlier release, which could not check whether they had taken effect already: check your data for doubles`,
+    );
+  return chosen;
+}
+
 function describe(update: HeldUpdate): string {
-  const { id, operation, args, user, timeMs, replicas, isForced } = update;
+  const { id, operation, args, user, timeMs, replicas, isForced, effect } = update;
+  const note =
+    isForced === true ? 'forced, and lost in a restore' : 'may have taken effect already';
   const lines = [
-    isForced === true ? `${id} (forced, and lost in a restore)` : id,
+    effect === 'none' ? id : `${id} (${note})`,
     `  update  ${operation} ${shortened(JSON.stringify(args), SHOWN_LENGTH)}`,
     `  sent    ${new Date(timeMs).toISOString()}${user === '' ? '' : ` by ${user}`}`,
     `  kept at ${replicas.join(', ')}`,

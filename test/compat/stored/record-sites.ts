@@ -17,7 +17,7 @@ import type { Client } from '../../../src/client/api.js';
 import { connectForCommand } from '../../../src/client/connect.js';
 import { readKeys, signingKey } from '../../../src/platform/access/shared-keys.js';
 import { makeToken } from '../../../src/platform/access/tokens.js';
-import { writeLastReturn } from '../../../src/server/replica/succession/last-return.js';
+import { writeMetadata } from '../../../src/server/replica/metadata.js';
 import { bodyDigest } from '../../../src/wire/digest.js';
 import { until } from '../../tools/cli/hearsay-process.js';
 import { agreedIdentity, PATIENT } from '../answers.js';
@@ -83,7 +83,7 @@ function noteEarlierReturn(data: string, name: string): Promise<void> {
   const stamp = { physicalMs: Date.UTC(2020), logical: 0 };
   const digest = bodyDigest(operation, args, user, stamp, session);
   return inDirectory({ data, service: SERVICE.name, name }, async ({ journal }, place) => {
-    await writeLastReturn(journal, { atMs: Date.now(), lost: 3, historyFromMs: 1 });
+    await writeMetadata(journal, 'last-return', { atMs: Date.now(), lost: 3, historyFromMs: 1 });
     await place.saveUnsettled([{ session, n: 1, digest, stamp, operation, args, user }]);
   });
 }

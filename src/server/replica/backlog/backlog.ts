@@ -6,7 +6,7 @@
 import { FatalError, thrownText } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { FORCED_ORIGIN, orderedIn } from '../../../log/forced-log.js';
-import { fullness, keepsBacklog } from '../../../replica/gossip/compaction.js';
+import { fullness, keepsBacklog } from '../../../replica/questions.js';
 import type { LinkId } from '../../../replica/interface/events.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
 import type { MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';

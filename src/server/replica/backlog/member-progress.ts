@@ -8,13 +8,12 @@ import type { PeerLag } from '../../../base/peer-lag.js';
 import { type Configuration, type Member, replicasIn } from '../../../log/membership.js';
 import { oldestStampMs } from '../../../log/record.js';
 import type { Journal } from '../../../platform/ports/journal.js';
-import { lackingOfDropped } from '../../../replica/gossip/branches.js';
+import { lackingOfDropped } from '../../../replica/questions.js';
 import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeSightings, encodeSightings, type Sighting } from '../../../wire/backlog.js';
 import type { ReplicaContext } from '../components.js';
 import type { BacklogSegments } from './segments.js';
-
-const SIGHTINGS = 'members-seen';
+import { OTHER_KEYS } from '../metadata.js';
 
 /** A shorter absence is not stored, and a member that takes less time to get a record does not lag. */
 const NOTABLE_MS = 5000;
@@ -26,7 +25,7 @@ const SAVE_EVERY_MS = 10 * 60_000;
 
 export async function readSightings(journal: Journal): Promise<readonly Sighting[]> {
   // Without these reports, a replica only keeps its backlog longer.
-  const bytes = await journal.readMeta(SIGHTINGS).catch(() => null);
+  const bytes = await journal.readMeta(OTHER_KEYS.membersSeen).catch(() => null);
   return bytes === null ? [] : decodeSightings(bytes);
 }
 
@@ -70,7 +69,7 @@ export class MemberProgress {
   async save(): Promise<void> {
     if (this.#sightings.size === 0) return;
     const bytes = encodeSightings([...this.#sightings.values()]);
-    await this.#context.journal.writeMeta(SIGHTINGS, bytes);
+    await this.#context.journal.writeMeta(OTHER_KEYS.membersSeen, bytes);
   }
 
   /** Returns the latest report that the state covers (rule A13) of each other member and connected learner. */

@@ -2,8 +2,7 @@
 
 import { LIMITS } from '../../../base/limits.js';
 import type { LogRecord } from '../../../log/record.js';
-import { fullnessBetween, releasedUpdates } from '../../../replica/gossip/compaction.js';
-import { releasedEntries } from '../../../replica/order/committed.js';
+import { fullnessBetween, releasedEntries, releasedUpdates } from '../../../replica/questions.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { BacklogContents } from '../../../wire/backlog.js';
 

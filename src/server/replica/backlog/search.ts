@@ -1,7 +1,7 @@
 /** Searches the backlog for the bodies that have executed under given numbers (rules A6, A38). */
 
 import { keyOf, numberOf, type UpdateBody, updatesIn } from '../../../log/record.js';
-import { updatesInDoubt } from '../../../replica/gossip/spilled-updates.js';
+import { updatesInDoubt } from '../../../replica/questions.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { BacklogSegments, Segment } from './segments.js';
 

@@ -6,7 +6,7 @@ import { LIMITS } from '../../../base/limits.js';
 import { shortened } from '../../../base/phrases.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { Questions } from '../../../platform/runtime/questions.js';
-import { isBranchPeer } from '../../../replica/gossip/roles.js';
+import { isBranchPeer } from '../../../replica/questions.js';
 import type { Message, MessageOf } from '../../../wire/messages.js';
 import type { ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
@@ -29,7 +29,12 @@ const update = z.object({
 
 const PAGES = {
   unsettled: z.object({
-    updates: z.array(update.extend({ isForced: z.boolean().optional() })),
+    updates: z.array(
+      update.extend({
+        isForced: z.boolean().optional(),
+        effect: z.enum(['none', 'unknown']).optional(),
+      }),
+    ),
     next: z.int().min(0).nullable(),
   }),
   'get-failed-updates': z.object({

@@ -4,7 +4,7 @@
  */
 
 import * as z from 'zod';
-import type { MemberId, Name } from '../../../base/ids.js';
+import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import { orElse } from '../../../base/or-else.js';
 import type { BranchHealth, BranchReport } from '../../../base/peer-lag.js';
@@ -12,16 +12,15 @@ import { shortened } from '../../../base/phrases.js';
 import { branchesIn } from '../../../log/membership.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import { trustedTime } from '../../../replica/gossip/clocks.js';
+import { trustedTime } from '../../../replica/questions.js';
 import { type BranchNews, branchNews } from '../../../wire/branch-messages.js';
 import type { MessageOf, Rejected } from '../../../wire/messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
 import type { MemberProgress } from '../backlog/member-progress.js';
 import type { ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
-
-/** The key in the journal's metadata. */
-const BRANCH_REPORTS = 'branch-reports';
+import { LOSS_NOTE_MS } from '../succession/loss-note.js';
+import { OTHER_KEYS } from '../metadata.js';
 
 const trouble = z.object({
   report: branchNews.shape.report,
@@ -42,7 +41,7 @@ const SHARING_TICKS = 5;
 
 /** Without these reports, a member only knows less until the branches connect. */
 export async function readBranchReports(journal: Journal): Promise<StoredReports> {
-  const bytes = await journal.readMeta(BRANCH_REPORTS).catch(() => null);
+  const bytes = await journal.readMeta(OTHER_KEYS.branchReports).catch(() => null);
   return bytes === null ? [] : orElse(() => STORED.parse(unpack(bytes)), []);
 }
 
@@ -65,7 +64,18 @@ export class BranchReports implements DriverPart {
 
   of(id: MemberId | null): Pick<BranchReport, 'health' | 'rejection'> {
     const { report, rejection } = (id && this.#troubles.get(id)) ?? NO_TROUBLE;
-    return { health: report?.health ?? null, rejection };
+    if (id === null || report === null) return { health: null, rejection };
+    // A new or older disk lacks the note of an earlier identity.
+    const earlier = [...this.#troubles].flatMap(([former, each]) =>
+      nameOf(former) === nameOf(id) ? this.#recentLoss(each) : [],
+    );
+    const lostUpdates = Math.max(report.health.lostUpdates, ...earlier);
+    return { health: { ...report.health, lostUpdates }, rejection };
+  }
+
+  #recentLoss({ report }: Trouble): number {
+    const isRecent = report !== null && this.#timeMs - report.atMs < LOSS_NOTE_MS;
+    return isRecent ? report.health.lostUpdates : 0;
   }
 
   onMessage(link: LinkId, message: MessageOf<'branch-report' | 'branch-news'>): void {
@@ -121,18 +131,21 @@ export class BranchReports implements DriverPart {
     this.#tellMembers();
     if (this.#isStored) return;
     this.#isStored = true;
-    journal.writeMeta(BRANCH_REPORTS, pack([...this.#troubles])).catch(onWriteFailure);
+    journal.writeMeta(OTHER_KEYS.branchReports, pack([...this.#troubles])).catch(onWriteFailure);
   }
 
-  /** Forgets former branches and ended rejections. A branch reports while it joins, before it is listed. */
+  /** Forgets ended rejections, and former branches without a recent loss. A branch reports while it joins, before it is listed. */
   #review(): void {
     const { membership, peerByLink } = this.#context.state;
     const connected = new Set([...peerByLink.values()].map(({ memberId }) => memberId));
-    for (const [id, { rejection }] of this.#troubles) {
+    for (const [id, each] of this.#troubles) {
+      const { rejection } = each;
       if (!connected.has(id) || rejection === null) this.#calmTicks.delete(id);
       else this.#calmTicks.set(id, (this.#calmTicks.get(id) ?? 0) + 1);
       if (this.#calmTicks.get(id) === CALM_TICKS) this.#change(id, { rejection: null });
-      if (!connected.has(id) && !membership.isBranch(id)) this.#troubles.delete(id);
+      const isFormer = !connected.has(id) && !membership.isBranch(id);
+      const isNoted = membership.isRetired(id) && this.#recentLoss(each) > 0;
+      if (isFormer && !isNoted) this.#troubles.delete(id);
     }
   }
 

@@ -3,11 +3,11 @@
 import type { BranchHealth } from '../../../base/peer-lag.js';
 import { isSame } from '../../../base/same-values.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import { CLOCK_WRONG_MS, clockAheadMs } from '../../../replica/gossip/clocks.js';
+import { CLOCK_WRONG_MS, clockAheadMs } from '../../../replica/questions.js';
 import type { ReplicaContext } from '../components.js';
 import type { DiskReserve } from '../disk/disk-reserve.js';
 import type { DriverPart } from '../parts.js';
-import { recentReturn } from '../succession/last-return.js';
+import type { Losses } from '../succession/loss-note.js';
 import type { UnsettledUpdates } from '../succession/unsettled.js';
 
 /** The least pause between two reports on one link. */
@@ -16,6 +16,7 @@ const PAUSE_MS = 5000;
 interface HealthSources {
   readonly reserve: Pick<DiskReserve, 'reading'>;
   readonly unsettled: Pick<UnsettledUpdates, 'count'>;
+  readonly losses: Pick<Losses, 'recent'>;
 }
 
 export class OwnReport implements DriverPart {
@@ -49,8 +50,8 @@ export class OwnReport implements DriverPart {
 
   get #health(): BranchHealth {
     const { service } = this.#context;
-    const { reserve, unsettled } = this.#sources;
-    const { lost = 0, historyFromMs = null } = recentReturn(this.#context) ?? {};
+    const { reserve, unsettled, losses } = this.#sources;
+    const { lost = 0, historyFromMs = null } = losses.recent ?? {};
     return {
       disk: reserve.reading?.level ?? 'ok',
       clockAheadMs: this.#clockAheadMs,

@@ -2,14 +2,16 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
-import { linksAmongMembers } from '../../../replica/gossip/roles.js';
-import type { LinkId } from '../../../replica/interface/events.js';
 import {
   awaitsRoom,
+  describeForming,
   fullnessBetween,
+  isListed,
   isLogNearlyFull,
-} from '../../../replica/gossip/compaction.js';
-import { isWriteAwaited } from '../../../replica/gossip/stability.js';
+  isWriteAwaited,
+  linksAmongMembers,
+} from '../../../replica/questions.js';
+import type { LinkId } from '../../../replica/interface/events.js';
 import {
   snapshotForBackup,
   snapshotForJoiner,
@@ -19,8 +21,6 @@ import {
   snapshotOf,
 } from '../../../replica/snapshots.js';
 import type { GetBackup, GetSnapshot } from '../../../wire/membership-messages.js';
-import { isListed } from '../../../replica/gossip/label.js';
-import { describeForming } from '../../../replica/members/forming.js';
 import type { Message } from '../../../wire/messages.js';
 import { declined } from '../state/service-state.js';
 import type { ReplicaContext } from '../components.js';

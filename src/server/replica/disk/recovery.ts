@@ -9,7 +9,6 @@ import { type OnProgress, wholeOf, withProgress } from '../../../base/byte-sourc
 import { describeBytes } from '../../../base/bytes.js';
 import { REJOIN_CLUSTER, RESTORE_BACKUP } from '../../../base/damage-remedies.js';
 import { damaged, FatalError, HearsayError } from '../../../base/errors.js';
-import { isOrigin } from '../../../base/ids.js';
 import { ForcedLog, type ForcedTransition, NO_FORCED, orderedIn } from '../../../log/forced-log.js';
 import type { TravellingRecord } from '../../../log/record.js';
 import type { FormerState, StateDatabase } from '../../../platform/ports/database.js';
@@ -17,7 +16,6 @@ import type { Journal, JournalDamage } from '../../../platform/ports/journal.js'
 import type { SnapshotState } from '../../../replica/state.js';
 import type { Recovered } from '../../../replica/step.js';
 import { causalPart, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import { pack, unpack } from '../../../wire/msgpack.js';
 import {
   decodeGroup,
   type JournalContent,
@@ -33,11 +31,7 @@ import {
   NO_DATABASE,
   packSnapshot,
 } from './snapshot.js';
-
-/** The journal's metadata that list records lost to damage, until all are back. */
-export const MUST_RECOVER = 'must-recover';
-/** The journal's metadata that name the external database of the state. */
-const KEPT_IN = 'state-kept-in';
+import { readMetadata, writeMetadata } from '../metadata.js';
 
 const PAST_THE_END: JournalPlace = {
   records: Number.POSITIVE_INFINITY,
@@ -232,7 +226,7 @@ async function chooseSnapshot(
   }
   // If the journal cannot be read either, report that: the disk may be at fault, not the data.
   await readGroups(journal, PAST_THE_END);
-  const keptIn = await readKeptIn(journal);
+  const keptIn = await readMetadata(journal, 'state-kept-in');
   if (keptIn !== null && keptIn !== database.kept?.where && keptIn !== former?.where) {
     throw new FatalError(
       `the state of this replica is in ${keptIn}: give --state again, or name a PostgreSQL with --previous-state`,
@@ -250,11 +244,6 @@ const outdatedDirectory = (where: string | undefined): FatalError =>
 /** Whether the journal has dropped something that follows this position. */
 const isTrimmedPast = ({ records, transitions }: JournalPlace, { begin }: Content): boolean =>
   records < begin.records || transitions < begin.transitions;
-
-async function readKeptIn(journal: Journal): Promise<string | null> {
-  const noted = await journal.readMeta(KEPT_IN);
-  return noted === null ? null : String(unpack(noted));
-}
 
 /** Brings a snapshot into the database. The former storage is deleted last, so a crash only repeats a move. */
 async function loadState(
@@ -277,8 +266,8 @@ async function loadState(
     await kept.replace(reporting, encodeSnapshot(state, NO_DATABASE, transitions));
   }
   const where = kept?.where ?? null;
-  if ((await readKeptIn(journal)) !== where)
-    await journal.writeMeta(KEPT_IN, where === null ? null : pack(where));
+  if ((await readMetadata(journal, 'state-kept-in')) !== where)
+    await writeMetadata(journal, 'state-kept-in', where);
   await former?.discard();
 }
 
@@ -321,7 +310,7 @@ function isCovered(snapshot: SnapshotState, reflected: number, content: Content)
 /** Finds the records that the journal has lost, and remembers them until all are back. */
 async function findLosses(stores: Stores, held: VectorTimestamp): Promise<VectorTimestamp | null> {
   const { journal } = stores;
-  let known = await readMustRecover(journal);
+  let known = VectorTimestamp.of((await readMetadata(journal, 'must-recover')) ?? []);
   if (journal.damage !== null) {
     for (const group of journal.damage.readable) {
       const { records } = readGroup(group.bytes, `damaged group ${group.number}`);
@@ -333,17 +322,8 @@ async function findLosses(stores: Stores, held: VectorTimestamp): Promise<Vector
     }
   }
   if (known.leq(held)) return null;
-  await journal.writeMeta(MUST_RECOVER, pack([...known.entries()]));
+  await writeMetadata(journal, 'must-recover', [...known.entries()]);
   return known;
-}
-
-async function readMustRecover(journal: Journal): Promise<VectorTimestamp> {
-  const bytes = await journal.readMeta(MUST_RECOVER);
-  if (bytes === null) return VectorTimestamp.zero;
-  const entries = unpack(bytes) as [string, number][];
-  return VectorTimestamp.of(
-    entries.flatMap(([origin, count]) => (isOrigin(origin) ? [[origin, count] as const] : [])),
-  );
 }
 
 function timestampOfAll(records: readonly TravellingRecord[]): VectorTimestamp {

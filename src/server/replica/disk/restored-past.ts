@@ -14,7 +14,7 @@ import { decodeSnapshot, encodeSnapshot } from './snapshot.js';
 
 /** Encodes the history for the initial state of the new cluster. */
 export function pastOf(
-  { executed, latest, results, stores, ids, forced, membership }: SnapshotState,
+  { executed, latest, results, stores, ids, archive, forced, membership }: SnapshotState,
   refill: KeptMembership | null = null,
 ): Uint8Array {
   const sessions = results.sessions.map(
@@ -30,7 +30,7 @@ export function pastOf(
     ...EMPTY_SNAPSHOT,
     ...{ executed, latest, results: { latest: results.latest, sessions } },
     ...(stores && { stores }),
-    ...(refill && ids && { ids }),
+    ...(refill && { ids, archive }),
     membership: withCredentials(refill ?? founded([], 1), membership) ?? refill,
     forced: {
       ...{ ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT },
@@ -43,7 +43,8 @@ export function pastOf(
 
 /** The first state of a cluster, with the past of the earlier one. */
 export function withPast(begun: SnapshotState, past: Uint8Array, wallMs: number): SnapshotState {
-  const { executed, latest, results, stores, ids, forced, membership } = decodeSnapshot(past).state;
+  const { state } = decodeSnapshot(past);
+  const { executed, latest, results, stores, ids, archive, forced, membership } = state;
   const floorMs = forced?.floorMs ?? 0;
   // Without a refill, the past's membership only carries the credentials.
   const first =
@@ -51,7 +52,7 @@ export function withPast(begun: SnapshotState, past: Uint8Array, wallMs: number)
       ? begun.membership
       : refilled(begun.membership, membership, wallMs);
   return {
-    ...{ ...begun, executed, latest, results, ids },
+    ...{ ...begun, executed, latest, results, ids, archive },
     ...(stores && { stores }),
     membership: withCredentials(first, membership) ?? first,
     forced: begun.forced === null ? null : { ...begun.forced, floorMs },

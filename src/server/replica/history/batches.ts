@@ -9,7 +9,7 @@ import { TimestampBuilder, VectorTimestamp } from '../../../timestamp/vector-tim
 import type { GetChanges } from '../../../wire/history-messages.js';
 import type { ReplicaContext } from '../components.js';
 import type { History } from './history.js';
-import { isShared } from './shared-records.js';
+import { isShared } from '../../../replica/questions.js';
 
 export const START_AGAIN = 'start again from a new backup or export, which gives its cursor';
 

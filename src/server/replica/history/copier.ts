@@ -12,7 +12,7 @@ import { type GetSegment, joinReply, type SegmentPiece } from '../../../wire/his
 import type { ReplicaContext } from '../components.js';
 import type { History } from './history.js';
 import { textOf } from './batches.js';
-import { isShared } from './shared-records.js';
+import { isShared } from '../../../replica/questions.js';
 
 const ANSWER_MS = 10_000;
 

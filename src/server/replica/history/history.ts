@@ -10,7 +10,7 @@ import type { ReadableSegment } from './reader.js';
 import { encodeSegment, type Segment, type SegmentHead } from '../../../wire/history/segment.js';
 import type { SegmentStore } from '../../../platform/ports/segment-store.js';
 import { TimestampBuilder } from '../../../timestamp/vector-timestamp.js';
-import { trustedTime } from '../../../replica/gossip/clocks.js';
+import { trustedTime } from '../../../replica/questions.js';
 import type { ReplicaContext } from '../components.js';
 import { Recorder } from './recorder.js';
 import { type ClosedSegment, Segments } from './segments.js';

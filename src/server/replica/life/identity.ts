@@ -1,24 +1,26 @@
 /** The identity in a data directory: created by founding or joining, then checked and counted at each start. */
 
-import { damaged, FatalError } from '../../../base/errors.js';
+import { FatalError } from '../../../base/errors.js';
 import { clusterIdAfter, memberIdOf } from '../../../base/ids.js';
 import type { Random } from '../../../base/random.js';
 import { NO_FORCED } from '../../../log/forced-log.js';
 import { founded, type Member } from '../../../log/membership.js';
-import type { LogRecord } from '../../../log/record.js';
 import type { Journal } from '../../../platform/ports/journal.js';
-import type { Identity, ReplicaPlace, Residence } from '../../../platform/ports/replica-place.js';
+import type {
+  Beginning,
+  Identity,
+  ReplicaPlace,
+  Residence,
+} from '../../../platform/ports/replica-place.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../replica/state.js';
 import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
 import type { Boot } from '../../../wire/membership-messages.js';
-import { pack, unpack } from '../../../wire/msgpack.js';
 import { foundersHash } from '../../shared/initial-hash.js';
 import { withPast } from '../disk/restored-past.js';
 import { packSnapshot } from '../disk/snapshot.js';
 import type { BeginningState, LifeComponents, LifeInit } from './components.js';
 import type { Joined } from './join.js';
-import { type LastReturn, lastReturnEntry } from '../succession/last-return.js';
-import { encodeUpdates, RESUBMIT } from '../succession/stored-updates.js';
+import { readMetadata, writeMetadata } from '../metadata.js';
 
 /** Characters of an identity's nonce: 36^8, so that no two are ever the same by chance. */
 const MEMBER_NONCE = 8;
@@ -58,20 +60,14 @@ export async function makeFirstIdentity(
   });
 }
 
-/** Stores a downloaded snapshot under a new identity, with the updates that only the previous identity had. */
+/** Stores a downloaded snapshot under a new identity. */
 export function makeJoinedIdentity(
   { place, random }: LifeComponents,
   { hello, snapshot }: Joined,
-  takeOver: readonly LogRecord[],
-  lastReturn: LastReturn | undefined,
+  metadata: Beginning['metadata'],
 ): Promise<Residence> {
   const nonce = random.nonce(MEMBER_NONCE);
   const { clusterId, generation } = hello.cluster;
-  const metadata = new Map<string, Uint8Array>();
-  if (takeOver.length > 0) {
-    metadata.set(RESUBMIT, encodeUpdates(takeOver));
-  }
-  if (lastReturn !== undefined) metadata.set(...lastReturnEntry(lastReturn));
   const identity = { nonce, initialHash: hello.initialHash, clusterId, generation };
   return place.begin({ identity, snapshot, metadata });
 }
@@ -107,8 +103,6 @@ export function expectSuitable(
   throw new FatalError(`${where} was made ${made}: start it as it was, or choose another --data`);
 }
 
-const BOOT = 'boot';
-
 /** Length of the nonce that distinguishes two starts with the same number, and names the origin (rule A1). */
 const START_NONCE = 6;
 
@@ -117,30 +111,20 @@ const START_NONCE = 6;
  * restored from a copy or started twice (rules E).
  */
 export async function nextBoot(journal: Journal, random: Random): Promise<Boot> {
-  const bytes = await journal.readMeta(BOOT);
-  const last = bytes === null ? 0 : unpack(bytes);
-  if (typeof last !== 'number' || !Number.isSafeInteger(last)) {
-    throw damaged(
-      { what: 'the data directory has lost count of its starts', key: BOOT },
-      'move it away, which loses the updates that only this replica holds',
-    );
-  }
-  const number = last + 1;
-  await journal.writeMeta(BOOT, pack(number));
+  const number = ((await readMetadata(journal, 'boot')) ?? 0) + 1;
+  await writeMetadata(journal, 'boot', number);
   return { number, nonce: random.nonce(START_NONCE) };
 }
 
-const STARTS = 'starts';
 const STARTS_KEPT = 1000;
 
 /** Adds a start to the latest starts, durably. A branch that has seen another start exposes a copy (rule L5). */
 export async function noteStart(journal: Journal, boot: Boot): Promise<readonly Boot[]> {
   // Without the list, a copy is only detected later.
-  const bytes = await journal.readMeta(STARTS).catch(() => null);
-  const earlier = bytes === null ? [] : (unpack(bytes) as Boot[]);
+  const earlier = (await readMetadata(journal, 'starts').catch(() => null)) ?? [];
   const starts = [...earlier.filter(({ number }) => number < boot.number), boot].slice(
     -STARTS_KEPT,
   );
-  await journal.writeMeta(STARTS, pack(starts));
+  await writeMetadata(journal, 'starts', starts);
   return starts;
 }

@@ -5,7 +5,7 @@
  * 2. It sends a `joiner` hello, because it has no identity yet. The member checks service and name
  *    (`refusalOfJoiner` in ../handshake.ts), and the joiner checks its `--import`.
  * 3. It downloads that member's snapshot (../disk/snapshot-donor.ts serves it).
- * 4. It stores the snapshot under a new identity (`makeJoinedIdentity` in identity.ts), and life.ts starts a driver.
+ * 4. It stores the snapshot under a new identity (joining.ts), and life.ts starts a driver.
  * 5. The driver dials all members with a `replica` hello that has `joins` set (../meetings.ts). The replica is now a
  *    learner, and catches up by gossip.
  * 6. The primary orders the configuration that makes it a member (`joining` in src/replica/members/propose.ts).

@@ -5,7 +5,8 @@ import { type MemberId, type Origin, originOf } from '../../../base/ids.js';
 import type { Residence } from '../../../platform/ports/replica-place.js';
 import type { Boot } from '../../../wire/membership-messages.js';
 import { describeDamage } from '../disk/recovery.js';
-import { type LastReturn, readLastReturn } from '../succession/last-return.js';
+import { readMetadata } from '../metadata.js';
+import type { LossNote } from '../succession/loss-note.js';
 import { type MisfitNote, readNote, withStart, writeNote } from '../succession/misfit-note.js';
 import { salvage } from '../succession/salvage.js';
 import type { LifeComponents } from './components.js';
@@ -22,7 +23,7 @@ interface Start {
   readonly origin: Origin;
   readonly starts: readonly Boot[];
   readonly misfit: MisfitNote | null;
-  readonly lastReturn: LastReturn | null;
+  readonly lossNote: LossNote | null;
 }
 
 /** Saves what follows damage, counts the start, and reads whether the identity is over. Rejects with FatalError. */
@@ -44,5 +45,5 @@ export async function beginStart(
   const found = await readNote(journal);
   const misfit = found && withStart(found, origin);
   if (misfit !== found && misfit !== null) await writeNote(journal, misfit);
-  return { boot, origin, starts, misfit, lastReturn: await readLastReturn(journal) };
+  return { boot, origin, starts, misfit, lossNote: await readMetadata(journal, 'last-return') };
 }

@@ -4,7 +4,7 @@ import type { MemberId, Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
-import type { Peer } from '../../../replica/gossip/state.js';
+import type { Peer } from '../../../replica/questions.js';
 import type { Hashed } from './state-readings.js';
 
 /** Begins the log line that reports a divergence. */

@@ -6,9 +6,14 @@
 import { compareNames, type Name } from '../../../base/ids.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
-import { isBranch, isBranchPeer } from '../../../replica/gossip/roles.js';
-import { isListed, isMemberIn } from '../../../replica/gossip/label.js';
-import { isDistant, type Peer } from '../../../replica/gossip/state.js';
+import {
+  isBranch,
+  isBranchPeer,
+  isDistant,
+  isListed,
+  isMemberIn,
+  type Peer,
+} from '../../../replica/questions.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { StateCheck, StateCut } from '../../../wire/messages.js';

@@ -2,12 +2,9 @@
 
 import type { LinkId } from '../../../platform/runtime/links.js';
 import type { Hello } from '../../../wire/messages.js';
-import { pack, unpack } from '../../../wire/msgpack.js';
 import type { ReplicaComponents } from '../components.js';
 import type { DriverPart } from '../parts.js';
-
-/** The key in the journal's metadata. */
-const ARITHMETIC = 'arithmetic';
+import { readMetadata, writeMetadata } from '../metadata.js';
 
 type Init = Pick<ReplicaComponents, 'arithmetic' | 'journal' | 'sink'>;
 
@@ -30,12 +27,11 @@ export class MathWarnings implements DriverPart {
   async onStart(replays: boolean): Promise<void> {
     const { arithmetic, journal } = this.#init;
     if (arithmetic === undefined) return;
-    const stored = await journal.readMeta(ARITHMETIC);
-    const previous = stored && unpack(stored);
+    const previous = await readMetadata(journal, 'arithmetic');
     if (previous === arithmetic.own) return;
-    if (replays && typeof previous === 'string')
+    if (replays && previous !== null)
       await this.#compare('replay', previous, 'the machine that wrote the replayed log');
-    await journal.writeMeta(ARITHMETIC, pack(arithmetic.own));
+    await writeMetadata(journal, 'arithmetic', arithmetic.own);
   }
 
   onHello(link: LinkId, hello: Hello): void {

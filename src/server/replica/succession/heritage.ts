@@ -13,9 +13,7 @@ import { type Position, Positions } from '../../../wire/history/position.js';
 import { decodeSegment, type Segment } from '../../../wire/history/segment.js';
 import { decodeGroup } from '../../../wire/journal-group.js';
 import type { MisfitNote } from './misfit-note.js';
-import { partsOf, RESUBMIT, SALVAGED } from './stored-updates.js';
-
-type Parts = AsyncIterable<readonly LogRecord[]>;
+import { type Parts, partsOf, RESUBMIT, SALVAGED } from './stored-updates.js';
 
 /** An identity that is over. */
 export interface Predecessor {
@@ -92,6 +90,8 @@ export class Heritage {
     let reached: Position = { dropped: 0, counts: VectorTimestamp.zero };
     for await (const { head, entries } of this.#predecessor.history()) {
       yield* this.#unsharedBetween(positions, reached, head.before);
+      // The history lists a second record without its body, which the first record has.
+      for (const { record } of entries) if (isAlias(record)) this.#noteRead(record);
       const records = this.#take(recordsIn(entries));
       yield records.filter((record) => this.#isOwn(record.origin) || mayLack(record));
       reached = positions.merge(reached, head.after);
@@ -146,13 +146,15 @@ export class Heritage {
     return partsOf(this.#predecessor.journal, SALVAGED);
   }
 
+  #noteRead({ origin, seq }: Pick<LogRecord, 'origin' | 'seq'>): void {
+    if (!this.#isOwn(origin)) return;
+    const read = this.#read.get(origin) ?? new Intervals();
+    this.#read.set(origin, read);
+    read.add(seq);
+  }
+
   #take(records: readonly LogRecord[]): readonly LogRecord[] {
-    for (const { origin, seq } of records) {
-      if (!this.#isOwn(origin)) continue;
-      const read = this.#read.get(origin) ?? new Intervals();
-      this.#read.set(origin, read);
-      read.add(seq);
-    }
+    for (const record of records) this.#noteRead(record);
     if (this.#originals.size === 0) return records;
     return records.flatMap((record) =>
       updatesIn(record.body).map((body) => ({

@@ -3,24 +3,12 @@
 import type { Origin } from '../../../base/ids.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import type { Misfit } from '../../../replica/interface/events.js';
-import { pack, unpack } from '../../../wire/msgpack.js';
 import { substituteFor } from './stored-updates.js';
+import { type Metadata, readMetadata, writeMetadata } from '../metadata.js';
 
 const KEY = 'misfit';
 
-/** The journal stores these field names. */
-export interface MisfitNote {
-  readonly reason: Misfit;
-  readonly message: string;
-  /** The starts that ran on a disk which had lost data. Their stamps may lie below the identity's floor (rule L2). */
-  readonly doubted: readonly Origin[] | 'all';
-  /** The last record of each own origin that damaged files have shown. */
-  readonly counts: readonly (readonly [Origin, number])[];
-  /** Unreadable writes that follow the last readable record of an origin. Each may have held a further record. */
-  readonly unreadable: readonly (readonly [after: Origin | null, writes: number])[];
-  /** An older copy's origin, and its confirmed records. The original may have used the later positions (rule L5). */
-  readonly confirmed?: readonly [Origin, number];
-}
+export type MisfitNote = Metadata<typeof KEY>;
 
 export const newNote = (
   reason: Misfit,
@@ -32,13 +20,11 @@ export const newNote = (
   ...(confirmed && { confirmed }),
 });
 
-export async function readNote(journal: Journal): Promise<MisfitNote | null> {
-  const bytes = await journal.readMeta(KEY);
-  return bytes === null ? null : (unpack(bytes) as MisfitNote);
-}
+export const readNote = (journal: Journal): Promise<MisfitNote | null> =>
+  readMetadata(journal, KEY);
 
 export const writeNote = (journal: Journal, note: MisfitNote): Promise<void> =>
-  journal.writeMeta(KEY, pack(note));
+  writeMetadata(journal, KEY, note);
 
 /** Replaces a damaged value of the metadata, and notes the damage. A damaged note may have doubted any start. */
 export async function noteDamagedValue(journal: Journal, key: string, what: string): Promise<void> {

@@ -1,15 +1,20 @@
 /** Collects the updates that only this replica has when its identity ends (rule D7). */
 
+import { FatalError } from '../../../base/errors.js';
 import { memberOf } from '../../../base/ids.js';
 import { bodiesIn } from '../../../log/forced-log.js';
 import type { Final } from '../../../log/membership.js';
 import { keyOf, type LogRecord, type UpdateBody } from '../../../log/record.js';
+import type { MetadataEntry } from '../../../platform/ports/replica-place.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
-import { compactableUpdates } from '../../../replica/gossip/compaction.js';
-import { lostForGood } from '../../../replica/gossip/counted.js';
+import { compactableUpdates, lostForGood } from '../../../replica/questions.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { BacklogContents } from '../../../wire/backlog.js';
-import type { IdentityEnd } from '../components.js';
+import { unreadableBacklog } from '../backlog/backlog.js';
+import type { IdentityEnd, ReplicaContext } from '../components.js';
+import { type LossNote, withLosses } from './loss-note.js';
+import { entriesOf, type Parts, RESUBMIT } from './stored-updates.js';
+import { metadataEntry } from '../metadata.js';
 
 /** Omits the branches, which no process dials. */
 export const othersOf = (state: ReplicaState): IdentityEnd['others'] =>
@@ -19,38 +24,44 @@ export const othersOf = (state: ReplicaState): IdentityEnd['others'] =>
 
 type End = Pick<Extract<ReplicaEffect, { kind: 'end' }>, 'reason' | 'finals'>;
 
-/** The updates that are not in memory. */
+/** What an identity has on its disk. */
 export interface Stored {
   /** An earlier identity's updates that this identity has not resubmitted. */
-  readonly inherited: () => AsyncIterable<readonly LogRecord[]>;
+  readonly inherited: () => Parts;
   /** This identity's records from behind the damage in its journal (rule L3). */
-  readonly salvaged: () => AsyncIterable<readonly LogRecord[]>;
+  readonly salvaged: () => Parts;
   readonly backlog: () => AsyncIterable<BacklogContents>;
 }
 
-/** Describes the end of an identity, and what the next identity inherits. */
-export async function identityEnd(
-  state: ReplicaState,
-  { reason, message, finals }: Extract<ReplicaEffect, { kind: 'end' }>,
+/** Yields the first metadata of the next identity: the list to resubmit, and the note of losses. */
+export async function* inheritedMetadata(
+  { state, scheduler, journal }: ReplicaContext,
+  end: End,
   stored: Stored,
-): Promise<IdentityEnd> {
-  const parts: (readonly LogRecord[])[] = [];
-  for await (const part of inheritance(state, { reason, finals }, stored)) parts.push(part);
-  for await (const part of stored.salvaged()) parts.push(part);
-  const lost = await lostForcedUpdates(state, finals, stored);
-  const records = parts.flat();
-  const unreadable = countUnreadable(state, records);
-  return { reason, message, records, lost, unreadable, others: othersOf(state) };
-}
-
-/** Counts the records that a damaged journal has lost, and that neither a member nor the salvage has. */
-function countUnreadable(state: ReplicaState, saved: readonly LogRecord[]): number {
-  let count = 0;
-  for (const { origin, from, to } of lostForGood(state)) {
-    const seqs = saved.flatMap((record) => (record.origin === origin ? record.seq : []));
-    count += to - from + 1 - new Set(seqs.filter((seq) => from <= seq && seq <= to)).size;
+  earlierNote: LossNote | null,
+): AsyncGenerator<MetadataEntry> {
+  // A damaged journal has lost these records, and no member has them. The salvage may have some.
+  const missing = lostForGood(state);
+  const found = new Set<string>();
+  async function* parts(): Parts {
+    for (const source of [inheritance(state, end, stored), stored.salvaged()]) {
+      for await (const part of source) {
+        for (const { origin, seq } of part)
+          if (missing.some((each) => each.origin === origin && each.from <= seq && seq <= each.to))
+            found.add(`${origin}:${seq}`);
+        yield part;
+      }
+    }
   }
-  return count;
+  try {
+    yield* entriesOf(RESUBMIT, parts());
+  } catch (cause) {
+    throw cause instanceof FatalError ? cause : unreadableBacklog(cause);
+  }
+  await journal.close();
+  const lost = missing.reduce((sum, { from, to }) => sum + to - from + 1, 0) - found.size;
+  const atMs = Math.floor(scheduler.wallMs());
+  yield metadataEntry('last-return', withLosses(earlierNote, { atMs, lost, historyFromMs: null }));
 }
 
 /** Yields the updates that the next identity has to resubmit, oldest first, in parts that fit into memory. */
@@ -58,7 +69,7 @@ export async function* inheritance(
   state: ReplicaState,
   { reason, finals }: End,
   { inherited, backlog }: Stored,
-): AsyncGenerator<readonly LogRecord[]> {
+): Parts {
   const { log, membership, self } = state;
   // Other replicas of a cut-off site may be retired too, and this log may hold the last copy of their records.
   const wasCutOff = reason === 'retired' || membership.isRetired(self.memberId);
@@ -96,7 +107,7 @@ export function unsharedUpdates(
 }
 
 /** Returns the forced updates that were committed here, but that the next generation does not have. */
-async function lostForcedUpdates(
+export async function lostForcedUpdates(
   { forced, membership }: Pick<ReplicaState, 'forced' | 'membership'>,
   finals: readonly Final[],
   { backlog }: Stored,

@@ -7,26 +7,13 @@ import { HearsayError } from '../../../base/errors.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
 import { RENEW_BRANCH } from '../../../base/recovery-command.js';
 import { clusterSupports } from '../../../compat/capabilities.js';
-import type { Journal } from '../../../platform/ports/journal.js';
-import { isBranch } from '../../../replica/gossip/roles.js';
-import { describeForming } from '../../../replica/members/forming.js';
-import { isMember } from '../../../replica/gossip/label.js';
-import { silentIn } from '../../../replica/members/propose.js';
+import { describeForming, isBranch, isMember, silentIn } from '../../../replica/questions.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import type { Rebuild } from '../../../wire/membership-messages.js';
-import { pack, unpack } from '../../../wire/msgpack.js';
 import type { ReplicaContext } from '../components.js';
 import { declined } from '../state/service-state.js';
 import type { DriverPart } from '../parts.js';
-
-/** The journal's metadata that name the donor. Without them a crash would turn a rebuild into a retirement. */
-const DONOR = 'rebuild-from';
-
-/** Returns the donor of a rebuild that an earlier start accepted, or null. */
-export async function readDonor(journal: Journal): Promise<MemberId | null> {
-  const bytes = await journal.readMeta(DONOR);
-  return bytes === null ? null : (unpack(bytes) as MemberId);
-}
+import { writeMetadata } from '../metadata.js';
 
 export class Rebuilder implements DriverPart {
   readonly kinds = ['rebuild'] as const;
@@ -74,7 +61,7 @@ export class Rebuilder implements DriverPart {
     this.#donor = donor;
     this.#pendingWrites++;
     try {
-      await this.#context.journal.writeMeta(DONOR, donor === null ? null : pack(donor));
+      await writeMetadata(this.#context.journal, 'rebuild-from', donor);
       this.#pendingWrites--;
       return true;
     } catch (error) {

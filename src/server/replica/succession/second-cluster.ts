@@ -11,11 +11,11 @@ import type { LogRecord, UpdateBody } from '../../../log/record.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Identity, ReplicaPlace, Residence } from '../../../platform/ports/replica-place.js';
 import type { ReplicaState } from '../../../replica/state.js';
-import { pack, unpack } from '../../../wire/msgpack.js';
 import type { Asker } from '../../shared/ask.js';
 import { type FirstCluster, isMissed } from '../../shared/which-cluster.js';
 import { unsharedUpdates } from './own-updates.js';
 import { encodeUpdates, readUpdates, RESUBMIT } from './stored-updates.js';
+import { readMetadata, writeMetadata } from '../metadata.js';
 
 /** All that clients wrote to a cluster whose founder is its only member. */
 export interface Written {
@@ -46,17 +46,14 @@ export function writtenToFounder(state: ReplicaState): Written | null {
 const isEmpty = ({ causal, forced, isWhole }: Written): boolean =>
   isWhole && causal.length + forced.length === 0;
 
-/** The journal's metadata key that stores the first cluster until the operator decides. */
-const FIRST_CLUSTER = 'first-cluster';
-
 export const describeFirstCluster = (name: Name, { clusterId, teller }: FirstCluster): string =>
   `cluster ${clusterId} already exists, and ${teller} reports ${name} as a missing member`;
 
 type Founder = Asker & { readonly place: ReplicaPlace; readonly sink: EventSink };
 
 /**
- * Stops the founder of a second cluster, and returns the updates to resubmit. Rejects with FatalError if clients
- * wrote data and `--replace` was not given.
+ * Stops the founder of a second cluster. Rejects with FatalError if clients wrote
+ * data and `--replace` was not given.
  */
 export async function giveUpSecond(
   driver: { kill(keep: () => Promise<void>): Promise<void> },
@@ -64,12 +61,12 @@ export async function giveUpSecond(
   first: FirstCluster,
   { identity, journal }: Residence,
   { name, place, sink, replaces }: Founder,
-): Promise<readonly LogRecord[]> {
+): Promise<void> {
   const { causal, forced } = written;
   await driver.kill(async () => {
     if (isEmpty(written)) return;
     await journal.writeMeta(RESUBMIT, encodeUpdates(causal));
-    await journal.writeMeta(FIRST_CLUSTER, pack({ ...first }));
+    await writeMetadata(journal, 'first-cluster', first);
   });
   if (forced.length > 0) {
     const where = await place.keep('lost-forced', forced);
@@ -78,9 +75,8 @@ export async function giveUpSecond(
   }
   if (!isEmpty(written) && !replaces) throw twoClustersError(name, identity, place, first);
   sink.say('warn', `gives up cluster ${identity.clusterId}: ${describeFirstCluster(name, first)}`);
-  // Else the next start would serve it again.
+  // Otherwise the next start would serve it again.
   if (isEmpty(written)) await place.putAway();
-  return causal;
 }
 
 /** The findings of a start whose data are of a second cluster. */
@@ -98,16 +94,15 @@ export async function resolveSecondCluster(
   founder: Founder,
 ): Promise<GivenUp | null> {
   const { name, place, replaces } = founder;
-  const bytes = await journal.readMeta(FIRST_CLUSTER);
-  if (bytes === null) return null;
-  const first = unpack(bytes) as FirstCluster;
+  const first = await readMetadata(journal, 'first-cluster');
+  if (first === null) return null;
   if (replaces) {
     const takeOver = await readUpdates(journal, RESUBMIT);
     await journal.close();
     return { first, takeOver };
   }
   if (await isMissed(founder, name, first)) throw twoClustersError(name, identity, place, first);
-  await journal.writeMeta(FIRST_CLUSTER, null);
+  await writeMetadata(journal, 'first-cluster', null);
   return null;
 }
 

@@ -2,13 +2,14 @@
 
 import { isAlias, type LogRecord } from '../../../log/record.js';
 import type { Journal } from '../../../platform/ports/journal.js';
+import type { MetadataEntry } from '../../../platform/ports/replica-place.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeGroup, encodeGroup } from '../../../wire/journal-group.js';
+import { OTHER_KEYS } from '../metadata.js';
 
-/** The updates that an identity inherits, until they are in its own log (rule D7). */
-export const RESUBMIT = 'resubmit';
-/** The records that followed damage in this identity's journal (rule L3). */
-export const SALVAGED = 'salvaged';
+export const { inherited: RESUBMIT, salvaged: SALVAGED } = OTHER_KEYS;
+
+export type Parts = AsyncIterable<readonly LogRecord[]>;
 
 type List = typeof RESUBMIT | typeof SALVAGED;
 
@@ -20,7 +21,7 @@ export function encodeUpdates(inherited: readonly LogRecord[]): Uint8Array {
   return encodeGroup({ records, transitions: [] });
 }
 
-export async function* partsOf(journal: Journal, list: List): AsyncGenerator<readonly LogRecord[]> {
+export async function* partsOf(journal: Journal, list: List): Parts {
   for (let index = 0; ; index++) {
     const bytes = await journal.readMeta(keyOfPart(list, index));
     if (bytes === null) return;
@@ -47,14 +48,20 @@ async function countParts(journal: Journal, list: List): Promise<number> {
   return count;
 }
 
-export async function appendUpdates(
-  journal: Journal,
+/** Yields the metadata that store these parts, from an index on. */
+export async function* entriesOf(
   list: List,
-  parts: AsyncIterable<readonly LogRecord[]>,
-): Promise<void> {
-  let index = await countParts(journal, list);
+  parts: Parts | Iterable<readonly LogRecord[]>,
+  from = 0,
+): AsyncGenerator<MetadataEntry> {
+  let index = from;
   for await (const part of parts)
-    if (part.length > 0) await journal.writeMeta(keyOfPart(list, index++), encodeUpdates(part));
+    if (part.length > 0) yield [keyOfPart(list, index++), encodeUpdates(part)];
+}
+
+export async function appendUpdates(journal: Journal, list: List, parts: Parts): Promise<void> {
+  for await (const entry of entriesOf(list, parts, await countParts(journal, list)))
+    await journal.writeMeta(...entry);
 }
 
 /** Deletes the last part first, so that a crash leaves no gap. */

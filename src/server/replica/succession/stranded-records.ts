@@ -1,7 +1,7 @@
 /** Ends the identity of a branch that cannot pass on its own records. They would block all its later records (rule L3). */
 
-import { memberOf, type Origin } from '../../../base/ids.js';
-import { isBranch } from '../../../replica/gossip/roles.js';
+import type { Origin } from '../../../base/ids.js';
+import { strandedRecord } from '../../../replica/questions.js';
 import type { BacklogSegments } from '../backlog/segments.js';
 import type { ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
@@ -21,29 +21,12 @@ export class StrandedRecords implements DriverPart {
 
   eachSecond(): void {
     const { state, loop } = this.#context;
-    const stranded = isBranch(state) ? this.#find() : null;
+    const isInBacklog = (origin: Origin, seq: number): boolean =>
+      this.#backlog.find([{ origin, from: seq, to: seq }])?.isDamaged === false;
+    const stranded = strandedRecord(state, isInBacklog);
     this.#seconds = stranded === null ? 0 : this.#seconds + 1;
     if (this.#seconds < PATIENCE_SECONDS) return;
     const message = `the members lack ${stranded}, which neither the log nor the backlog of ${state.self.name} has`;
     loop.handle({ kind: 'misfit', reason: 'damaged', message, nowMs: loop.nowMs() });
-  }
-
-  #find(): string | null {
-    const { self, durable, forced, membership, peerByLink, log } = this.#context.state;
-    const members = [...peerByLink.values()].filter(({ epoch }) => epoch > 0);
-    // A member that is ahead in the forced log may have dropped the origin.
-    const isBehind = members.some(
-      ({ standing }) => (standing?.commit ?? Infinity) > forced.log.commit,
-    );
-    if (members.length === 0 || isBehind) return null;
-    const isStranded = (origin: Origin, seq: number): boolean =>
-      !log.contains(origin, seq) &&
-      this.#backlog.find([{ origin, from: seq, to: seq }])?.isDamaged !== false;
-    for (const [origin, count] of durable.value()) {
-      if (memberOf(origin) !== self.memberId || membership.finalOf(origin) !== null) continue;
-      const next = 1 + Math.max(...members.map(({ timestamp }) => timestamp.get(origin)));
-      if (next <= count && isStranded(origin, next)) return `${origin}:${next}`;
-    }
-    return null;
   }
 }

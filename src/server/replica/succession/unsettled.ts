@@ -8,13 +8,16 @@ import { LIMITS } from '../../../base/limits.js';
 import { keyOf, numberOf, type UpdateBody } from '../../../log/record.js';
 import { weightOf } from '../../../log/update-log.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import { trustedTime } from '../../../replica/gossip/clocks.js';
-import { stampToExceed } from '../../../replica/gossip/horizon.js';
-import { isListed } from '../../../replica/gossip/label.js';
+import { hasExecuted, isListed, stampToExceed, trustedTime } from '../../../replica/questions.js';
 import { compareStamps, nextStamp } from '../../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { bodyDigest } from '../../../wire/digest.js';
-import type { UnsettledPage, UnsettledRequest } from '../../../wire/membership-messages.js';
+import type { KeptUpdate } from '../../../wire/kept-updates.js';
+import type {
+  UnsettledPage,
+  UnsettledRequest,
+  UnsettledUpdate,
+} from '../../../wire/membership-messages.js';
 import type { ReplicaContext } from '../components.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import type { DriverPart } from '../parts.js';
@@ -25,12 +28,14 @@ const PAGE_BYTES = LIMITS.messageBytes / 8;
 /** Far less than the day for which replicas remember an executed id. */
 const REVIEW_MS = 60_000;
 
+export const asChecked = (update: UpdateBody): KeptUpdate => ({ ...update, isChecked: true });
+
 export class UnsettledUpdates implements DriverPart {
   readonly kinds = ['unsettled'] as const;
   readonly #context: ReplicaContext;
   readonly #writer: JournalWriter;
   /** Oldest first. */
-  #updates: readonly UpdateBody[];
+  #updates: readonly KeptUpdate[];
   #saving: Promise<void> = Promise.resolve();
   #reviewAtMs = 0;
 
@@ -47,15 +52,9 @@ export class UnsettledUpdates implements DriverPart {
   }
 
   /** Resolves once the list is durable. */
-  get saved(): Promise<void> {
+  add(updates: readonly UpdateBody[]): Promise<void> {
+    this.#save(inOrder([...this.#updates, ...updates.map(asChecked)]));
     return this.#saving;
-  }
-
-  add(updates: readonly UpdateBody[]): void {
-    const { sink, init } = this.#context;
-    this.#save(inOrder([...this.#updates, ...updates]));
-    const what = `${updates.length} updates that ${init.name} alone had are too old to be executed`;
-    sink.say('error', `${what}: "hearsay unsettled" lists and resubmits them`);
   }
 
   /** Another replica of the same site may resubmit the same updates. */
@@ -70,6 +69,7 @@ export class UnsettledUpdates implements DriverPart {
     const { links } = this.#context;
     const answer = (report: UnsettledPage): void =>
       links.send(link, { kind: 'status-report', requestId, report });
+    if (action === 'list' && from === 0) this.#dropExecuted();
     if (action === 'list') return answer(this.#page(from));
     const wanted = new Set(ids);
     const chosen = this.#updates.filter((update) => wanted.has(numberOf(update)));
@@ -84,17 +84,25 @@ export class UnsettledUpdates implements DriverPart {
   }
 
   #page(from: number): UnsettledPage {
-    const updates: UnsettledPage['updates'][number][] = [];
+    const updates: UnsettledUpdate[] = [];
     let bytes = 0;
     for (const update of this.#updates.slice(from, from + LIMITS.unsettledBatch)) {
       if (bytes > PAGE_BYTES) break;
       bytes += weightOf(update);
       const { operation, args, user, stamp } = update;
       const listed = { id: numberOf(update), operation, args, user, timeMs: stamp.physicalMs };
-      updates.push(this.#isForced(update) ? { ...listed, isForced: true } : listed);
+      updates.push({ ...listed, ...this.#verdictOn(update) });
     }
     const next = from + updates.length;
     return { updates, next: next < this.count ? next : null };
+  }
+
+  /** A stand-in has not heard what the cluster has executed since, so it can prove nothing (rule D14). */
+  #verdictOn(update: KeptUpdate): Pick<UnsettledUpdate, 'isForced' | 'effect'> {
+    if (this.#isForced(update)) return { isForced: true };
+    const { archive, ending } = this.#context.state;
+    if (archive.isComplete(update.stamp) && ending.standsIn === null) return { effect: 'none' };
+    return update.isChecked === true ? { effect: 'unknown' } : {};
   }
 
   #isForced({ operation }: UpdateBody): boolean {
@@ -104,7 +112,7 @@ export class UnsettledUpdates implements DriverPart {
 
   /** Logs the updates under their old ids, so that a repeated request has no second effect. */
   #resubmit(chosen: readonly UpdateBody[]): HearsayError | null {
-    const { state, loop, service, scheduler } = this.#context;
+    const { state, loop, service } = this.#context;
     const { self, log, forced, compaction } = state;
     const nowMs = loop.nowMs();
     let stamp = nextStamp(stampToExceed(state), trustedTime(state, nowMs));
@@ -119,7 +127,7 @@ export class UnsettledUpdates implements DriverPart {
     const records = chosen
       .filter(
         (update) =>
-          !this.#hasExecuted(update) && log.withNumber(update.session, update.n).length === 0,
+          !hasExecuted(state, update) && log.withNumber(update.session, update.n).length === 0,
       )
       .map(({ session, n, operation, args, user }, index) => {
         stamp = nextStamp(stamp, stamp.physicalMs);
@@ -128,23 +136,17 @@ export class UnsettledUpdates implements DriverPart {
         const seq = state.received.get(self.origin) + index + 1;
         return { origin: self.origin, seq, prev: VectorTimestamp.zero, body };
       });
-    loop.handle({ kind: 'resubmit', records, wallMs: scheduler.wallMs(), nowMs });
+    loop.handle({ kind: 'resubmit', records, nowMs });
     return null;
   }
 
-  /** An offline store may have sent the update again, days ago (rule A39). */
-  #hasExecuted(update: UpdateBody): boolean {
-    const { executed, stores } = this.#context.state;
-    return executed.has(update.session, update.n) || stores.recall(update).kind === 'executed';
-  }
-
   #dropExecuted(): void {
-    const left = this.#updates.filter((update) => !this.#hasExecuted(update));
+    const left = this.#updates.filter((update) => !hasExecuted(this.#context.state, update));
     if (left.length < this.count) this.#save(left);
   }
 
   /** An update leaves the stored list only after its new record is durable. */
-  #save(updates: readonly UpdateBody[]): void {
+  #save(updates: readonly KeptUpdate[]): void {
     const { init, loop, onWriteFailure } = this.#context;
     this.#updates = updates;
     this.#saving = this.#saving.then(async () => {
@@ -158,7 +160,7 @@ export class UnsettledUpdates implements DriverPart {
   }
 }
 
-const inOrder = (updates: readonly UpdateBody[]): UpdateBody[] =>
+const inOrder = (updates: readonly KeptUpdate[]): KeptUpdate[] =>
   [...new Map(updates.map((update) => [keyOf(update), update])).values()].sort((one, other) =>
     compareStamps(one.stamp, other.stamp),
   );

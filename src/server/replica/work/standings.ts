@@ -4,6 +4,7 @@ import { LIMITS } from '../../../base/limits.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import type { UpdateMark } from '../../../wire/overrun-messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
+import { OTHER_KEYS } from '../metadata.js';
 
 /**
  * - `gave-up`: this replica does not run the update, unless a member has executed it.
@@ -11,8 +12,6 @@ import { pack, unpack } from '../../../wire/msgpack.js';
  * - `failed`: no replica runs the update.
  */
 export type Standing = 'gave-up' | 'ends' | 'failed';
-
-const META_KEY = 'overruns';
 
 type Update = Pick<UpdateMark, 'session' | 'n' | 'digest'>;
 
@@ -27,7 +26,7 @@ export class Standings {
   #saving: Promise<void> = Promise.resolve();
 
   static async read(journal: Pick<Journal, 'readMeta' | 'writeMeta'>): Promise<Standings> {
-    return new Standings(journal, await journal.readMeta(META_KEY));
+    return new Standings(journal, await journal.readMeta(OTHER_KEYS.overruns));
   }
 
   private constructor(journal: Pick<Journal, 'writeMeta'>, stored: Uint8Array | null) {
@@ -51,7 +50,7 @@ export class Standings {
 
   save(): Promise<void> {
     const bytes = pack([...this.#standings]);
-    this.#saving = this.#saving.then(() => this.#journal.writeMeta(META_KEY, bytes));
+    this.#saving = this.#saving.then(() => this.#journal.writeMeta(OTHER_KEYS.overruns, bytes));
     return this.#saving;
   }
 }

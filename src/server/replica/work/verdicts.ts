@@ -6,7 +6,7 @@
 import { type Name, nameOf } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
-import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
+import { isMember, isMemberIn } from '../../../replica/questions.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { OverrunMessage, UpdateMark } from '../../../wire/overrun-messages.js';

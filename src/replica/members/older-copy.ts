@@ -3,22 +3,21 @@
  * office that has one member or is put back as a whole. They also miss a copy that resumes with its memory.
  */
 
-import { HearsayError } from '../../../base/errors.js';
-import { isReservedOrigin, type MemberId, memberOf, type Origin } from '../../../base/ids.js';
-import type { ForcedLog } from '../../../log/forced-log.js';
-import type { LastRecord } from '../../../log/last-records.js';
-import type { ReplicaState } from '../../../replica/state.js';
-import { type Ballot, compareBallots, isSameBallot } from '../../../timestamp/ballot.js';
-import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import type { Witness } from '../../../wire/hello-messages.js';
-import type { Boot } from '../../../wire/membership-messages.js';
-import type { Hello, ReplicaHello } from '../../../wire/messages.js';
-import type { BacklogSegments } from '../backlog/segments.js';
+import { HearsayError } from '../../base/errors.js';
+import { isReservedOrigin, type MemberId, memberOf, type Origin } from '../../base/ids.js';
+import type { ForcedLog } from '../../log/forced-log.js';
+import type { LastRecord } from '../../log/last-records.js';
+import { type Ballot, compareBallots, isSameBallot } from '../../timestamp/ballot.js';
+import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Witness } from '../../wire/hello-messages.js';
+import type { Boot } from '../../wire/membership-messages.js';
+import type { Hello, ReplicaHello } from '../../wire/messages.js';
+import type { MembersState } from './state.js';
 
 const bornAt = (log: ForcedLog, seq: number): Ballot | undefined =>
   seq === log.base ? log.kept().baseBorn : log.at(seq)?.born;
 
-export function witnessOf({ forced: { durable }, membership }: ReplicaState): Witness | undefined {
+export function witnessOf({ forced: { durable }, membership }: MembersState): Witness | undefined {
   const starts = membership.configuration.members.flatMap(({ id }) => {
     const note = id === null ? undefined : durable.noteOf(id);
     return note === undefined ? [] : [{ member: note.member, boot: note.boot }];
@@ -28,7 +27,7 @@ export function witnessOf({ forced: { durable }, membership }: ReplicaState): Wi
 }
 
 /** A replica that dials names the members' last records. A replica that answers names those of its peer. */
-export function lastRecordsFor(state: ReplicaState, answered: Hello | undefined): LastRecord[] {
+export function lastRecordsFor(state: MembersState, answered: Hello | undefined): LastRecord[] {
   const { self, lastRecords, membership } = state;
   const members = membership.configuration.members.flatMap(({ id }) => id ?? []);
   if (self.branch !== undefined) return lastRecords.of([null, ...members]);
@@ -38,7 +37,7 @@ export function lastRecordsFor(state: ReplicaState, answered: Hello | undefined)
 
 /** What a replica knows of its own past. */
 export interface OwnPast {
-  readonly state: ReplicaState;
+  readonly state: MembersState;
   /** The latest starts of this directory. */
   readonly starts: readonly Boot[];
   /** The identities that have executed another record than the backlog has, with that record. */
@@ -51,7 +50,7 @@ export interface OlderCopy {
   readonly confirmed: readonly [Origin, number];
 }
 
-export const reportsOf = ({ peers }: ReplicaState): VectorTimestamp[] =>
+export const reportsOf = ({ peers }: MembersState): VectorTimestamp[] =>
   Array.from(peers.values(), ({ timestamp }) => timestamp);
 
 /** Returns what a member's hello shows of this replica, if it is an older copy. `reports` precede that hello. */
@@ -78,7 +77,7 @@ export function ownOlderCopy(
   };
 }
 
-export const isAhead = ({ forced }: ReplicaState, { witness }: ReplicaHello): boolean =>
+export const isAhead = ({ forced }: MembersState, { witness }: ReplicaHello): boolean =>
   witness !== undefined && witness.commit > forced.log.commit;
 
 /** Returns the reason to reject a branch that has seen more of this member than its disk knows. */
@@ -103,7 +102,7 @@ export function refusalOfWitness(own: OwnPast, hello: ReplicaHello): HearsayErro
 }
 
 function unknownStart(
-  { self }: ReplicaState,
+  { self }: MembersState,
   starts: readonly Boot[],
   { witness }: ReplicaHello,
 ): string | null {
@@ -118,7 +117,7 @@ function unknownStart(
 
 /** The log of a view has every entry that an earlier view has committed, and its primary has all of its own (I13). */
 function unknownEntry(
-  { self, forced: { log } }: ReplicaState,
+  { self, forced: { log } }: MembersState,
   { witness }: ReplicaHello,
 ): string | null {
   if (witness === undefined || witness.commit < log.base) return null;
@@ -132,7 +131,7 @@ function unknownEntry(
 
 /** A replica sends its records only once they are durable (rule A2). */
 function unknownRecord(
-  { self, received, membership }: ReplicaState,
+  { self, received, membership }: MembersState,
   counts: Iterable<readonly [Origin, number]>,
 ): string | null {
   for (const [origin, count] of counts) {
@@ -144,34 +143,19 @@ function unknownRecord(
 }
 
 /** Returns the last records of a hello that this replica has created or ordered. An honest peer names one of each. */
-const ownIn = ({ self }: ReplicaState, { lastRecords = [] }: ReplicaHello): LastRecord[] =>
+export const ownLastRecordsIn = (
+  { self }: MembersState,
+  { lastRecords = [] }: ReplicaHello,
+): LastRecord[] =>
   lastRecords
     .filter(({ origin }) => isReservedOrigin(origin) || memberOf(origin) === self.memberId)
     .slice(0, 2);
 
 const replacedRecord = ({ state, refuted }: OwnPast, hello: ReplicaHello): LastRecord | undefined =>
   refuted.get(hello.memberId) ??
-  ownIn(state, hello).find((last) =>
+  ownLastRecordsIn(state, hello).find((last) =>
     isReservedOrigin(last.origin) ? isOtherEntry(state, last) : isOtherRecord(state, last),
   );
-
-/** Returns a last record whose position has another digest in the backlog. A copied client defeats the test of ids. */
-export async function replacedInBacklog(
-  state: ReplicaState,
-  segments: BacklogSegments,
-  hello: ReplicaHello,
-): Promise<LastRecord | undefined> {
-  for (const last of ownIn(state, hello)) {
-    const { origin, seq, digest } = last;
-    const segment = segments.find([{ origin, from: seq, to: seq }]);
-    const contents = segment && (await segments.read(segment));
-    const held = isReservedOrigin(origin)
-      ? contents?.entries.find((entry) => entry.seq === seq)
-      : contents?.records.find((record) => record.origin === origin && record.seq === seq);
-    if (held !== undefined && !('body' in held && held.body.digest === digest)) return last;
-  }
-  return undefined;
-}
 
 const describeReplaced = (last: LastRecord | undefined): string | null =>
   last === undefined
@@ -179,14 +163,14 @@ const describeReplaced = (last: LastRecord | undefined): string | null =>
     : `another update at ${last.origin}:${last.seq} (if the copy has resumed with its memory, updates of clients that resumed with it cannot be merged)`;
 
 /** A digest also tells apart the updates of a copied client. The id serves once the entry has left the log. */
-function isOtherEntry({ forced, ids }: ReplicaState, last: LastRecord): boolean {
+function isOtherEntry({ forced, ids }: MembersState, last: LastRecord): boolean {
   if (last.seq > forced.log.commit) return false;
   const entry = forced.log.at(last.seq);
   if (entry !== undefined) return entry.kind !== 'update' || entry.body.digest !== last.digest;
   return ids.isComplete(last.stamp) && !forced.results.has(last) && !ids.hasExpired(last);
 }
 
-function isOtherRecord({ log, value, ids, executed }: ReplicaState, last: LastRecord): boolean {
+function isOtherRecord({ log, value, ids, executed }: MembersState, last: LastRecord): boolean {
   const { origin, seq, digest, session, n, stamp } = last;
   if (log.contains(origin, seq)) return log.heldBy(origin, seq).body.digest !== digest;
   return seq <= value.get(origin) && ids.isComplete(stamp) && !executed.has(session, n);

@@ -1,9 +1,8 @@
 /** Decides which records may leave a replica through its history. A record that only one member holds can become void. */
 
-import type { Origin } from '../../../base/ids.js';
-import { isReservedOrigin } from '../../../base/ids.js';
-import { copiesIn } from '../../../log/membership.js';
-import type { ReplicaState } from '../../../replica/state.js';
+import { isReservedOrigin, type Origin } from '../base/ids.js';
+import { copiesIn } from '../log/membership.js';
+import type { ReplicaState } from './state.js';
 
 /** Whether enough members hold an executed record durably. An executed forced update is committed. */
 export function isShared(state: ReplicaState, origin: Origin, seq: number): boolean {

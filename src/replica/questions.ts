@@ -1,0 +1,62 @@
+/**
+ * What a driver may ask about a replica's state. No function here changes that state: a driver does so only by events
+ * (step.ts). Drivers import nothing else from the three layers.
+ */
+
+export { covers, lackingOfDropped, withDroppedOrigins } from './gossip/branches.js';
+export {
+  CLOCK_WRONG_MS,
+  clockAheadMs,
+  clockDoubtedMs,
+  stampsAheadMs,
+  trustedTime,
+} from './gossip/clocks.js';
+export {
+  awaitsRoom,
+  compactableUpdates,
+  fullness,
+  fullnessBetween,
+  isBehindLog,
+  isLogNearlyFull,
+  keepsBacklog,
+  logBytes,
+  releasedUpdates,
+} from './gossip/compaction.js';
+export { lostForGood } from './gossip/counted.js';
+export { floorAheadMs, stampToExceed } from './gossip/horizon.js';
+export { isListed, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
+export {
+  hasExecuted,
+  hasOtherBody,
+  type InheritedUpdate,
+  isInCluster,
+  isInStep,
+  mayKeepStamp,
+  resubmissionWaitsFor,
+  unsentRecords,
+} from './gossip/resubmit.js';
+export { isBranch, isBranchLink, isBranchPeer, linksAmongMembers } from './gossip/roles.js';
+export { updatesInDoubt } from './gossip/spilled-updates.js';
+export { isWriteAwaited } from './gossip/stability.js';
+export { isDistant, type Peer } from './gossip/state.js';
+export { hearsOfPrimary, strandedRecord } from './members/ending.js';
+export { areBothForming } from './members/fence.js';
+export { describeForming } from './members/forming.js';
+export { lostMajority } from './members/lost-majority.js';
+export { refusalOfJoinersName, refusalOfRival, retirementOf } from './members/newcomers.js';
+export {
+  isAhead,
+  lastRecordsFor,
+  type OlderCopy,
+  ownLastRecordsIn,
+  ownOlderCopy,
+  type OwnPast,
+  refusalOfWitness,
+  reportsOf,
+  witnessOf,
+} from './members/older-copy.js';
+export { waitsFor } from './members/operators.js';
+export { silentIn } from './members/propose.js';
+export type { MemberPeer } from './members/state.js';
+export { releasedEntries } from './order/committed.js';
+export { isShared } from './shared-records.js';
