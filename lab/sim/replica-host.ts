@@ -17,18 +17,22 @@ import {
 import type { FrontendDriver } from '../../src/server/frontend/driver.js';
 import type { ReplicaDriver } from '../../src/server/replica/driver.js';
 import {
-  type LifeComponents,
+  type LifecycleComponents,
   type WantedCluster,
-  ReplicaLife,
-} from '../../src/server/replica/life/life.js';
+  ReplicaLifecycle,
+} from '../../src/server/replica/lifecycle/lifecycle.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import type { DiskSpace } from '../../src/platform/ports/disk-space.js';
 import type { Scheduler } from '../../src/platform/ports/scheduler.js';
-import type { Beginning, ReplicaPlace, Residence } from '../../src/platform/ports/replica-place.js';
+import type {
+  Beginning,
+  ReplicaStorage,
+  OpenStorage,
+} from '../../src/platform/ports/replica-storage.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../src/replica/state.js';
 import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
 import type { Restored } from '../../src/server/storage/initial-state.js';
-import { MemoryPlace, type MemoryResidence } from '../../src/server/storage/memory-place.js';
+import { MemoryStorage, type StoredIdentity } from '../../src/server/storage/memory-storage.js';
 import type { LogAudit } from './audit/log-audit.js';
 import { copyPages, losePages, openFormerPages, openPages } from './disk-pages.js';
 import { newFrontend } from './frontend-host.js';
@@ -76,7 +80,7 @@ interface Process {
   readonly scheduler: Scheduler;
   /** Null until the start has ended. */
   running: Stoppable | null;
-  life: ReplicaLife | null;
+  lifecycle: ReplicaLifecycle | null;
   frontend: FrontendDriver | null;
   readonly databases: StateDatabase[];
   isAlive: boolean;
@@ -101,7 +105,7 @@ export class ReplicaHost extends Host {
   foundsNext: 'told' | 'untold' | null = null;
   readonly #init: ReplicaHostInit;
   readonly #random: Random;
-  readonly #place: AuditedPlace;
+  readonly #storage: AuditedStorage;
   #process: Process | null = null;
   #starts = 0;
   #usedPages = false;
@@ -118,13 +122,13 @@ export class ReplicaHost extends Host {
     this.isBranch = init.isBranch;
     this.#random = surroundings.random.child(`host-${init.machine}`);
     this.address = addressOf(init.machine);
-    this.#place = new AuditedPlace(init, () => this.#newDisk());
+    this.#storage = new AuditedStorage(init, () => this.#newDisk());
     surroundings.network.onSend.set(this.name, () => this.#onAction());
   }
 
   /** The replica that runs now; null also while the process joins. */
   get driver(): ReplicaDriver | null {
-    return this.#process?.life?.driver ?? null;
+    return this.#process?.lifecycle?.driver ?? null;
   }
 
   /** The front end of `serve`. */
@@ -133,8 +137,8 @@ export class ReplicaHost extends Host {
   }
 
   /** Whether the process would stay ready once its patience at the start is over, and what it waits for. */
-  get readiness(): Pick<ReplicaLife, 'isOfUse' | 'waitsFor'> | null {
-    return this.#process?.life ?? null;
+  get readiness(): Pick<ReplicaLifecycle, 'isOfUse' | 'waitsFor'> | null {
+    return this.#process?.lifecycle ?? null;
   }
 
   get database(): StateDatabase | null {
@@ -147,22 +151,22 @@ export class ReplicaHost extends Host {
 
   /** Its present identity; null before the first. */
   get memberId(): MemberId | null {
-    const { present } = this.#place;
+    const { present } = this.#storage;
     return present === null ? null : memberIdOf(this.replica, present.identity.nonce);
   }
 
   /** The disk of its present identity, or of the one that it begins; null before the first. */
   get disk(): MemoryDisk | null {
-    return this.#place.disk;
+    return this.#storage.disk;
   }
 
   /** Includes the disk of the next identity, while the present one stands in. */
   get disks(): MemoryDisk[] {
-    return this.#place.disks;
+    return this.#storage.disks;
   }
 
-  get unsettled(): MemoryResidence['unsettled'] {
-    return this.#place.present?.unsettled ?? [];
+  get unsettled(): StoredIdentity['unsettled'] {
+    return this.#storage.present?.unsettled ?? [];
   }
 
   /** The snapshots on its disk, or the backup from which it is about to found a cluster. */
@@ -196,7 +200,7 @@ export class ReplicaHost extends Host {
       onDeath = resolve;
     });
     const process: Process = {
-      ...{ scheduler: this.begin(), running: null, life: null, frontend: null },
+      ...{ scheduler: this.begin(), running: null, lifecycle: null, frontend: null },
       ...{ databases: [], isAlive: true, death, onDeath },
     };
     this.#process = process;
@@ -248,13 +252,13 @@ export class ReplicaHost extends Host {
     const { tuning, snapshotEvery, keepHistoryMs } = this.#init;
     const { scheduler } = process;
     const transport = transportOf(name, wrap);
-    const life = await ReplicaLife.start(
+    const lifecycle = await ReplicaLifecycle.start(
       {
         scheduler,
         random: this.#random.child(`process-${++this.#starts}`),
         transport,
         keepConnected: keepConnected(name, transport, scheduler),
-        place: this.#place,
+        storage: this.#storage,
         measureDisk: () => this.space,
         ...this.#stateStorage(process),
         service,
@@ -293,33 +297,34 @@ export class ReplicaHost extends Host {
         },
       },
     );
-    process.life = life;
-    return { close: () => life.drain(), kill: () => life.kill() };
+    process.lifecycle = lifecycle;
+    return { close: () => lifecycle.drain(), kill: () => lifecycle.kill() };
   }
 
-  #stateStorage(process: Process): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
+  #stateStorage(process: Process): Pick<LifecycleComponents, 'openDatabase' | 'openFormerState'> {
     const { features } = this.surroundings;
     const { edition } = this.service;
     const drawn = this.#init.usesPages();
     const usesPages = this.#hadPages ?? drawn;
     this.#usedPages = usesPages;
     // A dead process must not touch the pages of its successor.
-    const disk = (place: ReplicaPlace): MemoryDisk =>
-      (process.isAlive && place instanceof MemoryPlace ? place.disk : null) ?? new MemoryDisk();
+    const disk = (storage: ReplicaStorage): MemoryDisk =>
+      (process.isAlive && storage instanceof MemoryStorage ? storage.disk : null) ??
+      new MemoryDisk();
     return {
-      openDatabase: async (member, place) => {
+      openDatabase: async (member, storage) => {
         const database = await (usesPages
-          ? openPages(disk(place), edition)
+          ? openPages(disk(storage), edition)
           : this.#init.openDatabase(member, edition));
         // The last database is that of the serving identity.
-        if (place === this.#place) process.databases.push(database);
+        if (storage === this.#storage) process.databases.push(database);
         else process.databases.unshift(database);
-        if (place !== this.#place) features.add('stand-in');
+        if (storage !== this.#storage) features.add('stand-in');
         if (usesPages) features.add('pages');
         if (database.kept?.head?.length) features.add('restart from pages');
         return database;
       },
-      openFormerState: async (_, place) => (usesPages ? null : openFormerPages(disk(place))),
+      openFormerState: async (_, storage) => (usesPages ? null : openFormerPages(disk(storage))),
     };
   }
 
@@ -350,7 +355,7 @@ export class ReplicaHost extends Host {
   /** What was there of a replica that does not run is gone. */
   loseDisk(): void {
     assert(!this.isUp, `${this.name} still runs`);
-    this.#place.lose();
+    this.#storage.lose();
   }
 
   /** The next start founds a cluster from a backup. */
@@ -377,16 +382,16 @@ export class ReplicaHost extends Host {
   }
 
   /** A copy of what is there now, as of one instant; null where nothing is. */
-  copyDisk(): MemoryResidence | null {
-    const { present } = this.#place;
+  copyDisk(): StoredIdentity | null {
+    const { present } = this.#storage;
     if (present === null) return null;
     return { ...present, disk: this.#copy(present.disk, new MemoryDisk()) };
   }
 
   /** What is there is replaced by a copy; the replica does not run. The copy can be used again. */
-  putBack(copy: MemoryResidence): void {
+  putBack(copy: StoredIdentity): void {
     assert(!this.isUp, `${this.name} still runs`);
-    this.#place.present = { ...copy, disk: this.#copy(copy.disk, this.#newDisk()) };
+    this.#storage.present = { ...copy, disk: this.#copy(copy.disk, this.#newDisk()) };
   }
 
   #copy(from: MemoryDisk, to: MemoryDisk): MemoryDisk {
@@ -480,7 +485,7 @@ export const REPLICA_PORT = 7200;
 export const addressOf = (machine: Name): string => `${machine}:${REPLICA_PORT}`;
 
 /** Places whose disks are looked at from their beginning. */
-class AuditedPlace extends MemoryPlace {
+class AuditedStorage extends MemoryStorage {
   readonly #newDisk: () => MemoryDisk;
   readonly #init: ReplicaHostInit;
 
@@ -490,17 +495,17 @@ class AuditedPlace extends MemoryPlace {
     this.#newDisk = newDisk;
   }
 
-  protected override newPlace(): MemoryPlace {
-    return new AuditedPlace(this.#init, this.#newDisk);
+  protected override newStorage(): MemoryStorage {
+    return new AuditedStorage(this.#init, this.#newDisk);
   }
 
-  override async begin(beginning: Beginning): Promise<Residence> {
+  override async begin(beginning: Beginning): Promise<OpenStorage> {
     const { name, audit, onBegun } = this.#init;
-    const residence = await super.begin(beginning);
+    const openStorage = await super.begin(beginning);
     const { disk } = this;
     if (disk !== null) audit.watch(disk, memberIdOf(name, beginning.identity.nonce));
     const { clusterId } = beginning.identity;
     if (clusterId !== null) onBegun(clusterId);
-    return residence;
+    return openStorage;
   }
 }

@@ -25,7 +25,7 @@ import {
   type NetworkConditions,
 } from '../network/memory-transport.js';
 import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
-import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
+import type { StoredIdentity } from '../../src/server/storage/memory-storage.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
 import type { InvariantBook, MembershipCounts } from '../invariants/book.js';
 import type { Restored } from '../../src/server/storage/initial-state.js';
@@ -252,7 +252,7 @@ export class World {
   }
 
   /** A machine with a copy of another one's disk, under the same name; it does not run yet. */
-  clone(original: ReplicaHost, disk: MemoryResidence): ReplicaHost {
+  clone(original: ReplicaHost, disk: StoredIdentity): ReplicaHost {
     const host = this.#newMachine(
       `copy-${this.#nextReplica}` as Name,
       original.name,

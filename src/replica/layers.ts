@@ -145,7 +145,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       return heartbeatAll(turn);
     case 'resubmit':
       return resubmit(turn, event);
-    case 'misfit':
+    case 'must-rejoin':
       // A peer's count of an older copy's records may stand for the original's records (rule L5).
       return startOver(
         turn,

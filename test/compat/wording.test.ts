@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { lacksOperation, lacksSql } from '../../src/compat/wording.js';
 import { expired } from '../../src/platform/access/tokens.js';
-import { LifeWorld } from '../server/life-world.js';
+import { LifecycleWorld } from '../server/lifecycle-world.js';
 
 describe('the words that released processes search for', () => {
   it('are in the rejection of an expired token', () => {
@@ -11,7 +11,7 @@ describe('the words that released processes search for', () => {
   });
 
   it('are in the rejections of joiners', async () => {
-    const world = new LifeWorld();
+    const world = new LifecycleWorld();
     try {
       await world.cluster(['rm-1']);
       const [twin, other] = [world.machine('rm-1b'), world.machine('rm-2')];

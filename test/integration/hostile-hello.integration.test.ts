@@ -115,7 +115,7 @@ describe('the handshake', () => {
   });
 
   it('rejects a second link from a member that this replica dials', async () => {
-    const words = /rm-3 does not dial rm-2, rm-2 dials rm-3/;
+    const words = /rm-2 dials rm-3, so this second connection is not needed/;
     await expectRefusal('rm-2', [impostorHello(replica, 'rm-3')], 'UNAVAILABLE', words);
   });
 

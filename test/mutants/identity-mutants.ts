@@ -336,9 +336,9 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     about: 'a founder founds at once where it was told no address, though members miss it',
     wrappers: [
       wrap<typeof whichCluster>('src/server/shared/which-cluster.ts', {
-        Lookout: (Lookout) =>
-          class extends Lookout {
-            constructor(init: whichCluster.LookoutInit) {
+        ClusterProbe: (ClusterProbe) =>
+          class extends ClusterProbe {
+            constructor(init: whichCluster.ClusterProbeInit) {
               super({ ...init, listens: false });
             }
           },

@@ -9,7 +9,7 @@ import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
 import { DEVICE_MUTANTS } from './device-mutants.js';
 import { DIFFERENCE_MUTANTS } from './difference-mutants.js';
-import { WAY_BACK_MUTANTS } from './way-back-mutants.js';
+import { REJOIN_MUTANTS } from './rejoin-mutants.js';
 import { THIN_LINK_MUTANTS } from './thin-link-mutants.js';
 import { DISTANCE_MUTANTS } from './distance-mutants.js';
 import { EXCHANGE_MUTANTS } from './exchange-mutants.js';
@@ -37,7 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...ABSENCE_MUTANTS,
   ...BRANCH_MUTANTS,
-  ...WAY_BACK_MUTANTS,
+  ...REJOIN_MUTANTS,
   ...BRANCH_RIGHTS_MUTANTS,
   ...IDENTITY_MUTANTS,
   ...SAFEGUARD_MUTANTS,

@@ -22,10 +22,10 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       wrap<typeof ids>(
         'src/base/ids.ts',
         { originOf: (originOf) => (id) => originOf(id, '1') },
-        'src/server/replica/life/start.ts',
+        'src/server/replica/lifecycle/start.ts',
       ),
     ],
-    test: { file: 'test/server/replica-life.test.ts', title: 'has a new origin after a restart' },
+    test: { file: 'test/server/lifecycle.test.ts', title: 'has a new origin after a restart' },
   },
   {
     id: 'acknowledge-before-sync',

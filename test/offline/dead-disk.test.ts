@@ -1,7 +1,7 @@
 /** A store whose done updates have died with a branch's disk (rule K13). */
 
 import { expect } from 'chai';
-import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
+import type { StoredIdentity } from '../../src/server/storage/memory-storage.js';
 import { between, cut, mend } from '../world/crowd.js';
 import { DAY_MS, Scene, type Step, type Tab } from './scene.js';
 
@@ -12,7 +12,7 @@ const LINK = between(['br-1'], ['rm-1']);
 describe("a store whose updates have died with a branch's disk", function () {
   this.timeout(60_000);
   let tab: Tab;
-  let oldDisk: MemoryResidence | null;
+  let oldDisk: StoredIdentity | null;
 
   const sell = (count: number): Promise<string[]> =>
     Promise.all(Array.from({ length: count }, () => tab.store.update('sell', TEA)));

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SeededRandom } from '../../src/base/random.js';
-import { nextBoot } from '../../src/server/replica/life/identity.js';
+import { nextBoot } from '../../src/server/replica/lifecycle/identity.js';
 import { MemoryDisk, MemoryJournal } from '../../src/platform/journal/memory-journal.js';
 
 describe('starts', () => {

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
 import { NEWEST_PROTOCOL } from '../../src/wire/versions.js';
 import type { Name } from '../../src/base/ids.js';
-import { FrontDoor } from '../../src/server/replica/life/front-door.js';
+import { SharedListener } from '../../src/server/replica/lifecycle/shared-listener.js';
 import { configurationOf } from './fake-replica.js';
 import { FrontendWorld } from './frontend-world.js';
 
@@ -118,7 +118,7 @@ describe('a front end and its cluster', () => {
   });
 
   it('does not warn of a replica that does not serve yet, and says so once a minute', async () => {
-    const door = await FrontDoor.open({
+    const door = await SharedListener.open({
       transport: world.network.transport('rm-1'),
       address: 'rm-1:7200',
       onNuisance: () => {},

@@ -4,14 +4,14 @@ import { expect } from 'chai';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { LifeWorld, type Machine } from './life-world.js';
+import { LifecycleWorld, type Machine } from './lifecycle-world.js';
 
 /** A snapshot is due after half as many updates. */
 const LOG_LIMIT = 60;
 
 describe('a cluster with a large state', function () {
   this.timeout(60_000);
-  let world: LifeWorld;
+  let world: LifecycleWorld;
   let members: [Machine, Machine, Machine];
   let visits: number;
 
@@ -28,7 +28,7 @@ describe('a cluster with a large state', function () {
   function stallSnapshots(): Map<Machine, () => void> {
     const saving = new Map<Machine, () => void>();
     for (const machine of members) {
-      const disk = machine.place.disk ?? expect.fail();
+      const disk = machine.storage.disk ?? expect.fail();
       const write = disk.write.bind(disk);
       disk.write = async (life, what) => {
         if (what.kind === 'snapshot') {
@@ -45,9 +45,9 @@ describe('a cluster with a large state', function () {
   async function startDuring(updates: number, pauseMs = 0): Promise<Machine> {
     const joiner = world.machine('rm-4');
     joiner.logLimit = LOG_LIMIT;
-    const begin = joiner.place.begin.bind(joiner.place);
+    const begin = joiner.storage.begin.bind(joiner.storage);
     const stalled: (() => void)[] = [];
-    joiner.place.begin = async (beginning) => {
+    joiner.storage.begin = async (beginning) => {
       if (stalled.length === 0) await new Promise<void>((resolve) => stalled.push(resolve));
       return begin(beginning);
     };
@@ -70,7 +70,7 @@ describe('a cluster with a large state', function () {
   before(async () => (await openSqlDatabase()).close());
 
   beforeEach(async () => {
-    world = new LifeWorld();
+    world = new LifecycleWorld();
     visits = 0;
     members = [world.machine('rm-1'), world.machine('rm-2'), world.machine('rm-3')];
     for (const machine of members) {
@@ -112,18 +112,19 @@ describe('a cluster with a large state', function () {
 
   it('keeps the log for a slow joiner, and compacts it afterwards', async () => {
     const joiner = await joined(await startDuring(50));
-    expect(joiner.place.retired).to.have.length(0);
+    expect(joiner.storage.retired).to.have.length(0);
     await world.passMs(3000);
-    for (const { life } of members) expect(life?.driver?.figures.logRecords).to.be.below(30);
+    for (const { lifecycle } of members)
+      expect(lifecycle?.driver?.figures.logRecords).to.be.below(30);
   });
 
   it('admits a joiner that is ten log limits behind, and keeps all logs bounded', async () => {
     let longest = 0;
     const joiner = await joined(await startDuring(10 * LOG_LIMIT), (each) => {
-      for (const { life } of [...members, each])
-        longest = Math.max(longest, life?.driver?.figures.logRecords ?? 0);
+      for (const { lifecycle } of [...members, each])
+        longest = Math.max(longest, lifecycle?.driver?.figures.logRecords ?? 0);
     });
-    expect(joiner.place.retired).to.have.length(0);
+    expect(joiner.storage.retired).to.have.length(0);
     expect(longest).to.be.below(4 * LOG_LIMIT);
   });
 
@@ -133,7 +134,7 @@ describe('a cluster with a large state', function () {
     world.network.freeze(joiner.name);
     await world.passMs(20_000);
     world.network.thaw(joiner.name);
-    expect((await joined(joiner)).place.retired).to.have.length(0);
+    expect((await joined(joiner)).storage.retired).to.have.length(0);
   });
 
   it('keeps the log for a learner that pauses before it is a member', async () => {
@@ -147,7 +148,7 @@ describe('a cluster with a large state', function () {
     await world.passMs(LIMITS.deadPeerMs);
     await visit(LOG_LIMIT);
     world.network.thaw(joiner.name);
-    expect((await joined(joiner)).place.retired).to.have.length(0);
+    expect((await joined(joiner)).storage.retired).to.have.length(0);
   });
 
   for (const [cause, fault] of Object.entries({
@@ -155,10 +156,10 @@ describe('a cluster with a large state', function () {
     'reduce their rate': { length: LIMITS.archiveBytes + 1 },
   })) {
     it(`accepts updates, and lets the joiner start over, if the archive fails with "${cause}"`, async () => {
-      for (const { place } of members)
-        place.newSpool = () => Object.assign(new MemorySpool(), fault);
+      for (const { storage } of members)
+        storage.newSpool = () => Object.assign(new MemorySpool(), fault);
       const joiner = await joined(await startDuring(2 * LOG_LIMIT + 10));
-      expect(joiner.place.retired).to.have.length(1);
+      expect(joiner.storage.retired).to.have.length(1);
       for (const { warnings } of members)
         expect(warnings.join()).to.contain('cannot keep the log for rm-4').and.contain(cause);
     });

@@ -1,7 +1,7 @@
 /** A process that is gone is told apart from one that cannot be reached. */
 
 import { expect } from 'chai';
-import { isListening } from '../../src/server/replica/meetings.js';
+import { isListening } from '../../src/server/replica/peer-connections.js';
 import type { CloseReason, Connection, Transport } from '../../src/platform/ports/transport.js';
 import { MemoryWorld } from '../platform/transport/memory-world.js';
 

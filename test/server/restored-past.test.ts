@@ -5,18 +5,18 @@ import type { Name } from '../../src/base/ids.js';
 import { pastOf } from '../../src/server/replica/disk/restored-past.js';
 import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { LifeWorld, type Machine, addressOf } from './life-world.js';
+import { LifecycleWorld, type Machine, addressOf } from './lifecycle-world.js';
 
 const LOG_LIMIT = 5;
 
 describe('a cluster that begins with a backup', () => {
-  let world: LifeWorld;
+  let world: LifecycleWorld;
 
   // Later it takes no time: nothing in this world would go on meanwhile.
   before(async () => (await openSqlDatabase()).close());
 
   beforeEach(() => {
-    world = new LifeWorld();
+    world = new LifecycleWorld();
   });
 
   afterEach(() => world.close());
@@ -56,7 +56,7 @@ describe('a cluster that begins with a backup', () => {
     const restored = { clusterId: 'old', past: pastOf(state) };
     founder.initial = { stateHash: 'restored', database, restored };
     await world.start(founder, { founds: true });
-    expect(founder.place.present?.identity.clusterId).to.match(/^old\.[a-z0-9]+$/);
+    expect(founder.storage.present?.identity.clusterId).to.match(/^old\.[a-z0-9]+$/);
     await world.start(joiner);
     await world.until('the other one is a member', () => joiner.isMember);
     // Sent again, it is answered, and changes nothing, whoever is asked.

@@ -3,9 +3,9 @@
 import { expect } from 'chai';
 import type { MemberId, Origin } from '../../src/base/ids.js';
 import { type LogRecord, timestampOf } from '../../src/log/record.js';
-import type { Residence } from '../../src/platform/ports/replica-place.js';
-import { salvage } from '../../src/server/replica/succession/salvage.js';
-import { readUpdates, SALVAGED } from '../../src/server/replica/succession/stored-updates.js';
+import type { OpenStorage } from '../../src/platform/ports/replica-storage.js';
+import { salvage } from '../../src/server/replica/rejoin/salvage.js';
+import { readUpdates, SALVAGED } from '../../src/server/replica/rejoin/stored-updates.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { encodeSegment } from '../../src/wire/history/segment.js';
 import { encodeGroup } from '../../src/wire/journal-group.js';
@@ -36,7 +36,7 @@ async function salvagedCalls(
     bytes: encodeGroup({ records: [own(n)], transitions: [] }),
   }));
   const meta = new Map<string, Uint8Array>();
-  const residence = {
+  const openStorage = {
     journal: {
       damage: { firstGroup: 1, reason: 'a test', groupsLost: true, movedTo: '', readable },
       async *groups() {},
@@ -44,9 +44,9 @@ async function salvagedCalls(
       writeMeta: async (key: string, value: Uint8Array) => void meta.set(key, value),
     },
     history: { list: async () => [{ number: 1 }], read: async () => segment },
-  } as unknown as Residence;
-  await salvage(residence, BRANCH, true);
-  const records = await readUpdates(residence.journal, SALVAGED);
+  } as unknown as OpenStorage;
+  await salvage(openStorage, BRANCH, true);
+  const records = await readUpdates(openStorage.journal, SALVAGED);
   return records.map(({ body }) => body.n);
 }
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
 import { compareImport, type Import } from '../../src/server/shared/initial-hash.js';
-import { addressOf, LifeWorld, type Machine } from './life-world.js';
+import { addressOf, LifecycleWorld, type Machine } from './lifecycle-world.js';
 
 describe('an import beside a cluster', () => {
   const VERDICTS = [
@@ -25,9 +25,9 @@ describe('an import beside a cluster', () => {
 });
 
 describe('a replica with --import', () => {
-  let world: LifeWorld;
+  let world: LifecycleWorld;
   beforeEach(() => {
-    world = new LifeWorld();
+    world = new LifecycleWorld();
   });
   afterEach(() => world.close());
 
@@ -90,13 +90,13 @@ describe('a replica with --import', () => {
     const machines = names.map((name) => world.machine(name));
     for (const machine of machines) await world.start(machine, cluster, SEEDED);
     await world.until('the cluster has formed', () =>
-      machines.every(({ life }) => life?.waitsFor === null),
+      machines.every(({ lifecycle }) => lifecycle?.waitsFor === null),
     );
     await world.passMs(5000);
     for (const machine of machines.slice(2)) await world.kill(machine);
     const empty = world.machine('rm-3');
     await world.start(empty, cluster, LATER);
-    await world.until('rm-3 is ready', () => empty.life?.waitsFor === null);
+    await world.until('rm-3 is ready', () => empty.lifecycle?.waitsFor === null);
     expect(ignoring(empty.warnings)).to.have.length(1);
   });
 });

@@ -7,20 +7,20 @@ import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import { pastOf } from '../../src/server/replica/disk/restored-past.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { addressOf, LifeWorld, type Machine } from './life-world.js';
+import { addressOf, LifecycleWorld, type Machine } from './lifecycle-world.js';
 
 /** As the README has it: the founder is told no address. */
 const INIT = { founds: true, seeds: null };
 
 describe('a founder without its disk', function () {
   this.timeout(60_000);
-  let world: LifeWorld;
+  let world: LifecycleWorld;
   let founder: Machine;
   let others: readonly Machine[];
   let first: string;
 
-  const clusterOf = ({ place }: Machine): string | null =>
-    place.present?.identity.clusterId ?? null;
+  const clusterOf = ({ storage }: Machine): string | null =>
+    storage.present?.identity.clusterId ?? null;
 
   before(async () => {
     // Loads what is slow once: no time passes in the world meanwhile.
@@ -28,7 +28,7 @@ describe('a founder without its disk', function () {
   });
 
   beforeEach(async () => {
-    world = new LifeWorld();
+    world = new LifecycleWorld();
     founder = world.machine('rm-1');
     await world.start(founder, INIT);
     others = [world.machine('rm-2'), world.machine('rm-3')];
@@ -40,7 +40,7 @@ describe('a founder without its disk', function () {
     await world.add(founder, 'old', 'first-session');
     await world.passMs(2000);
     await world.kill(founder);
-    founder.place.lose();
+    founder.storage.lose();
   });
 
   afterEach(() => world.close());
@@ -96,7 +96,7 @@ describe('a founder without its disk', function () {
       await world.passMs(10_000);
       expect(clusterOf(founder)).to.equal(restored);
       expect(founder.isMember).to.equal(true);
-      expect(joiner.life?.waitsFor).to.include('there are two clusters');
+      expect(joiner.lifecycle?.waitsFor).to.include('there are two clusters');
     });
   });
 
@@ -109,7 +109,7 @@ describe('a founder without its disk', function () {
       /^founds no cluster: cluster \w+ already exists, and .+ reports rm-1/,
     );
     expect(founder.warnings[0]).to.include(first);
-    expect(founder.life?.waitsFor).to.include('--replace');
+    expect(founder.lifecycle?.waitsFor).to.include('--replace');
   });
 
   it('joins once its dead identity is retired', async () => {
@@ -134,8 +134,8 @@ describe('a founder without its disk', function () {
     await world.passMs(5000);
     expect(founder.halted).to.equal(null);
     expect(founder.warnings.join('\n')).to.include(`gives up cluster ${id}: cluster ${first}`);
-    expect(founder.place.retired).to.have.length(1);
-    expect(founder.life?.waitsFor).to.include('--replace');
+    expect(founder.storage.retired).to.have.length(1);
+    expect(founder.lifecycle?.waitsFor).to.include('--replace');
   });
 
   describe('to whose second cluster a client wrote', () => {
@@ -175,7 +175,7 @@ describe('a founder without its disk', function () {
       await world.kill(founder);
       for (const other of others) await world.kill(other);
       await world.start(founder, INIT);
-      await world.until('it serves', () => founder.life?.waitsFor === null);
+      await world.until('it serves', () => founder.lifecycle?.waitsFor === null);
       expect(clusterOf(founder)).to.equal(id);
       expect(founder.count('new')).to.equal(1);
     });
@@ -187,7 +187,7 @@ describe('a founder that was retired from an earlier cluster', function () {
 
   it('goes on though a member comes back that has not heard of it', async () => {
     (await openSqlDatabase()).close();
-    const world = new LifeWorld();
+    const world = new LifecycleWorld();
     const machines = ['rm-1', 'rm-2', 'rm-3', 'rm-4'].map((name) => world.machine(name));
     const [founder, second, third, away] = machines as [Machine, Machine, Machine, Machine];
     await world.start(founder, INIT);
@@ -201,7 +201,7 @@ describe('a founder that was retired from an earlier cluster', function () {
     await world.kill(founder);
     await world.start(founder, INIT);
     await world.add(founder, 'new', 'session-2');
-    const id = founder.place.present?.identity.clusterId;
+    const id = founder.storage.present?.identity.clusterId;
     for (const { name } of [second, third]) world.network.cut(name, 'rm-4', { breakAfterMs: 100 });
     await world.start(away);
     await world.passMs(10_000);
@@ -209,7 +209,7 @@ describe('a founder that was retired from an earlier cluster', function () {
     world.network.mendAll();
     await world.passMs(10_000);
     expect(founder.halted).to.equal(null);
-    expect(founder.place.present?.identity.clusterId).to.equal(id);
+    expect(founder.storage.present?.identity.clusterId).to.equal(id);
     expect(founder.count('new')).to.equal(1);
     await world.close();
   });
@@ -220,7 +220,7 @@ describe('a founder whose name a cluster with given members has', function () {
 
   it('founds its own beside it, for nobody can join that one', async () => {
     (await openSqlDatabase()).close();
-    const world = new LifeWorld();
+    const world = new LifecycleWorld();
     const given = world.machine('rm-1');
     const founder = world.machine('rm-2');
     const members = [given, founder].map(({ name }) => ({

@@ -4,7 +4,7 @@ import { MemorySpool } from '../../src/base/byte-source.js';
 import type { Name } from '../../src/base/ids.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { SnapshotDonor } from '../../src/server/replica/disk/snapshot-donor.js';
-import { SnapshotDownload } from '../../src/server/replica/life/snapshot-download.js';
+import { SnapshotDownload } from '../../src/server/replica/lifecycle/snapshot-download.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import type { BackupPart, SnapshotPart } from '../../src/wire/membership-messages.js';
 import type { Declined } from '../../src/wire/messages.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { MemorySpool, wholeOf } from '../../src/base/byte-source.js';
 import { RunningHash } from '../../src/base/digest.js';
-import { SnapshotDownload } from '../../src/server/replica/life/snapshot-download.js';
+import { SnapshotDownload } from '../../src/server/replica/lifecycle/snapshot-download.js';
 import type { SnapshotPart } from '../../src/wire/membership-messages.js';
 
 const PIECE = 4;

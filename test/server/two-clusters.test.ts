@@ -3,8 +3,8 @@
 import { expect } from 'chai';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import type { Name } from '../../src/base/ids.js';
-import { Joiner } from '../../src/server/replica/life/join.js';
-import { SnapshotDownload } from '../../src/server/replica/life/snapshot-download.js';
+import { Joiner } from '../../src/server/replica/lifecycle/join.js';
+import { SnapshotDownload } from '../../src/server/replica/lifecycle/snapshot-download.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { configurationOf, type FakeReplica } from './fake-replica.js';
 import { FrontendWorld } from './frontend-world.js';

@@ -3,17 +3,17 @@
 import { expect } from 'chai';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { guestsOne, guestsTwo } from '../engine/guest-versions.js';
-import { LifeWorld, type Machine } from './life-world.js';
+import { LifecycleWorld, type Machine } from './lifecycle-world.js';
 
 describe('an upgrade of a service', function () {
   this.timeout(60_000);
-  let world: LifeWorld;
+  let world: LifecycleWorld;
 
   before(async () => {
     (await openSqlDatabase()).close();
   });
   beforeEach(() => {
-    world = new LifeWorld();
+    world = new LifecycleWorld();
   });
   afterEach(async () => {
     await world.close();
@@ -30,7 +30,7 @@ describe('an upgrade of a service', function () {
     await world.start(machine);
     await world.until(
       `${machine.name} is of use again`,
-      () => machine.isMember && machine.life?.waitsFor === null,
+      () => machine.isMember && machine.lifecycle?.waitsFor === null,
     );
   }
 

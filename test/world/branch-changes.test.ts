@@ -80,7 +80,7 @@ describe('the members of a cluster with branches', function () {
     world.forget(branch);
     const operator = await scene.clientAt('rm-1');
     const { message } = await scene.failureOf(operator.retire('br-1'));
-    expect(message).to.include('all voting members to answer: not rm-3');
+    expect(message).to.include('all voting members to answer (no answer from rm-3)');
     world.network.mendAll();
     await world.until(operator.retire('br-1'));
     await scene.expectVisits(1);

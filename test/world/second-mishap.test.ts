@@ -6,7 +6,7 @@ import type { ReplicaHost } from '../../lab/sim/replica-host.js';
 import { backUp } from '../../lab/sim/restore.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { decodeSnapshot, encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
-import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
+import type { StoredIdentity } from '../../src/server/storage/memory-storage.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { BranchScene, VISIT } from './branch-scene.js';
 import type { World } from './world.js';
@@ -53,7 +53,7 @@ async function rejoin(changeDisk: () => void = () => {}): Promise<void> {
 }
 
 /** Returns an image with three unsent sales, of a shop that was given up three days ago. */
-async function giveUp(): Promise<MemoryResidence> {
+async function giveUp(): Promise<StoredIdentity> {
   await scene.cutOff(shop.name);
   await sell(3);
   await operator.retire(shop.name, '--force');

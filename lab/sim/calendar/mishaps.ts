@@ -1,7 +1,7 @@
 /** What happens to the disks of a chain of shops overnight (rules L). All sites are off when a mishap strikes. */
 
 import type { Random } from '../../../src/base/random.js';
-import type { MemoryResidence } from '../../../src/server/storage/memory-place.js';
+import type { StoredIdentity } from '../../../src/server/storage/memory-storage.js';
 import type { ReplicaHost } from '../replica-host.js';
 import { type Backup, backUp } from '../restore.js';
 import type { World } from '../world.js';
@@ -164,7 +164,7 @@ export class Mishaps {
 
   /** Copies the disks during the night. */
   async #imageOf(hosts: readonly ReplicaHost[]) {
-    let disks: (MemoryResidence | null)[] = [];
+    let disks: (StoredIdentity | null)[] = [];
     await this.#day({ atNight: () => void (disks = hosts.map((host) => host.copyDisk())) });
     const putBack = (): void => {
       for (const [index, disk] of disks.entries()) if (disk !== null) hosts[index]?.putBack(disk);

@@ -4,7 +4,7 @@
  */
 
 import type { Random } from '../../../src/base/random.js';
-import type { MemoryResidence } from '../../../src/server/storage/memory-place.js';
+import type { StoredIdentity } from '../../../src/server/storage/memory-storage.js';
 import type { ReplicaHost } from '../replica-host.js';
 import { backUp } from '../restore.js';
 import type { World } from '../world.js';
@@ -35,7 +35,7 @@ export class Sequence {
   readonly #calendar: Calendar;
   readonly #branch: ReplicaHost;
   readonly #random: Random;
-  readonly #images: MemoryResidence[] = [];
+  readonly #images: StoredIdentity[] = [];
   /** The highest loss that the office has shown, and since which day. */
   #note = { lost: 0, day: 0 };
 

@@ -14,7 +14,7 @@ import type {
   ReplicaToReplica,
   Trace,
 } from '../../wire/messages.js';
-import type { LinkId, Offer, Misfit } from './events.js';
+import type { LinkId, Offer, RejoinReason } from './events.js';
 
 /** An answer without its value; all of it is from one instant. */
 export type AnswerBasis = Omit<Answer, 'kind' | 'requestId' | 'outcome'>;
@@ -75,13 +75,13 @@ export type ReplicaEffect =
    */
   | {
       readonly kind: 'end';
-      readonly reason: Misfit | 'removed';
+      readonly reason: RejoinReason | 'removed';
       readonly message: string;
       /** The final count of each own origin. No other replica got the records above it. */
       readonly finals: readonly Final[];
     }
   /** This identity is over. It meets no peers, and serves until the next identity can (rule D12). */
-  | { readonly kind: 'stand-in'; readonly reason: Misfit; readonly message: string }
+  | { readonly kind: 'stand-in'; readonly reason: RejoinReason; readonly message: string }
   /** Close a connection after its queued messages are sent. `message` is the reason. */
   | { readonly kind: 'hang-up'; readonly link: LinkId; readonly message: string }
   /** This replica cannot go on (exit status 4). */

@@ -27,7 +27,7 @@ export const REJOIN_REASONS = [
   'restored',
 ] as const;
 
-export type Misfit = (typeof REJOIN_REASONS)[number];
+export type RejoinReason = (typeof REJOIN_REASONS)[number];
 
 /** The kinds that the driver answers itself, or turns into other events. */
 export const DRIVER_KINDS = [
@@ -189,7 +189,7 @@ export type ReplicaEvent = {
       readonly hasMore?: boolean;
     }
   /** The driver has found that the data do not fit the cluster (rule L1). */
-  | { readonly kind: 'misfit'; readonly reason: Misfit; readonly message: string }
+  | { readonly kind: 'must-rejoin'; readonly reason: RejoinReason; readonly message: string }
   /** This replica is to leave and be rebuilt from `donor` (rule C6). Repeated until it has left. */
   | { readonly kind: 'rebuild'; readonly donor: MemberId }
   /** The service of this branch cannot execute a record of the cluster (rule K8). */

@@ -17,7 +17,7 @@ import { fetchMissing } from '../gossip/fetch.js';
 import { awaitsTransfer } from '../gossip/transfers.js';
 import { isListed } from '../gossip/label.js';
 import { describeRanges, wakeBy } from '../gossip/turn.js';
-import type { Misfit } from '../interface/events.js';
+import type { RejoinReason } from '../interface/events.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';
 import type { OrderPeer } from '../order/state.js';
@@ -116,7 +116,7 @@ export function endWhereVoid(turn: MembersTurn): void {
   for (const [origin, count] of received.value()) {
     const final = membership.finalOf(origin);
     if (final === null || count <= final) continue;
-    const message = `${state.self.name} holds records of ${origin} above ${final}, which are void since epoch ${membership.configuration.epoch}`;
+    const message = `${state.self.name} holds records of ${origin} after number ${final}, which the cluster discarded in epoch ${membership.configuration.epoch}; it rejoins, and resubmits the updates that only it holds`;
     return startOver(turn, 'void', message, ownFinals(state));
   }
 }
@@ -124,7 +124,7 @@ export function endWhereVoid(turn: MembersTurn): void {
 /** Ends this identity. A branch may be the only replica of its site, so it serves until its successor can (rule L1). */
 export function startOver(
   turn: MembersTurn,
-  reason: Misfit,
+  reason: RejoinReason,
   message: string,
   finals: readonly Final[] = finalsKnownTo(turn.state),
 ): void {
@@ -163,7 +163,7 @@ export function onRetired(
 /** Continues as if cut off from all peers, so that no void record spreads (rule D12). */
 function standIn(
   { state, effects }: MembersTurn,
-  reason: Misfit,
+  reason: RejoinReason,
   finals: readonly Final[],
   message: string,
 ): void {

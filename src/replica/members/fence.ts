@@ -42,12 +42,12 @@ export function objectionTo(
   const isSame = known?.memberId === memberId;
   const note = state.forced.log.noteOf(memberId);
   if (note !== undefined && !isSameBoot(boot, note.boot) && boot.number <= note.boot.number) {
-    const detail = `start ${note.boot.number} of ${memberId} is known, this is start ${boot.number}`;
+    const detail = `the members know start ${note.boot.number} of ${memberId}, and this is start ${boot.number}`;
     return { reason: 'superseded', detail };
   }
   const promised = Math.max(note?.promises ?? 0, isSame ? known.promises : 0);
   if (promises < promised) {
-    const detail = `${memberId} had made ${promised} promises, this disk knows of ${promises}`;
+    const detail = `${memberId} had stored ${promised} votes and other promises, and this disk has ${promises}`;
     return { reason: 'rolled-back', detail };
   }
   for (const [origin, count] of knowsClosed(state, counterpart) ? state.received.value() : []) {

@@ -116,7 +116,7 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
     (isResubmitting(state, id) ? `the updates that ${name} is still resubmitting` : null) ??
     (silent === '' && missing.length > 0
       ? `${describeRanges(missing)}, which only absent replicas may hold; start those replicas, or ${FORCE}`
-      : `a majority of the remaining members to answer: not ${silent || 'in time'}`);
+      : `a majority of the remaining members to answer${silent === '' ? '' : ` (no answer from ${silent})`}`);
   return `${name} was not retired in time; the primary waited for ${what}. The request is cancelled and will have no effect`;
 }
 

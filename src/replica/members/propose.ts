@@ -162,7 +162,8 @@ export function branchWaitsFor(turn: MembersTurn, id: MemberId): string | null {
   const { state } = turn;
   // Any one member may be the only holder of the branch's last records.
   const silent = silentIn(turn, state.membership.configuration);
-  if (silent.length > 0) return `all voting members to answer: not ${silent.join(', ')}`;
+  if (silent.length > 0)
+    return `all voting members to answer (no answer from ${silent.join(', ')})`;
   const branch = connectedBranch(state, id);
   if (branch === undefined) return null;
   const isBehind = branch.covered.size === 0 && !branch.timestamp.leq(state.received);

@@ -147,7 +147,8 @@ function objectionTo(
   if (survivors.length > 1 && recoveries.givenUp.includes(plan)) {
     return ['INVALID', `the recovery ${plan} was aborted; start a new one`];
   }
-  if (recoveries.recovery !== null) return ['OVERLOADED', 'another recovery is under way here'];
+  if (recoveries.recovery !== null)
+    return ['OVERLOADED', `${self.name} is running another recovery; wait for its end`];
   if (forced.log.halted !== '' && forced.log.halted !== plan) {
     return [
       'INVALID',

@@ -12,11 +12,11 @@ import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { CLUSTER_VERSIONS } from '../../compat/capabilities.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
-import type { ReplicaPlace } from '../../platform/ports/replica-place.js';
+import type { ReplicaStorage } from '../../platform/ports/replica-storage.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';
 import type { Service } from '../../engine/contract/define.js';
 import { hasInitialState, initialStateFile, readInitialState } from '../storage/initial-state.js';
-import { MemoryPlace } from '../storage/memory-place.js';
+import { MemoryStorage } from '../storage/memory-storage.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
 import { spaceOfReplica } from '../../platform/files/disk-space.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
@@ -38,8 +38,12 @@ import {
   prepareInitialState,
   readImport,
 } from './initial-state.js';
-import type { LifeComponents, RestoredBackup, WantedCluster } from '../replica/life/components.js';
-import { ReplicaLife } from '../replica/life/life.js';
+import type {
+  LifecycleComponents,
+  RestoredBackup,
+  WantedCluster,
+} from '../replica/lifecycle/components.js';
+import { ReplicaLifecycle } from '../replica/lifecycle/lifecycle.js';
 import { quotaFrom } from '../replica/state/quota.js';
 
 /** Other processes of a new cluster are probably still starting until then. */
@@ -62,8 +66,12 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
 
   const logLimit = logLimitFrom(options.logLimit);
   const quotaBytes = quotaFrom(options.quotaBytes, (options.state ?? 'memory') === 'memory');
-  let life: ReplicaLife | null = null;
-  const adapters = await openAdapters(options, 'replica', () => life?.driver?.credentials ?? null);
+  let lifecycle: ReplicaLifecycle | null = null;
+  const adapters = await openAdapters(
+    options,
+    'replica',
+    () => lifecycle?.driver?.credentials ?? null,
+  );
   const { name, service, sinks, discovery, components, listen, certificates } = adapters;
   const { scheduler } = components;
   for (const warning of [...service.warnings, ...(options.sqlWarnings ?? [])])
@@ -73,7 +81,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   let stopAnnouncing = (): void => {};
   let opened: { readonly waitsFor: string | null } | null = null;
   const waitsFor = (): string | null => (opened === null ? 'its start' : opened.waitsFor);
-  const isReady = readiness(scheduler, waitsFor, () => life?.isOfUse === true);
+  const isReady = readiness(scheduler, waitsFor, () => lifecycle?.isOfUse === true);
 
   const releaseLimits = useLimits(sinks);
   const warmUp = scheduler.after(WARM_UP_AFTER_MS, () => {
@@ -107,10 +115,10 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     return { service, data, importFrom, onProgress: importProgress(say), onNotice: say };
   };
   try {
-    life = await ReplicaLife.start(
+    lifecycle = await ReplicaLifecycle.start(
       {
         ...components,
-        place: data === null ? new MemoryPlace() : placeIn(data, service, name),
+        storage: data === null ? new MemoryStorage() : storageIn(data, service, name),
         measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
         ...stateStorage(options, (warning, topic) => sinks.sink.say('warn', warning, topic)),
         service,
@@ -151,7 +159,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
           isReady,
           meter &&
             serveMetrics(name, REPLICA_METRICS, async () => {
-              const figures = life?.driver?.figures;
+              const figures = lifecycle?.driver?.figures;
               return figures === undefined
                 ? null
                 : { figures, meter, certificates: certificates() };
@@ -173,7 +181,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     await release();
     throw error;
   }
-  const running = life;
+  const running = lifecycle;
   const address = options.advertise ?? running.address;
   discovery?.register({ kind: 'replica', name, address });
   const url = `${options.tls ? 'wss' : 'ws'}://${address}`;
@@ -200,22 +208,26 @@ const logBytesLimit = (): number =>
 function stateStorage(
   { state = 'memory', previousState, data, service: { edition } }: ReplicaOptions,
   warn: (warning: string, topic?: 'service') => void,
-): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
+): Pick<LifecycleComponents, 'openDatabase' | 'openFormerState'> {
   const warnings = new StatementWarnings(warn);
   const openInMemory = async () =>
     warnings.observe(await openSqlDatabase({ edition, isInterruptible: true }));
   if (data === null) return { openDatabase: openInMemory };
-  const folderIn = ({ where }: ReplicaPlace): string => join(where, 'state');
+  const folderIn = ({ where }: ReplicaStorage): string => join(where, 'state');
   const places = () => import('../../engine/sqlite/pages/state-places.js');
   return {
-    openDatabase: async (member, place) =>
+    openDatabase: async (member, storage) =>
       state === 'memory'
         ? openInMemory()
         : warnings.observe(
-            await (await places()).openStateIn(state, { folder: folderIn(place), member }, edition),
+            await (await places()).openStateIn(
+              state,
+              { folder: folderIn(storage), member },
+              edition,
+            ),
           ),
-    async openFormerState(member, place) {
-      const folder = folderIn(place);
+    async openFormerState(member, storage) {
+      const folder = folderIn(storage);
       const candidates = [existsSync(folder) ? 'disk' : undefined, previousState];
       for (const candidate of candidates) {
         if (candidate === undefined || candidate === state) continue;
@@ -227,7 +239,7 @@ function stateStorage(
   };
 }
 
-function placeIn(data: string, service: Service, name: Name): ReplicaPlace {
+function storageIn(data: string, service: Service, name: Name): ReplicaStorage {
   const path = join(data, name);
   if (hasInitialState(path)) {
     const cause = `${path} is the folder of replica ${name}, but a backup was restored or data were imported there`;

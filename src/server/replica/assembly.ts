@@ -15,14 +15,14 @@ import { OwnReport } from './branches/own-report.js';
 import { EventRelay } from './event-relay.js';
 import type { RecoveredReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
-import { Rebuilder } from './succession/rebuild.js';
-import { Losses } from './succession/loss-note.js';
-import type { ResubmissionInit } from './succession/resubmission.js';
-import { StoredInheritance } from './succession/stored-inheritance.js';
-import { StrandedRecords } from './succession/stranded-records.js';
-import { UnsettledUpdates } from './succession/unsettled.js';
+import { Rebuilder } from './rejoin/rebuild.js';
+import { Losses } from './rejoin/loss-note.js';
+import type { ResubmissionInit } from './rejoin/resubmission.js';
+import { StoredInheritance } from './rejoin/stored-inheritance.js';
+import { StrandedRecords } from './rejoin/stranded-records.js';
+import { UnsettledUpdates } from './rejoin/unsettled.js';
 import { ChangeFeed, type RecoveredHistory } from './history/feed.js';
-import { ReplicaMeetings } from './meetings.js';
+import { PeerConnections } from './peer-connections.js';
 import type { ReplicaComponents, ReplicaContext } from './components.js';
 import { type DriverPart, partsByKind } from './parts.js';
 import { StatusRequests } from './status-requests.js';
@@ -69,7 +69,7 @@ export function assemble(
 ) {
   const { init, state, service, loop, links, scheduler, sink } = context;
   const { clusterId, generation, seeds, listed } = init.cluster;
-  const meetings = new ReplicaMeetings({
+  const peerConnections = new PeerConnections({
     ...components,
     links,
     introduction: {
@@ -93,7 +93,7 @@ export function assemble(
       else eventRelay.onFrontendUp(link, counterpart.name);
     },
     onOlderCopy: (message) =>
-      loop.handle({ kind: 'misfit', reason: 'rolled-back', message, nowMs: loop.nowMs() }),
+      loop.handle({ kind: 'must-rejoin', reason: 'rolled-back', message, nowMs: loop.nowMs() }),
     onStranger: init.onStranger,
   });
   const updates = { executed: 0 };
@@ -149,7 +149,7 @@ export function assemble(
   const losses = new Losses(context.journal, scheduler, init.lossNote ?? null);
   const forResubmission: ResubmissionInit = {
     ...{ context, losses, writer: disk.writer },
-    rememberedAt: (link) => meetings.rememberedAt(link),
+    rememberedAt: (link) => peerConnections.rememberedAt(link),
   };
   const storedInheritance = new StoredInheritance(forResubmission, unsettled);
   const branchReports = new BranchReports(context, disk.backlog.progress, reports);
@@ -169,7 +169,7 @@ export function assemble(
     branchGuard,
     work.queue,
     work.verdicts,
-    meetings,
+    peerConnections,
     disk,
     feed,
     status,
@@ -202,7 +202,7 @@ export function assemble(
       rollout,
       math,
     },
-    ...{ admission, work, meetings, disk, feed, status, comparison, notices, wholeTables },
+    ...{ admission, work, peerConnections, disk, feed, status, comparison, notices, wholeTables },
     ...{ branchGuard, rebuilder, rejections, unsettled, losses, eventLog },
     ...{ forResubmission, storedInheritance },
     ...{ branchReports, branchQuestions },

@@ -12,14 +12,14 @@ import type { FollowDisturbance } from '../../platform/ports/disturbance.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { SegmentStore } from '../../platform/ports/segment-store.js';
 import type { Journal } from '../../platform/ports/journal.js';
-import type { MetadataEntry } from '../../platform/ports/replica-place.js';
+import type { MetadataEntry } from '../../platform/ports/replica-storage.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
 import type { Arithmetic } from '../../engine/environment/arithmetic.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
 import { isBranch, isMember } from '../../replica/questions.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
-import type { Misfit, ReplicaEvent } from '../../replica/interface/events.js';
+import type { RejoinReason, ReplicaEvent } from '../../replica/interface/events.js';
 import type {
   ReplicaIdentity,
   ReplicaState,
@@ -37,7 +37,7 @@ import type { ReplicaFlags } from '../flags.js';
 import type { StateLoading } from './disk/recovery.js';
 import type { ReplicaMeter } from './meter.js';
 import type { ServiceState } from './state/service-state.js';
-import type { LossNote } from './succession/loss-note.js';
+import type { LossNote } from './rejoin/loss-note.js';
 
 export interface ReplicaComponents {
   readonly scheduler: Scheduler;
@@ -80,7 +80,7 @@ export interface ReplicaCluster {
 
 /** Why an identity does not fit its cluster. */
 export interface Cause {
-  readonly reason: Misfit;
+  readonly reason: RejoinReason;
   readonly message: string;
 }
 
@@ -133,7 +133,7 @@ export interface ReplicaInit extends ReplicaSettings {
   /** The previous identity still accepts updates, which this identity logs before it takes over (rule D12). */
   readonly hasStandIn?: boolean;
   /** An earlier start, or the damage at this start, has ended this identity (rule L1). */
-  readonly misfit?: Cause | null;
+  readonly rejoinNote?: Cause | null;
   /** The latest starts of this directory, this start included (rule L5). @default none */
   readonly starts?: readonly Boot[];
   /** What earlier identities have lost. @default null */

@@ -38,11 +38,11 @@ import {
   lostForcedUpdates,
   othersOf,
   type Stored,
-} from './succession/own-updates.js';
-import { type FormerIdentity, Resubmission } from './succession/resubmission.js';
-import type { Predecessor } from './succession/heritage.js';
-import { partsOf, SALVAGED } from './succession/stored-updates.js';
-import { type Written, writtenToFounder } from './succession/second-cluster.js';
+} from './rejoin/own-updates.js';
+import { type FormerIdentity, Resubmission } from './rejoin/resubmission.js';
+import type { Predecessor } from './rejoin/inherited-records.js';
+import { partsOf, SALVAGED } from './rejoin/stored-updates.js';
+import { type Written, writtenToFounder } from './rejoin/second-cluster.js';
 import { historyMsOf, recoverHistory } from './history/feed.js';
 import {
   type Cause,
@@ -116,8 +116,8 @@ export class ReplicaDriver {
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();
     if (standings.isNew && components.watchdog !== undefined) await standings.save();
-    if (init.misfit != null && !driver.#loop.isStopped) {
-      driver.endAsMisfit(init.misfit);
+    if (init.rejoinNote != null && !driver.#loop.isStopped) {
+      driver.mustRejoin(init.rejoinNote);
       await driver.#showSalvaged();
     }
     if (!driver.#loop.isStopped) await driver.#open();
@@ -236,13 +236,13 @@ export class ReplicaDriver {
     return agreedOffsetMs === null ? null : this.#loop.nowMs() + agreedOffsetMs;
   }
 
-  /** Ends this identity for a reason that only its life can see. A branch serves on. */
-  endAsMisfit(cause: Cause): void {
-    this.#loop.handle({ kind: 'misfit', ...cause, nowMs: this.#loop.nowMs() });
+  /** Ends this identity for a reason that only the lifecycle can see. A branch keeps serving. */
+  mustRejoin(cause: Cause): void {
+    this.#loop.handle({ kind: 'must-rejoin', ...cause, nowMs: this.#loop.nowMs() });
   }
 
   get olderCopy(): OlderCopy | null {
-    return this.#replica.meetings.olderCopy;
+    return this.#replica.peerConnections.olderCopy;
   }
 
   /** Gives a successor access to the records of this identity, which stands in (rule L2). */
@@ -371,7 +371,7 @@ export class ReplicaDriver {
       ...(onHttp === undefined ? {} : { onHttp }),
       onNuisance: (what) => sink.say('warn', what),
     });
-    this.#replica.meetings.follow();
+    this.#replica.peerConnections.follow();
     this.#eachSecond();
     this.#replica.status.start();
   }
@@ -391,10 +391,10 @@ export class ReplicaDriver {
   }
 
   #onHello(link: LinkId, sent: Hello): HearsayError | null {
-    const { branchGuard, meetings, disk, rollout } = this.#replica;
+    const { branchGuard, peerConnections, disk, rollout } = this.#replica;
     const hello = branchGuard.screenHello(link, sent);
     if (hello instanceof HearsayError) return hello;
-    const refusal = meetings.onHello(link, hello);
+    const refusal = peerConnections.onHello(link, hello);
     if (refusal === null) branchGuard.onHello(link, hello);
     if (refusal === null && hello.role === 'joiner') disk.onJoiner(link, hello.name);
     if (refusal === null) rollout.peers.onHello(link, hello);
@@ -470,8 +470,8 @@ export class ReplicaDriver {
   }
 
   #flush(): void {
-    const { service, feed, disk, links, updates, meetings } = this.#replica;
-    meetings.recheckBranches();
+    const { service, feed, disk, links, updates, peerConnections } = this.#replica;
+    peerConnections.recheckBranches();
     service.commit();
     feed.history?.catchUp();
     disk.flush(updates.executed);

@@ -6,8 +6,8 @@ import type { Name } from '../../base/ids.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { Assembly } from './assembly.js';
 import { writeMetadata } from './metadata.js';
-import { othersOf } from './succession/own-updates.js';
-import { deleteUpdates, SALVAGED } from './succession/stored-updates.js';
+import { othersOf } from './rejoin/own-updates.js';
+import { deleteUpdates, SALVAGED } from './rejoin/stored-updates.js';
 import type { Work } from './work/work-queue.js';
 
 export type EndEffect = Extract<ReplicaEffect, { kind: 'end' }>;
@@ -70,7 +70,7 @@ export function perform(
         break;
       case 'stand-in':
         replica.sink.say('warn', effect.message);
-        replica.meetings.stop();
+        replica.peerConnections.stop();
         replica.init.onStandIn?.(effect, othersOf(replica.state));
         break;
       case 'end':
@@ -99,8 +99,10 @@ function queue({ work, loop }: Assembly, item: Work): void {
   loop.flushSoon();
 }
 
-function probe({ meetings, loop }: Assembly, peer: Name): void {
-  void meetings.probe(peer, () => loop.handle({ kind: 'refused', peer, nowMs: loop.nowMs() }));
+function probe({ peerConnections, loop }: Assembly, peer: Name): void {
+  void peerConnections.probe(peer, () =>
+    loop.handle({ kind: 'refused', peer, nowMs: loop.nowMs() }),
+  );
 }
 
 function onRepaired({ sink, journal, onWriteFailure }: Assembly): void {
@@ -114,7 +116,7 @@ function onRepaired({ sink, journal, onWriteFailure }: Assembly): void {
 export function followMembers(replica: Assembly): void {
   if (replica.loop.isStopped) return;
   replica.branchGuard.follow();
-  replica.meetings.follow();
+  replica.peerConnections.follow();
   replica.storedInheritance.resubmitIfDue();
   reviewRollout(replica);
 }

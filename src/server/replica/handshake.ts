@@ -137,7 +137,7 @@ export function refusalOf(
     expected !== null || hello.joins !== null || isOtherStart || !isRedundantLink(own, hello.name);
   if (isNeeded) return null;
   // This is routine: a returning peer dials before it notices that it is being dialled.
-  const message = `${hello.name} does not dial ${self.name}, ${self.name} dials ${hello.name}`;
+  const message = `${self.name} dials ${hello.name}, so this second connection is not needed`;
   return new HearsayError('UNAVAILABLE', message);
 }
 
@@ -163,8 +163,8 @@ function refusalOfEarlierBranch(
   if (!isRefilledFrom(clusterId, earlier))
     return refusal(`${holds}; to get them, restore the backup again with --refill`);
   return supports(hello.protocol[1], 'refill')
-    ? new HearsayError('UNAVAILABLE', `${holds}, and is about to hand them in`)
-    : refusal(`${holds}; upgrade it, so that it hands them in`);
+    ? new HearsayError('UNAVAILABLE', `${holds}, and is about to resubmit them`)
+    : refusal(`${holds}; upgrade it, so that it resubmits them`);
 }
 
 /** An older front end with `--members` counts only answers of epoch 1. */

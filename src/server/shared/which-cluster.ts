@@ -4,7 +4,7 @@
  *
  * - `surveyClusters`: a joiner asks every address, and joins only if all answers agree.
  * - `ClusterChoice`: a front end repeats that survey until they agree.
- * - `Lookout`: a founder makes sure that no cluster exists yet.
+ * - `ClusterProbe`: a founder makes sure that no cluster exists yet.
  * - `clusterMissing`, `isMissed`: a founder finds out that an older cluster lists it as a member.
  */
 
@@ -21,11 +21,11 @@ const SURVEY_PATIENCE_MS = 1000;
 const SURVEY_PAUSE_MS = 1000;
 
 /**
- * How long a founder listens. Members first dial a lost peer within two seconds (replica/meetings.ts), and then at
+ * How long a founder listens. Members first dial a lost peer within two seconds (replica/peer-connections.ts), and then at
  * least every `LIMITS.reconnectMaxMs`.
  */
 const LISTEN_MS = 3000;
-const LOOKOUT_PAUSE_MS = 500;
+const PROBE_PAUSE_MS = 500;
 
 export interface Survey {
   /** The only cluster; null if no replica answered, or if there is a conflict. */
@@ -124,7 +124,7 @@ export class ClusterChoice {
   }
 }
 
-export interface LookoutInit {
+export interface ClusterProbeInit {
   readonly asker: Asker;
   readonly seeds: AddressSource | null;
   /** False if the cluster's id was given: the launcher that drew the id knows that the cluster is new. */
@@ -137,15 +137,15 @@ export interface LookoutInit {
  * Looks for an existing cluster before a replica founds one. It asks the seeds, and also listens: members dial a peer
  * that they miss, so even a founder without seeds finds its old cluster.
  */
-export class Lookout {
-  readonly #init: LookoutInit;
+export class ClusterProbe {
+  readonly #init: ClusterProbeInit;
   readonly #untilMs: number;
   #tlsFailure: string | null = null;
   #isStopped = false;
   /** The latest cluster that dialled and lists this replica as a member. */
   first: FirstCluster | null = null;
 
-  constructor(init: LookoutInit) {
+  constructor(init: ClusterProbeInit) {
     this.#init = init;
     this.#untilMs = init.asker.scheduler.monotonicMs() + this.listenMs;
   }
@@ -182,7 +182,7 @@ export class Lookout {
       // A refusal proves a cluster too. UNAVAILABLE comes from a peer that is still looking itself.
       if (hellos.length > 0 || refusals.some(({ code }) => code !== 'UNAVAILABLE')) return true;
       if (isLastRound && this.first === null && tlsFailure === null) return false;
-      await pause(asker.scheduler, LOOKOUT_PAUSE_MS);
+      await pause(asker.scheduler, PROBE_PAUSE_MS);
     }
     return false;
   }

@@ -16,9 +16,9 @@ import { keyOf, type UpdateBody } from '../../log/record.js';
 import type {
   Beginning,
   Identity,
-  ReplicaPlace,
-  Residence,
-} from '../../platform/ports/replica-place.js';
+  ReplicaStorage,
+  OpenStorage,
+} from '../../platform/ports/replica-storage.js';
 import {
   ifMissing,
   isUnfinished,
@@ -35,7 +35,7 @@ import { readKeptUpdates, writeKeptUpdates } from './kept-updates.js';
 import { type LevelJournal, openLevelJournal } from '../../platform/journal/level-journal.js';
 import { attempt, reasonOf } from '../../platform/files/remedies.js';
 
-export class ReplicaDirectory implements ReplicaPlace {
+export class ReplicaDirectory implements ReplicaStorage {
   readonly where: string;
   readonly #init: DataDirectoryInit;
   /** Where the next identity is made. */
@@ -48,23 +48,23 @@ export class ReplicaDirectory implements ReplicaPlace {
     this.#next = `${init.path}.next`;
   }
 
-  async open(): Promise<Residence | null> {
+  async open(): Promise<OpenStorage | null> {
     const { path } = this.#init;
     if (!existsSync(path) && hasIdentity(this.#next)) {
       await attempt(`take over ${this.#next}`, () => renameDurably(this.#next, path));
     }
     this.#present = await openDataDirectory(this.#init);
-    return residenceOf(this.#present);
+    return openStorageOf(this.#present);
   }
 
-  async begin(beginning: Beginning): Promise<Residence> {
+  async begin(beginning: Beginning): Promise<OpenStorage> {
     const present = this.#present ?? (await openDataDirectory(this.#init));
     this.#present = present;
     if (present.identity === null) await present.create(beginning);
     else await this.#replace(present, beginning);
-    const residence = residenceOf(this.#present);
-    assert(residence !== null, 'what was made has an identity');
-    return residence;
+    const openStorage = openStorageOf(this.#present);
+    assert(openStorage !== null, 'what was made has an identity');
+    return openStorage;
   }
 
   async #replace(present: DataDirectory, beginning: Beginning): Promise<void> {
@@ -80,11 +80,11 @@ export class ReplicaDirectory implements ReplicaPlace {
     await this.promote();
   }
 
-  successor(): ReplicaPlace {
+  successor(): ReplicaStorage {
     return new ReplicaDirectory({ ...this.#init, path: this.#next });
   }
 
-  async promote(): Promise<Residence> {
+  async promote(): Promise<OpenStorage> {
     const { path } = this.#init;
     await attempt(`copy ${UNSETTLED_FILE}`, async () => {
       const file = await readAroundBadSectors(join(path, UNSETTLED_FILE)).catch(ifMissing(null));
@@ -92,9 +92,9 @@ export class ReplicaDirectory implements ReplicaPlace {
     });
     await this.putAway();
     await attempt(`take over ${this.#next}`, () => renameDurably(this.#next, path));
-    const residence = await this.open();
-    assert(residence !== null, 'the successor has an identity');
-    return residence;
+    const openStorage = await this.open();
+    assert(openStorage !== null, 'the successor has an identity');
+    return openStorage;
   }
 
   newSpool(use?: 'download'): Spool {
@@ -137,7 +137,7 @@ export class ReplicaDirectory implements ReplicaPlace {
   }
 }
 
-function residenceOf({ identity, journal, history, backlog }: DataDirectory): Residence | null {
+function openStorageOf({ identity, journal, history, backlog }: DataDirectory): OpenStorage | null {
   return identity === null ? null : { identity, journal, history, backlog };
 }
 

@@ -21,7 +21,7 @@ import type { Scheduler } from '../../platform/ports/scheduler.js';
 import { replicasOf } from '../../client/member-notes.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
-import { SnapshotDownload } from '../../server/replica/life/snapshot-download.js';
+import { SnapshotDownload } from '../../server/replica/lifecycle/snapshot-download.js';
 import {
   type Backup,
   type BackupHeader,

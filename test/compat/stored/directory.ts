@@ -1,10 +1,10 @@
 /** Opens the directory of a replica that does not run. */
 
 import { join } from 'node:path';
-import type { ReplicaPlace, Residence } from '../../../src/platform/ports/replica-place.js';
-import { noteStart } from '../../../src/server/replica/life/identity.js';
-import { storedHistory } from '../../../src/server/replica/succession/heritage.js';
-import { readNote } from '../../../src/server/replica/succession/misfit-note.js';
+import type { ReplicaStorage, OpenStorage } from '../../../src/platform/ports/replica-storage.js';
+import { noteStart } from '../../../src/server/replica/lifecycle/identity.js';
+import { storedHistory } from '../../../src/server/replica/rejoin/inherited-records.js';
+import { readNote } from '../../../src/server/replica/rejoin/rejoin-note.js';
 import { ReplicaDirectory } from '../../../src/server/storage/replica-directory.js';
 import type { Boot } from '../../../src/wire/membership-messages.js';
 
@@ -16,13 +16,13 @@ export interface Directory {
 
 export async function inDirectory<Result>(
   { data, service, name }: Directory,
-  use: (residence: Residence, place: ReplicaPlace) => Promise<Result>,
+  use: (openStorage: OpenStorage, place: ReplicaStorage) => Promise<Result>,
 ): Promise<Result> {
   const place = new ReplicaDirectory({ path: join(data, name), service, name });
   try {
-    const residence = await place.open();
-    if (residence === null) throw new Error(`${place.where} has no identity`);
-    return await use(residence, place);
+    const openStorage = await place.open();
+    if (openStorage === null) throw new Error(`${place.where} has no identity`);
+    return await use(openStorage, place);
   } finally {
     await place.release();
   }
@@ -34,7 +34,7 @@ export const heritageIn = (directory: Directory): Promise<object> =>
     const records: string[] = [];
     for await (const { entries } of storedHistory(history))
       records.push(...entries.map(({ record }) => `${record.origin}:${record.seq}`));
-    return { misfit: await readNote(journal), history: records };
+    return { rejoinNote: await readNote(journal), history: records };
   });
 
 /** Reads a member's starts as its next start would. That changes the directory, so call this last. */

@@ -82,7 +82,7 @@ export interface Fixture {
   /** A backup, and the branches that its restore with `--refill` awaits. */
   readonly backup?: { readonly file: string; readonly branches: readonly string[] };
   /** The history and the misfit note in each branch's directory. */
-  readonly heritage?: Readonly<Record<string, object>>;
+  readonly inherited?: Readonly<Record<string, object>>;
   readonly logins?: Logins;
   /** What the office reports before the branches start. */
   readonly storedHealth?: Health;

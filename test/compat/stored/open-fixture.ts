@@ -175,8 +175,8 @@ export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
 
   const { backup, logins, storedHealth, starts } = fixture;
   if (backup) await expectRefillable(installation, join(folder, backup.file), backup.branches);
-  for (const [name, heritage] of Object.entries(fixture.heritage ?? {}))
-    expectKept(await heritageIn({ data, service: service.name, name }), heritage, name);
+  for (const [name, inherited] of Object.entries(fixture.inherited ?? {}))
+    expectKept(await heritageIn({ data, service: service.name, name }), inherited, name);
   const recordedDamage = damageIn(data);
   const cluster = await clusterOf(fixture, service, data, fixture.postgres && postgres?.url);
   if (logins) await cluster.branchAlone(logins, (url) => expectLogins(url, data, logins));

@@ -186,7 +186,7 @@ export async function recordSites(installation: Installation, folder: string): P
     file: pack(data, folder, 'sites'),
     states: { 'rm-1': 'memory', 'rm-2': 'memory', 'br-1': 'memory', 'br-2': 'memory' },
     branches: ['br-1', 'br-2'],
-    heritage: { 'br-1': await heritageOf('br-1'), 'br-2': await heritageOf('br-2') },
+    inherited: { 'br-1': await heritageOf('br-1'), 'br-2': await heritageOf('br-2') },
     logins: {
       branch: 'br-1',
       identityProvider: provider.options,

@@ -12,7 +12,7 @@ import type { Listener, Transport } from '../../../src/platform/ports/transport.
 import { tunnelsThrough } from '../../../src/platform/transport/proxy.js';
 import type { TlsAccess } from '../../../src/platform/transport/tls.js';
 import { WebSocketTransport } from '../../../src/platform/transport/ws-transport.js';
-import { isListening } from '../../../src/server/replica/meetings.js';
+import { isListening } from '../../../src/server/replica/peer-connections.js';
 import { bytes, eventually } from './support.js';
 
 const LOGIN = 'shop:s%2Fecret@';

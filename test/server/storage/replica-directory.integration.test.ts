@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { Residence } from '../../../src/platform/ports/replica-place.js';
+import type { OpenStorage } from '../../../src/platform/ports/replica-storage.js';
 import { ReplicaDirectory } from '../../../src/server/storage/replica-directory.js';
 import { bytesOf, snapshotsOf } from '../../platform/contract/journal-contract.js';
 import { aBody } from '../../log/support.js';
@@ -17,7 +17,7 @@ const beginning = (nonce: string) => ({
 
 describe('the places of a replica on a disk', () => {
   let data: string;
-  let opened: Residence[];
+  let opened: OpenStorage[];
   const path = () => join(data, 'rm-1');
 
   beforeEach(async () => {
@@ -32,17 +32,17 @@ describe('the places of a replica on a disk', () => {
 
   const place = () => new ReplicaDirectory({ path: path(), service: 'kv', name: 'rm-1' });
 
-  async function begun(nonce: string, at = place()): Promise<Residence> {
-    const residence = await at.begin(beginning(nonce));
-    opened.push(residence);
-    return residence;
+  async function begun(nonce: string, at = place()): Promise<OpenStorage> {
+    const openStorage = await at.begin(beginning(nonce));
+    opened.push(openStorage);
+    return openStorage;
   }
 
-  async function reopened(): Promise<Residence | null> {
+  async function reopened(): Promise<OpenStorage | null> {
     for (const { journal } of opened.splice(0)) await journal.close();
-    const residence = await place().open();
-    if (residence !== null) opened.push(residence);
-    return residence;
+    const openStorage = await place().open();
+    if (openStorage !== null) opened.push(openStorage);
+    return openStorage;
   }
 
   it('spools a large download without leaving a file, also if its directory is gone', () => {

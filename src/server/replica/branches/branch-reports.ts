@@ -19,7 +19,7 @@ import { pack, unpack } from '../../../wire/msgpack.js';
 import type { MemberProgress } from '../backlog/member-progress.js';
 import type { ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
-import { LOSS_NOTE_MS } from '../succession/loss-note.js';
+import { LOSS_NOTE_MS } from '../rejoin/loss-note.js';
 import { OTHER_KEYS } from '../metadata.js';
 
 const trouble = z.object({

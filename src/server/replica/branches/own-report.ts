@@ -7,8 +7,8 @@ import { CLOCK_WRONG_MS, clockAheadMs } from '../../../replica/questions.js';
 import type { ReplicaContext } from '../components.js';
 import type { DiskReserve } from '../disk/disk-reserve.js';
 import type { DriverPart } from '../parts.js';
-import type { Losses } from '../succession/loss-note.js';
-import type { UnsettledUpdates } from '../succession/unsettled.js';
+import type { Losses } from '../rejoin/loss-note.js';
+import type { UnsettledUpdates } from '../rejoin/unsettled.js';
 
 /** The least pause between two reports on one link. */
 const PAUSE_MS = 5000;
