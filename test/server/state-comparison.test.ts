@@ -47,6 +47,7 @@ class SlowReplica {
       membersAndLearners: new Map(peers.map((peer) => [peer.name, peer])),
       log: { base: 0, firstUncovered: () => 0 },
       forced: { executed: 0, executing: 0, log: { base: 0 } },
+      branches: { standsIn: false },
       membership: {
         generation: 0,
         dropped: this.dropped,

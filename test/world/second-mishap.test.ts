@@ -228,12 +228,13 @@ describe('a second mishap', function () {
       shop.diskSpeed = { leastMs: 100, spreadMs: 1 };
       await sell(20, { minCopies: 2 });
       shop.setNormalSpeed();
+      await sell(1);
       for (const _ of [1, 2]) {
         await world.run(40_000);
         await scene.restart(shop.name);
       }
     });
-    await scene.expectVisits(20);
+    await scene.expectVisits(21);
     expect(await reportedLoss()).to.equal(0);
   });
 

@@ -78,5 +78,5 @@ export async function expectRefillable(
 ): Promise<void> {
   const data = mkdtempSync(installation.path('refillable-'));
   const stdout = await run('restore', file, '--refill', '--data', data);
-  expect(stdout).to.include(`${branches.join(', ')} will hand in`);
+  expect(stdout).to.include(`${branches.join(', ')} will resend`);
 }
