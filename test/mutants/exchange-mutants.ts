@@ -1,7 +1,6 @@
 /** Bugs in what replicas tell each other, and in what they find on their disks (rules A10 to A14). */
 
 import type * as assertions from '../../src/base/assert.js';
-import type * as ids from '../../src/base/ids.js';
 import type * as forcedLog from '../../src/log/forced-log.js';
 import type * as hold from '../../src/server/replica/disk/log-hold.js';
 import type * as turns from '../../src/server/replica/disk/snapshot-lock.js';
@@ -180,12 +179,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
         { assert: () => () => {} },
         'src/replica/step.ts',
       ),
-      // To recovery, what the state reflects is nothing: any log will do for it.
-      wrap<typeof ids>(
-        'src/base/ids.ts',
-        { isReservedOrigin: () => () => true },
-        'src/server/replica/disk/recovery.ts',
-      ),
+      // Recovery accepts any forced log for the snapshot.
       wrap<typeof forcedLog>(
         'src/log/forced-log.ts',
         { orderedIn: () => () => 0 },

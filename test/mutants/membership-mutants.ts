@@ -225,7 +225,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       wrap<typeof ending>(
         'src/replica/members/ending.ts',
         { isDispensable: () => () => true },
-        'src/server/replica/handshake.ts',
+        'src/replica/members/newcomers.ts',
       ),
     ],
     test: {

@@ -18,6 +18,11 @@ import { override, wrap } from './wrappers.js';
 const file = 'test/world/rejoin.test.ts';
 const FOLDER = 'src/server/replica/rejoin';
 
+/** The archive of ids hides a wrong position, until it has dropped those ids. So the mutants of positions run without it. */
+const WITHOUT_ARCHIVE = wrap<typeof archive>('src/log/id-archive.ts', {
+  IdArchive: (real) => override(real, { add() {} }),
+});
+
 export const REJOIN_MUTANTS: readonly Mutant[] = [
   {
     id: 'damaged-branch-forgets-its-end',
@@ -38,6 +43,7 @@ export const REJOIN_MUTANTS: readonly Mutant[] = [
     rule: 'L2',
     about: 'the local copy of a salvaged update hides that the members have had the update',
     wrappers: [
+      WITHOUT_ARCHIVE,
       wrap<typeof stored>(
         `${FOLDER}/stored-updates.ts`,
         { partsOf: () => async function* () {} },
@@ -62,13 +68,9 @@ export const REJOIN_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 'old-ids-are-forgotten',
-    rule: 'D14',
+    rule: 'D',
     about: 'the ids of forgotten sessions are not archived',
-    wrappers: [
-      wrap<typeof archive>('src/log/id-archive.ts', {
-        IdArchive: (real) => override(real, { add() {} }),
-      }),
-    ],
+    wrappers: [WITHOUT_ARCHIVE],
     test: { file: 'test/world/second-mishap.test.ts', title: 'that an earlier rejoin has brought' },
   },
   {
@@ -134,8 +136,9 @@ export const REJOIN_MUTANTS: readonly Mutant[] = [
   {
     id: 'refill-ignores-position',
     rule: 'L6',
-    about: 'a branch hands in records that the backup has, and has forgotten',
+    about: 'a branch resubmits records that the backup has, and has forgotten',
     wrappers: [
+      WITHOUT_ARCHIVE,
       wrap<typeof refill>('src/log/refill.ts', {
         membershipAfter: (real) => (backup) => ({ ...real(backup), dropped: [] }),
       }),

@@ -155,6 +155,19 @@ describe('the rejoin', function () {
   this.timeout(120_000);
   afterEach(() => world.close());
 
+  it('counts the front end of a new branch as ready only once the primary has listed the branch', async () => {
+    await start({ replicas: 3, branches: 0 });
+    for (const name of ['rm-2', 'rm-3']) await world.until(world.crash(name));
+    shop = world.addBranch();
+    await world.until(shop.start());
+    await scene.await('the learner', 30_000, () => shop.frontend?.reachableReplicas === 1);
+    await world.run(10_000);
+    expect([shop.isMember, shop.frontend?.isOfUse]).to.deep.equal([false, false]);
+    await startAll();
+    await scene.await('the front end', 30_000, () => shop.frontend?.isOfUse === true);
+    await sell('br-1', 1);
+  });
+
   describe('of a damaged replica', () => {
     it('serves the sales behind the damage, hands them in, and reports the unreadable sale', async () => {
       await start({ snapshotEvery: 1000 });

@@ -127,6 +127,13 @@ export class FrontendDriver {
     return this.#state.replicaByLink.size;
   }
 
+  /** Whether some replica can serve requests. A branch declines them all until the primary has listed it. */
+  get isOfUse(): boolean {
+    return this.#state.self.isAtBranch === true
+      ? this.waitsFor === null
+      : this.reachableReplicas > 0;
+  }
+
   /** Describes what this front end waits for before it is fully ready; null if nothing. */
   get waitsFor(): string | null {
     return this.#cluster.waitsFor;

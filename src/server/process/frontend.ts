@@ -57,9 +57,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
       ? new AccessWarnings({ service, userClaims, scheduler, warn: sinks.alert })
       : null;
   const waitsFor = (): string | null => driver.waitsFor;
-  // A branch declines all requests until the primary has listed it, so a link to the branch is not enough.
-  const isOfUse = (): boolean => options.branch !== true && driver.reachableReplicas > 0;
-  const isReady = readiness(scheduler, waitsFor, isOfUse);
+  const isReady = readiness(scheduler, waitsFor, () => driver.isOfUse);
   const meter = metrics ? new OperationMeter(service.operations) : null;
   const answers = processEndpoints(
     isReady,
