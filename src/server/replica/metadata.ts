@@ -1,6 +1,7 @@
 /** The keys of the journal's metadata, and the forms of their values. Keys and field names are a stored format. */
 
 import * as z from 'zod';
+import { REJOIN_CLUSTER } from '../../base/damage-remedies.js';
 import { damaged } from '../../base/errors.js';
 import type { MemberId, Origin } from '../../base/ids.js';
 import { orElse } from '../../base/or-else.js';
@@ -81,7 +82,7 @@ export async function readMetadata<Of extends Key>(
   if (value !== null) return value as Metadata<Of>;
   throw damaged(
     { what: `the value "${key}" in the data directory is malformed`, key },
-    'move the directory away, which loses the updates that only this replica holds',
+    REJOIN_CLUSTER,
   );
 }
 
