@@ -1,9 +1,9 @@
 /** Bugs in the rejoin of a branch (rules L). */
 
 import type * as ids from '../../src/base/ids.js';
-import type * as archive from '../../src/log/id-archive.js';
 import type * as refill from '../../src/log/refill.js';
 import type * as resubmit from '../../src/replica/gossip/resubmit.js';
+import type * as gossip from '../../src/replica/gossip/state.js';
 import type * as fence from '../../src/replica/members/fence.js';
 import type * as copy from '../../src/replica/members/older-copy.js';
 import type * as replaced from '../../src/server/replica/backlog/replaced-records.js';
@@ -19,8 +19,12 @@ const file = 'test/world/rejoin.test.ts';
 const FOLDER = 'src/server/replica/rejoin';
 
 /** The archive of ids hides a wrong position, until it has dropped those ids. So the mutants of positions run without it. */
-const WITHOUT_ARCHIVE = wrap<typeof archive>('src/log/id-archive.ts', {
-  IdArchive: (real) => override(real, { add() {} }),
+const WITHOUT_ARCHIVE = wrap<typeof gossip>('src/replica/gossip/state.ts', {
+  emptyGossipState: (real) => (membership, snapshot) => {
+    const state = real(membership, snapshot);
+    state.archive.add = () => {};
+    return state;
+  },
 });
 
 export const REJOIN_MUTANTS: readonly Mutant[] = [

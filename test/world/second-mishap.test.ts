@@ -157,14 +157,14 @@ describe('a second mishap', function () {
       await rejoin();
     });
 
-    it('marks the sales, and resubmits them only by id or by force', async () => {
+    it('marks the sales, and resubmits them only by id or with a flag', async () => {
       const ids = [...(await listed()).matchAll(/^(\S+) \(may have taken effect already\)$/gm)];
       expect(ids).to.have.length(3);
       const { out, warnings } = await resubmitAll();
       expect(out).to.equal('0 resubmitted');
       expect(warnings).to.include('3 updates stay listed');
       const one = await operator.type('unsettled', 'resubmit', '--', ids[0]?.[1] ?? '');
-      expect([one.out, (await resubmitAll('--force')).out]).to.deep.equal([
+      expect([one.out, (await resubmitAll('--include-marked')).out]).to.deep.equal([
         '1 resubmitted',
         '2 resubmitted',
       ]);

@@ -28,19 +28,23 @@ export const unsettledCommand = command({
     ).default('list'),
     id: argument('ID', 'the update; put -- before an id that begins with a dash'),
     all: toggle('--all', 'resubmit or discard every unsettled update, oldest first'),
-    force: toggle('--force', 'with resubmit --all: include updates that may have taken effect'),
+    includeMarked: toggle(
+      '--include-marked',
+      'with resubmit --all: include the updates that may have taken effect',
+    ),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
   },
 
-  check({ action, id, all, force }) {
-    if (force && !(all && action === 'resubmit')) throw usageError('--force is for resubmit --all');
+  check({ action, id, all, includeMarked }) {
+    if (includeMarked && !(all && action === 'resubmit'))
+      throw usageError('--include-marked is for resubmit --all');
     if (action === 'list' && id !== undefined) throw usageError('unsettled list takes no id');
     if (action !== 'list' && all === (id !== undefined))
       throw usageError(`unsettled ${action} needs either the id of an update or --all`);
   },
 
-  run: ({ action, id, force, cluster, json }, surroundings) =>
+  run: ({ action, id, includeMarked, cluster, json }, surroundings) =>
     printAnswer({ cluster, json }, surroundings, async (client) => {
       const warn = (line: string): void => void surroundings.stderr.write(`warning: ${line}\n`);
       const listing = await listUnsettled(client);
@@ -53,7 +57,8 @@ export const unsettledCommand = command({
       if (id !== undefined && named.length === 0)
         throw new HearsayError('INVALID', `${id} is not in the list of "hearsay unsettled"`);
       const isOne = id !== undefined;
-      const chosen = action === 'discard' ? named : toResubmit(named, { isOne, force, warn });
+      const chosen =
+        action === 'discard' ? named : toResubmit(named, { isOne, includeMarked, warn });
       await settleUpdates(client, action, chosen);
       if (json) return printableJson({ [DONE[action]]: chosen.map((update) => update.id) });
       return `${chosen.length} ${DONE[action]}`;
@@ -63,23 +68,26 @@ export const unsettledCommand = command({
 interface Choice {
   /** The operator has named the update by its id. */
   readonly isOne: boolean;
-  readonly force: boolean;
+  readonly includeMarked: boolean;
   readonly warn: (line: string) => void;
 }
 
 /** Leaves out the updates that cannot run again, and those that might take effect twice (rule D14). */
-function toResubmit(named: readonly HeldUpdate[], { isOne, force, warn }: Choice): HeldUpdate[] {
+function toResubmit(
+  named: readonly HeldUpdate[],
+  { isOne, includeMarked, warn }: Choice,
+): HeldUpdate[] {
   const causal = named.filter(({ isForced }) => isForced !== true);
   if (causal.length < named.length) {
     const why = `${named.length - causal.length} forced updates cannot be resubmitted: repeat them through your application, and discard them here`;
     if (isOne) throw new HearsayError('INVALID', why);
     warn(why);
   }
-  if (isOne || force) return causal;
+  if (isOne || includeMarked) return causal;
   const chosen = causal.filter(({ effect }) => effect !== 'unknown');
   if (chosen.length < causal.length)
     warn(
-      `${causal.length - chosen.length} updates stay listed, because they may have taken effect already: check your data, then discard or resubmit each by its id, or add --force`,
+      `${causal.length - chosen.length} updates stay listed, because they may have taken effect already: check your data, then discard or resubmit each by its id, or add --include-marked`,
     );
   const unchecked = chosen.filter(({ effect }) => effect === undefined).length;
   if (unchecked > 0)
