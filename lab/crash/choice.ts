@@ -11,17 +11,18 @@ export interface CrashPoint {
   readonly crash: Crash;
 }
 
-/** Each point has several torn states. */
-const TEARS = 3;
+/** A write of several sectors has the most torn states. */
+const tearsAfter = ({ kind, bytes }: Operation): number =>
+  kind === 'write' && bytes.length > 1000 ? 6 : 2;
 
 const KINDS = Object.keys(CRASHES) as Crash['kind'][];
 
 export const describeOperation = ({ kind, path, target }: Operation): string =>
   `${kind} ${path}${target && ` to ${target}`}`;
 
-/** Operations that differ only in their numbers are the same situation. */
+/** Operations that differ only in their numbers are the same situation. Longer writes can tear in more ways. */
 const situationOf = (operation: Operation): string =>
-  describeOperation(operation).replaceAll(/\d+/g, 'N');
+  `${describeOperation(operation).replaceAll(/\d+/g, 'N')} ${String(operation.bytes.length).length}`;
 
 const isOfSubject = ({ path }: Operation): boolean => path.startsWith(SUBJECT);
 
@@ -36,9 +37,9 @@ export function crashPointsIn(operations: readonly Operation[], random: Random):
     operations.flatMap((operation, at) => {
       if (!isOfSubject(operation) && operation.kind !== 'acknowledged') return [];
       return KINDS.flatMap((kind) =>
-        Array.from({ length: kind === 'torn writes' ? TEARS : 1 }, () => {
+        Array.from({ length: kind === 'torn writes' ? tearsAfter(operation) : 1 }, (_, tear) => {
           const point = { count: at + 1, crash: { kind, seed: random.below(2 ** 32) } };
-          return [`${kind} ${situationOf(operation)}`, point] as const;
+          return [`${kind} ${tear} ${situationOf(operation)}`, point] as const;
         }),
       );
     }),

@@ -68,7 +68,7 @@ export function loneMember(state: State): Subject {
   const setup = { state, service: KV };
   return {
     name: `lone-${state}`,
-    weight: 12,
+    weight: 9,
     phases: [
       alone('founding', setup, sellAndStop),
       alone('snapshots and a trim', setup, (stage) => sellBoth(stage, 160)),
@@ -117,7 +117,7 @@ export function memberOfThree(state: State): Subject {
   const phase = (name: string, work: Phase['work']): Phase => ({ name, work, verify });
   return {
     name: `three-${state}`,
-    weight: 2,
+    weight: 1,
     phases: [
       phase('joining', async (stage) => {
         await start(stage);
@@ -179,7 +179,7 @@ export function branch(state: State): Subject {
   }
   return {
     name: `branch-${state}`,
-    weight: 3,
+    weight: 2,
     phases: [
       phase('joining', async (stage) => {
         await startBoth(stage);

@@ -143,10 +143,14 @@ export class Stage {
 
   /** Sends updates one after the other, until so many are acknowledged. */
   async sell(name: ProcessName, count: number, kind: SaleKind = 'small'): Promise<void> {
-    const send = async (id: string): Promise<boolean> =>
-      (await this.#post(name, this.#service.sell(kind, id), 'minCopies=1')) !== null;
+    const send = async (): Promise<boolean> => {
+      const id = this.#newId();
+      const answer = await this.#post(name, this.#service.sell(kind, id), 'minCopies=1');
+      if (answer !== null) this.#acknowledge(id);
+      return answer !== null;
+    };
     for (let done = 0; done < count; done++)
-      await this.until(`${name} to acknowledge a ${kind} update`, () => this.#send(send));
+      await this.until(`${name} to acknowledge a ${kind} update`, send);
   }
 
   async openTill(office: ProcessName | null): Promise<void> {
@@ -161,8 +165,14 @@ export class Stage {
   }
 
   async sellAtTill(count: number, bytes = 10): Promise<void> {
-    const sell = (id: string) => this.askTill({ kind: 'sell', id, padding: 'x'.repeat(bytes) });
-    for (let done = 0; done < count; done++) await this.#send((id) => sell(id).then(() => true));
+    for (let done = 0; done < count; done++) await this.sellAtOnce(1, bytes);
+  }
+
+  /** The till stores these updates with one write. */
+  async sellAtOnce(count: number, bytes: number): Promise<void> {
+    const ids = Array.from({ length: count }, () => this.#newId());
+    await this.askTill({ kind: 'sell', ids, padding: 'x'.repeat(bytes) });
+    for (const id of ids) this.#acknowledge(id);
   }
 
   async askTill(request: TillRequest): Promise<TillReading> {
@@ -193,13 +203,15 @@ export class Stage {
     await Promise.all(ends);
   }
 
-  async #send(send: (id: string) => Promise<boolean>): Promise<boolean> {
+  #newId(): string {
     const id = `${this.#init.idPrefix}-${++this.#updates}`;
     this.#init.recording?.note('sent', id);
-    if (!(await send(id))) return false;
+    return id;
+  }
+
+  #acknowledge(id: string): void {
     this.#init.recording?.note('acknowledged', id);
     this.acknowledged.push(id);
-    return true;
   }
 
   async #post(

@@ -70,12 +70,13 @@ export function offlineStore(isReleased: boolean): Subject {
     async work(stage) {
       await stage.openTill(null);
       await stage.sellAtTill(5);
+      for (const bytes of [100, 700]) await stage.sellAtOnce(8, bytes);
       await work(stage);
     },
   });
   return {
     name: isReleased ? 'store-released' : 'store-offline',
-    weight: 30,
+    weight: 33,
     keepsTill: true,
     ...(isReleased && { initial: releasedFolder }),
     phases: [
@@ -132,7 +133,7 @@ export function onlineStore(): Subject {
   });
   return {
     name: 'store-online',
-    weight: 2,
+    weight: 1,
     phases: [phase('first rows', 5, 10), phase('summary and an image of the rows', 9, LARGE_BYTES)],
   };
 }

@@ -11,7 +11,7 @@ export type TillRequest =
       readonly storage: string;
       readonly hasRows: boolean;
     }
-  | { readonly kind: 'sell'; readonly id: string; readonly padding: string }
+  | { readonly kind: 'sell'; readonly ids: readonly string[]; readonly padding: string }
   | { readonly kind: 'read' | 'erase' | 'close' };
 
 export interface TillReading {
@@ -40,7 +40,8 @@ async function obey(request: TillRequest): Promise<TillReading | null> {
     sales = hasRows ? store.query('sales', { shop: 'a' }) : null;
     sales?.subscribe(() => {});
   } else if (request.kind === 'sell') {
-    await store?.update('sell', { id: request.id, padding: request.padding });
+    const { ids, padding } = request;
+    await Promise.all(ids.map(async (id) => store?.update('sell', { id, padding })));
   } else if (request.kind === 'erase') await store?.erase();
   else if (request.kind === 'close') await store?.close();
   else if (store !== null) {

@@ -14,7 +14,7 @@ import { changesFor, encodeEnd, openCheckedLog, TAIL_FILE } from './folder-recov
 
 /** How a log stores its texts. */
 interface Form {
-  changesFor(entry: LogEntry, role: 'entry' | 'summary'): Change[];
+  changesFor(entry: LogEntry, role: 'entry' | 'summary', writtenFrom: number): Change[];
   /** Throws if the value is damaged. */
   textIn(value: Buffer, position: number): string;
   onDurable(): void;
@@ -41,10 +41,14 @@ class CheckedForm implements Form {
     this.#end = end;
   }
 
-  changesFor({ position, text }: LogEntry, role: 'entry' | 'summary'): Change[] {
+  changesFor(
+    { position, text }: LogEntry,
+    role: 'entry' | 'summary',
+    writtenFrom: number,
+  ): Change[] {
     const outline = outlineAfter(this.#end, position, text);
     if (position >= this.#end.position) this.#end = outline;
-    return changesFor({ role, outline, text });
+    return changesFor({ role, outline, writtenFrom, text });
   }
 
   textIn(value: Buffer, position: number): string {
@@ -106,7 +110,9 @@ class FolderLog implements SharedLog {
     const earlier = position < this.#last ? await this.#readAfter(position) : [];
     const entries = added.map((text, index) => ({ position: this.#last + 1 + index, text }));
     if (added.length > 0)
-      await this.#write(entries.flatMap((entry) => this.#form.changesFor(entry, 'entry')));
+      await this.#write(
+        entries.flatMap((entry) => this.#form.changesFor(entry, 'entry', this.#last + 1)),
+      );
     this.#last += added.length;
     return [...earlier, ...entries];
   }
@@ -115,7 +121,7 @@ class FolderLog implements SharedLog {
     if (position < this.#first) return;
     // LevelDB would otherwise write a text and its deletion into one file, which no compaction rewrites.
     await this.#compact(position);
-    const changes = this.#form.changesFor({ position, text }, 'summary');
+    const changes = this.#form.changesFor({ position, text }, 'summary', position);
     for (let at = this.#first; at < position; at++) changes.push({ type: 'del', key: keyAt(at) });
     await this.#write(changes);
     this.#first = position;

@@ -33,6 +33,8 @@ export interface FolderRecord {
   /** A `spare` is a summary without its cached answers. An `end` has no text, and marks the last position. */
   readonly role: 'entry' | 'summary' | 'spare' | 'end';
   readonly outline: Outline;
+  /** The first position of the write that has stored the record. */
+  readonly writtenFrom: number;
   readonly text: string;
 }
 
@@ -61,11 +63,12 @@ const MARK = '["checked",\t"';
 const FRAME = /^([\da-f]{8})",(\d{1,10}),/;
 const FRAME_BYTES_MAX = 21;
 
-type Header = [FolderRecord['role'], number, SessionId | null, number, number, number];
+type Header = [role: FolderRecord['role'], writtenFrom: number, ...outline: OutlineFields];
+type OutlineFields = [number, SessionId | null, number, number, number];
 
-export function encodeRecord({ role, outline, text }: FolderRecord): Buffer {
+export function encodeRecord({ role, outline, writtenFrom, text }: FolderRecord): Buffer {
   const { position, session, updates, decisions, renumberings } = outline;
-  const header: Header = [role, position, session, updates, decisions, renumberings];
+  const header: Header = [role, writtenFrom, position, session, updates, decisions, renumberings];
   const body = Buffer.from(`${JSON.stringify(header)},\t${text}]`);
   const checksum = crc32(body).toString(16).padStart(8, '0');
   return Buffer.concat([Buffer.from(`${MARK}${checksum}",${body.length},`), body]);
@@ -81,10 +84,15 @@ export function* recordsIn(bytes: Buffer): Generator<FolderRecord> {
     const body = bytes.subarray(frameAt + frame.length).subarray(0, Number(length));
     if (body.length === 0 || crc32(body) !== Number.parseInt(checksum, 16)) continue;
     const tabAt = body.indexOf('\t');
-    const [role, position, session, updates, decisions, renumberings] = JSON.parse(
+    const [role, writtenFrom, position, session, updates, decisions, renumberings] = JSON.parse(
       body.toString('utf8', 0, tabAt - 1),
     ) as Header;
     const text = body.toString('utf8', tabAt + 1, body.length - 1);
-    yield { role, outline: { position, session, updates, decisions, renumberings }, text };
+    yield {
+      role,
+      writtenFrom,
+      outline: { position, session, updates, decisions, renumberings },
+      text,
+    };
   }
 }

@@ -54,7 +54,7 @@ export interface OpenedLog {
 }
 
 export const encodeEnd = (outline: Outline): Buffer =>
-  encodeRecord({ role: 'end', outline, text: '' });
+  encodeRecord({ role: 'end', outline, writtenFrom: outline.position, text: '' });
 
 /** Returns the changes that store a record. A summary begins the log, and has a spare. */
 export function changesFor(record: FolderRecord): Change[] {
@@ -64,7 +64,7 @@ export function changesFor(record: FolderRecord): Change[] {
   const entry = orElse(() => readEntry(text), null);
   const outbox = entry?.kind === 'summary' ? entryText({ ...entry, answers: [] }) : text;
   const spare = Buffer.concat([
-    encodeRecord({ role: 'spare', outline, text: outbox }),
+    encodeRecord({ ...record, role: 'spare', text: outbox }),
     SPARE_PADDING,
   ]);
   return [put(SPARE, spare), put(FIRST, String(outline.position)), own];
@@ -145,16 +145,30 @@ async function recoverRecords(folder: string): Promise<FolderRecord[]> {
   for await (const { bytes } of contentsOf(folder))
     for (const record of recordsIn(bytes)) found.push(record);
   if (found.length === 0 && !existsSync(join(folder, TAIL_FILE))) return readReleasedLog(folder);
-  const records = latestOf(found);
-  const first = records[0]?.role === 'entry' ? 1 : (records[0]?.outline.position ?? 1);
-  const isWhole = records.every(
-    ({ role, outline }, index) =>
-      outline.position === first + index && (role === 'entry' || role === 'summary'),
-  );
-  if (isWhole) return records;
+  const stored = withoutTornWrite(found);
+  const records = latestOf(stored);
   const last = records.at(-1)?.outline ?? EMPTY_OUTLINE;
+  // If a crash has torn a summary, the entries that it was to replace are still there.
+  const originals = latestOf(stored.filter(({ role }) => role !== 'spare'));
+  const first = originals[0]?.role === 'summary' ? originals[0].outline.position : 1;
+  const count = originals.filter(({ role }) => role !== 'end').length;
+  if (first + count === last.position + 1) return originals;
   const text = summaryText(salvageState(records, Date.now()));
-  return [{ role: 'summary', outline: outlineAfter(last, last.position + 1, text), text }];
+  const position = last.position + 1;
+  return [
+    { role: 'summary', outline: outlineAfter(last, position, text), writtenFrom: position, text },
+  ];
+}
+
+/** A power cut may leave any sectors of the last write. If no tail mark follows that write, no caller relies on it. */
+function withoutTornWrite(found: readonly FolderRecord[]): readonly FolderRecord[] {
+  const lastWrite = found.reduce((last, { writtenFrom }) => Math.max(last, writtenFrom), 0);
+  const inLastWrite = found.filter(({ writtenFrom }) => writtenFrom === lastWrite);
+  if (inLastWrite.some(({ role }) => role !== 'entry')) return found;
+  const positions = new Set(inLastWrite.map(({ outline }) => outline.position));
+  let gap = lastWrite;
+  while (positions.has(gap)) gap++;
+  return found.filter(({ outline }) => outline.position < gap);
 }
 
 /** If several records have one position, the earlier role in this list counts. */
@@ -193,6 +207,7 @@ async function readReleasedLog(folder: string): Promise<FolderRecord[]> {
   return found.values.map((value, index) => {
     const text = value.toString();
     outline = outlineAfter(outline, found.first + index, text);
-    return { role: index === 0 && found.first > 1 ? 'summary' : 'entry', outline, text };
+    const role = index === 0 && found.first > 1 ? 'summary' : 'entry';
+    return { role, outline, writtenFrom: outline.position, text };
   });
 }

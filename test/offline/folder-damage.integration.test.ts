@@ -156,6 +156,19 @@ describe('a store whose folder is damaged', () => {
     expect(countLost(await visit())).to.equal(2);
   });
 
+  it('reports nothing if a power cut has torn its last write', async () => {
+    let tail = Buffer.alloc(0);
+    await visit(async (store) => {
+      await sell(['stored'])(store);
+      tail = readFileSync(join(folder(), 'tail'));
+      await Promise.all(['whole', 'torn', 'behind'].map((item) => store.update('sell', { item })));
+    });
+    writeFileSync(join(folder(), 'tail'), tail);
+    flip('torn');
+    const status = await visit();
+    expect([itemsOf(status.pending), status.error]).to.deep.equal([['stored', 'whole'], null]);
+  });
+
   it('keeps the updates of a damaged summary', async () => {
     await visit(async (store) => {
       await sell(['summarized'])(store);

@@ -75,6 +75,8 @@ async function openOnce(paths: GroupPaths, init: GroupLogInit): Promise<OpenedGr
     const { lastGroup, wrong } = await verify(level, trimmed, expected);
     if (wrong === null && !isRepaired) {
       await rm(paths.opening, { recursive: true });
+      // A power cut must not bring back a torn group, whose number the next append takes.
+      await syncDirectory(paths.folder);
       // LevelDB does not sync its rename of CURRENT.
       await syncDirectory(paths.groups);
       const damage = note && (await describeDamage(paths, level, note));
