@@ -46,6 +46,12 @@ export function crashPointsIn(operations: readonly Operation[], random: Random):
   );
 }
 
+/** Returns the power cuts right after an acknowledgement. Even the smallest sample needs some of those. */
+export const cutsAfterAcknowledgementsIn = (operations: readonly Operation[]): CrashPoint[] =>
+  operations.flatMap(({ kind }, at) =>
+    kind === 'acknowledged' ? [{ count: at + 1, crash: { kind: 'power cut', seed: 0 } }] : [],
+  );
+
 /** Returns a failure for each of the subject's writes and syncs, by situation. */
 export function failuresIn(operations: readonly Operation[]): Failure[][] {
   const calls = operations.filter(

@@ -18,8 +18,8 @@ export const PLANTED_FAULTS = {
   'no-file-sync': [/await flush\(file\d*\);/, ''],
   'no-folder-sync': [/await flush\(directory\d*\);/, ''],
   'early-acknowledgement': [
-    /this\.#init\.journal\.append\((bytes\d*)\)\.then\(/,
-    'Promise.resolve(this.last).then(() => void (this.last = this.#init.journal.append($1))).then(',
+    /await (this\.#level\.put\(\w+, \w+), DURABLY\);/,
+    'await $1).then(() => void $1, DURABLY).catch(() => {}));',
   ],
 } as const;
 

@@ -27,7 +27,7 @@
 enum kind { CREATE, MKDIR, LINK, RENAME, REMOVE, WRITE, TRUNCATE, SYNC, FAILURE };
 
 /* A sync takes time on a real disk. An acknowledgement that does not wait for it must get ahead of it. */
-#define SYNC_MICROSECONDS 2000
+#define SYNC_MICROSECONDS 20000
 #define MAX_FILES 4096
 
 static const char *root;

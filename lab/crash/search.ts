@@ -8,6 +8,7 @@ import { reservePorts } from '../processes/ports.js';
 import {
   type CrashPoint,
   crashPointsIn,
+  cutsAfterAcknowledgementsIn,
   describeOperation,
   drawCrash,
   failuresIn,
@@ -91,9 +92,9 @@ export class Search {
         );
       const failures = inPhases(({ lastOperations }) => failuresIn(lastOperations));
       let passed = 0;
-      for (const { phase, history, item } of inPhases(({ lastOperations }) =>
-        crashPointsIn(lastOperations, random),
-      )) {
+      const cuts = inPhases(({ lastOperations }) => [cutsAfterAcknowledgementsIn(lastOperations)]);
+      const points = inPhases(({ lastOperations }) => crashPointsIn(lastOperations, random));
+      for (const { phase, history, item } of [...[...cuts].slice(0, phases.length), ...points]) {
         if (this.#tried.size >= wanted || isOver()) break;
         const story = `${phase.name}: ${describePoint(history, item)}`;
         const crashed = history.cutAfter(item.count);
