@@ -1,7 +1,7 @@
 /** The messages on a connection between cores, starting with the greeting. */
 
 import type { Counterpart } from '../../src/replica/interface/events.js';
-import { isMember } from '../../src/replica/gossip/label.js';
+import { isMember } from '../../src/replica/gossip/membership/label.js';
 import type { ReplicaState } from '../../src/replica/state.js';
 import type { Message } from '../../src/wire/messages.js';
 

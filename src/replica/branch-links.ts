@@ -5,11 +5,11 @@
 
 import { compareNames } from '../base/ids.js';
 import type { Heartbeat } from '../wire/messages.js';
-import { covers } from './gossip/branches.js';
-import { gossipToAll } from './gossip/flow.js';
-import { offerAll } from './gossip/offers.js';
-import { repairAfterHeartbeat } from './gossip/repair.js';
-import { isBranch, isBranchLink, switchStream } from './gossip/roles.js';
+import { covers } from './gossip/branches/dropped-origins.js';
+import { gossipToAll } from './gossip/links/flow.js';
+import { offerAll } from './gossip/links/offers.js';
+import { repairAfterHeartbeat } from './gossip/links/repair.js';
+import { isBranch, isBranchLink, switchStream } from './gossip/branches/roles.js';
 import { noteCovered } from './gossip/timestamp-table.js';
 import type { MemberPeer } from './members/state.js';
 import { readyAll } from './order/pending.js';

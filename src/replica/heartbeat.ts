@@ -13,11 +13,11 @@ import {
   takeOwedReports,
 } from './branch-links.js';
 import type { LinkId } from './interface/events.js';
-import { timeForBranch, trustedTime, wallAt } from './gossip/clocks.js';
+import { timeForBranch, trustedTime, wallAt } from './gossip/retention/clocks.js';
 import { absentLaggard, isLogOverflowing } from './gossip/compaction.js';
-import { promisedFloor, stampToExceed } from './gossip/horizon.js';
-import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
-import { isBranch, isBranchLink, linksAmongMembers } from './gossip/roles.js';
+import { promisedFloor, stampToExceed } from './gossip/retention/horizon.js';
+import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/membership/label.js';
+import { isBranch, isBranchLink, linksAmongMembers } from './gossip/branches/roles.js';
 import { hear } from './gossip/timestamp-table.js';
 import { send, wakeBy } from './gossip/turn.js';
 import { confirmedSeq, hearConfirmation } from './members/seal.js';

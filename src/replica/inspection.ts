@@ -4,7 +4,7 @@ import type { Name } from '../base/ids.js';
 import { firstOf, type Inspection, lacking, type Obstacle, summarise } from '../base/inspection.js';
 import { LIMITS } from '../base/limits.js';
 import { aligned, byName, type RecordRow, type RequestRow, rowOf } from '../log/inspected-rows.js';
-import { holdingOf } from './gossip/branches.js';
+import { holdingOf } from './gossip/branches/dropped-origins.js';
 import { holdersOf, keepsAll, releasedUpdates } from './gossip/compaction.js';
 import { formsOf } from './gossip/waiting.js';
 import type { ReplicaState } from './state.js';

@@ -8,11 +8,11 @@ import { unreachable } from '../base/assert.js';
 import { NOW } from '../base/operation-description.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
 import type { Fetched } from '../wire/messages.js';
-import { summariseBranches } from './gossip/branch-summary.js';
+import { summariseBranches } from './gossip/branches/branch-summary.js';
 import type { ReplicaEvent } from './interface/events.js';
 import { acknowledgeFrom } from './gossip/acknowledge.js';
 import { compactRecords } from './gossip/compaction.js';
-import { updateCounted } from './gossip/counted.js';
+import { updateCounted } from './gossip/membership/counted.js';
 import { fetchMissing, retryFetches } from './gossip/fetch.js';
 import {
   acknowledgeGossip,
@@ -20,21 +20,21 @@ import {
   onGossipAcknowledged,
   oweAcknowledgement,
   switchGossip,
-} from './gossip/flow.js';
+} from './gossip/links/flow.js';
 import { onGossip } from './gossip/gossip.js';
 import { afterFetched, onFetch, onFetched } from './gossip/on-fetch.js';
-import { onOffer, onPulling, tendPulls } from './gossip/pull.js';
+import { onOffer, onPulling, tendPulls } from './gossip/links/pull.js';
 import { onQueryArrival } from './gossip/queries.js';
-import { antiEntropy } from './gossip/repair.js';
+import { antiEntropy } from './gossip/links/repair.js';
 import { refuseFalseRepeat } from './gossip/repeats.js';
-import { resubmit } from './gossip/resubmit.js';
+import { resubmit } from './gossip/membership/resubmit.js';
 import { resumeRequest } from './gossip/resume.js';
-import { isBranch } from './gossip/roles.js';
-import { onSearched } from './gossip/spilled-updates.js';
+import { isBranch } from './gossip/branches/roles.js';
+import { onSearched } from './gossip/retention/spilled-updates.js';
 import { executeStable, recordsDurable } from './gossip/stability.js';
 import type { Label, Ticket } from './gossip/state.js';
 import { fetchBeforeEarly, fetchForEarly, storeReady } from './gossip/store.js';
-import { onFlow } from './gossip/transfers.js';
+import { onFlow } from './gossip/links/transfers.js';
 import { onUpdates } from './gossip/updates.js';
 import { cancelWaiting, expireWaiting } from './gossip/waiting.js';
 import {

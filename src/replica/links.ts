@@ -3,12 +3,12 @@
 import { trace } from '../base/followed-requests.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Counterpart, LinkId } from './interface/events.js';
-import { updateCounted } from './gossip/counted.js';
+import { updateCounted } from './gossip/membership/counted.js';
 import { refetchFrom, retryFetches } from './gossip/fetch.js';
-import { gossipToAll } from './gossip/flow.js';
-import { tendPulls } from './gossip/pull.js';
-import { repairAfterHello } from './gossip/repair.js';
-import { assignRoles, isBranch } from './gossip/roles.js';
+import { gossipToAll } from './gossip/links/flow.js';
+import { tendPulls } from './gossip/links/pull.js';
+import { repairAfterHello } from './gossip/links/repair.js';
+import { assignRoles, isBranch } from './gossip/branches/roles.js';
 import { isDistant } from './gossip/state.js';
 import { noteTold } from './gossip/timestamp-table.js';
 import { dropWaitingOf } from './gossip/waiting.js';

@@ -3,7 +3,7 @@
 import type { ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { LinkId } from './interface/events.js';
-import { isListed } from './gossip/label.js';
+import { isListed } from './gossip/membership/label.js';
 import { send } from './gossip/turn.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';
 

@@ -3,14 +3,14 @@
  * (step.ts). Drivers import nothing else from the three layers.
  */
 
-export { covers, lackingOfDropped, withDroppedOrigins } from './gossip/branches.js';
+export { covers, lackingOfDropped, withDroppedOrigins } from './gossip/branches/dropped-origins.js';
 export {
   CLOCK_WRONG_MS,
   clockAheadMs,
   clockDoubtedMs,
   stampsAheadMs,
   trustedTime,
-} from './gossip/clocks.js';
+} from './gossip/retention/clocks.js';
 export {
   awaitsRoom,
   compactableUpdates,
@@ -22,9 +22,9 @@ export {
   logBytes,
   releasedUpdates,
 } from './gossip/compaction.js';
-export { lostForGood } from './gossip/counted.js';
-export { floorAheadMs, stampToExceed } from './gossip/horizon.js';
-export { isListed, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
+export { lostForGood } from './gossip/membership/counted.js';
+export { floorAheadMs, stampToExceed } from './gossip/retention/horizon.js';
+export { isListed, isMember, isMemberIn, toldEpoch } from './gossip/membership/label.js';
 export {
   hasExecuted,
   hasOtherBody,
@@ -34,9 +34,9 @@ export {
   mayKeepStamp,
   resubmissionWaitsFor,
   unsentRecords,
-} from './gossip/resubmit.js';
-export { isBranch, isBranchLink, isBranchPeer, linksAmongMembers } from './gossip/roles.js';
-export { updatesInDoubt } from './gossip/spilled-updates.js';
+} from './gossip/membership/resubmit.js';
+export { isBranch, isBranchLink, isBranchPeer, linksAmongMembers } from './gossip/branches/roles.js';
+export { updatesInDoubt } from './gossip/retention/spilled-updates.js';
 export { isWriteAwaited } from './gossip/stability.js';
 export { isDistant, type Peer } from './gossip/state.js';
 export { hearsOfPrimary, strandedRecord } from './members/ending.js';

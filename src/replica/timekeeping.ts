@@ -3,8 +3,8 @@
 import { trace } from '../base/followed-requests.js';
 import { clusterSupports } from '../compat/capabilities.js';
 import type { Heartbeat } from '../wire/messages.js';
-import { CLOCK_WRONG_MS, hearClock, onClock, trustedTime } from './gossip/clocks.js';
-import { forgetOld, nextFloor, noteFloor, repairedFloor } from './gossip/horizon.js';
+import { CLOCK_WRONG_MS, hearClock, onClock, trustedTime } from './gossip/retention/clocks.js';
+import { forgetOld, nextFloor, noteFloor, repairedFloor } from './gossip/retention/horizon.js';
 import type { Peer } from './gossip/state.js';
 import { heartbeatAll } from './heartbeat.js';
 import { writeLog } from './order/write-log.js';

@@ -1,6 +1,6 @@
 /** Bugs in the backlog for absent members (rule A38). */
 
-import type * as spilled from '../../src/replica/gossip/spilled-updates.js';
+import type * as spilled from '../../src/replica/gossip/retention/spilled-updates.js';
 import type * as next from '../../src/server/replica/backlog/next-segment.js';
 import type * as search from '../../src/server/replica/backlog/search.js';
 import type { Mutant } from './mutant.js';
@@ -14,7 +14,7 @@ export const BACKLOG_MUTANTS: readonly Mutant[] = [
     rule: 'A38',
     about: 'a second body under one id is skipped if the first has left the memory',
     wrappers: [
-      wrap<typeof spilled>('src/replica/gossip/spilled-updates.ts', {
+      wrap<typeof spilled>('src/replica/gossip/retention/spilled-updates.ts', {
         awaitsSearch: () => () => false,
       }),
     ],

@@ -6,10 +6,10 @@ import type * as membership from '../../src/log/membership.js';
 import type * as done from '../../src/offline/done.js';
 import type * as losses from '../../src/offline/loss-check.js';
 import type * as links from '../../src/replica/branch-links.js';
-import type * as summary from '../../src/replica/gossip/branch-summary.js';
-import type * as branches from '../../src/replica/gossip/branches.js';
-import type * as clocks from '../../src/replica/gossip/clocks.js';
-import type * as repair from '../../src/replica/gossip/repair.js';
+import type * as summary from '../../src/replica/gossip/branches/branch-summary.js';
+import type * as branches from '../../src/replica/gossip/branches/dropped-origins.js';
+import type * as clocks from '../../src/replica/gossip/retention/clocks.js';
+import type * as repair from '../../src/replica/gossip/links/repair.js';
 import type * as absence from '../../src/replica/members/absence.js';
 import type * as order from '../../src/replica/order/order.js';
 import type * as questions from '../../src/server/replica/branches/branch-questions.js';
@@ -82,7 +82,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K3',
     about: 'a branch does not pull what a heartbeat has named',
     wrappers: [
-      wrap<typeof repair>('src/replica/gossip/repair.ts', { repairAfterHeartbeat: () => () => {} }),
+      wrap<typeof repair>('src/replica/gossip/links/repair.ts', { repairAfterHeartbeat: () => () => {} }),
     ],
     test: { file: SERVING, title: 'gets lost gossip' },
   },
@@ -98,7 +98,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K5',
     about: 'a branch compacts what the members hold, whatever the other branches hold',
     wrappers: [
-      wrap<typeof summary>('src/replica/gossip/branch-summary.ts', {
+      wrap<typeof summary>('src/replica/gossip/branches/branch-summary.ts', {
         summariseBranches: (real) => (state) => {
           real(state);
           state.branches.summary = { ...state.branches.summary, held: state.durable.value() };
@@ -128,7 +128,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K6',
     about: 'a member answers the pull of a branch without the origins that were dropped meanwhile',
     wrappers: [
-      wrap<typeof branches>('src/replica/gossip/branches.ts', {
+      wrap<typeof branches>('src/replica/gossip/branches/dropped-origins.ts', {
         withDroppedOrigins: () => (_, fetch) => fetch,
       }),
     ],
@@ -202,7 +202,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K10',
     about: 'a branch without a link believes a clock that is earlier than its data',
     wrappers: [
-      wrap<typeof clocks>('src/replica/gossip/clocks.ts', {
+      wrap<typeof clocks>('src/replica/gossip/retention/clocks.ts', {
         trustedTime:
           (real) =>
           (state, ...times) =>
@@ -216,7 +216,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K10',
     about: 'a member reports its own clock to a branch, however wrong',
     wrappers: [
-      wrap<typeof clocks>('src/replica/gossip/clocks.ts', {
+      wrap<typeof clocks>('src/replica/gossip/retention/clocks.ts', {
         timeForBranch:
           () =>
           ({ wallOffsetMs }, nowMs) =>

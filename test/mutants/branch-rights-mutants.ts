@@ -4,7 +4,7 @@ import type * as proof from '../../src/platform/access/branch-proof.js';
 import type * as pairs from '../../src/platform/access/key-pairs.js';
 import type * as succession from '../../src/platform/access/key-succession.js';
 import type * as stored from '../../src/platform/access/stored-provider-keys.js';
-import type * as withholding from '../../src/replica/gossip/withholding.js';
+import type * as withholding from '../../src/replica/gossip/branches/withholding.js';
 import type * as guard from '../../src/server/replica/branch-guard.js';
 import type * as port from '../../src/server/frontend/branch-port.js';
 import type * as rights from '../../src/server/replica/branch-rights.js';
@@ -63,7 +63,7 @@ export const BRANCH_RIGHTS_MUTANTS: readonly Mutant[] = [
     rule: 'M4',
     about: 'a relay sends a branch the records that no other member holds',
     wrappers: [
-      wrap<typeof withholding>('src/replica/gossip/withholding.ts', {
+      wrap<typeof withholding>('src/replica/gossip/branches/withholding.ts', {
         isWithheld: () => () => false,
       }),
     ],

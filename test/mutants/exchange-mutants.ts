@@ -5,9 +5,9 @@ import type * as forcedLog from '../../src/log/forced-log.js';
 import type * as hold from '../../src/server/replica/disk/log-hold.js';
 import type * as turns from '../../src/server/replica/disk/snapshot-lock.js';
 import type * as saver from '../../src/server/replica/disk/snapshot-saver.js';
-import type * as counted from '../../src/replica/gossip/counted.js';
+import type * as counted from '../../src/replica/gossip/membership/counted.js';
 import type * as fetch from '../../src/replica/gossip/fetch.js';
-import type * as repair from '../../src/replica/gossip/repair.js';
+import type * as repair from '../../src/replica/gossip/links/repair.js';
 import type * as snapshots from '../../src/replica/snapshots.js';
 import type * as replica from '../../src/replica/step.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -56,7 +56,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     rule: 'A10',
     about: 'a replica counts once it has caught up with those members that it has heard, be it one',
     wrappers: [
-      wrap<typeof counted>('src/replica/gossip/counted.ts', {
+      wrap<typeof counted>('src/replica/gossip/membership/counted.ts', {
         updateCounted: (updateCounted) => (turn) => {
           updateCounted(turn);
           const { state } = turn;
@@ -76,7 +76,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     rule: 'A11',
     about: 'gossip that was lost is not sent again, neither after a hello nor by anti-entropy',
     wrappers: [
-      wrap<typeof repair>('src/replica/gossip/repair.ts', {
+      wrap<typeof repair>('src/replica/gossip/links/repair.ts', {
         repairAfterHello: () => () => {},
         antiEntropy: (antiEntropy) => (turn) => {
           turn.state.antiEntropyLength = 0;

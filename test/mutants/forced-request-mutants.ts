@@ -9,7 +9,7 @@ import { fail } from '../../src/frontend/turn.js';
 import type * as forcedLog from '../../src/log/forced-log.js';
 import { numberOf } from '../../src/log/record.js';
 import type { ResultsTable } from '../../src/log/results-table.js';
-import { wallAt } from '../../src/replica/gossip/clocks.js';
+import { wallAt } from '../../src/replica/gossip/retention/clocks.js';
 import type * as execute from '../../src/replica/order/execute.js';
 import type * as order from '../../src/replica/order/order.js';
 import { answerWith } from '../../src/replica/order/pending.js';

@@ -8,9 +8,9 @@ import type * as dns from '../../src/platform/discovery/dns-name.js';
 import { FirstLook } from '../../src/platform/discovery/polling.js';
 import type * as membership from '../../src/log/membership.js';
 import type * as whichCluster from '../../src/server/shared/which-cluster.js';
-import type * as clocks from '../../src/replica/gossip/clocks.js';
+import type * as clocks from '../../src/replica/gossip/retention/clocks.js';
 import type * as collect from '../../src/replica/gossip/compaction.js';
-import type * as horizon from '../../src/replica/gossip/horizon.js';
+import type * as horizon from '../../src/replica/gossip/retention/horizon.js';
 import type { GossipState } from '../../src/replica/gossip/state.js';
 import type * as table from '../../src/replica/gossip/timestamp-table.js';
 import type * as claim from '../../src/replica/members/fence.js';
@@ -69,11 +69,11 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     about:
       'a replica moves its floor and accepts stamps by its own clock alone, and repairs no floor',
     wrappers: [
-      wrap<typeof clocks>('src/replica/gossip/clocks.ts', {
+      wrap<typeof clocks>('src/replica/gossip/retention/clocks.ts', {
         trustedTime: () => ownClock,
         provenTime: () => ownClock,
       }),
-      wrap<typeof horizon>('src/replica/gossip/horizon.ts', { repairedFloor: () => () => null }),
+      wrap<typeof horizon>('src/replica/gossip/retention/horizon.ts', { repairedFloor: () => () => null }),
     ],
     test: {
       file: 'test/replica/floor-repair.test.ts',
@@ -86,7 +86,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     rule: 'A32',
     about: 'a floor counts at once, though records that its member made before are not here',
     wrappers: [
-      wrap<typeof horizon>('src/replica/gossip/horizon.ts', {
+      wrap<typeof horizon>('src/replica/gossip/retention/horizon.ts', {
         noteFloor: (noteFloor) => (turn, peer, heartbeat) => {
           noteFloor(turn, peer, heartbeat);
           peer.floorMs = Math.max(peer.floorMs, heartbeat.floorMs);

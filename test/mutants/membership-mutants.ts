@@ -4,9 +4,9 @@ import type * as frontendState from '../../src/frontend/state.js';
 import { isMember } from '../../src/frontend/state.js';
 import type * as membership from '../../src/log/membership.js';
 import { majorityIn, Membership } from '../../src/log/membership.js';
-import type * as closedOrigins from '../../src/replica/gossip/closed-origins.js';
-import type * as horizon from '../../src/replica/gossip/horizon.js';
-import type * as label from '../../src/replica/gossip/label.js';
+import type * as closedOrigins from '../../src/replica/gossip/membership/closed-origins.js';
+import type * as horizon from '../../src/replica/gossip/retention/horizon.js';
+import type * as label from '../../src/replica/gossip/membership/label.js';
 import type * as waiting from '../../src/replica/gossip/waiting.js';
 import type * as absence from '../../src/replica/members/absence.js';
 import type * as activate from '../../src/replica/members/activate.js';
@@ -84,7 +84,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'C3',
     about: 'a member is counted for fresh queries while its log has a newer configuration',
     wrappers: [
-      wrap<typeof label>('src/replica/gossip/label.ts', {
+      wrap<typeof label>('src/replica/gossip/membership/label.ts', {
         isCountedNow: (isCountedNow) => (state) =>
           isCountedNow({ ...state, membership: state.membership.proposing(null) }),
       }),
@@ -301,7 +301,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'D',
     about: 'records of a member that leaves are taken from everybody while the reports are made',
     wrappers: [
-      wrap<typeof closedOrigins>('src/replica/gossip/closed-origins.ts', {
+      wrap<typeof closedOrigins>('src/replica/gossip/membership/closed-origins.ts', {
         mayStore: (mayStore) => (state, from, origin, seq) =>
           pretending(from, { epoch: Number.POSITIVE_INFINITY }, () =>
             mayStore(state, from, origin, seq),
@@ -319,7 +319,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'D',
     about: 'records of a member that leaves are taken from nobody until it is settled',
     wrappers: [
-      wrap<typeof closedOrigins>('src/replica/gossip/closed-origins.ts', {
+      wrap<typeof closedOrigins>('src/replica/gossip/membership/closed-origins.ts', {
         mayStore: (mayStore) => (state, from, origin, seq) =>
           pretending(from, { epoch: 0 }, () => mayStore(state, from, origin, seq)),
       }),
@@ -382,7 +382,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'D',
     about: 'members forget sessions and tombstones that the updates of an absent member need',
     wrappers: [
-      wrap<typeof horizon>('src/replica/gossip/horizon.ts', {
+      wrap<typeof horizon>('src/replica/gossip/retention/horizon.ts', {
         forgetOld: (forgetOld) => (turn) => {
           const kept = turn.state.membership.kept();
           const { absent: _, ...configuration } = kept.configuration;

@@ -3,7 +3,7 @@
 import type * as answers from '../../src/offline/answers.js';
 import type * as batches from '../../src/offline/batches.js';
 import type * as callOrder from '../../src/offline/call-order.js';
-import type * as receipts from '../../src/replica/gossip/receipts.js';
+import type * as receipts from '../../src/replica/gossip/retention/receipts.js';
 import type * as done from '../../src/offline/done.js';
 import type * as failures from '../../src/offline/failures.js';
 import type * as format from '../../src/offline/format.js';
@@ -200,7 +200,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A39',
     about: 'a store stamps an update again that another replica may have',
     wrappers: [
-      wrap<typeof receipts>('src/replica/gossip/receipts.ts', {
+      wrap<typeof receipts>('src/replica/gossip/retention/receipts.ts', {
         receiptsFor:
           (real) =>
           (...given) => ({ ...real(...given), horizonMs: 2 ** 50 }),
@@ -213,7 +213,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A39',
     about: 'a store sends an update again that the cluster has forgotten',
     wrappers: [
-      wrap<typeof receipts>('src/replica/gossip/receipts.ts', {
+      wrap<typeof receipts>('src/replica/gossip/retention/receipts.ts', {
         receiptsFor:
           (real) =>
           (...given) => ({ ...real(...given), sinceMs: 0 }),

@@ -2,7 +2,7 @@
 
 import type * as ids from '../../src/base/ids.js';
 import type * as refill from '../../src/log/refill.js';
-import type * as resubmit from '../../src/replica/gossip/resubmit.js';
+import type * as resubmit from '../../src/replica/gossip/membership/resubmit.js';
 import type * as gossip from '../../src/replica/gossip/state.js';
 import type * as fence from '../../src/replica/members/fence.js';
 import type * as copy from '../../src/replica/members/older-copy.js';
@@ -61,7 +61,7 @@ export const REJOIN_MUTANTS: readonly Mutant[] = [
     rule: 'L2',
     about: 'a successor skips the records that a member has reported, before it holds them',
     wrappers: [
-      wrap<typeof resubmit>('src/replica/gossip/resubmit.ts', {
+      wrap<typeof resubmit>('src/replica/gossip/membership/resubmit.ts', {
         resubmissionWaitsFor: () => () => null,
       }),
     ],

@@ -3,7 +3,7 @@
 import type * as ids from '../../src/base/ids.js';
 import { isAlias, type TravellingRecord } from '../../src/log/record.js';
 import type * as journalWriter from '../../src/server/replica/disk/journal-writer.js';
-import { toldEpoch } from '../../src/replica/gossip/label.js';
+import { toldEpoch } from '../../src/replica/gossip/membership/label.js';
 import type * as store from '../../src/replica/gossip/store.js';
 import { appendOwn } from '../../src/replica/gossip/store.js';
 import type * as waiting from '../../src/replica/gossip/waiting.js';

@@ -1,7 +1,7 @@
 /** Bugs in merged tables (docs/coding/tables.md) and in watches (rule A23). */
 
 import type * as watches from '../../src/client/watches.js';
-import type * as horizon from '../../src/replica/gossip/horizon.js';
+import type * as horizon from '../../src/replica/gossip/retention/horizon.js';
 import type * as notices from '../../src/server/replica/state/table-notices.js';
 import type * as recent from '../../src/engine/merged/recent-writes.js';
 import type * as row from '../../src/engine/merged/row.js';
@@ -119,7 +119,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     rule: 'A32',
     about: 'a floor counts although its member holds an undecided forced update',
     wrappers: [
-      wrap<typeof horizon>('src/replica/gossip/horizon.ts', {
+      wrap<typeof horizon>('src/replica/gossip/retention/horizon.ts', {
         noteFloor: (noteFloor) => (turn, peer, heartbeat) =>
           noteFloor(turn, peer, { ...heartbeat, standing: { ...heartbeat.standing, op: 0 } }),
       }),

@@ -1,7 +1,7 @@
 /** Bugs in transfers over thin links (rule A36). */
 
-import type * as pull from '../../src/replica/gossip/pull.js';
-import type * as transfers from '../../src/replica/gossip/transfers.js';
+import type * as pull from '../../src/replica/gossip/links/pull.js';
+import type * as transfers from '../../src/replica/gossip/links/transfers.js';
 import type * as window from '../../src/server/shared/pacing/send-window.js';
 import type { Mutant } from './mutant.js';
 import { aroundFrontend, wrap } from './wrappers.js';
@@ -30,7 +30,7 @@ export const THIN_LINK_MUTANTS: readonly Mutant[] = [
     rule: 'A36',
     about: 'a replica pulls the same records from every peer that offers them',
     wrappers: [
-      wrap<typeof transfers>('src/replica/gossip/transfers.ts', { maySupply: () => () => false }),
+      wrap<typeof transfers>('src/replica/gossip/links/transfers.ts', { maySupply: () => () => false }),
     ],
     test: { file, title: 'while fresh reads wait for it' },
   },
@@ -38,7 +38,7 @@ export const THIN_LINK_MUTANTS: readonly Mutant[] = [
     id: 'neighbours-pull-ignored',
     rule: 'A36',
     about: 'each replica of a site pulls the backlog across the link',
-    wrappers: [wrap<typeof pull>('src/replica/gossip/pull.ts', { onPulling: () => () => {} })],
+    wrappers: [wrap<typeof pull>('src/replica/gossip/links/pull.ts', { onPulling: () => () => {} })],
     test: { file, title: 'carries the backlog of a shop once' },
   },
   {

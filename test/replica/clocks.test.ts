@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { aheadOfMedian, clockAheadMs } from '../../src/replica/gossip/clocks.js';
+import { aheadOfMedian, clockAheadMs } from '../../src/replica/gossip/retention/clocks.js';
 import { FormedCluster } from '../../lab/cores/formed-cluster.js';
 
 describe('the median of the clocks', () => {

@@ -1,7 +1,7 @@
 /** Tells front ends that their causal updates are durable and executed at this replica (rule A2.5). */
 
 import type { Acknowledged } from '../../wire/messages.js';
-import { toldEpoch } from './label.js';
+import { toldEpoch } from './membership/label.js';
 import type { Receipt } from './state.js';
 import type { Turn } from './turn.js';
 

@@ -8,11 +8,11 @@ import { trace } from '../../base/followed-requests.js';
 import { memberOf, type Name, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { withoutVoid } from './closed-origins.js';
+import { withoutVoid } from './membership/closed-origins.js';
 import { awaitsRoom } from './compaction.js';
-import { isBranch, isBranchPeer } from './roles.js';
+import { isBranch, isBranchPeer } from './branches/roles.js';
 import { isDistant, type OutstandingFetch, type Peer } from './state.js';
-import { heldOf, isReceiving, isUnderWay } from './transfers.js';
+import { heldOf, isReceiving, isUnderWay } from './links/transfers.js';
 import { describeRanges, messageId, send, type Turn, wakeBy } from './turn.js';
 
 /** After this long, plus the round trip to a distant peer, a fetch tries another peer. */

@@ -11,14 +11,14 @@ import { asManyAsFit, type ForcedEntry, isCounted, weightOfEntry } from '../../l
 import { isAlias, type LogRecord, type TravellingRecord } from '../../log/record.js';
 import { weightOfPast } from '../../log/update-log.js';
 import type { Gossip } from '../../wire/messages.js';
-import { ALIAS_WEIGHT, type Batch } from './batches.js';
-import { toldEpoch } from './label.js';
+import { ALIAS_WEIGHT, type Batch } from './links/batches.js';
+import { toldEpoch } from './membership/label.js';
 import type { GossipState, Peer } from './state.js';
 import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
-import { batchWeightFor } from './transfers.js';
+import { batchWeightFor } from './links/transfers.js';
 import { howMany, messageId, send, type Turn } from './turn.js';
-import { isWithheld } from './withholding.js';
+import { isWithheld } from './branches/withholding.js';
 
 /** The paper's rule: a peer may lack a record unless the timestamp table shows that the peer holds it. */
 const mayLack = (peer: Peer, { origin, seq }: LogRecord): boolean =>

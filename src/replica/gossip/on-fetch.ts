@@ -5,18 +5,18 @@ import type { ForcedEntry } from '../../log/forced-log.js';
 import type { LogRecord } from '../../log/record.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetch, Fetched } from '../../wire/messages.js';
-import { fetchedBatch, fromLog, fromSegment, pulledBatch } from './batches.js';
+import { fetchedBatch, fromLog, fromSegment, pulledBatch } from './links/batches.js';
 import { isBehindLog, onCompacted } from './compaction.js';
 import { goOnFetching } from './fetch.js';
-import { toldEpoch } from './label.js';
-import { mustPull, offer, prefersOffers, resumeAfter } from './offers.js';
-import { onPulled } from './pull.js';
+import { toldEpoch } from './membership/label.js';
+import { mustPull, offer, prefersOffers, resumeAfter } from './links/offers.js';
+import { onPulled } from './links/pull.js';
 import type { Peer } from './state.js';
 import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
-import { batchWeightFor } from './transfers.js';
+import { batchWeightFor } from './links/transfers.js';
 import { describeRanges, howMany, messageId, send, type Turn } from './turn.js';
-import { isWithheld, offeredTo } from './withholding.js';
+import { isWithheld, offeredTo } from './branches/withholding.js';
 
 /**
  * A peer that fetches will probably fetch again soon. For this long it gets gossip without pauses, which is

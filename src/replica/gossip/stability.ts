@@ -9,7 +9,7 @@ import { traceRequest } from '../../base/followed-requests.js';
 import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { HeldBody } from '../../log/update-log.js';
 import { laterStamp } from '../../timestamp/stamp.js';
-import { awaitsSearch, takeVerdict } from './spilled-updates.js';
+import { awaitsSearch, takeVerdict } from './retention/spilled-updates.js';
 import type { GossipState, Ticket } from './state.js';
 import { type Turn } from './turn.js';
 

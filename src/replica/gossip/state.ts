@@ -37,8 +37,8 @@ import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timest
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
 import type { BacklogExtent, LinkId, Offer } from '../interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../interface/identity.js';
-import { BranchesState } from './branch-state.js';
-import { AMONG_MEMBERS, BranchLink, Stream, Transfers } from './link-state.js';
+import { BranchesState } from './branches/branch-state.js';
+import { AMONG_MEMBERS, BranchLink, Stream, Transfers } from './links/link-state.js';
 
 /** What this replica knows of another replica, whether or not that replica is connected. */
 export class Peer {

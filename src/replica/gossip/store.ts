@@ -7,7 +7,7 @@ import { isReservedOrigin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { idOf, isAlias, keyOf, type LogRecord, type TravellingRecord } from '../../log/record.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
-import { mayStore } from './closed-origins.js';
+import { mayStore } from './membership/closed-origins.js';
 import { fetchMissing } from './fetch.js';
 import type { Peer } from './state.js';
 import { type Turn, wakeBy } from './turn.js';

@@ -1,6 +1,8 @@
 /**
- * Accepts causal updates (rule A2). The replica answers a known id directly. Otherwise it fetches missing
- * dependencies and appends a new record. It acknowledges the update once the record is durable and executed.
+ * Accepts causal updates (rule A2). As in the paper, the replica advances its own component of replicaTS, logs a record,
+ * and returns `prev` with that component replaced. It answers a known id directly.
+ *
+ * Unlike in the paper, it first fetches missing dependencies, and acknowledges once the record is durable and executed.
  *
  * A request may carry a group of updates (rule A22). The replica judges each update, and the new updates share one
  * record.
@@ -26,12 +28,12 @@ import { weightOf } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Objection, Offer } from '../interface/events.js';
 import { acknowledgeAt } from './acknowledge.js';
-import { clockDoubtedMs, trustedTime } from './clocks.js';
-import { whyOriginsAreFull } from './closed-origins.js';
+import { clockDoubtedMs, trustedTime } from './retention/clocks.js';
+import { whyOriginsAreFull } from './membership/closed-origins.js';
 import { whyLogIsFull } from './compaction.js';
 import { afterPredecessor, lacksPredecessor } from './followers.js';
-import { floorAheadMs, stampToExceed } from './horizon.js';
-import { isListed } from './label.js';
+import { floorAheadMs, stampToExceed } from './retention/horizon.js';
+import { isListed } from './membership/label.js';
 import type { GossipState, UpdateRequest } from './state.js';
 import { appendOwn } from './store.js';
 import { send, type Turn } from './turn.js';

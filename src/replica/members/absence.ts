@@ -7,8 +7,8 @@ import { type MemberId, nameOf } from '../../base/ids.js';
 import { clusterSupports } from '../../compat/capabilities.js';
 import { type Absence, copiesIn, replicasIn, SESSIONS_CONTINUE } from '../../log/membership.js';
 import { OTHER_BRANCHES } from '../../log/refill.js';
-import { provenTime } from '../gossip/clocks.js';
-import { promisedFloor } from '../gossip/horizon.js';
+import { provenTime } from '../gossip/retention/clocks.js';
+import { promisedFloor } from '../gossip/retention/horizon.js';
 import { handOver } from '../order/handover.js';
 import { heldByMembers, type MembersState, type MembersTurn } from './state.js';
 

@@ -3,9 +3,9 @@
  * continues any change in progress.
  */
 
-import { isBranch } from '../gossip/roles.js';
+import { isBranch } from '../gossip/branches/roles.js';
 import { RECENT_MS } from '../order/timing.js';
-import { updateCounted } from '../gossip/counted.js';
+import { updateCounted } from '../gossip/membership/counted.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { activateWhenReported, dropWhenHeld } from './activate.js';
 import { advanceCredentials } from './credentials.js';

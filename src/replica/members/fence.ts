@@ -7,9 +7,9 @@
 import { trace } from '../../base/followed-requests.js';
 import { memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
 import type { Boot, ClaimGranted, ClaimRefused } from '../../wire/membership-messages.js';
-import { isBranchLink } from '../gossip/roles.js';
+import { isBranchLink } from '../gossip/branches/roles.js';
 import type { LinkId, ReplicaCounterpart } from '../interface/events.js';
-import { isMember } from '../gossip/label.js';
+import { isMember } from '../gossip/membership/label.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { isQuorum } from '../order/quorum.js';
 import { RECENT_MS } from '../order/timing.js';

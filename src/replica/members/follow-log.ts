@@ -10,7 +10,7 @@ import {
 } from '../../log/membership.js';
 import { noteStart } from './fence.js';
 import { resumeRequest } from '../gossip/resume.js';
-import { assignRoles } from '../gossip/roles.js';
+import { assignRoles } from '../gossip/branches/roles.js';
 import { allWaiting } from '../gossip/waiting.js';
 import { readyAll } from '../order/pending.js';
 import { endWhereVoid } from './ending.js';

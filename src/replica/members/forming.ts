@@ -7,7 +7,7 @@ import { type MemberId, memberOf as memberOfOrigin } from '../../base/ids.js';
 import { clusterSupports, clusterVersionWith } from '../../compat/capabilities.js';
 import type { Configuration } from '../../log/membership.js';
 import type { LinkId, ReplicaCounterpart } from '../interface/events.js';
-import { isMember, isMemberIn, memberOf } from '../gossip/label.js';
+import { isMember, isMemberIn, memberOf } from '../gossip/membership/label.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
 import type { MembersState, MembersTurn } from './state.js';

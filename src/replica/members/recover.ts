@@ -27,7 +27,7 @@ import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Recover, RecoverHalt, RecoverHalted } from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
 import { fetchMissing } from '../gossip/fetch.js';
-import { isMember, isMemberIn } from '../gossip/label.js';
+import { isMember, isMemberIn } from '../gossip/membership/label.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { declineWaiting } from '../gossip/waiting.js';
 import { stepBack } from '../order/follow.js';

@@ -8,7 +8,7 @@ import { compareNames, type Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Recover } from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
-import { isMemberIn } from '../gossip/label.js';
+import { isMemberIn } from '../gossip/membership/label.js';
 import { send } from '../gossip/turn.js';
 import { writeLog } from '../order/write-log.js';
 import type { MembersState, MembersTurn, Recovery } from './state.js';

@@ -8,7 +8,7 @@ import { clusterSupports } from '../../compat/capabilities.js';
 import { majorityIn } from '../../log/membership.js';
 import { type Confirmation, type Seal, timestampOfSeals } from '../../log/seals.js';
 import { causalPart, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { toldEpoch } from '../gossip/label.js';
+import { toldEpoch } from '../gossip/membership/label.js';
 import { hear } from '../gossip/timestamp-table.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
 import { hasLearners, orderDrop } from './activate.js';

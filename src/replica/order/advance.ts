@@ -5,7 +5,7 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { isLater, isSameBallot } from '../../timestamp/ballot.js';
-import { isBranch } from '../gossip/roles.js';
+import { isBranch } from '../gossip/branches/roles.js';
 import { answerPrimary, appendEarly } from './backup.js';
 import { askForVotes, keepPromise } from './election.js';
 import { become } from './follow.js';

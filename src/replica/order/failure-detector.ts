@@ -4,7 +4,7 @@ import type { Name } from '../../base/ids.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { ForcedStanding } from '../../wire/forced-messages.js';
 import { fetchMissing } from '../gossip/fetch.js';
-import { isBranch } from '../gossip/roles.js';
+import { isBranch } from '../gossip/branches/roles.js';
 import { wakeBy } from '../gossip/turn.js';
 import { owe } from './backup.js';
 import { ask } from './election.js';

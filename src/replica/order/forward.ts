@@ -3,8 +3,8 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { numberOf } from '../../log/record.js';
-import { isBranch } from '../gossip/roles.js';
-import { isReceiving } from '../gossip/transfers.js';
+import { isBranch } from '../gossip/branches/roles.js';
+import { isReceiving } from '../gossip/links/transfers.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { hearsPrimary, reportedPrimary } from './follow.js';
 import type { OrderState, OrderTurn, PendingForced } from './state.js';

@@ -7,7 +7,7 @@ import { majorityIn } from '../../log/membership.js';
 import { keyOf, numberOf, type UpdateBody, type UpdateId } from '../../log/record.js';
 import type { ForcedAnswer } from '../../log/results-table.js';
 import type { ForcedAnswered } from '../../wire/forced-messages.js';
-import { isBranch } from '../gossip/roles.js';
+import { isBranch } from '../gossip/branches/roles.js';
 import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { sentBefore } from '../gossip/updates.js';

@@ -9,7 +9,7 @@ import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, type ForcedEntry } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { Prepare, PrepareOk } from '../../wire/forced-messages.js';
-import { isBranch } from '../gossip/roles.js';
+import { isBranch } from '../gossip/branches/roles.js';
 import { send } from '../gossip/turn.js';
 import { appendEarly, owe } from './backup.js';
 import { follow } from './follow.js';

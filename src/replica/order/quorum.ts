@@ -6,7 +6,7 @@
 
 import type { Name } from '../../base/ids.js';
 import { majorityIn } from '../../log/membership.js';
-import { isMemberIn } from '../gossip/label.js';
+import { isMemberIn } from '../gossip/membership/label.js';
 import type { OrderState } from './state.js';
 
 /** Whether a replica belongs to a configuration that counts for quorums. */

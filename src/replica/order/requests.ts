@@ -8,7 +8,7 @@ import { LIMITS } from '../../base/limits.js';
 import { keyOf, numberOf } from '../../log/record.js';
 import type { Forward, Forwarded } from '../../wire/forced-messages.js';
 import type { Update } from '../../wire/messages.js';
-import { isBranch } from '../gossip/roles.js';
+import { isBranch } from '../gossip/branches/roles.js';
 import type { LinkId, Offer } from '../interface/events.js';
 import { wakeBy } from '../gossip/turn.js';
 import { lacking, onGrid } from '../gossip/waiting.js';

@@ -10,7 +10,7 @@ import {
 import { numberOf } from '../../log/record.js';
 import { ZERO_BALLOT } from '../../timestamp/ballot.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { followMembership } from '../gossip/closed-origins.js';
+import { followMembership } from '../gossip/membership/closed-origins.js';
 import { wakeBy } from '../gossip/turn.js';
 import type { OrderState, OrderTurn } from './state.js';
 import { START_SPREAD_MS, START_SUSPECT_MS } from './timing.js';

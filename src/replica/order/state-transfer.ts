@@ -6,9 +6,9 @@ import { asManyAsFit, type ForcedEntry, orderedIn } from '../../log/forced-log.j
 import { isLater, isSameBallot, laterBallot } from '../../timestamp/ballot.js';
 import type { GetState, State } from '../../wire/forced-messages.js';
 import { fetchMissing } from '../gossip/fetch.js';
-import { offer, prefersOffers } from '../gossip/offers.js';
+import { offer, prefersOffers } from '../gossip/links/offers.js';
 import { isDistant } from '../gossip/state.js';
-import { batchWeightFor, isReceiving, isUnderWay } from '../gossip/transfers.js';
+import { batchWeightFor, isReceiving, isUnderWay } from '../gossip/links/transfers.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { appendEarly, holdsPast, owe } from './backup.js';
 import { storeCommitted } from './committed.js';

@@ -7,7 +7,7 @@ import type { Origin } from '../../base/ids.js';
 import { type ForcedLog, type ForcedTransition, isCounted } from '../../log/forced-log.js';
 import type { Configuration, MembershipChange } from '../../log/membership.js';
 import { numberOf } from '../../log/record.js';
-import { followMembership } from '../gossip/closed-origins.js';
+import { followMembership } from '../gossip/membership/closed-origins.js';
 import { readyAll, unpark } from './pending.js';
 import type { OrderState, OrderTurn } from './state.js';
 

@@ -7,16 +7,16 @@
  * counts once the member's earlier entries are executed or discarded.
  */
 
-import { type Member, replicasIn } from '../../log/membership.js';
-import { oldestStampMs } from '../../log/record.js';
-import { isReservedOrigin } from '../../base/ids.js';
-import type { Stamp } from '../../timestamp/stamp.js';
-import type { Heartbeat } from '../../wire/messages.js';
+import { type Member, replicasIn } from '../../../log/membership.js';
+import { oldestStampMs } from '../../../log/record.js';
+import { isReservedOrigin } from '../../../base/ids.js';
+import type { Stamp } from '../../../timestamp/stamp.js';
+import type { Heartbeat } from '../../../wire/messages.js';
 import { disproveTime, provenTime, trustedTime } from './clocks.js';
-import { isListed, isMemberIn } from './label.js';
-import type { GossipState, Peer, ReportedFloor } from './state.js';
-import type { Turn } from './turn.js';
-import { reachesTip } from './waiting.js';
+import { isListed, isMemberIn } from '../membership/label.js';
+import type { GossipState, Peer, ReportedFloor } from '../state.js';
+import type { Turn } from '../turn.js';
+import { reachesTip } from '../waiting.js';
 
 /** Floors and the horizon advance in steps of this size. */
 const STEP_MS = 60_000;

@@ -1,11 +1,11 @@
 /** Answers a store that asks what became of its updates (rule A39). */
 
-import { orderedIn } from '../../log/forced-log.js';
-import { timestampOf, type UpdateId } from '../../log/record.js';
-import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { StoreReceipt, StoreReceipts } from '../../wire/receipts.js';
-import { isMemberIn } from './label.js';
-import type { GossipState } from './state.js';
+import { orderedIn } from '../../../log/forced-log.js';
+import { timestampOf, type UpdateId } from '../../../log/record.js';
+import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import type { StoreReceipt, StoreReceipts } from '../../../wire/receipts.js';
+import { isMemberIn } from '../membership/label.js';
+import type { GossipState } from '../state.js';
 
 type Id = Pick<UpdateId, 'session' | 'n'>;
 

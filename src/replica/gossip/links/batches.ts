@@ -1,12 +1,12 @@
 /** Selects the records and entries that answer a fetch (rules A12, A36). */
 
-import type { Origin } from '../../base/ids.js';
-import { LIMITS } from '../../base/limits.js';
-import { asManyAsFit, type ForcedEntry, weightOfEntry } from '../../log/forced-log.js';
-import type { LogRecord, RecordBody, TravellingRecord } from '../../log/record.js';
-import { weightOf, weightOfPast } from '../../log/update-log.js';
-import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { GossipState } from './state.js';
+import type { Origin } from '../../../base/ids.js';
+import { LIMITS } from '../../../base/limits.js';
+import { asManyAsFit, type ForcedEntry, weightOfEntry } from '../../../log/forced-log.js';
+import type { LogRecord, RecordBody, TravellingRecord } from '../../../log/record.js';
+import { weightOf, weightOfPast } from '../../../log/update-log.js';
+import type { MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import type { GossipState } from '../state.js';
 
 /** An upper bound on the encoded size of an alias without its `prev`, in bytes. */
 export const ALIAS_WEIGHT = 128;

@@ -3,14 +3,14 @@
  * lacks it. Newer records are probably in transit. The holder offers the overdue records, or sends them again.
  */
 
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Heartbeat } from '../../wire/messages.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import type { Heartbeat } from '../../../wire/messages.js';
 import { gossipToAll, hasRoom, weightInFlight } from './flow.js';
 import { mustPull, offerAgain, offerAll, prefersOffers, resumeIfPulled } from './offers.js';
 import { onOffer } from './pull.js';
-import { isBranchPeer } from './roles.js';
-import { isDistant, type Peer } from './state.js';
-import { type Turn, wakeBy } from './turn.js';
+import { isBranchPeer } from '../branches/roles.js';
+import { isDistant, type Peer } from '../state.js';
+import { type Turn, wakeBy } from '../turn.js';
 
 /** A gossip message that is not acknowledged after this long counts as lost. */
 const ACKNOWLEDGEMENT_TIMEOUT_MS = 1000;

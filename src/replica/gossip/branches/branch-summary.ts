@@ -3,12 +3,12 @@
  * record of another's update. So compaction (A13) and the horizon (A32) must wait for all of them.
  */
 
-import type { Member } from '../../log/membership.js';
-import { branchesIn } from '../../log/membership.js';
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Member } from '../../../log/membership.js';
+import { branchesIn } from '../../../log/membership.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { BranchSummary } from './branch-state.js';
-import { hasOpenQuestion } from './horizon.js';
-import type { GossipState } from './state.js';
+import { hasOpenQuestion } from '../retention/horizon.js';
+import type { GossipState } from '../state.js';
 
 /** Publishes the waiting summary once the disk covers its reports, and computes the next summary. */
 export function summariseBranches(state: GossipState): void {

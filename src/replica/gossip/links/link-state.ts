@@ -1,7 +1,7 @@
 /** The state of the current connection to a peer. Each connection starts with new objects. */
 
-import type { Origin } from '../../base/ids.js';
-import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Origin } from '../../../base/ids.js';
+import type { MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 
 /** How gossip uses a link. `roles.ts` chooses the policy from the roles of both ends (rule K3). */
 export interface LinkPolicy {

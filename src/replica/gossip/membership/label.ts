@@ -3,10 +3,10 @@
  * Acknowledgements and quorum reads under different labels are never counted together.
  */
 
-import type { MemberId, Name } from '../../base/ids.js';
-import type { Configuration, Member } from '../../log/membership.js';
-import { isBranch } from './roles.js';
-import type { GossipState } from './state.js';
+import type { MemberId, Name } from '../../../base/ids.js';
+import type { Configuration, Member } from '../../../log/membership.js';
+import { isBranch } from '../branches/roles.js';
+import type { GossipState } from '../state.js';
 
 /** Returns the epoch to report, or 0 if this replica must not be counted (rules C3, E). */
 export function toldEpoch({ label, membership, self, forced }: GossipState): number {

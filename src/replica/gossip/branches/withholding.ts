@@ -3,12 +3,12 @@
  * record's only member died, no other member could store the branch's later updates.
  */
 
-import type { Origin } from '../../base/ids.js';
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Origin } from '../../../base/ids.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { isBranchPeer } from './roles.js';
-import type { GossipState, Peer } from './state.js';
-import { heldByOtherMember } from './timestamp-table.js';
-import { type Turn, wakeBy } from './turn.js';
+import type { GossipState, Peer } from '../state.js';
+import { heldByOtherMember } from '../timestamp-table.js';
+import { type Turn, wakeBy } from '../turn.js';
 
 /** After this long a relay sends its records anyway. By then a branch has left a relay that is only cut off. */
 const PATIENCE_MS = 10_000;

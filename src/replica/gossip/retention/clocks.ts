@@ -5,9 +5,9 @@
  * Times are kept as offsets from the monotonic clock, which does not jump.
  */
 
-import { LIMITS } from '../../base/limits.js';
-import type { GossipState, Peer } from './state.js';
-import type { Turn } from './turn.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { GossipState, Peer } from '../state.js';
+import type { Turn } from '../turn.js';
 
 /** A clock that is further than this from the median of the members' clocks is wrong, ms. */
 export const CLOCK_WRONG_MS = 10_000;

@@ -3,8 +3,8 @@
  * numbers, and another body under such a number must still execute (A6). So the driver looks the digest up on disk.
  */
 
-import { keyOf, type LogRecord, type UpdateBody, updatesIn } from '../../log/record.js';
-import type { GossipState } from './state.js';
+import { keyOf, type LogRecord, type UpdateBody, updatesIn } from '../../../log/record.js';
+import type { GossipState } from '../state.js';
 
 /** Whether the number of an update has executed, but the log does not show that this body has. */
 const isInDoubt = ({ executed, log }: GossipState, update: UpdateBody): boolean =>

@@ -4,11 +4,11 @@
  * acknowledged updates. Until they are back, a quorum that includes this replica could miss them.
  */
 
-import type { Origin } from '../../base/ids.js';
-import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Origin } from '../../../base/ids.js';
+import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { isListed, isMemberIn } from './label.js';
-import type { GossipState } from './state.js';
-import type { Turn } from './turn.js';
+import type { GossipState } from '../state.js';
+import type { Turn } from '../turn.js';
 
 const isFirstStart = ({ membership, self }: GossipState): boolean =>
   !membership.isForming && self.boot.number === 1;

@@ -1,12 +1,12 @@
 /** Tracks the data in transit on paced connections, so that no rule requests or sends them again (rule A36). */
 
-import { UTF8_BYTES_MAX } from '../../base/bytes.js';
-import { STALLED_MS } from '../../base/distance.js';
-import { isReservedOrigin, type Origin } from '../../base/ids.js';
-import { LIMITS } from '../../base/limits.js';
-import type { ReplicaEvent } from '../interface/events.js';
-import type { Peer } from './state.js';
-import type { Turn } from './turn.js';
+import { UTF8_BYTES_MAX } from '../../../base/bytes.js';
+import { STALLED_MS } from '../../../base/distance.js';
+import { isReservedOrigin, type Origin } from '../../../base/ids.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { ReplicaEvent } from '../../interface/events.js';
+import type { Peer } from '../state.js';
+import type { Turn } from '../turn.js';
 
 /** The largest body crosses 64 kbit/s in half of this time. */
 const BODY_TRANSFER_MS = 32_000;

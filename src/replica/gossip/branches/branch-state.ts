@@ -1,7 +1,7 @@
 /** The state that branches add to the gossip layer (rules K). */
 
-import type { MemberId } from '../../base/ids.js';
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { MemberId } from '../../../base/ids.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 
 /** What all branches hold, and the least of their floors (rule K5). */
 export interface BranchSummary {

@@ -4,14 +4,14 @@
  * origin's records are accepted up to its final count.
  */
 
-import type { Origin } from '../../base/ids.js';
-import { LIMITS } from '../../base/limits.js';
-import { orderedIn } from '../../log/forced-log.js';
-import type { Membership } from '../../log/membership.js';
-import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Origin } from '../../../base/ids.js';
+import { LIMITS } from '../../../base/limits.js';
+import { orderedIn } from '../../../log/forced-log.js';
+import type { Membership } from '../../../log/membership.js';
+import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { isMemberIn } from './label.js';
-import { assignRoles } from './roles.js';
-import type { GossipState, Peer } from './state.js';
+import { assignRoles } from '../branches/roles.js';
+import type { GossipState, Peer } from '../state.js';
 
 /** Adopts a new membership. Stops accepting, awaiting and naming the records that it closes. */
 export function followMembership(state: GossipState, next: Membership): void {

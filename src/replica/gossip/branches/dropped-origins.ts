@@ -1,11 +1,11 @@
 /** Derives what a branch lacks of the dropped origins (rule K6). */
 
-import { orderedIn } from '../../log/forced-log.js';
-import type { Holding } from '../../log/update-log.js';
-import { isReservedOrigin } from '../../base/ids.js';
-import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Fetch } from '../../wire/messages.js';
-import type { GossipState } from './state.js';
+import { orderedIn } from '../../../log/forced-log.js';
+import type { Holding } from '../../../log/update-log.js';
+import { isReservedOrigin } from '../../../base/ids.js';
+import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import type { Fetch } from '../../../wire/messages.js';
+import type { GossipState } from '../state.js';
 
 /** Interprets a report. It omits a dropped origin either because the peer holds all its records, or none (rule K6). */
 export function holdingOf({ membership }: GossipState, report: VectorTimestamp): Holding {

@@ -4,16 +4,16 @@
  * an acknowledgement and a branch's heartbeat each lead to `gossipTo`.
  */
 
-import { trace } from '../../base/followed-requests.js';
-import { LIMITS } from '../../base/limits.js';
-import type { Gossip, GossipAcknowledged } from '../../wire/messages.js';
-import { selectGossip, sendGossip, unsentEntries } from './gossip.js';
+import { trace } from '../../../base/followed-requests.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { Gossip, GossipAcknowledged } from '../../../wire/messages.js';
+import { selectGossip, sendGossip, unsentEntries } from '../gossip.js';
 import { offerAll, resumeIfPulled } from './offers.js';
-import { isDistant, type Peer } from './state.js';
-import { hear } from './timestamp-table.js';
+import { isDistant, type Peer } from '../state.js';
+import { hear } from '../timestamp-table.js';
 import { batchWeightFor } from './transfers.js';
-import { send, type Turn, wakeBy } from './turn.js';
-import { timeWithholding } from './withholding.js';
+import { send, type Turn, wakeBy } from '../turn.js';
+import { timeWithholding } from '../branches/withholding.js';
 
 /** A near peer acknowledges only after this much gossip, because each acknowledgement wakes the sender. */
 const UNACKNOWLEDGED_BYTES = 16 * 1024;

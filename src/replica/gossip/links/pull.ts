@@ -1,14 +1,14 @@
 /** Fetches offered records in batches, from one peer at a time for each origin (rule A36). */
 
-import { NEAR_MS, STALLED_MS } from '../../base/distance.js';
-import { isReservedOrigin } from '../../base/ids.js';
-import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { withoutVoid } from './closed-origins.js';
-import { sendFetch } from './fetch.js';
-import { isBranchLink } from './roles.js';
-import { isDistant, type Peer } from './state.js';
+import { NEAR_MS, STALLED_MS } from '../../../base/distance.js';
+import { isReservedOrigin } from '../../../base/ids.js';
+import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { withoutVoid } from '../membership/closed-origins.js';
+import { sendFetch } from '../fetch.js';
+import { isBranchLink } from '../branches/roles.js';
+import { isDistant, type Peer } from '../state.js';
 import { awaitsUpdate, heldOf, isReceiving, maySupply } from './transfers.js';
-import { send, type Turn, wakeBy } from './turn.js';
+import { send, type Turn, wakeBy } from '../turn.js';
 
 /** How often a replica looks for new records at a neighbour that is pulling them. */
 const LOOK_AGAIN_MS = 100;

@@ -3,17 +3,17 @@
  * replica can choose one of them. `pull.ts` is its side.
  */
 
-import { STALLED_MS } from '../../base/distance.js';
-import { trace } from '../../base/followed-requests.js';
-import { orderedIn } from '../../log/forced-log.js';
-import type { TravellingRecord } from '../../log/record.js';
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { covers } from './branches.js';
-import { isBehindLog } from './compaction.js';
-import { unsentEntries } from './gossip.js';
-import { type GossipState, isDistant, type Peer } from './state.js';
-import { describeRanges, send, type Turn } from './turn.js';
-import { offeredTo } from './withholding.js';
+import { STALLED_MS } from '../../../base/distance.js';
+import { trace } from '../../../base/followed-requests.js';
+import { orderedIn } from '../../../log/forced-log.js';
+import type { TravellingRecord } from '../../../log/record.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { covers } from '../branches/dropped-origins.js';
+import { isBehindLog } from '../compaction.js';
+import { unsentEntries } from '../gossip.js';
+import { type GossipState, isDistant, type Peer } from '../state.js';
+import { describeRanges, send, type Turn } from '../turn.js';
+import { offeredTo } from '../branches/withholding.js';
 
 /** Whether a peer gets offers in place of anti-entropy and of long answers. */
 export const prefersOffers = ({ state }: Turn, peer: Peer): boolean =>

@@ -1,21 +1,21 @@
 /** Resubmits the updates that only an earlier identity held. They keep their ids, so each executes once (rule D7). */
 
-import { trace } from '../../base/followed-requests.js';
-import { memberOf } from '../../base/ids.js';
+import { trace } from '../../../base/followed-requests.js';
+import { memberOf } from '../../../base/ids.js';
 import {
   type LogRecord,
   numberOf,
   timestampOf,
   type UpdateBody,
   updatesIn,
-} from '../../log/record.js';
-import { isRefilling } from '../../log/refill.js';
-import type { ReplicaEvent } from '../interface/events.js';
-import { resumeRequest } from './resume.js';
-import type { GossipState } from './state.js';
-import { appendOwn } from './store.js';
-import { describeRanges, type Turn } from './turn.js';
-import { allWaiting } from './waiting.js';
+} from '../../../log/record.js';
+import { isRefilling } from '../../../log/refill.js';
+import type { ReplicaEvent } from '../../interface/events.js';
+import { resumeRequest } from '../resume.js';
+import type { GossipState } from '../state.js';
+import { appendOwn } from '../store.js';
+import { describeRanges, type Turn } from '../turn.js';
+import { allWaiting } from '../waiting.js';
 
 /** One update, with the position of the record that had it. */
 export type InheritedUpdate = Pick<LogRecord, 'origin' | 'seq'> & { readonly body: UpdateBody };

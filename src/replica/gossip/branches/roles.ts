@@ -1,8 +1,8 @@
 /** Derives each link's policy from the roles of its two ends, so that other code need not ask for those roles (rules K). */
 
-import type { LinkId } from '../interface/events.js';
-import { AMONG_MEMBERS, FROM_BRANCH, TO_BRANCH } from './link-state.js';
-import type { GossipState, Peer } from './state.js';
+import type { LinkId } from '../../interface/events.js';
+import { AMONG_MEMBERS, FROM_BRANCH, TO_BRANCH } from '../links/link-state.js';
+import type { GossipState, Peer } from '../state.js';
 
 /** Whether the configuration lists this replica as a branch. Before that, a branch is an ordinary learner. */
 export const isBranch = ({ membership, self, branches }: GossipState): boolean =>
