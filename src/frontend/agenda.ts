@@ -1,6 +1,6 @@
 /** Schedules the next check of each open request. A tick costs time only for the requests that are due. */
 
-import { contentAtMs, isStuck, QUORUM_READ_AGAIN_MS } from './quorum-read.js';
+import { contentAtMs, isStuck, QUORUM_READ_AGAIN_MS } from './queries/quorum-read.js';
 import { hasCandidate, silenceAtMs } from './routing.js';
 import type { Pending, PendingQuery, PendingUpdate } from './state.js';
 import { isOver, type Turn, wakeBy } from './turn.js';

@@ -8,10 +8,10 @@ import { trace } from '../base/followed-requests.js';
 import { replicasIn } from '../log/membership.js';
 import { isOwnBranch } from './branch.js';
 import type { FrontendEvent } from './events.js';
-import { advanceForced } from './on-forced.js';
-import { advanceQuery, restartQuorumRead } from './on-query.js';
-import { recount } from './update-timers.js';
-import { setTarget } from './quorum-read.js';
+import { advanceForced } from './updates/on-forced.js';
+import { advanceQuery, restartQuorumRead } from './queries/on-query.js';
+import { recount } from './updates/update-timers.js';
+import { setTarget } from './queries/quorum-read.js';
 import { type FrontendState, isListed, isMember, type Pending, unknownReplica } from './state.js';
 import { distinctPending, type Turn } from './turn.js';
 

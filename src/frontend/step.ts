@@ -13,7 +13,13 @@ import type { ForcedAnswered } from '../wire/forced-messages.js';
 import { putOff, takeDue } from './agenda.js';
 import { isAtBranch, isOwnBranch, reachMembers, wantsMembers } from './branch.js';
 import { cancelOutstanding, noLongerToCancel, sendCancels } from './cancels.js';
-import { advanceChains, dropChain, newChain, onClientUpdate, tickChains } from './chains.js';
+import {
+  advanceChains,
+  dropChain,
+  newChain,
+  onClientUpdate,
+  tickChains,
+} from './updates/chains.js';
 import type { FrontendEffect, FrontendEvent } from './events.js';
 import { reviewLag } from './lag.js';
 import {
@@ -22,7 +28,7 @@ import {
   onForcedDeclined,
   onForcedHeld,
   tickForced,
-} from './on-forced.js';
+} from './updates/on-forced.js';
 import { forgetAbsent, onConfiguration } from './on-configuration.js';
 import {
   restartQuorumRead,
@@ -33,13 +39,13 @@ import {
   startQuery,
   tickQuery,
   advanceQuery,
-} from './on-query.js';
-import { advanceUpdate, onAcknowledged, onUpdateDeclined } from './on-update.js';
-import { sendGathered } from './start-update.js';
-import { tickUpdate } from './update-timers.js';
+} from './queries/on-query.js';
+import { advanceUpdate, onAcknowledged, onUpdateDeclined } from './updates/on-update.js';
+import { sendGathered } from './updates/start-update.js';
+import { tickUpdate } from './updates/update-timers.js';
 import { wouldBeLate } from './pace.js';
 import { forgive, isSilent } from './routing.js';
-import { forgetHeld, noteHeld } from './sharing.js';
+import { forgetHeld, noteHeld } from './queries/sharing.js';
 import {
   type Call,
   firstConfiguration,
@@ -52,7 +58,7 @@ import {
   type Replica,
   unknownReplica,
 } from './state.js';
-import { hearClock, hearStamp, newRestamping, plausibleTime } from './stamps.js';
+import { hearClock, hearStamp, newRestamping, plausibleTime } from './updates/stamps.js';
 import { assignTiers, onRoundTrip } from './tiers.js';
 import { onFlow } from './transfers.js';
 import {

@@ -35,7 +35,12 @@ export {
   resubmissionWaitsFor,
   unsentRecords,
 } from './gossip/membership/resubmit.js';
-export { isBranch, isBranchLink, isBranchPeer, linksAmongMembers } from './gossip/branches/roles.js';
+export {
+  isBranch,
+  isBranchLink,
+  isBranchPeer,
+  linksAmongMembers,
+} from './gossip/branches/roles.js';
 export { updatesInDoubt } from './gossip/retention/spilled-updates.js';
 export { isWriteAwaited } from './gossip/stability.js';
 export { isDistant, type Peer } from './gossip/state.js';

@@ -7,7 +7,7 @@ import { asShown } from '../../src/compat/stored-errors.js';
 import type { Json, Schemas, ServiceInput } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { StatementWarnings } from '../../src/engine/execution/statement-warnings.js';
-import { proposeMigration } from '../../src/engine/sql/migration-proposal.js';
+import { proposeMigration } from '../../src/engine/sql/migrations/migration-proposal.js';
 import { rowsAsArrays } from '../../src/engine/sql/rows-as-arrays.js';
 import type { Database, StateDatabase } from '../../src/platform/ports/database.js';
 import { checkConvergence } from '../../src/tools/kit/check-convergence.js';

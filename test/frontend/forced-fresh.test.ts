@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { MemberId } from '../../src/base/ids.js';
-import { mergeOf, reflects } from '../../src/frontend/target.js';
+import { mergeOf, reflects } from '../../src/frontend/queries/target.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
 import { type Ballot, isLater, ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

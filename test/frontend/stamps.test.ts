@@ -1,7 +1,7 @@
 /** Which updates a front end sends back for another stamp, before any replica has them (rule A8). */
 
 import { expect } from 'chai';
-import { clusterClockMs } from '../../src/frontend/stamps.js';
+import { clusterClockMs } from '../../src/frontend/updates/stamps.js';
 import type { Stamp } from '../../src/timestamp/stamp.js';
 import type { ClientUpdate } from '../../src/wire/messages.js';
 import { asked, replies, reply, TestFrontend } from './support.js';

@@ -82,7 +82,9 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K3',
     about: 'a branch does not pull what a heartbeat has named',
     wrappers: [
-      wrap<typeof repair>('src/replica/gossip/links/repair.ts', { repairAfterHeartbeat: () => () => {} }),
+      wrap<typeof repair>('src/replica/gossip/links/repair.ts', {
+        repairAfterHeartbeat: () => () => {},
+      }),
     ],
     test: { file: SERVING, title: 'gets lost gossip' },
   },

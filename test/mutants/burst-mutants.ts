@@ -2,7 +2,7 @@
 
 import type * as stamps from '../../src/client/session-stamps.js';
 import type * as engine from '../../src/engine/engine.js';
-import type * as chains from '../../src/frontend/chains.js';
+import type * as chains from '../../src/frontend/updates/chains.js';
 import type * as followers from '../../src/replica/gossip/followers.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
@@ -47,7 +47,7 @@ export const BURST_MUTANTS: readonly Mutant[] = [
     rule: 'A27',
     about: 'a front end checks a follower at once, without its predecessor',
     wrappers: [
-      wrap<typeof chains>('src/frontend/chains.ts', {
+      wrap<typeof chains>('src/frontend/updates/chains.ts', {
         onClientUpdate: (real) => (turn, event) => {
           const { follows: _, ...request } = event.request;
           real(turn, event.hasPrecondition ? { ...event, request } : event);

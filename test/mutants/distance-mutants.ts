@@ -1,7 +1,7 @@
 /** Bugs in how front ends treat distance and zones (rules A20, A21, A37, B11). */
 
 import type * as routing from '../../src/frontend/routing.js';
-import type * as target from '../../src/frontend/target.js';
+import type * as target from '../../src/frontend/queries/target.js';
 import type * as zones from '../../src/frontend/zones.js';
 import type * as deltas from '../../src/wire/delta-frames.js';
 import type { Mutant } from './mutant.js';
@@ -71,7 +71,7 @@ export const DISTANCE_MUTANTS: readonly Mutant[] = [
     about:
       'a fresh read trusts the commit number of a primary although a member reports a later view',
     wrappers: [
-      wrap<typeof target>('src/frontend/target.ts', {
+      wrap<typeof target>('src/frontend/queries/target.ts', {
         mergeOf: (mergeOf) => (reports) => {
           const primary = reports.find(({ committed }) => committed !== undefined);
           return mergeOf(reports.map((report) => ({ ...report, tip: (primary ?? report).tip })));

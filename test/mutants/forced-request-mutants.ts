@@ -4,7 +4,7 @@
  */
 
 import { isReservedOrigin } from '../../src/base/ids.js';
-import type * as onForced from '../../src/frontend/on-forced.js';
+import type * as onForced from '../../src/frontend/updates/on-forced.js';
 import { fail } from '../../src/frontend/turn.js';
 import type * as forcedLog from '../../src/log/forced-log.js';
 import { numberOf } from '../../src/log/record.js';
@@ -129,7 +129,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
     id: 'discarded-tip-awaited',
     rule: 'B11',
     about: 'a fresh query waits for an entry that a later view has discarded',
-    wrappers: ['src/frontend/target.ts', 'src/replica/gossip/waiting.ts'].map((seenBy) =>
+    wrappers: ['src/frontend/queries/target.ts', 'src/replica/gossip/waiting.ts'].map((seenBy) =>
       wrap<typeof ballots>('src/timestamp/ballot.ts', { isLater: () => () => false }, seenBy),
     ),
     test: { file: 'test/world/forced-answers.test.ts', title: 'that a later view has discarded' },
@@ -224,7 +224,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
     rule: 'A9',
     about: 'the refusal of one replica is told as definite though another one was sent the update',
     wrappers: [
-      wrap<typeof onForced>('src/frontend/on-forced.ts', {
+      wrap<typeof onForced>('src/frontend/updates/on-forced.ts', {
         onForcedDeclined: (onForcedDeclined) => (turn, pending, replica, message) => {
           if (!isRefusal(message.code)) return onForcedDeclined(turn, pending, replica, message);
           fail(turn, pending, message.code, message.message, true);

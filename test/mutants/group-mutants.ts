@@ -1,6 +1,6 @@
 /** Bugs in the groups of updates that share a record (rule A22). */
 
-import type * as groups from '../../src/frontend/groups.js';
+import type * as groups from '../../src/frontend/updates/groups.js';
 import type { Mutant } from './mutant.js';
 import { aroundFrontend, aroundReplica, wrap } from './wrappers.js';
 
@@ -39,7 +39,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     rule: 'A22',
     about: 'a front end groups updates whatever their dependencies are',
     wrappers: [
-      wrap<typeof groups>('src/frontend/groups.ts', {
+      wrap<typeof groups>('src/frontend/updates/groups.ts', {
         groupsOf: () => (_, calls) => (calls.length > 0 ? [calls] : []),
       }),
     ],

@@ -73,7 +73,9 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
         trustedTime: () => ownClock,
         provenTime: () => ownClock,
       }),
-      wrap<typeof horizon>('src/replica/gossip/retention/horizon.ts', { repairedFloor: () => () => null }),
+      wrap<typeof horizon>('src/replica/gossip/retention/horizon.ts', {
+        repairedFloor: () => () => null,
+      }),
     ],
     test: {
       file: 'test/replica/floor-repair.test.ts',

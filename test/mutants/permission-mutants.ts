@@ -1,6 +1,6 @@
 /** Bugs in claims and in a service's rule (rules A9, A23). */
 
-import type * as groups from '../../src/frontend/query-groups.js';
+import type * as groups from '../../src/frontend/queries/query-groups.js';
 import type * as live from '../../src/server/frontend/live/live-queries.js';
 import type * as operations from '../../src/engine/contract/operations.js';
 import type * as sharing from '../../src/engine/contract/sharing.js';
@@ -19,7 +19,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
     rule: 'A9',
     about: 'a query travels with the claims that its user had in an earlier query',
     wrappers: [
-      wrap<typeof groups>('src/frontend/query-groups.ts', {
+      wrap<typeof groups>('src/frontend/queries/query-groups.ts', {
         callOf: (callOf) => {
           const first = new Map<string, ReturnType<typeof callOf>['caller']>();
           return (request) => {

@@ -2,11 +2,11 @@
 
 import { HearsayError } from '../../src/base/errors.js';
 import type * as sessionState from '../../src/client/session-state.js';
-import type * as onUpdate from '../../src/frontend/on-update.js';
-import type * as stamps from '../../src/frontend/stamps.js';
-import type * as standbys from '../../src/frontend/standbys.js';
+import type * as onUpdate from '../../src/frontend/updates/on-update.js';
+import type * as stamps from '../../src/frontend/updates/stamps.js';
+import type * as standbys from '../../src/frontend/queries/standbys.js';
 import type * as frontendState from '../../src/frontend/state.js';
-import type * as target from '../../src/frontend/target.js';
+import type * as target from '../../src/frontend/queries/target.js';
 import { fail } from '../../src/frontend/turn.js';
 import type * as sharedQuery from '../../src/server/frontend/live/shared-query.js';
 import type * as serviceState from '../../src/server/replica/state/service-state.js';
@@ -156,7 +156,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
       wrap<typeof frontendState>(
         'src/frontend/state.ts',
         { copiesWanted: (copiesWanted) => (state) => copiesWanted(state) / 2 },
-        'src/frontend/on-update.ts',
+        'src/frontend/updates/on-update.ts',
       ),
       aroundFrontend(
         (step) => (state, event) =>
@@ -196,7 +196,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
         state.clock = null;
         return step(state, event);
       }),
-      wrap<typeof stamps>('src/frontend/stamps.ts', { wasSentBack: () => () => false }),
+      wrap<typeof stamps>('src/frontend/updates/stamps.ts', { wasSentBack: () => () => false }),
     ],
     test: { file: 'test/frontend/stamps.test.ts', title: 'sends back what is far from it' },
   },
@@ -307,7 +307,9 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     id: 'target-not-covered',
     rule: 'A10',
     about: 'a fresh query takes an answer that does not cover what was collected',
-    wrappers: [wrap<typeof target>('src/frontend/target.ts', { reflects: () => () => true })],
+    wrappers: [
+      wrap<typeof target>('src/frontend/queries/target.ts', { reflects: () => () => true }),
+    ],
     test: {
       file: 'test/frontend/fresh-query.test.ts',
       title: 'is not answered by what a replica holds but has not executed',
@@ -332,7 +334,9 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     rule: 'A10',
     about: 'a query waits for its executor although a standby could run it',
     wrappers: [
-      wrap<typeof standbys>('src/frontend/standbys.ts', { readyStandby: () => () => undefined }),
+      wrap<typeof standbys>('src/frontend/queries/standbys.ts', {
+        readyStandby: () => () => undefined,
+      }),
     ],
     test: { file: EXECUTOR, title: 'runs at the standby if the executor declines' },
   },
@@ -409,7 +413,7 @@ export const isRefusal = (code: string): boolean => code === 'INVALID' || code =
 
 /** The first replica that refuses a causal update decides, whatever others were sent. */
 export function firstRefusalOfUpdates(): Wrapper {
-  return wrap<typeof onUpdate>('src/frontend/on-update.ts', {
+  return wrap<typeof onUpdate>('src/frontend/updates/on-update.ts', {
     onUpdateDeclined: (onUpdateDeclined) => (turn, pending, replica, message) => {
       if (!isRefusal(message.code)) return onUpdateDeclined(turn, pending, replica, message);
       fail(turn, pending, message.code, message.message, true);

@@ -30,7 +30,9 @@ export const THIN_LINK_MUTANTS: readonly Mutant[] = [
     rule: 'A36',
     about: 'a replica pulls the same records from every peer that offers them',
     wrappers: [
-      wrap<typeof transfers>('src/replica/gossip/links/transfers.ts', { maySupply: () => () => false }),
+      wrap<typeof transfers>('src/replica/gossip/links/transfers.ts', {
+        maySupply: () => () => false,
+      }),
     ],
     test: { file, title: 'while fresh reads wait for it' },
   },
@@ -38,7 +40,9 @@ export const THIN_LINK_MUTANTS: readonly Mutant[] = [
     id: 'neighbours-pull-ignored',
     rule: 'A36',
     about: 'each replica of a site pulls the backlog across the link',
-    wrappers: [wrap<typeof pull>('src/replica/gossip/links/pull.ts', { onPulling: () => () => {} })],
+    wrappers: [
+      wrap<typeof pull>('src/replica/gossip/links/pull.ts', { onPulling: () => () => {} }),
+    ],
     test: { file, title: 'carries the backlog of a shop once' },
   },
   {

@@ -80,7 +80,7 @@ import {
 import { expectEdition, ServiceEdition } from '../sql/edition.js';
 import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
 import { ForeignKeys } from '../sql/foreign-keys.js';
-import { Migrations } from '../sql/migrations.js';
+import { Migrations } from '../sql/migrations/migrations.js';
 import { quotedTextInSchema } from '../sql/mistakes.js';
 import { schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';

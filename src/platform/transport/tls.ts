@@ -14,9 +14,9 @@ import {
 } from 'node:tls';
 import { certificateCodeIn } from '../../compat/wording.js';
 import { formatAddress } from './address.js';
-import { HandshakeFailures } from './handshake-failures.js';
+import { HandshakeFailures } from './listener/handshake-failures.js';
 import type { TransportLimits } from './limits.js';
-import type { Nuisance } from './nuisances.js';
+import type { Nuisance } from './listener/nuisances.js';
 import { errorCodeOf } from '../runtime/network-errors.js';
 
 /** How often a listener checks its TLS files while no connection arrives. */

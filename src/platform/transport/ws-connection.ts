@@ -6,7 +6,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { WebSocket } from 'ws';
 import { LIMITS } from '../../base/limits.js';
 import type { CloseReason, Connection } from '../ports/transport.js';
-import type { Nuisance } from './nuisances.js';
+import type { Nuisance } from './listener/nuisances.js';
 import type { Pulse } from './heartbeat.js';
 import { expectFits, type TransportLimits } from './limits.js';
 import {

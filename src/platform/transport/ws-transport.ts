@@ -26,7 +26,7 @@ import {
   errorCodeOf,
 } from '../runtime/network-errors.js';
 import { type DialOptions, openWebSocket, WebSocketConnection } from './ws-connection.js';
-import { WebSocketListener } from './ws-listener.js';
+import { WebSocketListener } from './listener/ws-listener.js';
 
 /** Bounds that differ from those of src/base/limits.ts. @default none does */
 export type WebSocketTransportInit = Partial<TransportLimits>;

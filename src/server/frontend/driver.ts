@@ -7,7 +7,7 @@ import { unreachable } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
-import { clusterClockMs } from '../../frontend/stamps.js';
+import { clusterClockMs } from '../../frontend/updates/stamps.js';
 import { emptyState, type FrontendState } from '../../frontend/state.js';
 import { step } from '../../frontend/step.js';
 import { STARTED } from '../../platform/observe/trace.js';

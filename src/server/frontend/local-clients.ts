@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { RequestSignal } from '../../base/request-signal.js';
-import { clusterClockMs } from '../../frontend/stamps.js';
+import { clusterClockMs } from '../../frontend/updates/stamps.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId } from '../../platform/runtime/links.js';

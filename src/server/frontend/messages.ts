@@ -2,8 +2,8 @@
 
 import { assert, unreachable } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
-import { whyNoPrimary } from '../../frontend/on-forced.js';
-import { clusterClockMs } from '../../frontend/stamps.js';
+import { whyNoPrimary } from '../../frontend/updates/on-forced.js';
+import { clusterClockMs } from '../../frontend/updates/stamps.js';
 import { LOG_REFUSED } from '../../platform/observe/trace.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type {

@@ -29,7 +29,10 @@ import { expectNodeForServers } from '../../platform/transport/bun.js';
 import { reportingDials } from '../../platform/transport/dial-reports.js';
 import { keepConnected } from '../../platform/transport/dialer.js';
 import { DisturbedTransport } from '../../platform/transport/disturbed.js';
-import { connectionLimitsFor, openFilesAllowed } from '../../platform/transport/open-files.js';
+import {
+  connectionLimitsFor,
+  openFilesAllowed,
+} from '../../platform/transport/listener/open-files.js';
 import { tunnelsThrough } from '../../platform/transport/proxy.js';
 import { WebSocketTransport } from '../../platform/transport/ws-transport.js';
 import type { MemberAddress } from '../../wire/messages.js';

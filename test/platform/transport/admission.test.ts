@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { Admission } from '../../../src/platform/transport/admission.js';
+import { Admission } from '../../../src/platform/transport/listener/admission.js';
 
 describe('Admission', () => {
   const open = () => new Admission<string>({ capacity: 4, reserve: 2, patienceMs: 100 });

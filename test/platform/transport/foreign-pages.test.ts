@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { expect } from 'chai';
-import { foreignPage, WebAccess } from '../../../src/platform/transport/web-access.js';
+import { foreignPage, WebAccess } from '../../../src/platform/transport/listener/web-access.js';
 
 /** Whether a page of `origin` may connect where the browser was told `host`. */
 const mayConnect = (

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { retryWhileDnsFails } from '../../../src/platform/transport/ws-listener.js';
+import { retryWhileDnsFails } from '../../../src/platform/transport/listener/ws-listener.js';
 
 const failure = (code: string): Error => Object.assign(new Error(code), { code });
 

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import {
   connectionLimitsFor,
   openFilesAllowed,
-} from '../../../src/platform/transport/open-files.js';
+} from '../../../src/platform/transport/listener/open-files.js';
 
 describe('the limits of connections', () => {
   it('leave files for the journal, and slots for other addresses', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { formatAddress, parseAddress } from '../../../src/platform/transport/address.js';
-import { NuisanceReporter } from '../../../src/platform/transport/nuisances.js';
+import { NuisanceReporter } from '../../../src/platform/transport/listener/nuisances.js';
 import {
   closeMessage,
   describeDialError,

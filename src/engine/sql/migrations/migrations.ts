@@ -1,0 +1,206 @@
+/**
+ * Migrates the tables of an earlier service version. SQLite's `user_version` records the version, so snapshots and
+ * initial states are migrated when they are loaded. Replicas migrate at different points in the log, which limits
+ * what a migration may do (docs/coding/migrations.md).
+ */
+
+import { assert } from '../../../base/assert.js';
+import { FatalError, thrownText } from '../../../base/errors.js';
+import type { StateDatabase } from '../../../platform/ports/database.js';
+import type { Schema, Schemas, ServiceInput } from '../../contract/contract.js';
+import { dropFrozenDefaults } from '../../merged/frozen-defaults.js';
+import { upgradeRecentWrites } from '../../merged/recent-writes.js';
+import type { MergedTables } from '../../merged/tables.js';
+import type { ForeignKeys } from '../foreign-keys.js';
+import { migrationLiteral, proposeMigration } from './migration-proposal.js';
+import { MigrationRun } from './migration-run.js';
+import {
+  meaningOf,
+  quoted,
+  type ServiceTables,
+  statementsIn,
+  tablesIn,
+  type TablesMade,
+  tablesMadeBy,
+} from '../schema.js';
+import { respell } from '../spelling.js';
+
+const VERBS = /^(?:create|alter|drop|insert|replace|update|delete|with) /;
+
+type Versions = Pick<ServiceInput<Schemas, Schemas>, 'name' | 'version' | 'migrations'> & {
+  readonly schema: Schema;
+};
+
+export class Migrations {
+  readonly #service: string;
+  readonly #version: number;
+  readonly #steps: ReadonlyMap<number, readonly string[]>;
+  readonly #schema: string;
+  readonly #wanted: TablesMade;
+  readonly #tables: ServiceTables;
+  readonly #foreignKeys: ForeignKeys;
+  readonly #merged: MergedTables;
+
+  /** The oldest version that can be migrated. */
+  readonly oldest: number;
+
+  /** Throws InvariantError if a version has no migration, or a migration has a forbidden statement. */
+  constructor(
+    { name, version, schema, migrations = {} }: Versions,
+    tables: ServiceTables,
+    foreignKeys: ForeignKeys,
+    merged: MergedTables,
+  ) {
+    this.#merged = merged;
+    this.#foreignKeys = foreignKeys;
+    this.#service = name;
+    this.#version = version;
+    this.#tables = tables;
+    this.#schema = `${schema.causal ?? ''}\n;${schema.forced ?? ''}`;
+    this.#wanted = tablesMadeBy(this.#schema);
+    this.#steps = new Map(
+      Object.entries(migrations).map(([to, sql]) => [Number(to), statementsIn(sql)]),
+    );
+    this.oldest = version - this.#steps.size;
+    for (let to = this.oldest + 1; to <= version; to++) {
+      assert(
+        to > 1 && this.#steps.has(to),
+        `the migrations of ${name} lead to ${[...this.#steps.keys()].join(', ')}: they must cover every ` +
+          `version from the first one listed up to ${version}, with an empty string if the tables do not change`,
+      );
+    }
+    for (const statement of [...this.#steps.values()].flat()) {
+      assert(
+        VERBS.test(`${meaningOf(statement)} `),
+        `a migration of ${name} may change tables and rows, not: ${statement}`,
+      );
+    }
+  }
+
+  /** Records this version in the database. */
+  note(db: StateDatabase): void {
+    db.exec(`PRAGMA user_version = ${this.#version}`);
+  }
+
+  /** Throws FatalError unless the migrated tables match this version's schema, and `tryOut` can use them. */
+  bringForward(db: StateDatabase, tryOut: () => void): void {
+    const noted = notedIn(db);
+    // Data without a recorded version belong to the oldest version.
+    const written = noted === 0 ? this.oldest : noted;
+    if (written > this.#version) {
+      throw new FatalError(
+        `these data are of version ${written} of the service ${this.#service}, and this is version ` +
+          `${this.#version}: use version ${written} or a later one`,
+      );
+    }
+    if (written < this.oldest) {
+      const wanted = Array.from({ length: this.oldest - written }, (_, at) => written + 1 + at);
+      const proposal = this.#version === written + 1 ? this.#propose(db) : null;
+      const remedy =
+        proposal !== null && 'literal' in proposal
+          ? `\`migrations: { ${this.#version}: ${proposal.literal} }\``
+          : `\`migrations\` to ${wanted.join(', ')}`;
+      throw new FatalError(
+        `these data are of version ${written} of the service ${this.#service}, and no migration starts from that version: ` +
+          `give the service ${remedy}, or use version ${written}`,
+      );
+    }
+    this.#foreignKeys.expectUnchanged(db);
+    // Otherwise a step that rebuilds a parent table would delete the child rows.
+    db.commit();
+    db.exec('PRAGMA foreign_keys = OFF');
+    db.begin();
+    upgradeRecentWrites(db);
+    for (const table of this.#merged.values()) dropFrozenDefaults(db, table);
+    const run = new MigrationRun(db, this.#tables, this.#merged);
+    for (let to = written + 1; to <= this.#version; to++)
+      this.#migrating(to, () => run.step(this.#steps.get(to) ?? [], to === this.#version));
+    this.#expectTables(db, written);
+    if (written < this.#version) this.#foreignKeys.expectSatisfied(db);
+    this.#renewIndexes(db);
+    // Also without a migration: a change of case needs no new version, and earlier releases kept the old spelling.
+    respell(db, this.#schema);
+    if (written < this.#version) this.#migrating(this.#version, tryOut);
+    if (noted !== this.#version) this.note(db);
+    db.commit();
+    this.#foreignKeys.enable(db);
+  }
+
+  #migrating(to: number, work: () => void): void {
+    try {
+      work();
+    } catch (cause) {
+      throw new FatalError(
+        `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause)}; the data are ` +
+          'unchanged: fix the migration, then start again',
+        { cause },
+      );
+    }
+  }
+
+  #expectTables(db: StateDatabase, written: number): void {
+    const there = tablesIn(db).tables;
+    const { tables: wanted } = this.#wanted;
+    const surplus = there.filter((table) => !wanted.includes(table));
+    const missing = wanted.filter((table) => !there.includes(table));
+    if (surplus.length + missing.length === 0) return;
+    const differences = [
+      ...surplus.map((table) => `  there:  ${table}`),
+      ...missing.map((table) => `  wanted: ${table}`),
+    ].join('\n');
+    const version = this.#version;
+    const proposal = this.#propose(db);
+    if (written < version) {
+      const missing =
+        'literal' in proposal
+          ? `; they lack ${proposal.literal}, which requires version ${version + 1} if any data have reached version ${version}`
+          : '';
+      throw new FatalError(
+        `the migrations of ${this.#service} from version ${written} to ${version} do not produce the tables of ` +
+          `its schema; the data are unchanged: fix the migrations, then start again${missing}\n${differences}`,
+      );
+    }
+    const next = version + 1;
+    const entry = `${next}: ${'literal' in proposal ? proposal.literal : "'…'"}`;
+    const migration =
+      this.#steps.size === 0 ? `\`migrations: { ${entry} }\`` : `\`${entry}\` in \`migrations\``;
+    const obstacle = 'obstacle' in proposal ? `, but ${proposal.obstacle}` : '';
+    throw new FatalError(
+      `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
+        `tables requires \`version: ${next}\` and ${migration}${obstacle}\n${differences}`,
+    );
+  }
+
+  /** Returns a migration from the stored tables to the schema, after trying it, or the reason why it fails. */
+  #propose(db: StateDatabase): { readonly literal: string } | { readonly obstacle: string } {
+    const statements = proposeMigration(db, this.#schema);
+    db.exec('SAVEPOINT proposal');
+    try {
+      new MigrationRun(db, this.#tables, this.#merged).step(statements, true);
+      const fits = tablesIn(db).tables.join() === this.#wanted.tables.join();
+      return fits
+        ? { literal: migrationLiteral(statements) }
+        : { obstacle: 'hearsay cannot derive that migration' };
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      return { obstacle: thrownText(error) };
+    } finally {
+      db.exec('ROLLBACK TO proposal; RELEASE proposal');
+    }
+  }
+
+  /** Creates and drops indexes to match the schema. A changed index needs no new service version. */
+  #renewIndexes(db: StateDatabase): void {
+    const there = tablesIn(db).indexes;
+    const wanted = this.#wanted.indexes;
+    for (const meaning of there.keys()) {
+      const [, , name = ''] = meaning.split(' ');
+      // The canonical form has no quotes around a plain name, which may be a keyword.
+      if (!wanted.has(meaning)) db.exec(`DROP INDEX ${name.replace(/^\w+$/, quoted)}`);
+    }
+    for (const [meaning, statement] of wanted) if (!there.has(meaning)) db.exec(statement);
+  }
+}
+
+const notedIn = (db: StateDatabase): number =>
+  db.get<{ user_version: number }>('PRAGMA user_version')?.user_version ?? 0;

@@ -1,0 +1,122 @@
+/** Ends a query with a reply to its client, and a check with its update (rule A9). */
+
+import { digestOf } from '../../base/digest.js';
+import type { ErrorCode } from '../../base/errors.js';
+import { traceRequest } from '../../base/followed-requests.js';
+import type { Outcome, RunDetails } from '../../wire/messages.js';
+import type { TrackedFailure } from '../events.js';
+import { startForced } from '../updates/on-forced.js';
+import { startUpdate } from '../updates/start-update.js';
+import { clearFollowers } from '../updates/rehearsed-followers.js';
+import { nameOfRead } from './send-query.js';
+import type { Given } from './sharing.js';
+import { type PendingQuery, type ReadCall, readQuorum } from '../state.js';
+import { closeCall, describeReach, replyFailed, type Turn, traceOfFailure } from '../turn.js';
+
+export type Guarantee = 'causal' | 'fresh';
+
+/** The error for each outcome that ends a request. */
+const CODES = { refused: 'REFUSED', denied: 'UNAUTHORIZED' } as const;
+
+const POSTPONED = {
+  kind: 'failed',
+  code: 'OVERLOADED',
+  message: 'the replica has postponed this watched query',
+  definite: true,
+} as const;
+
+export function deliver(
+  turn: Turn,
+  call: ReadCall,
+  id: number,
+  outcome: Outcome,
+  { includes, tables }: RunDetails,
+  [from, answer]: Given,
+  guarantee: Guarantee,
+): void {
+  if ('message' in outcome) {
+    const basis = tables && { tables, timestamp: answer.valueTimestamp };
+    return failRead(turn, call, id, CODES[outcome.kind], outcome.message, basis);
+  }
+  const { client, isCheck, request, startedAtMs } = call;
+  closeCall(turn, call);
+  if (outcome.kind === 'postponed') {
+    const { requestId } = request;
+    const message = { ...POSTPONED, requestId, restMs: outcome.value };
+    return void turn.effects.push({ kind: 'reply', client, message });
+  }
+  traceRequest(turn, id, () => ({
+    event: `${nameOfRead(call)} done`,
+    id: String(id),
+    from,
+    before: request.prev,
+    after: answer.valueTimestamp,
+    detail: guarantee,
+  }));
+  if (isCheck) {
+    const { digest: repeats } = answer;
+    const update = repeats === undefined ? request : { ...request, repeats };
+    clearFollowers(turn, call, answer);
+    const start = call.ordering === 'causal' ? startUpdate : startForced;
+    return start(turn, client, update, startedAtMs);
+  }
+  turn.effects.push({
+    kind: 'reply',
+    client,
+    message: {
+      kind: 'answered',
+      requestId: request.requestId,
+      guarantee,
+      timestamp: answer.valueTimestamp,
+      latest: answer.latest,
+      value: outcome.kind === 'value' ? outcome.value : null,
+      ...(includes === undefined ? {} : { includes }),
+      ...(answer.found === undefined ? {} : { found: answer.found }),
+      ...(answer.receipts === undefined ? {} : { receipts: answer.receipts }),
+      ...(request.tracks === undefined || request.caller === undefined
+        ? {}
+        : { claimsDigest: digestOf(request.caller.claims) }),
+      ...(tables === undefined ? {} : { tables }),
+    },
+  });
+}
+
+export function failRead(
+  turn: Turn,
+  call: ReadCall,
+  id: number,
+  code: ErrorCode,
+  message: string,
+  basis?: TrackedFailure['basis'],
+): void {
+  // Whatever the check of a retry says, an earlier attempt may still take effect.
+  const failure = {
+    code,
+    message,
+    definite: !call.isCheck || call.request.attempt === 1,
+    ...(basis && { basis }),
+  };
+  const what = call.isCheck ? 'check' : 'query';
+  traceRequest(turn, id, () => traceOfFailure(what, String(id), failure));
+  replyFailed(turn, call, failure);
+  closeCall(turn, call);
+}
+
+/** Returns the error of a query that has reached its deadline. */
+export function whyExpired(
+  turn: Turn,
+  { declined, level }: PendingQuery,
+): { readonly code: ErrorCode; readonly message: string } {
+  const { state } = turn;
+  const told = [...declined.values()].find(
+    ({ code }) => code === 'TIMEOUT' || code === 'OVERLOADED',
+  );
+  if (told !== undefined) return told;
+  let why = 'no replica answered in time';
+  if (level === 'fresh' && state.known !== null) {
+    const { configuration, cut } = state.known;
+    const epoch = `epoch ${configuration.epoch}${cut === null ? ', which is not in force yet,' : ''}`;
+    why = `a fresh answer needs ${readQuorum(state)} members of ${epoch} that are in sync`;
+  }
+  return { code: 'UNAVAILABLE', message: `${why}; ${describeReach(turn)}` };
+}

@@ -1,0 +1,236 @@
+/**
+ * Sends a forced update to the primary and to one more replica, which forwards it and also answers (rule B5). The
+ * update has only one result, so the first answer wins. Until then the front end tries more replicas, and each new
+ * primary.
+ */
+
+import { FORCED_NEEDS } from '../../compat/wording.js';
+import { traceRequest } from '../../base/followed-requests.js';
+import type { Name } from '../../base/ids.js';
+import { asShown } from '../../compat/stored-errors.js';
+import { isLater } from '../../timestamp/ballot.js';
+import type { ForcedAnswered } from '../../wire/forced-messages.js';
+import type { Answer, ClientUpdate, Declined } from '../../wire/messages.js';
+import { isAtBranch, ownBranchOf } from '../branch.js';
+import { ASK_AGAIN_MS, awaited, candidates, forgiveDeclined, isSilent } from '../routing.js';
+import { sendUpdate } from './send-update.js';
+import { askToHold, canServe } from '../queries/sharing.js';
+import {
+  type FrontendState,
+  isMember,
+  type LinkId,
+  majorityWords,
+  type PendingForced,
+  type Replica,
+} from '../state.js';
+import { isInTransit } from '../transfers.js';
+import {
+  describeReach,
+  fail,
+  newAsking,
+  nextRequestId,
+  noteDeclined,
+  openCall,
+  refuseIfAllDid,
+  conclude,
+  type Turn,
+} from '../turn.js';
+import { holdsDurably, mustSpanZones, ZONES_WANTED, zonesOf } from '../zones.js';
+
+const ASKED_AT_ONCE = 2;
+
+export function startForced(
+  turn: Turn,
+  client: LinkId,
+  request: ClientUpdate,
+  startedAtMs: number,
+): void {
+  const call = openCall(turn, 'forced', client, request, startedAtMs);
+  const pending: PendingForced = {
+    unconfirmed: null,
+    wasSent: false,
+    unknown: false,
+    doubtful: false,
+    ...Object.assign(newAsking(turn, call.deadlineMs), call),
+  };
+  nextRequestId(turn, pending);
+  advanceForced(turn, pending);
+}
+
+/** Ensures that the primary and one more replica are asked. */
+export function advanceForced(turn: Turn, pending: PendingForced): void {
+  if (pending.unconfirmed !== null) return confirmZones(turn, pending, pending.unconfirmed);
+  const { state, nowMs } = turn;
+  const primary = primaryOf(state, nowMs);
+  // A branch forwards the update itself.
+  const isAsked = primary === null || isAtBranch(state) || pending.tried.has(primary.name);
+  const missing = ASKED_AT_ONCE - awaited(state, pending, nowMs);
+  if (missing > 0) askMore(turn, pending, missing);
+  else if (!isAsked) askMore(turn, pending, 1);
+  if (awaited(state, pending, nowMs) === 0) refuseIfAllDid(turn, pending);
+}
+
+/** Asks up to `count` more replicas, the primary first. */
+function askMore(turn: Turn, pending: PendingForced, count: number): void {
+  const { state, nowMs } = turn;
+  const primary = primaryOf(state, nowMs);
+  const asked = candidates(state, pending, pending.request.session, nowMs)
+    .sort((one, other) => Number(other === primary) - Number(one === primary))
+    .slice(0, count);
+  const hint = primary === null ? 'no primary known' : `primary ${primary.name}`;
+  sendUpdate(turn, pending, asked, `forced, ${hint}`);
+}
+
+/** Returns the primary of the latest view that a replica reports, if that primary can be asked. */
+export function primaryOf(state: FrontendState, nowMs: number): Replica | null {
+  const latest = reportedPrimary(state, nowMs);
+  const replica = latest === null ? undefined : state.replicas.get(latest.name);
+  if (replica === undefined || replica.link === null || isSilent(replica, nowMs)) return null;
+  if (!isMember(state, replica)) return null;
+  return replica.status.value === 'OFFLINE' ? null : replica;
+}
+
+function reportedPrimary(state: FrontendState, nowMs: number): Replica['primary'] {
+  let latest: Replica['primary'] = null;
+  for (const { link, primary, lastHeardMs } of state.replicas.values()) {
+    if (link === null || primary === null || nowMs - lastHeardMs > HINT_MS) continue;
+    if (latest === null || isLater(primary.view, latest.view)) latest = primary;
+  }
+  return latest;
+}
+
+/** Explains why a forced update would have to wait, or returns null if a replica reports a primary. */
+export const whyNoPrimary = (state: FrontendState, nowMs: number): string | null =>
+  reportedPrimary(state, nowMs) === null ? describeNeed({ state, nowMs }) : null;
+
+const describeNeed = (turn: Pick<Turn, 'state' | 'nowMs'>): string =>
+  `${FORCED_NEEDS} ${majorityWords(turn.state)} that reach each other; ${describeReach(turn)}`;
+
+const SLOW_LINK =
+  'the voting members did not answer this branch in time; its link may be slow or broken';
+
+/** How long a replica's report of the primary stays valid. */
+const HINT_MS = 2000;
+
+export function onForcedAnswered(
+  turn: Turn,
+  pending: PendingForced,
+  replica: Replica,
+  message: ForcedAnswered,
+): void {
+  const { outcome, timestamp, copies } = message;
+  if (outcome.kind === 'expired') {
+    return fail(
+      turn,
+      pending,
+      'EXPIRED',
+      'the update is too old to know whether it was executed; check the data, then send a new update if needed',
+    );
+  }
+  if (outcome.kind === 'refused') {
+    return fail(turn, pending, 'REFUSED', asShown(outcome.message), true, timestamp);
+  }
+  // The answer of a branch counts the branch among its copies.
+  const branch = ownBranchOf(turn.state);
+  if (
+    pending.request.durability !== 'two-zones' ||
+    mustSpanZones(turn.state, copies - branch.length)
+  ) {
+    return succeed(turn, pending, replica.name, message);
+  }
+  pending.unconfirmed ??= {
+    from: replica.name,
+    answer: message,
+    holders: new Set(branch),
+    askAtMs: turn.nowMs,
+  };
+  advanceForced(turn, pending);
+}
+
+/** Asks the members which of them hold the committed update, because its majority may lie in one zone (rule A21). */
+function confirmZones(
+  turn: Turn,
+  pending: PendingForced,
+  unconfirmed: NonNullable<PendingForced['unconfirmed']>,
+): void {
+  const { state, nowMs } = turn;
+  const { from, answer, holders } = unconfirmed;
+  const zones = zonesOf(state, holders);
+  if (zones.size >= ZONES_WANTED) return succeed(turn, pending, from, answer);
+  state.heldBack.add(pending);
+  if (nowMs < unconfirmed.askAtMs) return;
+  unconfirmed.askAtMs = nowMs + state.hedgeAfterMs;
+  const asked = [...state.replicas.values()].filter(
+    (replica) => replica.zone !== null && !zones.has(replica.zone) && canServe(turn, replica),
+  );
+  askToHold(turn, asked, pending.requestIds[0] as number, answer.timestamp);
+}
+
+export function onForcedHeld(
+  turn: Turn,
+  pending: PendingForced,
+  replica: Replica,
+  message: Answer,
+): void {
+  const { unconfirmed } = pending;
+  if (unconfirmed === null || !holdsDurably(message, unconfirmed.answer)) return;
+  unconfirmed.holders.add(replica.name);
+  advanceForced(turn, pending);
+}
+
+function succeed(turn: Turn, pending: PendingForced, from: Name, message: ForcedAnswered): void {
+  const { request, client } = pending;
+  const { requestId } = request;
+  const { outcome, timestamp, latest, copies } = message;
+  conclude(turn, pending);
+  traceRequest(turn, request, () => ({
+    event: `update ${request.operation} done`,
+    id: `${request.session}:${request.n}`,
+    from,
+    before: request.prev,
+    after: timestamp,
+  }));
+  const result = outcome.kind === 'value' ? outcome.value : null;
+  const repeated = outcome.kind === 'repeated' ? { repeated: true } : {};
+  turn.effects.push({
+    kind: 'reply',
+    client,
+    message: { kind: 'updated', requestId, copies, timestamp, latest, result, ...repeated },
+  });
+}
+
+export function onForcedDeclined(
+  turn: Turn,
+  pending: PendingForced,
+  replica: Replica,
+  message: Declined,
+): void {
+  noteDeclined(pending, replica.name, message);
+  advanceForced(turn, pending);
+}
+
+/** Asks more replicas if the answer is overdue. */
+export function tickForced(turn: Turn, pending: PendingForced): void {
+  const { state, nowMs } = turn;
+  if (nowMs >= pending.deadlineMs) return expire(turn, pending);
+  forgiveDeclined(pending, nowMs);
+  if (nowMs >= pending.hedgeAtMs) {
+    pending.hedgeAtMs = nowMs + Math.max(state.hedgeAfterMs, ASK_AGAIN_MS);
+    if (!isInTransit(turn, pending)) askMore(turn, pending, 1);
+  }
+  advanceForced(turn, pending);
+}
+
+function expire(turn: Turn, pending: PendingForced): void {
+  if (pending.unconfirmed !== null) {
+    const message = `committed, but not known to be durable in 2 zones; ${describeReach(turn)}`;
+    return fail(turn, pending, 'UNAVAILABLE', message);
+  }
+  const told = [...pending.declined.values()].find(({ code }) => code !== 'UNAVAILABLE');
+  if (told !== undefined) return fail(turn, pending, told.code, told.message, false);
+  const neverSent = !pending.wasSent && !pending.unknown && pending.request.attempt === 1;
+  // A branch forwards forced updates itself, so its front end's connections to the members say nothing.
+  const isLinkedBranch = isAtBranch(turn.state) && whyNoPrimary(turn.state, turn.nowMs) === null;
+  const message = isLinkedBranch ? SLOW_LINK : describeNeed(turn);
+  fail(turn, pending, 'UNAVAILABLE', message, neverSent);
+}
