@@ -69,6 +69,16 @@ export type ScopeLayout = {
   readonly tables: Readonly<Record<string, TableLayout>>;
   /** A short digest of the name of each merged table, also outside the scope. */
   readonly merged: readonly string[];
+  /** Release 0.4.0 omits this. It follows from the version, so the layout's digest omits it too. */
+  readonly history?: NameHistory;
+};
+
+/** The migrations that a version knows. */
+export type NameHistory = {
+  /** The oldest version that they start from. */
+  readonly since: number;
+  /** By a short digest of a table's or column's name, the last version that has dropped, renamed or given that name. */
+  readonly moved: Readonly<Record<string, number>>;
 };
 
 /** By the name of each scope. */

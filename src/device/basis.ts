@@ -1,10 +1,10 @@
 /** The answer whose rows a tab shows, and the store's own updates that those rows lack (rules A29, A43). */
 
-import type { QueuedUpdate } from '../offline/api.js';
-import { doneAfter, serialOf } from '../offline/done.js';
+import { isSame } from '../base/same-values.js';
+import { asSent, doneAfter, serialOf } from '../offline/done.js';
 import type { Drafts } from '../offline/drafts.js';
 import type { CachedAnswer, StoreState } from '../offline/state.js';
-import type { Arguments } from '../wire/arguments.js';
+import type { Sent } from '../offline/update-judge.js';
 import type { Group } from './group.js';
 import type { LocalService } from './local-service.js';
 import { type Prediction, writesIn } from './prediction.js';
@@ -12,7 +12,7 @@ import { type Queued, QueuedWrites } from './queued-writes.js';
 
 /** Predicts the writes to one group. */
 export interface Predictor {
-  readonly writesOf: (update: QueuedUpdate, completed: Arguments | undefined) => Prediction;
+  readonly writesOf: (sent: Sent) => Prediction;
   /** Returns the same list while the queue stays the same. */
   readonly queued: (state: StoreState, drafts: Drafts) => readonly Omit<Queued, 'at'>[];
 }
@@ -26,7 +26,13 @@ export function predictorFor(service: LocalService, group: Group, user: string):
   };
   let last: { readonly writes: QueuedWrites; readonly own: Omit<Queued, 'at'>[] } | null = null;
   return {
-    writesOf: (update, completed) => ownOf(service.predict(update, completed, user)),
+    writesOf({ update, stamp, args }) {
+      const called = service.predict(update, user, { args }).writes;
+      const final = service.predict(update, user, { args, stamp }).writes;
+      // Another prediction undoes and repeats all later ones, so the real stamp counts only if it changes a key.
+      const keysOf = (writes: Prediction): unknown => writes.map(({ key }) => key);
+      return ownOf(isSame(keysOf(called), keysOf(final)) ? called : final);
+    },
     queued(state, drafts) {
       const writes = QueuedWrites.of(service, user, state, drafts);
       if (last?.writes === writes) return last.own;
@@ -65,9 +71,7 @@ export class Basis {
   follow(state: StoreState): boolean {
     if (this.#doneUpTo < state.forgotten) return false;
     for (const done of doneAfter(state, this.#doneUpTo)) {
-      const prediction = this.#ahead.has(done.n)
-        ? []
-        : this.#predict.writesOf(done.update, done.completed);
+      const prediction = this.#ahead.has(done.n) ? [] : this.#predict.writesOf(asSent(done));
       if (prediction.length > 0) this.#done.push(prediction);
       this.#doneUpTo = serialOf(done);
     }

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { Service } from '../engine/contract/define.js';
+import type { RowKey } from '../engine/merged/table.js';
 import type { OnDevice, QueryState } from '../offline/api.js';
 import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
@@ -14,6 +15,7 @@ import { LocalQuery, withoutAnswer } from './local-query.js';
 import { type LocalCall, LocalService } from './local-service.js';
 import { RowStorage } from './row-storage.js';
 import { visitUnknownGroup } from './unknown-group.js';
+import { PageJudge } from './page-judge.js';
 import { type Visit, Visits } from './visits.js';
 
 /** A group stays in memory for this long after its last query, so that the next screen answers at once. */
@@ -34,6 +36,7 @@ export function deviceOf(service: Service, load: () => Promise<SqlJs>): OnDevice
 }
 
 class TabRows implements DeviceRows {
+  readonly updates: PageJudge;
   readonly #device: Device;
   readonly #open = new Map<string, Open>();
   /** The open groups without a holder, oldest first. */
@@ -57,6 +60,7 @@ class TabRows implements DeviceRows {
       storage,
       eviction,
     };
+    this.updates = new PageJudge(service, host.context, (table, key) => this.#isStored(table, key));
     this.#visits = new Visits(this.#device, (name) => this.#visit(name));
   }
 
@@ -64,7 +68,14 @@ class TabRows implements DeviceRows {
     const foreign = [...this.#open.values()].find(({ held }) => held.isRead && held.isForeign);
     if (foreign !== undefined) return foreign.held.error ?? FOREIGN;
     if (this.#outdated.size > 0) return FOREIGN;
-    return this.#device.storage.error ?? (this.#isFreed ? FREED : null);
+    const error = this.#device.storage.error ?? (this.#isFreed ? FREED : this.updates.error);
+    const isBehind = ({ held }: Open): boolean => held.isBehind && held.isLive;
+    return error ?? ([...this.#open.values()].some(isBehind) ? NEWER_TABLES : null);
+  }
+
+  get isOutdated(): boolean {
+    const { context, service } = this.#device;
+    return (context.link.frontend?.cluster.serviceVersion[1] ?? 0) > service.version;
   }
 
   query(operation: string, args: Arguments, remote: LiveQuery): LiveQuery {
@@ -92,7 +103,7 @@ class TabRows implements DeviceRows {
 
   complete(operation: string, args: Arguments): Arguments {
     const { service, context } = this.#device;
-    return service.withUuids(
+    return service.complete(
       { operation, args, timeMs: context.scheduler.wallMs() },
       context.options.user,
     );
@@ -122,6 +133,12 @@ class TabRows implements DeviceRows {
     await this.#device.storage.close();
   }
 
+  #isStored(table: string, key: RowKey): boolean | undefined {
+    let isStored: boolean | undefined;
+    for (const { held } of this.#open.values()) isStored ||= held.isStored(table, key) ?? isStored;
+    return isStored;
+  }
+
   #subscribe(group: Group, local: LocalQuery, remote: LiveQuery): () => void {
     const { held, release } = this.#hold(group);
     held.beginReading();
@@ -131,7 +148,7 @@ class TabRows implements DeviceRows {
       endRemote = isWanted ? (endRemote ?? remote.subscribe()) : null;
     };
     const follow = (): void => {
-      const isUnfilled = local.readsUnfilled(held);
+      const isUnfilled = local.gapsRead(held).length > 0;
       setRemote(held.isForeign || isUnfilled);
       if (isUnfilled && held.isLive) this.#outdated.add(local);
       else this.#outdated.delete(local);
@@ -190,12 +207,24 @@ function stateOf(held: HeldScope | undefined, local: LocalQuery, remote: LiveQue
   const own = local.read(held);
   const isBlank = own.value === undefined && own.error === null;
   const isRemote =
-    local.readsUnfilled(held) || (held?.isStranded === true ? isBlank : held?.isForeign);
+    local.gapsRead(held).length > 0 || (held?.isStranded === true ? isBlank : held?.isForeign);
   const theirs = isRemote ? remote.read() : null;
-  return theirs === null || (theirs.value === undefined && theirs.error === null)
-    ? own
-    : { ...theirs, progress: null };
+  if (theirs === null || (theirs.value === undefined && theirs.error === null)) return own;
+  if (theirs.value === undefined || local.accepts(theirs, held))
+    return { ...theirs, progress: null };
+  const isCurrent = held?.isLive === true && theirs.guarantee !== 'cached';
+  return isCurrent ? withoutAnswer(OTHER_COLUMNS, null) : own;
 }
+
+const OTHER_COLUMNS = new HearsayError(
+  'VERSION',
+  'the query reads a column or table that has another name or meaning at the cluster: reload the page, or upgrade the cluster',
+);
+
+const NEWER_TABLES = new HearsayError(
+  'VERSION',
+  'the cluster runs a later version of the service, with other tables than this page: reload the page',
+);
 
 const FREED = new HearsayError(
   'TOO_LARGE',

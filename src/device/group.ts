@@ -2,11 +2,12 @@
 
 import { NO_ROWS } from '../base/row-set.js';
 import type { ScopeLayouts, ScopeName, ScopePrefix } from '../base/rows-query.js';
-import { unfilledTables } from '../engine/merged/layout.js';
+import { isSame } from '../base/same-values.js';
 import type { Part } from '../engine/merged/needs.js';
 import type { Scope } from '../engine/merged/scope.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { GroupSchema } from './group-schema.js';
+import { type Gap, gapsIn } from './row-gaps.js';
 
 const partName = ({ scope, prefix }: Part): string => JSON.stringify([scope.name, ...prefix]);
 
@@ -67,11 +68,17 @@ export class Group {
     return this.#prefixes.get(table) ?? [];
   }
 
-  /** Returns the tables that rows with these layouts cannot fill (rule A44). */
-  unfilledBy(layouts: ScopeLayouts): string[] {
-    return this.scopes.flatMap(({ name, layout }) =>
-      unfilledTables(layout, layouts[name] ?? layout),
-    );
+  /** Returns the tables and columns that rows with these layouts cannot fill (rule A44). */
+  gapsIn(layouts: ScopeLayouts): Gap[] {
+    return this.scopes.flatMap(({ name, layout }) => gapsIn(layout, layouts[name] ?? layout));
+  }
+
+  /** Whether a later version has other tables or columns in these scopes. */
+  isBehind(layouts: ScopeLayouts): boolean {
+    return this.scopes.some(({ name, layout }) => {
+      const { version, tables } = layouts[name] ?? layout;
+      return version > layout.version && !isSame(tables, layout.tables);
+    });
   }
 
   /** Returns the arguments of `!rows`, with further fields for some parts. A replica of 0.3.0 understands one part. */

@@ -6,6 +6,7 @@
 import { HearsayError, thrownText } from '../base/errors.js';
 import { NO_ROWS } from '../base/row-set.js';
 import { ROWS, type RowsAnswer } from '../base/rows-query.js';
+import type { RowKey } from '../engine/merged/table.js';
 import { keyOf } from '../offline/answers.js';
 import { ownAnswer } from '../offline/context.js';
 import { type CachedAnswer, settledOf, timestampOf } from '../offline/state.js';
@@ -20,6 +21,7 @@ import type { Group } from './group.js';
 import { type CachedRows, Lenders, type Loan } from './lenders.js';
 import type { LocalService } from './local-service.js';
 import { forgetParts } from './refusals.js';
+import type { Gap } from './row-gaps.js';
 import { RowLog } from './row-log.js';
 import type { RowStorage } from './row-storage.js';
 import { digestIn, ScopeCopies } from './scope-copies.js';
@@ -65,8 +67,10 @@ const rowsIn = (answer: CachedAnswer | undefined): CachedRows | undefined =>
 
 export class HeldScope {
   readonly name: string;
-  /** The tables that the shown rows cannot fill, because those rows belong to another version of the service. */
-  unfilled: readonly string[] = [];
+  /** What the shown rows cannot fill, because those rows belong to another version of the service. */
+  gaps: readonly Gap[] = [];
+  /** The shown rows have the tables of a later version. */
+  isBehind = false;
   /** The storage was searched, and no front end is reachable. A repeated search does not end this state. */
   isStranded = false;
   readonly #device: Device;
@@ -193,6 +197,20 @@ export class HeldScope {
     }
   }
 
+  /** Whether the rows from the cluster have this row; undefined if they do not cover its key. */
+  isStored(table: string, key: RowKey): boolean | undefined {
+    const at = this.#group.parts.findIndex(
+      ({ scope, prefix }) =>
+        table in scope.layout.tables && prefix.every((value, n) => value === key[n]),
+    );
+    const isFilled = !this.gaps.some((gap) => gap.table === table && gap.column === null);
+    const [part, copy] = [this.#group.parts[at], this.#copies.shown];
+    if (part === undefined || copy === null || this.#basis === null || !isFilled) return undefined;
+    return (
+      copy.ids[at]?.idOf(JSON.stringify([table, ...key.slice(part.prefix.length)])) !== undefined
+    );
+  }
+
   /** Follows the store's state. */
   advance(): void {
     if (this.#isClosed) return;
@@ -241,7 +259,8 @@ export class HeldScope {
     const known = this.#basis?.answer;
     if (known?.position !== answer.position || known.ahead.length !== answer.ahead.length) {
       this.#basis = new Basis(answer, era, this.#predict);
-      this.unfilled = this.#group.unfilledBy(layouts);
+      this.gaps = this.#group.gapsIn(layouts);
+      this.isBehind = this.#group.isBehind(layouts);
     }
     const copy = copies.shown as Copy;
     if (this.#loan === undefined && this.#log.isImageDue(digest))

@@ -7,12 +7,14 @@ import { frozen } from '../offline/state.js';
 import type { Copy } from './copy.js';
 import type { HeldScope } from './held-scope.js';
 import type { LocalCall, LocalService } from './local-service.js';
+import { canStandIn, type Gap, mayRead } from './row-gaps.js';
 import { ScopeGuard } from './scope-guard.js';
 
 interface Run {
   readonly copy: Copy;
   readonly version: number;
   readonly tables: ReadonlySet<string>;
+  readonly statements: ScopeGuard['statements'];
   readonly value: unknown;
   readonly error: HearsayError | null;
 }
@@ -31,6 +33,8 @@ export class LocalQuery {
   readonly #call: LocalCall;
   readonly #user: string;
   #last: Run | null = null;
+  #accepted: unknown;
+  #gapsRead: { run: Run; gaps: readonly Gap[]; read: readonly Gap[] } | null = null;
 
   constructor(service: LocalService, call: LocalCall, user: string) {
     this.#service = service;
@@ -47,7 +51,7 @@ export class LocalQuery {
     }
     const { copy, answer, isLive } = view;
     const { value, error, tables } = this.#currentRun(copy);
-    if (this.readsUnfilled(held)) return withoutAnswer(failure, null);
+    if (this.gapsRead(held).length > 0) return withoutAnswer(failure, null);
     return {
       value,
       guarantee: error !== null ? null : isLive && answer !== null ? answer.guarantee : 'cached',
@@ -58,11 +62,27 @@ export class LocalQuery {
     };
   }
 
-  /** Whether the query reads a table that the rows cannot fill, so that only the cluster can answer (rule A44). */
-  readsUnfilled(held: HeldScope | undefined): boolean {
-    const view = held !== undefined && held.unfilled.length > 0 ? held.view() : null;
-    const tables = view && this.#currentRun(view.copy).tables;
-    return held?.unfilled.some((table) => tables?.has(table)) === true;
+  /** Returns what the query reads and the rows cannot fill. If there is any, only the cluster can answer (rule A44). */
+  gapsRead(held: HeldScope | undefined): readonly Gap[] {
+    const view = held !== undefined && held.gaps.length > 0 ? held.view() : null;
+    if (held === undefined || view === null) return [];
+    const [run, { gaps }] = [this.#currentRun(view.copy), held];
+    if (this.#gapsRead?.run === run && this.#gapsRead.gaps === gaps) return this.#gapsRead.read;
+    const read = gaps.filter((gap) =>
+      [...run.statements].some(([sql, tables]) => tables.includes(gap.table) && mayRead(sql, gap)),
+    );
+    this.#gapsRead = { run, gaps, read };
+    return read;
+  }
+
+  /** Whether the cluster's answer is what this page's query would return. */
+  accepts({ value, guarantee }: QueryState, held: HeldScope | undefined): boolean {
+    const gaps = this.gapsRead(held);
+    if (gaps.every(({ cause }) => cause === 'unlisted')) return true;
+    // A cached answer may stem from another version than the rows, which have shown the gaps.
+    if (guarantee === 'cached' || held?.isLive !== true) return value === this.#accepted;
+    this.#accepted = canStandIn(value, this.#last?.value, gaps) ? value : undefined;
+    return this.#accepted !== undefined;
   }
 
   #currentRun(copy: Copy): Run {
@@ -73,7 +93,7 @@ export class LocalQuery {
 
   #run(copy: Copy): Run {
     const guard = new ScopeGuard(copy.db, this.#call);
-    const run = { copy, version: copy.version, tables: guard.tables };
+    const run = { copy, version: copy.version, tables: guard.tables, statements: guard.statements };
     try {
       const value = this.#service.answer(guard, copy.db.rounded, this.#call, this.#user);
       return { ...run, value: frozen(reusing(this.#last?.value, value)), error: null };

@@ -21,12 +21,16 @@ import { declaresNeeds, hasNeeds, isLocal, neededBy, type Part } from '../engine
 import { type Scope, scopesOf } from '../engine/merged/scope.js';
 import { type MergedTables, mergedTablesOf } from '../engine/merged/tables.js';
 import type { QueuedUpdate } from '../offline/api.js';
+import type { KnownBody } from '../offline/update-judge.js';
+import type { Stamp } from '../timestamp/stamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { GroupSchema } from './group-schema.js';
 import { Group, partNamesIn, scopeNameOf } from './group.js';
-import type { Prediction } from './prediction.js';
+import { LocalUpdate } from './local-update.js';
+import { NO_WRITES, type Recording } from './prediction.js';
 import type { ScopedQuery, ScopeGuard } from './scope-guard.js';
-import { UpdateTrials } from './update-trials.js';
+
+const PREDICTIONS_KEPT = 4;
 
 /** A local query with valid arguments. */
 export interface LocalCall extends ScopedQuery {
@@ -35,15 +39,19 @@ export interface LocalCall extends ScopedQuery {
 }
 
 export class LocalService {
+  /** The tables that a scope lists. */
+  readonly heldTables: readonly string[];
   readonly #scopes: ReadonlyMap<string, Scope>;
   readonly #definition: ServiceInput<Schemas, Schemas>;
   readonly #tables: MergedTables;
   /** By the names of a group's scopes. */
   readonly #schemas = new Map<string, GroupSchema>();
   readonly #checks = new Map<string, ArgumentCheck>();
-  readonly #trials = new Map<string, UpdateTrials>();
-  /** By the arguments of each update. The id of a draft can still change. */
-  readonly #predictions = new WeakMap<Arguments, readonly [id: string, Prediction]>();
+  readonly #updates = new Map<string, LocalUpdate>();
+  /** By the arguments of each update, and then by its id and stamp. */
+  readonly #predictions = new WeakMap<Arguments, Map<string, Recording>>();
+  readonly #asCalled = new WeakMap<QueuedUpdate, Recording>();
+  readonly #objections = new WeakMap<Arguments, string | null>();
 
   /** Throws HearsayError INVALID unless the service has well-formed scopes. */
   constructor(service: Service) {
@@ -57,6 +65,12 @@ export class LocalService {
       throw new HearsayError('INVALID', thrownText(cause), { cause });
     }
     if (this.#scopes.size === 0) throw noScopes();
+    const listed = [...this.#scopes.values()].flatMap(({ layout }) => Object.keys(layout.tables));
+    this.heldTables = [...new Set(listed)];
+  }
+
+  get version(): number {
+    return this.#definition.version;
   }
 
   isLocal(operation: string): boolean {
@@ -120,39 +134,56 @@ export class LocalService {
     }
   }
 
-  /** `completed` has the arguments after a lookup, once that has run. A forced update has no prediction. */
-  predict(update: QueuedUpdate, completed: Arguments | undefined, user: string): Prediction {
-    const { operation, id } = update;
-    const args = completed ?? update.args;
-    const [knownId, known = []] = this.#predictions.get(args) ?? [];
-    if (knownId === id) return known;
-    const trials = this.#trialsOf(operation);
-    if (trials === null || (trials.hasLookup && completed === undefined)) return [];
-    const prediction = trials.predict({ ...update, args }, user);
-    this.#predictions.set(args, [id, prediction]);
-    return prediction;
+  /** Without a stamp or arguments in `body`, predicts the update as it was called. */
+  predict(update: QueuedUpdate, user: string, { stamp, args }: KnownBody = {}): Recording {
+    if (stamp !== undefined || args !== undefined)
+      return this.#predictWith(update, user, stamp, args);
+    // Each new update looks at the whole queue.
+    let recording = this.#asCalled.get(update);
+    if (recording === undefined)
+      this.#asCalled.set(update, (recording = this.#predictWith(update, user)));
+    return recording;
   }
 
-  /** Returns the arguments of a new update, with the generated UUIDs that it writes to the table of a scope. */
-  withUuids(call: Omit<QueuedUpdate, 'id'>, user: string): Arguments {
-    const trials = this.#trialsOf(call.operation);
-    if (trials === null || trials.hasLookup) return call.args;
-    const isHeld = (name: string): boolean =>
-      [...this.#scopes.values()].some(({ tables }) =>
-        tables.some(({ table }) => table.name === name),
-      );
-    return trials.withUuids(call, user, isHeld);
+  #predictWith(update: QueuedUpdate, user: string, stamp?: Stamp, args?: Arguments): Recording {
+    const local = this.#updateOf(update.operation);
+    if (local === null || (local.hasLookup && args === undefined)) return NO_WRITES;
+    const given = args ?? update.args;
+    const known = this.#predictions.get(given) ?? new Map<string, Recording>();
+    // The id of a draft can still change.
+    const key = `${update.id} ${stamp?.physicalMs} ${stamp?.logical}`;
+    const recording = known.get(key) ?? local.predict({ ...update, args: given }, user, stamp);
+    // A waiting update gets a new stamp at each attempt.
+    if (known.size > PREDICTIONS_KEPT && !known.has(key))
+      known.delete([...known.keys()].at(-1) ?? '');
+    this.#predictions.set(given, known.set(key, recording));
+    return recording;
   }
 
-  /** Returns null unless the operation is a causal update. */
-  #trialsOf(operation: string): UpdateTrials | null {
+  /** Returns why the page's service rejects an update; null if it accepts the update, and undefined if it lacks the operation. */
+  objectionTo(update: QueuedUpdate, user: string): string | null | undefined {
+    const { writes, rejection } = this.predict(update, user);
+    if (writes.length > 0 || rejection !== null) return rejection;
+    const local = this.#updateOf(update.operation);
+    if (local === null) return undefined;
+    if (!this.#objections.has(update.args))
+      this.#objections.set(update.args, local.objectionTo(update));
+    return this.#objections.get(update.args);
+  }
+
+  /** Returns the arguments of a new update, with the generated values that the device makes final. */
+  complete(call: Omit<QueuedUpdate, 'id'>, user: string): Arguments {
+    return this.#updateOf(call.operation)?.complete(call, user, this.heldTables) ?? call.args;
+  }
+
+  #updateOf(operation: string): LocalUpdate | null {
     const { updates } = this.#definition;
     const definition = Object.hasOwn(updates, operation) ? updates[operation] : undefined;
-    if (definition?.ordering !== 'causal') return null;
-    const trials =
-      this.#trials.get(operation) ?? new UpdateTrials(operation, definition, this.#tables);
-    this.#trials.set(operation, trials);
-    return trials;
+    if (definition === undefined) return null;
+    const local =
+      this.#updates.get(operation) ?? new LocalUpdate(operation, definition, this.#tables);
+    this.#updates.set(operation, local);
+    return local;
   }
 
   #groupOf(parts: readonly Part[]): Group {

@@ -3,7 +3,7 @@
  * follow from the update alone, and are recorded once.
  */
 
-import { assert } from '../base/assert.js';
+import { assert, InvariantError } from '../base/assert.js';
 import { isRefusal } from '../base/refusal.js';
 import type { Fields, MergedTable, RowKey } from '../engine/merged/table.js';
 import type { MergedTables } from '../engine/merged/tables.js';
@@ -16,46 +16,40 @@ export interface Write {
   /** For `removeAll`, only the leading values. */
   readonly key: RowKey;
   readonly values: Readonly<Record<string, SqlValue>>;
-  /** The cluster may write another id or code. */
-  readonly isUncertain?: true;
 }
 
 /** The writes of one update, in their order. */
 export type Prediction = readonly Write[];
 
-/**
- * Returns the writes of `apply`. An update that fails, or that reads a table with SQL, has none. Each write after a
- * random number is uncertain, because no number of trials can rule out a rare draw.
- */
-export function recordWrites(
-  tables: MergedTables,
-  hasDrawn: () => boolean,
-  apply: (db: Database) => unknown,
-): Prediction {
-  const recorder = new Recorder(tables, hasDrawn);
+export interface Recording {
+  readonly writes: Prediction;
+  /** Why a table has rejected a write, or null. At the cluster, that update would fail. */
+  readonly rejection: string | null;
+}
+
+export const NO_WRITES: Recording = { writes: [], rejection: null };
+
+/** Returns the writes of `apply`. An update that fails, or that reads a table with SQL, has none. */
+export function recordWrites(tables: MergedTables, apply: (db: Database) => unknown): Recording {
+  const recorder = new Recorder(tables);
   try {
     const returned = apply(recorder);
-    return recorder.hasRead || isRefusal(returned) ? [] : recorder.writes;
-  } catch {
-    // The cluster judges the update, and the store then lists it with the cluster's error.
-    return [];
+    if (recorder.hasRead || isRefusal(returned)) return NO_WRITES;
+    return { writes: recorder.writes, rejection: null };
+  } catch (error) {
+    // Other errors may concern only the device.
+    const isRejected = error instanceof InvariantError && !recorder.hasRead;
+    return isRejected ? { writes: [], rejection: error.message } : NO_WRITES;
   }
 }
 
-/**
- * Returns the writes to one group. They show together, so one uncertain write leaves none. An uncertain counter is only
- * left out: a daily total must not hide its sale, which the user would then enter again.
- */
-export function writesIn(prediction: Prediction, group: Group): Prediction {
-  const writes = prediction.filter(
-    ({ method, table, key, isUncertain }) =>
-      !(isUncertain && (method === 'add' || method === 'ensure')) &&
-      group
-        .prefixesOf(table)
-        .some((prefix) => prefix.every((value, at) => at >= key.length || key[at] === value)),
+/** Returns the writes to one group. */
+export const writesIn = (prediction: Prediction, group: Group): Prediction =>
+  prediction.filter(({ table, key }) =>
+    group
+      .prefixesOf(table)
+      .some((prefix) => prefix.every((value, at) => at >= key.length || key[at] === value)),
   );
-  return writes.some(({ isUncertain }) => isUncertain) ? [] : writes;
-}
 
 /** A pending update is later than all writes that the device has seen, so plain writes give the merged result. */
 export function runWrite(db: Database, tables: MergedTables, write: Write): void {
@@ -78,11 +72,9 @@ class Recorder implements Database {
   readonly writes: Write[] = [];
   hasRead = false;
   readonly #tables: MergedTables;
-  readonly #hasDrawn: () => boolean;
 
-  constructor(tables: MergedTables, hasDrawn: () => boolean) {
+  constructor(tables: MergedTables) {
     this.#tables = tables;
-    this.#hasDrawn = hasDrawn;
   }
 
   all(): never {
@@ -127,7 +119,7 @@ class Recorder implements Database {
 
   removeAll(name: string, prefix: Fields): void {
     const key = this.#table(name).prefixOf(prefix);
-    this.#record({ method: 'removeAll', table: name, key, values: {} });
+    this.writes.push({ method: 'removeAll', table: name, key, values: {} });
   }
 
   #writeRow(method: 'put' | 'ensure', name: string, row: Fields): void {
@@ -136,7 +128,7 @@ class Recorder implements Database {
     const values = Object.fromEntries(
       table.columns.map((column) => [column.name, column.parse(row[column.name])]),
     );
-    this.#record({ method, table: name, key: table.keyOf(row), values });
+    this.writes.push({ method, table: name, key: table.keyOf(row), values });
   }
 
   #writeAt(
@@ -146,11 +138,7 @@ class Recorder implements Database {
     values: Write['values'],
   ): void {
     table.expectFields('key', key);
-    this.#record({ method, table: table.name, key: table.keyOf(key), values });
-  }
-
-  #record(write: Write): void {
-    this.writes.push(this.#hasDrawn() ? { ...write, isUncertain: true } : write);
+    this.writes.push({ method, table: table.name, key: table.keyOf(key), values });
   }
 
   #table(name: string): MergedTable {

@@ -27,13 +27,14 @@ export class QueuedWrites {
     const mark = `${state.changes} ${state.claims} ${drafts.assumption(state)} ${drafts.length}`;
     const known = latest.get(state);
     if (known?.mark === mark) return known.writes;
-    const stored = state.pending.map(({ n, update, body, completed }) => ({
-      n,
-      prediction: service.predict(update, body?.args ?? completed, user),
-    }));
+    // A pending row keeps the key of its call, because each attempt may have another stamp. So do its edits.
+    const stored = state.pending.map(({ n, update, body, completed, newKeys }) => {
+      const args = (newKeys === undefined ? body?.args : undefined) ?? completed;
+      return { n, prediction: service.predict(update, user, { args }).writes };
+    });
     const drafted = drafts
       .after(0, state)
-      .map(({ update }) => ({ n: null, prediction: service.predict(update, undefined, user) }));
+      .map(({ update }) => ({ n: null, prediction: service.predict(update, user).writes }));
     const writes = new QueuedWrites(
       [...stored, ...drafted].map(({ n, prediction }, at) => ({ at, n, prediction })),
     );

@@ -44,6 +44,8 @@ function analysesOf({ service, group: { schema } }: ScopedQuery): Analyses {
 export class ScopeGuard implements Database {
   /** The tables that the statements have read. */
   readonly tables = new Set<string>();
+  /** Those tables, by the statements that have read them. */
+  readonly statements = new Map<string, readonly string[]>();
   /** Why a statement was rejected. The query may catch the error, but its answer would then lack rows. */
   violation: string | null = null;
   readonly #db: DeviceDatabase;
@@ -98,6 +100,10 @@ export class ScopeGuard implements Database {
 
   #expectInScope(footprint: Footprint, sql: string, params: readonly SqlValue[]): void {
     const { group } = this.#query;
+    this.statements.set(
+      sql,
+      footprint.reads.map(({ tree }) => tree.table.name),
+    );
     for (const access of footprint.reads) {
       const table = access.tree.table.name;
       this.tables.add(table);

@@ -182,7 +182,9 @@ export interface StoreStatus<Known extends Operations = AnyOperations> {
    * list. It is optional so that a status written for 0.2.0, such as an initial value, compiles.
    */
   readonly lost?: readonly LostUpdates[];
-  /** Why the storage fails or the queue pauses, or that `lost` has entries. Being offline is no error. */
+  /** With the option `device`: the connected cluster runs a later version of the service than this page. */
+  readonly isOutdated?: boolean;
+  /** Why the storage fails or the queue pauses, that a pending update is invalid, or that `lost` has entries. Being offline is no error. */
   readonly error: HearsayError | null;
 }
 

@@ -2,6 +2,7 @@
 
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
+import { isSame } from '../base/same-values.js';
 import { errorOf } from '../client/link.js';
 import {
   isLackOfMajority,
@@ -16,6 +17,7 @@ import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
 import { blocksEdits } from './batches.js';
 import { BEHIND_RIVAL, stampsFor, SUPERSEDED } from './call-order.js';
 import { asksOutside, operationOf, seenIn, type TabContext } from './context.js';
+import { asSent } from './done.js';
 import { withReceipts } from './receipts.js';
 import {
   type Attempt,
@@ -29,6 +31,7 @@ import {
   type Reason,
   type StoreState,
 } from './state.js';
+import type { UpdateJudge } from './update-judge.js';
 
 /** Why the batch's first update has to be sent again later. */
 export interface Setback {
@@ -44,6 +47,14 @@ export const BEHIND_FORCED: Reason = {
   message: 'an earlier forced update of this store must be ordered first',
 };
 
+const OUTDATED_KEY: Reason = {
+  code: 'REFUSED',
+  message:
+    'the update was not sent again, because its row has got another key since: retry the update',
+};
+
+export const AWAITS_UPGRADE = 'the update waits for an upgrade of the cluster';
+
 export class Delivery {
   readonly #context: TabContext;
   /** The updates as they were when the tab chose them. */
@@ -53,8 +64,15 @@ export class Delivery {
   readonly #connection: number;
   /** The batch passes a stalled queue. */
   readonly #passes: boolean;
+  readonly #judge: UpdateJudge | undefined;
 
-  constructor(context: TabContext, batch: readonly Pending[], passes: boolean) {
+  constructor(
+    context: TabContext,
+    batch: readonly Pending[],
+    passes: boolean,
+    judge: UpdateJudge | undefined,
+  ) {
+    this.#judge = judge;
     this.#passes = passes;
     this.#context = context;
     this.#batch = batch.map((pending) => ({ ...pending }));
@@ -90,11 +108,49 @@ export class Delivery {
     // Another tab may have sent or settled an update meanwhile.
     if (!this.#batch.every((each) => this.#isUntouched(each))) return null;
     if (!isRetry && this.#isBlocked()) return null;
-    const bodies = isRetry ? this.#batch.map(() => null) : this.#bodiesOf(lookups, time, isForced);
-    if (bodies.length > 0) return this.#claimAndSend(bodies, time.clockMs);
+    const stamped = isRetry
+      ? this.#batch.map((each) => each.body as Body)
+      : this.#bodiesOf(lookups, time, isForced);
+    const { bodies, refusal } = this.#withNewRows(stamped);
+    if (refusal !== undefined)
+      return isRetry ? this.#claimAndSend([null], time.clockMs, refusal) : this.#refuse(refusal);
+    if (bodies.length > 0)
+      return this.#claimAndSend(isRetry ? bodies.map(() => null) : bodies, time.clockMs);
     return this.#first.rank?.hasRival === true
       ? this.#refuse(SUPERSEDED)
       : this.#wait(BEHIND_RIVAL);
+  }
+
+  /** Returns the leading bodies that reach their new rows, or why the first body does not (rule A47). */
+  #withNewRows(stamped: readonly Body[]): { bodies: readonly Body[]; refusal?: Reason } {
+    const judge = this.#judge;
+    if (judge === undefined || this.#batch.every(({ newKeys }) => newKeys === undefined))
+      return { bodies: stamped };
+    // A follower never takes effect without its predecessors (rule A27).
+    const earlier = this.#context.journal.state.done.map(asSent);
+    const bodies: Body[] = [];
+    for (const [at, body] of stamped.entries()) {
+      const pending = this.#batch[at] as Pending;
+      const { update, newKeys } = pending;
+      const { args = update.args } = body;
+      let verdict = newKeys === undefined ? { args } : judge.judge(pending, args, earlier);
+      if ('args' in verdict && pending.body !== null && !isSame(verdict.args, args))
+        verdict = OUTDATED_KEY;
+      if (!('args' in verdict)) return at === 0 ? { bodies, refusal: verdict } : { bodies };
+      bodies.push(verdict.args === args ? body : { ...body, args: verdict.args });
+      earlier.push({ update, ...bodies.at(-1) });
+    }
+    return { bodies };
+  }
+
+  /** Returns the reason to wait in place of a refusal, if only a later service knows the update. */
+  #upgradeFor({ update }: Pending, { code, message }: Reason): Reason | undefined {
+    if (code !== 'INVALID' || isStampAhead({ code, message })) return undefined;
+    if (this.#judge?.isAhead(update) !== true) return undefined;
+    return {
+      code: 'VERSION',
+      message: `${AWAITS_UPGRADE}, whose service is older than this page's: ${message}`,
+    };
   }
 
   #isUntouched({ n, claim, attempts }: Pending): boolean {
@@ -137,6 +193,8 @@ export class Delivery {
 
   async #onLookupFailed(failed: Failed): Promise<Setback | null> {
     if (mayRetryRequest(failed.code)) return this.#wait(failed);
+    const upgrade = this.#upgradeFor(this.#first, failed);
+    if (upgrade !== undefined) return this.#wait(upgrade);
     // The refusal counts only if the token is this user's.
     const time = await this.#askTime(false);
     if (time.kind === 'failed') throw errorOf(time);
@@ -182,8 +240,12 @@ export class Delivery {
     return bodies;
   }
 
-  /** A body is null for an update that has one. */
-  async #claimAndSend(bodies: readonly (Body | null)[], clockMs: number): Promise<Setback | null> {
+  /** A body is null for an update that has one. With a `refusal`, the attempt ends in this tab. */
+  async #claimAndSend(
+    bodies: readonly (Body | null)[],
+    clockMs: number,
+    refusal?: Reason,
+  ): Promise<Setback | null> {
     const { journal } = this.#context;
     const era = this.#era;
     const batch = this.#batch.slice(0, bodies.length);
@@ -200,7 +262,12 @@ export class Delivery {
     const sent = claimed.map((pending) => ({ ...pending }));
     const direct: Attempt[] = isUnchanged
       ? await Promise.all(
-          claimed.map((pending, index) => this.#attempt(pending, claimed[index - 1], answered)),
+          claimed.map(
+            async (pending, index): Promise<Attempt> =>
+              refusal === undefined
+                ? this.#attempt(pending, claimed[index - 1], answered)
+                : { kind: 'rejected', n: pending.n, hadNoEffect: true, ...refusal },
+          ),
         )
       : batch.map(({ n }) => ({ kind: 'unsent', n }));
     const replies = (await withReceipts(this.#context, sent, direct, clockMs)).map((each, at) =>
@@ -222,9 +289,11 @@ export class Delivery {
     };
   }
 
-  /** A refusal does not count if it may be due to the passed updates, or to a replica whose time is behind (rule A31). */
+  /** A refusal does not count if it may be due to an older service, to the passed updates, or to a replica whose time is behind (rule A31). */
   #unlessPremature(attempt: Attempt, pending: Pending, clockMs: number): Attempt {
     if (attempt.kind !== 'rejected') return attempt;
+    const upgrade = this.#upgradeFor(pending, attempt);
+    if (upgrade !== undefined) return { ...attempt, ...upgrade, kind: 'interrupted' };
     const isTimely = (pending.body as Body).stamp.physicalMs <= clockMs + LIMITS.stampAheadMs;
     const isPremature =
       (this.#passes && attempt.hadNoEffect && pending.doubts === 1) ||

@@ -20,11 +20,18 @@ import {
   sizeOf,
   type StoreState,
 } from './state.js';
+import type { Sent } from './update-judge.js';
 
 /** So many updates stay however old they are, for `outcome` and `dependsOn`. */
 const LATEST_UPDATES = 256;
 
 export const serialOf = ({ serial, n }: Done): number => serial ?? n;
+
+export const asSent = ({ update, completed, stampMs, logical = 0 }: Done): Sent => ({
+  update,
+  args: completed,
+  stamp: stampMs === undefined ? undefined : { physicalMs: stampMs, logical },
+});
 
 /** Returns the updates that were acknowledged after `settledOf` had this value. */
 export const doneAfter = ({ done }: StoreState, settled: number): Done[] =>

@@ -52,8 +52,8 @@ export function list(
 
 /** Moves a pending update to the failed updates, with all updates that depend on it. */
 export function fail(state: StoreState, failed: Pending, failure: Failure, keepsId: boolean): void {
-  const { update, dependsOn, completed, edits } = failed;
-  list(state, update, failure, { dependsOn, completed, edits, keepsId });
+  const { update, dependsOn, completed, edits, newKeys } = failed;
+  list(state, update, failure, { dependsOn, completed, edits, newKeys, keepsId });
   removeWithDependants(state, [update]);
 }
 
@@ -61,7 +61,7 @@ export function fail(state: StoreState, failed: Pending, failure: Failure, keeps
 export function removeWithDependants(state: StoreState, removed: readonly Cause[]): void {
   const causes = new Map<string | null, Cause>(removed.map((each) => [each.id, each]));
   state.pending = state.pending.filter((pending) => {
-    const { update, n, dependsOn, completed, edits, rank = {} } = pending;
+    const { update, n, dependsOn, completed, edits, newKeys, rank = {} } = pending;
     const cause = causes.get(dependsOn);
     if (cause === undefined && !causes.has(update.id)) return true;
     state.waiting.delete(n);
@@ -74,6 +74,7 @@ export function removeWithDependants(state: StoreState, removed: readonly Cause[
       dependsOn,
       completed,
       edits,
+      newKeys,
       rank: kept,
       keepsId: isHarmless(pending),
     });

@@ -21,11 +21,12 @@ import {
   type StoreState,
 } from './state.js';
 
-export const NEWEST_FORMAT = 4;
+export const NEWEST_FORMAT = 5;
 
-/** Release 3ff2e899 reads format 1, 0.2.0 format 2, and 0.3.0 format 3. Their tabs work until an entry needs more, and then ask for a reload. */
+/** Release 3ff2e899 reads format 1, 0.2.0 format 2, 0.3.0 format 3, and 0.4.0 format 4. Their tabs work until an entry needs more, and then ask for a reload. */
 function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'summary') return entry.format ?? 1;
+  if (entry.kind === 'retry' && entry.goesLast === true) return 5;
   if (entry.kind === 'resend') return 4;
   if ('passes' in entry || (entry.kind === 'lost' && entry.runs?.[0] !== undefined)) return 3;
   if (entry.kind === 'report') return entry.attempts.some(({ kind }) => kind === 'void') ? 3 : 1;
@@ -131,7 +132,7 @@ export function readEntry(text: string): (Entry | Summary) & Authorship {
       'the offline storage is damaged: save a copy, then delete the storage, which loses its unsent updates';
     throw new HearsayError('UNAVAILABLE', message, { cause, retriable: false });
   }
-  if (format === 1 || format === 2 || format === 3 || format === NEWEST_FORMAT) {
+  if ([1, 2, 3, 4, NEWEST_FORMAT].includes(format as number)) {
     const isFromOlderTab = writer === undefined && entry.kind !== 'summary';
     return isFromOlderTab ? { ...entry, isFromOlderTab } : (difference ?? entry);
   }

@@ -25,7 +25,7 @@ import { isFromOutdatedTab } from './format.js';
 
 /** Returns the id of the new update. */
 export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
-  const { operation, args, timeMs, dependsOn, mayOvertake, edits } = entry;
+  const { operation, args, timeMs, dependsOn, mayOvertake, edits, newKeys } = entry;
   const isOrphan = isFromOutdatedTab(state, entry) || undefined;
   const { session } = state;
   assert(session !== null, 'an update was queued before its store was opened');
@@ -35,9 +35,19 @@ export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): 
   state.changes++;
   const cause = describeIfFailed(state, dependsOn, entry.dependsOnFailure);
   if (cause !== null)
-    list(state, update, failureOfDependant(cause), { dependsOn, edits, keepsId: true });
+    list(state, update, failureOfDependant(cause), { dependsOn, edits, newKeys, keepsId: true });
   else
-    state.pending.push({ update, session, n, dependsOn, mayOvertake, edits, isOrphan, ...UNSENT });
+    state.pending.push({
+      update,
+      session,
+      n,
+      dependsOn,
+      mayOvertake,
+      edits,
+      newKeys,
+      isOrphan,
+      ...UNSENT,
+    });
   return update.id;
 }
 

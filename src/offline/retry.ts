@@ -17,6 +17,7 @@ import {
   sizeOf,
   type StoreState,
 } from './state.js';
+import type { UpdateJudge } from './update-judge.js';
 
 /** An earlier release has listed the update, and has not recorded whether its id is unused. */
 const UNRECORDED: Repeat = { dependsOn: null, keepsId: false };
@@ -36,18 +37,36 @@ export function hasLostItsBasis(state: StoreState, id: string): boolean {
   );
 }
 
+/** Whether a listed update needs a new row that a later update of the queue creates (rule A47). */
+export function followsLaterUpdate(
+  { repeats, pending }: StoreState,
+  id: string,
+  creates: UpdateJudge['creates'],
+): boolean {
+  const { newKeys = [] } = repeats.get(id) ?? {};
+  return newKeys.some((key) => (pending.find((each) => creates(each, key))?.n ?? 0) > numberIn(id));
+}
+
 /** Returns the update's id, or false if no retry can queue the update. The dependant of a listed update stays listed. */
-export function retry(state: StoreState, { id, mayOvertake }: EntryOf<'retry'>): string | false {
+export function retry(
+  state: StoreState,
+  { id, mayOvertake, goesLast }: EntryOf<'retry'>,
+): string | false {
   const failed = state.failed.find((update) => update.id === id);
   if (failed === undefined) return false;
-  const { dependsOn, completed, edits, rank, keepsId } = state.repeats.get(id) ?? UNRECORDED;
+  const { dependsOn, completed, edits, newKeys, rank, keepsId } =
+    state.repeats.get(id) ?? UNRECORDED;
   if (describeIfFailed(state, dependsOn) !== null)
     return state.failed.some((update) => update.id === dependsOn) && id;
   const { operation, args, timeMs } = failed;
   const n = numberIn(id);
   dismiss(state, id);
   // The queue is ordered by numbers, and an update must stay behind the update that it depends on.
-  if (keepsId && (dependsOn === null || (pendingWithId(state, dependsOn)?.n ?? 0) < n)) {
+  if (
+    keepsId &&
+    goesLast !== true &&
+    (dependsOn === null || (pendingWithId(state, dependsOn)?.n ?? 0) < n)
+  ) {
     const update = frozen({ id, operation, args, timeMs });
     const pending = { update, session: sessionIn(id), n, dependsOn, mayOvertake, completed };
     state.settled = settledOf(state);
@@ -56,6 +75,7 @@ export function retry(state: StoreState, { id, mayOvertake }: EntryOf<'retry'>):
       ...pending,
       ...UNSENT,
       edits,
+      newKeys,
       rank,
       ...(rank === undefined && { calledAfter: state.n }),
       renewedAt: state.claims,
@@ -65,7 +85,7 @@ export function retry(state: StoreState, { id, mayOvertake }: EntryOf<'retry'>):
     state.rollbacks++;
     return id;
   }
-  const call = { operation, args, timeMs, dependsOn, mayOvertake, edits };
+  const call = { operation, args, timeMs, dependsOn, mayOvertake, edits, newKeys };
   const newId = queue(state, { kind: 'queue', reads: state.format, ...call });
   const queued = pendingWithId(state, newId);
   if (queued !== undefined && rank?.most !== undefined)

@@ -15,8 +15,9 @@ import type { StoreOptions } from './api.js';
 import { nextBatch } from './batches.js';
 import { BEHIND_RIVAL } from './call-order.js';
 import { asksOutside, isConnected, operationOf, type TabContext } from './context.js';
-import { BEHIND_FORCED, Delivery, type Setback } from './delivery.js';
+import { AWAITS_UPGRADE, BEHIND_FORCED, Delivery, type Setback } from './delivery.js';
 import { inDoubt, type Pending } from './state.js';
+import type { UpdateJudge } from './update-judge.js';
 
 /** A tab sends updates that another tab has claimed after this long. That tab may be frozen or closed. */
 export const TAKE_OVER_MS = 5000;
@@ -31,6 +32,7 @@ export class Sender {
   readonly #context: TabContext;
   readonly #role: 'queue' | 'waiting';
   readonly #order: StoreOptions['order'];
+  readonly #judge: UpdateJudge | undefined;
   readonly #pauses = new Backoff(RETRY_FIRST_MS, RETRY_LONGEST_MS);
   /** The kinds of waiting updates that have had their attempt in this round. */
   readonly #tried = new Set<string>();
@@ -45,7 +47,13 @@ export class Sender {
   #noticed = { claim: 0, atMs: 0 };
   #error: HearsayError | null = null;
 
-  constructor(context: TabContext, role: 'queue' | 'waiting', order: StoreOptions['order']) {
+  constructor(
+    context: TabContext,
+    role: 'queue' | 'waiting',
+    order: StoreOptions['order'],
+    judge: UpdateJudge | undefined,
+  ) {
+    this.#judge = judge;
     this.#context = context;
     this.#role = role;
     this.#order = order;
@@ -105,6 +113,7 @@ export class Sender {
       mayFollow: (pending) => mayFollow(this.#context, operationOf(this.#context, pending)),
       size,
       passes,
+      rowsOf: this.#judge?.rowsOf,
     });
   }
 
@@ -139,7 +148,7 @@ export class Sender {
       probed.last = 0;
       return false;
     }
-    const setback = await setbackOf(new Delivery(this.#context, batch, passes));
+    const setback = await setbackOf(new Delivery(this.#context, batch, passes, this.#judge));
     if (setback === null) return true;
     if (setback.triedUpTo === 0 || setback.error.code === 'OVERLOADED') return false;
     probed[untried.length > 0 ? 'ever' : 'last'] = setback.triedUpTo;
@@ -150,18 +159,33 @@ export class Sender {
   #candidatesAfter(obstacle: HearsayError): (pending: Pending) => boolean {
     if (obstacle.message === BEHIND_RIVAL.message) return ({ doubts }) => doubts > 0;
     if (this.#role === 'waiting') return () => true;
-    if (this.#order === 'queue') return () => false;
-    if (!isLackOfRoom(obstacle)) return () => true;
-    // A passed forced update would expire, unless `edits` shows that the two updates are unrelated.
-    const forced = this.#context.journal.state.pending.filter(
-      (each) => operationOf(this.#context, each)?.ordering === 'forced',
-    );
-    const unnamed = forced.find(({ edits }) => edits === undefined);
-    return ({ n, edits }) => n <= ((edits === undefined ? forced[0] : unnamed)?.n ?? n);
+    if (!isLackOfRoom(obstacle)) return () => this.#order !== 'queue';
+    const { pending } = this.#context.journal.state;
+    const firstOf = (isWanted: (each: Pending) => boolean): number =>
+      pending.find(isWanted)?.n ?? Infinity;
+    const isForced = (each: Pending): boolean =>
+      operationOf(this.#context, each)?.ordering === 'forced';
+    // The application relies on the order, unless `edits` shows that two updates are unrelated.
+    if (this.#order === 'queue') {
+      const unnamed = firstOf(({ edits }) => edits === undefined);
+      const firstEdits = new Map(pending.toReversed().map(({ edits, n }) => [edits, n]));
+      return ({ n, edits }) => n < unnamed && firstEdits.get(edits) === n;
+    }
+    // A passed forced update expires, unless both have `edits`. Only a call of the same update may do that, such as a shorter value.
+    const limits = new Map<string, number>();
+    return ({ n, edits, update: { operation } }) => {
+      const kind = `${edits === undefined} ${operation}`;
+      const expires = (each: Pending): boolean =>
+        isForced(each) &&
+        each.update.operation !== operation &&
+        (edits === undefined || each.edits === undefined);
+      limits.set(kind, limits.get(kind) ?? firstOf(expires));
+      return n <= (limits.get(kind) ?? n);
+    };
   }
 
   async #send(batch: readonly Pending[]): Promise<void> {
-    const delivery = new Delivery(this.#context, batch, false);
+    const delivery = new Delivery(this.#context, batch, false, this.#judge);
     const setback = await setbackOf(delivery);
     if (setback === null) {
       this.#error = null;
@@ -184,6 +208,7 @@ export class Sender {
     const isEverywhere =
       error === journal.error ||
       ['OVERLOADED', 'TOO_LARGE', 'EXPIRED'].includes(error.code) ||
+      error.message.startsWith(AWAITS_UPGRADE) ||
       error.message === BEHIND_FORCED.message;
     if (isEverywhere || nowMs < this.#mayMoveAtMs) return;
     // Another front end may reach more replicas.

@@ -22,7 +22,7 @@ export const MEMORY_MS = 24 * 3_600_000;
 /** What makes every attempt of an update equal. It is stored before the first attempt. */
 export interface Body {
   readonly stamp: Stamp;
-  /** The arguments that a lookup has completed. */
+  /** The arguments that a lookup has completed, or that have the final key of a new row. */
   readonly args?: Arguments;
   readonly isForced?: true;
 }
@@ -35,12 +35,17 @@ export interface Rank {
   readonly hasRival?: boolean;
 }
 
+/** The key of a row that an earlier update of the store creates, or one provisional value of such a key (rule A47). */
+export type NewKey = readonly (string | number)[] | string | number;
+
 export interface Pending {
   readonly update: QueuedUpdate;
   readonly session: SessionId;
   readonly n: number;
   readonly dependsOn: string | null;
   readonly edits?: string | undefined;
+  /** Only the sender reads this, so tabs of earlier releases may ignore it. */
+  readonly newKeys?: readonly NewKey[] | undefined;
   rank?: Rank | undefined;
   /** The retry of a refusal counts as a call after the update with this number. */
   readonly calledAfter?: number;
@@ -93,7 +98,8 @@ export interface DoneRun {
 }
 
 /** How `retry` returns a failed update to the queue. Without a `rank`, the retry counts as a new call. */
-export interface Repeat extends Pick<Pending, 'dependsOn' | 'completed' | 'edits' | 'rank'> {
+export interface Repeat
+  extends Pick<Pending, 'dependsOn' | 'completed' | 'edits' | 'rank' | 'newKeys'> {
   /** No replica knows the id. The update then keeps it, because it may be the key of a row. */
   readonly keepsId: boolean;
 }
@@ -145,7 +151,7 @@ export interface CachedAnswer {
 
 export interface StoreState {
   /** The highest format among the entries so far. */
-  format: 1 | 2 | 3 | 4;
+  format: 1 | 2 | 3 | 4 | 5;
   clusterId: string | null;
   /** Counts changes of the cluster. Replies from an earlier cluster are ignored. */
   era: number;
@@ -252,7 +258,7 @@ export type Entry =
       readonly reads?: number;
       /** `dependsOn` names a failed update, which its number alone would not show after its dismissal. */
       readonly dependsOnFailure?: true;
-    } & Pick<Pending, 'dependsOn' | 'mayOvertake' | 'edits'> &
+    } & Pick<Pending, 'dependsOn' | 'mayOvertake' | 'edits' | 'newKeys'> &
       Omit<QueuedUpdate, 'id'>)
   /** A tab may send these updates once, if no other claim came first. */
   | {
@@ -277,7 +283,12 @@ export type Entry =
   | { readonly kind: 'wait'; readonly updates: readonly Obstacle[] }
   | { readonly kind: 'dismiss'; readonly id: string }
   | { readonly kind: 'withdraw'; readonly id: string }
-  | ({ readonly kind: 'retry'; readonly id: string } & Pick<Pending, 'mayOvertake'>)
+  | ({
+      readonly kind: 'retry';
+      readonly id: string;
+      /** A later update of the queue creates the update's row. */
+      readonly goesLast?: true;
+    } & Pick<Pending, 'mayOvertake'>)
   /** The numbers of the done updates that a restored cluster lacks, and of those that it may lack. */
   | {
       readonly kind: 'lost';

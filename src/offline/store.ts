@@ -35,7 +35,7 @@ import { argumentsOf, expectEdits, expectId, settingsOf } from './input.js';
 import { Outcomes } from './outcomes.js';
 import { Readables } from './readables.js';
 import { LossCheck } from './loss-check.js';
-import { hasLostItsBasis } from './retry.js';
+import { followsLaterUpdate, hasLostItsBasis } from './retry.js';
 import { Sender } from './sender.js';
 import { numberIn, type Pending, sizeOf } from './state.js';
 import {
@@ -167,8 +167,8 @@ export class OfflineStore implements Store {
     this.#rows = rows;
     journal.makeRoom = rows && (() => rows.makeRoom());
     this.#clearRows = async () => files && clearRows(files);
-    this.#sender = new Sender(this.#context, 'queue', options.order);
-    this.#waitingSender = new Sender(this.#context, 'waiting', options.order);
+    this.#sender = new Sender(this.#context, 'queue', options.order, rows?.updates);
+    this.#waitingSender = new Sender(this.#context, 'waiting', options.order, rows?.updates);
     this.#lossCheck = new LossCheck(this.#context);
     this.status = this.#readables.of(() => this.#readStatus());
     log.onAppend = () => {
@@ -241,6 +241,7 @@ export class OfflineStore implements Store {
     this.#storing.bytes += bytes;
     try {
       const timeMs = scheduler.wallMs();
+      const newKeys = this.#rows?.updates.keysNeededBy({ operation, args, timeMs }) ?? [];
       const stored = journal.append({
         kind: 'queue',
         operation,
@@ -250,6 +251,7 @@ export class OfflineStore implements Store {
         ...(dependsOn !== null &&
           isOldFailure(journal.state, dependsOn) && { dependsOnFailure: true }),
         edits,
+        ...(newKeys.length > 0 && { newKeys }),
         reads: NEWEST_FORMAT,
         ...this.#order,
       });
@@ -283,8 +285,16 @@ export class OfflineStore implements Store {
   async retry<Result>(id: UpdateId<Result>): Promise<UpdateId<Result> | null> {
     expectId('retry', id);
     this.#expectOpen();
-    if (hasLostItsBasis(this.#context.journal.state, id)) return null;
-    const applied = await this.#context.journal.append({ kind: 'retry', id, ...this.#order });
+    const { journal } = this.#context;
+    if (hasLostItsBasis(journal.state, id)) return null;
+    const creates = this.#rows?.updates.creates;
+    const goesLast = creates !== undefined && followsLaterUpdate(journal.state, id, creates);
+    const applied = await journal.append({
+      kind: 'retry',
+      id,
+      ...this.#order,
+      ...(goesLast && { goesLast }),
+    });
     return typeof applied === 'string' ? applied : null;
   }
 
@@ -378,6 +388,7 @@ export class OfflineStore implements Store {
     return {
       connection: this.#connection,
       ...this.#lists.of(journal.state),
+      ...(this.#rows?.isOutdated === true && { isOutdated: true }),
       offlineReason: link.frontend === null && this.#closing === null ? link.trouble : null,
       error:
         journal.error ??

@@ -6,6 +6,7 @@ import type { TextStore } from '../platform/ports/text-store.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { QueryState, StoreOptions } from './api.js';
 import type { TabContext } from './context.js';
+import type { UpdateJudge } from './update-judge.js';
 import type { Watches } from './watches.js';
 
 export type OpenLog = (storage: string, user: string) => Promise<SharedLog>;
@@ -66,6 +67,9 @@ export interface DeviceHost {
 
 /** The part of one tab that holds rows. */
 export interface DeviceRows {
+  readonly updates: UpdateJudge;
+  /** The front end in use runs a later version of the service than the page. */
+  readonly isOutdated: boolean;
   readonly error: HearsayError | null;
   /** Returns `remote` unless the query is local. */
   query(operation: string, args: Arguments, remote: LiveQuery): LiveQuery;

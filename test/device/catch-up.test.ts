@@ -99,16 +99,13 @@ describe('catching up with a scope', function () {
     catchUp(copy, () => engine);
     const tables = new Map(SCOPE.tables.map(({ table }) => [table.name, table]));
     const ensure = (id: unknown) =>
-      recordWrites(
-        tables,
-        () => false,
-        (db) =>
-          (db as MergedDatabase<TableDefinitions>).ensure('issues', {
-            ws: 'w',
-            id: String(id),
-            title: 'New',
-          }),
-      );
+      recordWrites(tables, (db) =>
+        (db as MergedDatabase<TableDefinitions>).ensure('issues', {
+          ws: 'w',
+          id: String(id),
+          title: 'New',
+        }),
+      ).writes;
     copy.predict([ensure(copy.db.get('SELECT id FROM issues')?.['id']), ensure('other')]);
     expect(copy.db.arrays('SELECT title FROM issues ORDER BY 1', [])).to.deep.equal([
       ['New'],

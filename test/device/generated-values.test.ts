@@ -1,4 +1,4 @@
-/** A prediction shows no id or code that the cluster will replace (rule A43). */
+/** A pending update shows at once, with final values wherever the device can know them (rule A43). */
 
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
@@ -28,7 +28,8 @@ const isoOf = (ms: number): string => new Date(ms).toISOString();
 let deadlineMs = 0;
 let count = 0;
 
-const HIDDEN: Record<string, Way> = {
+/** The cluster keeps the keys and codes that these ways show. */
+const FINAL: Record<string, Way> = {
   counted: { schema: text.default(() => `note-${++count}`) },
   prefixed: { schema: text.default(() => `front-end-${randomUUID()}`) },
   prefault: { schema: z.object({ id: secret }).prefault({}) },
@@ -42,14 +43,34 @@ const HIDDEN: Record<string, Way> = {
     row: (_, fields) => fields as object,
   },
   keptRandomDefault: { schema: z.number().default(keptRandom) },
+  byDefault: { schema: secret },
+  deepDefault: { schema: z.array(z.object({ id: secret })), given: [{}] },
+  transform: { schema: text.transform((id) => id || randomUUID()), given: '' },
+  fallback: { schema: z.uuid().catch(() => randomUUID()), given: 'wrong' },
+  secretCode: { schema: secret, row: (_, code) => ({ code }) },
+  besideClock: {
+    schema: z.object({ id: secret, number: z.number().default(Date.now) }),
+    given: {},
+    row: (_, fields) => fields as object,
+  },
+  contextId: { row: ({ id }) => ({ id }) },
+  givenId: { schema: secret, given: 'mine' },
+  seededDefault: { schema: z.number().default(() => Math.random()) },
+  unusedSecret: { schema: secret, row: () => ({}) },
+  times: { row: ({ timeMs, stamp }) => ({ number: timeMs, time: stamp }) },
+  otherUnits: {
+    row: ({ timeMs }) => ({ number: Math.floor(timeMs / 1000) + 60, time: isoOf(timeMs) }),
+  },
+  nestedTime: { row: ({ timeMs }) => ({ json: [{ timeMs }] }) },
+  keptClockColumn: { schema: z.number().default(Date.now), row: (_, number) => ({ number }) },
+  beforeDeadline: { row: ({ timeMs }) => (timeMs > deadlineMs ? null : {}) },
+  lateFlag: { row: ({ timeMs }) => ({ flag: timeMs > deadlineMs }) },
+};
+
+/** These ways show with the time of the call. */
+const PROVISIONAL: Record<string, Way> = {
   keptClockDefault: { schema: z.number().default(Date.now) },
   clockDefault: { schema: z.number().default(() => Date.now()) },
-  lookedUp: {
-    lookup: {
-      found: z.object({ value: text.default('') }),
-      look: async () => ({ value: 'found' }),
-    },
-  },
   randomKey: { row: ({ random }) => ({ id: `${random()}` }) },
   timeKey: { row: ({ timeMs }) => ({ id: `${timeMs}` }) },
   yearKey: { row: () => ({ id: `${new Date().getUTCFullYear()}` }) },
@@ -78,32 +99,16 @@ const HIDDEN: Record<string, Way> = {
   mathCoin: { row: () => ({ flag: Math.random() < 0.5 }) },
 };
 
-const SHOWN: Record<string, Way> = {
-  byDefault: { schema: secret },
-  deepDefault: { schema: z.array(z.object({ id: secret })), given: [{}] },
-  transform: { schema: text.transform((id) => id || randomUUID()), given: '' },
-  fallback: { schema: z.uuid().catch(() => randomUUID()), given: 'wrong' },
-  secretCode: { schema: secret, row: (_, code) => ({ code }) },
-  besideClock: {
-    schema: z.object({ id: secret, number: z.number().default(Date.now) }),
-    given: {},
-    row: (_, fields) => fields as object,
+const HIDDEN: Record<string, Way> = {
+  lookedUp: {
+    lookup: {
+      found: z.object({ value: text.default('') }),
+      look: async () => ({ value: 'found' }),
+    },
   },
-  contextId: { row: ({ id }) => ({ id }) },
-  givenId: { schema: secret, given: 'mine' },
-  seededDefault: { schema: z.number().default(() => Math.random()) },
-  unusedSecret: { schema: secret, row: () => ({}) },
-  times: { row: ({ timeMs, stamp }) => ({ number: timeMs, time: stamp }) },
-  otherUnits: {
-    row: ({ timeMs }) => ({ number: Math.floor(timeMs / 1000) + 60, time: isoOf(timeMs) }),
-  },
-  nestedTime: { row: ({ timeMs }) => ({ json: [{ timeMs }] }) },
-  keptClockColumn: { schema: z.number().default(Date.now), row: (_, number) => ({ number }) },
-  beforeDeadline: { row: ({ timeMs }) => (timeMs > deadlineMs ? null : {}) },
-  lateFlag: { row: ({ timeMs }) => ({ flag: timeMs > deadlineMs }) },
 };
 
-const WAYS = Object.entries({ ...HIDDEN, ...SHOWN });
+const WAYS = Object.entries({ ...FINAL, ...PROVISIONAL, ...HIDDEN });
 
 const updateOf = (way: string, { schema, lookup, row }: Way) => ({
   about: 'Adds a note',
@@ -116,13 +121,11 @@ const updateOf = (way: string, { schema, lookup, row }: Way) => ({
     context: ApplyContext,
   ) {
     const fields = row ? row(context, value) : { id: JSON.stringify(value) };
-    db.put('audit', { stamp: context.stamp });
     db.put('marks', { ws: 'w', way });
     if (fields !== null) db.put('notes', { ws: 'w', way, id: '', code: '', ...fields });
     const day = { ws: 'w', day: isoOf(context.timeMs).slice(0, 10) };
     db.ensure('days', day);
     db.add('days', day, { notes: 1 } as never);
-    db.put('audit', { stamp: `${context.random()}` });
   },
 });
 
@@ -143,7 +146,6 @@ const serviceOf = (ways: [string, Way][]): Service =>
         },
       },
       marks: { key: { ws: text, way: text } },
-      audit: { key: { stamp: text } },
       days: { key: { ws: text, day: text }, counters: ['notes'] },
     },
     scopes: {
@@ -170,7 +172,7 @@ const serviceOf = (ways: [string, Way][]): Service =>
 const service = serviceOf(WAYS);
 
 describe('an update that generates values', () => {
-  it('shows at once only if the cluster will keep its ids and codes', () =>
+  it('shows at once, and the cluster keeps what its schema has generated', () =>
     RowScene.playIn({ service }, async (rows) => {
       const { tab, store, watch } = await rows.open({ service });
       const shown = watch('list');
@@ -178,19 +180,21 @@ describe('an update that generates values', () => {
       tab.goOffline();
       for (const [name, { given }] of WAYS) await store.update(name, { value: given });
       const notesAt = (at: number) => (shown.at(at)?.value ?? []) as { way: string }[];
-      expect(notesAt(-1).map(({ way }) => way)).to.deep.equal(Object.keys(SHOWN).sort());
+      expect(notesAt(-1).map(({ way }) => way)).to.deep.equal(
+        Object.keys({ ...FINAL, ...PROVISIONAL }).sort(),
+      );
+      const final = notesAt(-1).filter(({ way }) => way in FINAL);
       const queued = (way: string) =>
         store.status.get().pending.find(({ operation }) => operation === way)?.args['value'];
-      expect(queued('unusedSecret'), 'a secret that the device need not know').to.equal(undefined);
       expect(queued('besideClock'), 'the front end reads the clock').to.have.keys('id');
       tab.goOnline();
       await rows.drained(store);
       await rows.agrees(shown, 'list');
       expect(notesAt(-1)).to.have.length(WAYS.length);
-      for (const at of shown.keys()) expect(notesAt(-1)).to.include.deep.members(notesAt(at));
+      expect(notesAt(-1)).to.include.deep.members(final);
     }));
 
-  it('is not predicted if its key has the time of a clock that no trial can move', () => {
+  it('is not predicted if its key has the time of a clock that the device cannot move', () => {
     // This clock stays real, as a `Date.now` does that a page has kept since its import.
     const [startMs, startTicks] = [Date.now(), hrtime()];
     const keptNow = () => startMs + Number((hrtime() - startTicks) / 1_000_000n);
@@ -198,12 +202,19 @@ describe('an update that generates values', () => {
       const way: Way = { schema: z.number(), row: (_, ms) => ({ id: keyOf(ms as number) }) };
       const local = new LocalService(serviceOf([['add', way]]));
       const update = { id: 'tab:1', operation: 'add', args: { value: givenMs }, timeMs: startMs };
-      const note = local.predict(update, undefined, 'ann').find(({ table }) => table === 'notes');
-      return note !== undefined && note.isUncertain !== true;
+      return local.predict(update, 'ann').writes.length > 0;
     };
     expect(isPredicted(() => `note-${Math.floor(keptNow() / 1000)}`)).to.equal(false);
     expect(isPredicted(() => (keptNow() - (keptNow() % 36)).toString(36))).to.equal(false);
     expect(isPredicted(() => isoOf(keptNow()).slice(0, 19))).to.equal(false);
     expect(isPredicted(isoOf, keptNow()), 'the page has passed the time').to.equal(true);
+    expect(
+      isPredicted(() => isoOf(Date.now())),
+      'the write time',
+    ).to.equal(true);
+    expect(
+      isPredicted(() => `${++count}`),
+      'a key that each run draws anew',
+    ).to.equal(false);
   });
 });

@@ -16,6 +16,8 @@ interface Release {
   readonly tables?: TableDefinitions;
   readonly listed?: readonly string[];
   readonly migration?: string;
+  /** The columns of the query `titles`. */
+  readonly select?: string;
 }
 
 /** Without a release, returns version 1. */
@@ -26,7 +28,7 @@ const todoOf = (release?: Release): Service =>
     tables: { tasks: TASKS, tags: { key }, unlisted: { key }, ...release?.tables },
     scopes: {
       workspace: {
-        ...{ by: ['ws'], queries: ['all'], allow: () => true },
+        ...{ by: ['ws'], queries: ['all', 'some', 'titles'], allow: () => true },
         tables: ['tasks', 'tags', ...(release?.listed ?? [])],
       },
     },
@@ -35,6 +37,20 @@ const todoOf = (release?: Release): Service =>
         about,
         args: z.object({ ws: text, table: text.default('tasks') }),
         run: (db, { ws, table }) => db.all(`SELECT * FROM ${table} WHERE ws = ? ORDER BY id`, [ws]),
+      },
+      some: {
+        about,
+        args: z.object({ ws: text, columns: text }),
+        run: (db, { ws, columns }) =>
+          db.all(`SELECT ${columns} FROM tasks WHERE ws = ? ORDER BY id`, [ws]),
+      },
+      titles: {
+        about,
+        args: z.object({ ws: text }),
+        run: (db, { ws }) =>
+          db.all(`SELECT ${release?.select ?? 'id, title'} FROM tasks WHERE ws = ? ORDER BY id`, [
+            ws,
+          ]),
       },
     },
     updates: {
@@ -161,10 +177,11 @@ describe('the rows on a device, after a release', function () {
       expect(old.store.status.get().error).to.equal(null);
     }));
 
-  const renamed = todoOf({
+  const RENAMING = {
     tables: { tasks: { key, columns: { name: text.default(''), done: TASKS.columns.done } } },
     migration: 'ALTER TABLE tasks RENAME COLUMN title TO name',
-  });
+  };
+  const renamed = todoOf(RENAMING);
 
   it('never stand in for a renamed column, but still serve the other tables', () =>
     play(async (rows) => {
@@ -173,12 +190,35 @@ describe('the rows on a device, after a release', function () {
       expect(await offline(rows, renamed)).to.equal('missing');
       expect(await offline(rows, renamed, 'tags')).to.deep.equal([]);
       await rows.release(renamed);
-      const { store, watch } = await rows.open();
-      await rows.agrees(watch('all'), 'all');
-      await rows.scene.becomes('a notice', () => store.status.get().error?.code === 'VERSION');
+      const { store, watch } = await rows.open({ service: FIRST });
+      const shown = watch('all');
+      await rows.becomes(shown, 'an error', ({ error }) => error?.code === 'VERSION');
+      expect(shown.filter(({ value }) => asText(value ?? '').includes('"name"'))).to.deep.equal([]);
+      expect(store.status.get().error?.code).to.equal('VERSION');
+      await rows.agrees(watch('some', { columns: 'id, done' }), 'some', { columns: 'id, done' });
       await store.close();
       expect(await offline(rows, FIRST)).to.equal('missing');
       expect(await offline(rows, renamed)).to.deep.equal(await rows.query('all'));
+    }));
+
+  it("give way to the cluster's answer, if that has kept the page's fields", () =>
+    play(async (rows) => {
+      await fill(rows, 1);
+      await rows.release(todoOf({ ...RENAMING, select: 'id, name AS title' }));
+      await rows.agrees((await rows.open({ service: FIRST })).watch('titles'), 'titles');
+    }));
+
+  it('answer an old page, which learns of the release', () =>
+    play(async (rows) => {
+      await fill(rows, 1);
+      const { store, watch } = await rows.open();
+      const shown = watch('titles');
+      await rows.answered(shown);
+      expect(store.status.get()).to.include({ error: null }).and.not.have.property('isOutdated');
+      await rows.release(SECOND);
+      await rows.scene.becomes('a notice', () => store.status.get().error?.code === 'VERSION');
+      expect(store.status.get().isOutdated).to.equal(true);
+      await rows.agrees(shown, 'titles');
     }));
 
   /** A replica of release 0.3.0 ignores this argument, and answers as this build does without it. */

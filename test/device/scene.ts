@@ -31,6 +31,7 @@ interface TabInit {
   readonly site?: string;
   readonly claims?: Claims;
   readonly cacheVersion?: number;
+  readonly order?: 'dependencies' | undefined;
   /** Changes each message in both directions. */
   readonly change?: (message: Message) => Message;
   /** Loads SQLite. */
@@ -140,6 +141,7 @@ export class RowScene {
         storage: 'tracker',
         user,
         ...(init.cacheVersion !== undefined && { cacheVersion: init.cacheVersion }),
+        ...(init.order && { order: init.order }),
         ...(service && { device: deviceOf(service, init.load ?? (async () => sqlite)) }),
       },
       logs.rows(() => ({ before: (step) => before?.(step, true) })),

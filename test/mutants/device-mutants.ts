@@ -1,4 +1,4 @@
-/** Bugs in the rows that devices hold (rules A40 to A45). */
+/** Bugs in the rows that devices hold (rules A40 to A47). */
 
 import type { ScopeRows } from '../../src/base/rows-query.js';
 import type * as basis from '../../src/device/basis.js';
@@ -6,6 +6,7 @@ import type * as held from '../../src/device/held-access.js';
 import type * as lenders from '../../src/device/lenders.js';
 import type * as prediction from '../../src/device/prediction.js';
 import type * as refusals from '../../src/device/refusals.js';
+import type * as rowGaps from '../../src/device/row-gaps.js';
 import type * as log from '../../src/device/row-log.js';
 import type * as eviction from '../../src/device/eviction.js';
 import type * as slots from '../../src/device/row-slots.js';
@@ -14,6 +15,7 @@ import type * as writer from '../../src/device/row-writer.js';
 import type * as unknownGroup from '../../src/device/unknown-group.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
 import type * as layout from '../../src/engine/merged/layout.js';
+import type * as movedNames from '../../src/engine/merged/moved-names.js';
 import type * as scope from '../../src/engine/merged/scope.js';
 import type * as footprint from '../../src/engine/sqlite/ranges/footprint.js';
 import type * as pages from '../../src/engine/scopes/page-cache.js';
@@ -261,10 +263,22 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     id: 'renamed-column-has-default',
     rule: 'A44',
     about: 'a local query takes a renamed column for a new one',
-    wrappers: [
-      wrap<typeof layout>('src/engine/merged/layout.ts', { unfilledTables: () => () => [] }),
-    ],
+    wrappers: [wrap<typeof rowGaps>('src/device/row-gaps.ts', { gapsIn: () => () => [] })],
     test: inFile('releases', 'never stand in for a renamed column'),
+  },
+  {
+    id: 'reused-name-unnoticed',
+    rule: 'A44',
+    about: 'a page takes a name that is used again for the same column',
+    wrappers: [
+      wrap<typeof movedNames>('src/engine/merged/moved-names.ts', {
+        nameHistoryOf: (original) => (version, migrations) => ({
+          ...original(version, migrations),
+          moved: {},
+        }),
+      }),
+    ],
+    test: inFile('release-histories', 'shows no value of another column'),
   },
   {
     id: 'old-page-drops-new-scope',

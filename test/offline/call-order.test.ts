@@ -64,7 +64,21 @@ describe("a user's last call", function () {
   }
 
   for (const [title, options, first, edits, passes] of [
-    ["stays behind every update with order 'queue'", { order: 'queue' }, 'sell', ['a', 'b'], false],
+    [
+      "stays behind an update without edits with order 'queue'",
+      { order: 'queue' },
+      'sell',
+      [],
+      false,
+    ],
+    [
+      "stays behind the same edits with order 'queue'",
+      { order: 'queue' },
+      'sell',
+      ['a', 'a'],
+      false,
+    ],
+    ["passes other edits with order 'queue'", { order: 'queue' }, 'sell', ['a', 'b'], true],
     ['stays behind a forced update that it would expire', {}, 'ticket', [], false],
     ['stays behind a forced update that alone names its edits', {}, 'ticket', ['a'], false],
     ['passes a forced update with other edits', {}, 'ticket', ['a', 'b'], true],
@@ -89,6 +103,27 @@ describe("a user's last call", function () {
       return Scene.play(queueTwo, { replicas: 1, frontends: 1, tuning });
     });
   }
+
+  it('at a full quota, shortens a value, and lists the longer value that it has passed', () =>
+    Scene.play(
+      async (scene) => {
+        const client = await scene.client();
+        const put = (key: string, length: number) => ({ key, value: 'x'.repeat(length) });
+        for (let n = 0; await client.update('put', put(`${n}`, 30_000)).catch(() => null); ) n++;
+        const tab = await scene.open({ options: { optimistic: {} } });
+        const store = tab.store as unknown as Store;
+        await Promise.all([
+          store.update('put', put('0', 60_000)),
+          store.update('put', put('0', 0)),
+        ]);
+        await scene.drained(tab);
+        expect(tab.failed).to.deep.equal(['put refused EXPIRED']);
+        expect(
+          (await client.query('forced', { key: '0' }, { consistency: 'fresh' })).value,
+        ).to.equal('');
+      },
+      { service: kv, replicas: 1, frontends: 1, tuning: { quotaBytes: 200_000 } },
+    ));
 
   for (const order of [undefined, 'dependencies'] as const) {
     it(`stays behind a forced edit that lacks room and is in doubt (${order ?? 'default'})`, () => {

@@ -96,9 +96,6 @@ export const usesTimeOrChance = (work: () => unknown): boolean =>
     return pin?.wasRead === true;
   });
 
-/** Whether code has called `Math.random` in the running `atTime`. */
-export const hasDrawn = (): boolean => pin !== null && pin.draws + pin.keptDraws > 0;
-
 /** Ends all pins, whose `finally` was skipped. */
 export function endPins(): void {
   if (replaced !== null) install(replaced);

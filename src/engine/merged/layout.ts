@@ -7,7 +7,7 @@ import { COUNTER_TYPE, type MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 
 /** A device needs no names of the tables outside its scopes. */
-const markOf = (table: string): string => digestOf(table).slice(0, 8);
+export const markOf = (table: string): string => digestOf(table).slice(0, 8);
 
 export function tableLayoutOf(
   { key, columns, counters }: MergedTable,
@@ -67,27 +67,3 @@ export const isRedefined = (one: TableLayout, other: TableLayout): boolean =>
   Object.entries(one.columns).some(
     ([name, column]) => !isSameJson(column, other.columns[name] ?? column),
   );
-
-/**
- * Returns the page's tables that rows of another layout cannot fill. In rows of an earlier version, a new table is empty and
- * a new column has its default. But if an old name is gone, the new name may be its replacement.
- */
-export function unfilledTables(page: ScopeLayout, rows: ScopeLayout): string[] {
-  const hasOrPredates = (
-    wanted: readonly string[],
-    stored: readonly string[],
-    all = wanted,
-  ): boolean =>
-    wanted.every((name) => stored.includes(name)) ||
-    (rows.version < page.version && stored.every((name) => all.includes(name)));
-  return Object.entries(page.tables).flatMap(([name, table]) => {
-    const stored = rows.tables[name];
-    const isFilled =
-      stored === undefined
-        ? !rows.merged.includes(markOf(name)) &&
-          hasOrPredates([markOf(name)], rows.merged, page.merged)
-        : !isRedefined(table, stored) &&
-          hasOrPredates(Object.keys(table.columns), Object.keys(stored.columns));
-    return isFilled ? [] : [name];
-  });
-}

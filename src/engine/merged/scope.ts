@@ -6,11 +6,12 @@ import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { alternatives, show } from '../../base/phrases.js';
-import type { ScopeLayout, ScopePrefix, TableLayout } from '../../base/rows-query.js';
+import type { NameHistory, ScopeLayout, ScopePrefix, TableLayout } from '../../base/rows-query.js';
 import type { Schemas, ScopeDefinition, ServiceInput } from '../contract/contract.js';
 import type { Column } from './column.js';
 import { type Addition, earlierShapesOf, shapeOf } from './earlier-shapes.js';
 import { scopeLayoutOf, tableLayoutOf } from './layout.js';
+import { nameHistoryOf } from './moved-names.js';
 import type { MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 
@@ -55,7 +56,7 @@ export class Scope {
     name: string,
     definition: ScopeDefinition,
     merged: MergedTables,
-    version: number,
+    { version, history }: { readonly version: number; readonly history: NameHistory },
     lacking: readonly Addition[] = [],
   ) {
     const { by, tables, queries } = definition;
@@ -74,11 +75,13 @@ export class Scope {
         const columns = [...keys, ...others.filter((column) => has(table.name, column))];
         return { table, keys, columns, layout: tableLayoutOf(table, columns) };
       });
-    this.layout = scopeLayoutOf(version, this.tables, merged);
-    this.layoutDigest = digestOf(JSON.stringify(this.layout));
+    const layout = scopeLayoutOf(version, this.tables, merged);
+    this.layout = { ...layout, history };
+    this.layoutDigest = digestOf(JSON.stringify(layout));
     this.shape = shapeOf(by, listed, lacking);
     this.#prefix = listed[0]?.key.slice(0, by.length) ?? [];
-    this.#without = (added) => new Scope(name, definition, merged, version - 1, added);
+    this.#without = (added) =>
+      new Scope(name, definition, merged, { version: version - 1, history }, added);
   }
 
   /** The earlier scopes that `withShape` has returned. */
@@ -130,6 +133,8 @@ export function scopesOf(definition: Definition, merged: MergedTables): Map<stri
   const isScope = (value: unknown): boolean => 'by' in Object(value) || 'tables' in Object(value);
   if (!isPlainObject(scopes) || !Object.values(scopes).some(isScope)) return found;
   const local = new Set<string>();
+  const { version, migrations } = definition;
+  const history = nameHistoryOf(version, migrations);
   for (const [name, scope] of Object.entries(scopes as Record<string, ScopeDefinition>)) {
     assert(edition === SCOPE_EDITION, `${service} has scopes, so it needs \`edition: 2\``);
     checkOutline(definition, name, scope);
@@ -142,7 +147,7 @@ export function scopesOf(definition: Definition, merged: MergedTables): Map<stri
       );
       local.add(query);
     }
-    found.set(name, new Scope(name, scope, merged, definition.version));
+    found.set(name, new Scope(name, scope, merged, { version, history }));
   }
   return found;
 }

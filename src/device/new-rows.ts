@@ -1,0 +1,225 @@
+/**
+ * Keeps an edit from ending as done while its row is missing (rule A47). A row is new if only an update of this store
+ * creates it. That update may be refused, or may write another key than the page has shown.
+ */
+
+import { isContainer, isSame } from '../base/same-values.js';
+import type { RowKey } from '../engine/merged/table.js';
+import type { QueuedUpdate } from '../offline/api.js';
+import type { Drafts } from '../offline/drafts.js';
+import type { NewKey, Pending, Reason, StoreState } from '../offline/state.js';
+import type { Sent } from '../offline/update-judge.js';
+import type { Arguments } from '../wire/arguments.js';
+import type { LocalService } from './local-service.js';
+import type { Prediction, Write } from './prediction.js';
+
+/** A page may hold the key of a row that so many done updates ago was still pending. */
+const DONE_SEARCHED = 256;
+
+/** Whether the device's rows from the cluster have this row; undefined if no open scope covers the row. */
+export type IsStored = (table: string, key: RowKey) => boolean | undefined;
+
+type Value = string | number;
+type Row = Pick<Write, 'table' | 'key'>;
+
+const creates = ({ method }: Write): boolean => method === 'put' || method === 'ensure';
+
+const isOn = (write: Write, { table, key }: Row): boolean =>
+  write.table === table &&
+  (write.method === 'removeAll' || write.key.length === key.length) &&
+  write.key.every((value, at) => value === key[at]);
+
+/** No other argument equals such a value by chance. A stamp and a time in milliseconds are distinctive, but a day is not. */
+const isDistinctive = (value: unknown): value is Value =>
+  typeof value === 'string' ? value.length >= 16 : typeof value === 'number' && value >= 1e12;
+
+const valuesIn = (value: unknown): unknown[] =>
+  isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
+
+/** Returns the writes that need a row which the update itself does not create. */
+const editsIn = (writes: Prediction): Write[] =>
+  writes.filter(
+    (write, at) =>
+      !creates(write) &&
+      write.method !== 'removeAll' &&
+      !writes.slice(0, at).some((earlier) => creates(earlier) && isOn(earlier, write)),
+  );
+
+export class NewRows {
+  readonly #service: LocalService;
+  readonly #user: string;
+  readonly #isStored: IsStored;
+  readonly #provisional = new WeakMap<QueuedUpdate, readonly Value[]>();
+
+  constructor(service: LocalService, user: string, isStored: IsStored) {
+    this.#service = service;
+    this.#user = user;
+    this.#isStored = isStored;
+  }
+
+  /** Returns the new rows that a call edits, and the provisional keys that its arguments mention. */
+  keysNeededBy(call: QueuedUpdate, state: StoreState, drafts: Drafts): NewKey[] {
+    const earlier = [
+      ...state.done.slice(-DONE_SEARCHED).map(({ update }) => update),
+      ...state.failed,
+      ...[...state.pending, ...drafts.after(0, state)].map(({ update }) => update),
+    ];
+    const edited = editsIn(this.#asCalled(call)).filter((edit) => this.#isNew(edit, earlier));
+    const keys = new Set(edited.map(({ key }) => key as NewKey));
+    let text: string | undefined;
+    for (const update of earlier)
+      for (const value of this.#provisionalValuesOf(update))
+        if ((text ??= JSON.stringify(call.args)).includes(String(value))) keys.add(value);
+    return [...keys];
+  }
+
+  /** Returns the last key value of each row that an update may write, apart from the counters that it adds to. */
+  rowsOf({ update }: Pending): readonly unknown[] {
+    const writes = this.#asCalled(update);
+    if (writes.length === 0) return [update.id, ...valuesIn(update.args)];
+    return writes.flatMap(({ method, key }) => (method === 'add' ? [] : key.slice(-1)));
+  }
+
+  creates({ update }: Pending, newKey: NewKey): boolean {
+    const [writes, key] = [this.#asCalled(update), [newKey].flat()];
+    if (writes.length === 0) return names(update, { key });
+    return writes.some(
+      (write) => creates(write) && key.every((value) => write.key.includes(value)),
+    );
+  }
+
+  /**
+   * Returns the arguments with which an update reaches its new rows, or why it cannot. `earlier` has the updates that take
+   * effect before it, oldest first.
+   */
+  judge(
+    { update, newKeys = [], calledAfter }: Pending,
+    args: Arguments,
+    earlier: readonly Sent[],
+  ): { readonly args: Arguments } | Reason {
+    const moves = new Map<unknown, unknown>();
+    for (const newKey of newKeys) {
+      const found = this.#rowsWith(newKey, update, earlier).flatMap((row) => {
+        const final = this.#finalKeyOf(row, earlier);
+        return final === null ? [] : [[row.key, final] as const];
+      });
+      if (found[0] === undefined) return MISSING;
+      const [key, final] = found[0];
+      for (const [at, value] of key.entries()) if (value !== final[at]) moves.set(value, final[at]);
+    }
+    if (moves.size === 0) return { args };
+    // Only the user can say whether an edit of one day is meant for another day.
+    if (calledAfter === undefined && ![...moves.keys()].every(isDistinctive)) return MOVED;
+    const moved = withMoves(args, moves) as Arguments;
+    const { writes } = this.#service.predict(update, this.#user, { args: moved });
+    const isLeftBehind = editsIn(writes).some(({ key }) => key.some((value) => moves.has(value)));
+    return isLeftBehind || (newKeys.some(Array.isArray) && writes.length === 0)
+      ? MOVED
+      : { args: moved };
+  }
+
+  #asCalled(update: QueuedUpdate): Prediction {
+    return this.#service.predict(update, this.#user).writes;
+  }
+
+  #isNew(row: Row, earlier: readonly QueuedUpdate[]): boolean {
+    if (!this.#service.heldTables.includes(row.table)) return false;
+    const isStored = this.#isStored(row.table, row.key);
+    let isCreated = false;
+    for (const update of earlier.toReversed()) {
+      const writes = this.#asCalled(update);
+      const last = lastCreationOrRemoval(writes, row);
+      if (last !== undefined && !creates(last)) return isCreated;
+      if (last === undefined && writes.length === 0 && names(update, row))
+        isCreated ||= isStored === false || this.#service.objectionTo(update, this.#user) != null;
+      else isCreated ||= last !== undefined;
+      // A stored row is new only if an even earlier update removes it.
+      if (isCreated && isStored !== true) return true;
+    }
+    return false;
+  }
+
+  /** Returns the distinctive key values that follow from the update's stamp. */
+  #provisionalValuesOf(update: QueuedUpdate): readonly Value[] {
+    const known = this.#provisional.get(update);
+    if (known !== undefined) return known;
+    const valuesOf = (all: Prediction): Value[] =>
+      all.flatMap((write) => (creates(write) ? write.key.filter(isDistinctive) : []));
+    let values = valuesOf(this.#asCalled(update));
+    if (values.length > 0) {
+      const stamp = { physicalMs: Math.floor(update.timeMs) + 1000, logical: 0 };
+      const other = valuesOf(this.#service.predict(update, this.#user, { stamp }).writes);
+      values = values.filter((value) => !other.includes(value));
+    }
+    this.#provisional.set(update, values);
+    return values;
+  }
+
+  /** Returns the rows that an update's new key may mean. The page that has queued the update may have had other tables. */
+  #rowsWith(newKey: NewKey, update: QueuedUpdate, earlier: readonly Sent[]): readonly Row[] {
+    if (typeof newKey === 'object') {
+      const edit = editsIn(this.#asCalled(update)).find(({ key }) => isSame(key, newKey));
+      return edit ? [edit] : this.#service.heldTables.map((table) => ({ table, key: newKey }));
+    }
+    const creator = earlier.findLast((each) =>
+      this.#provisionalValuesOf(each.update).includes(newKey),
+    );
+    const writes = creator === undefined ? [] : this.#asCalled(creator.update);
+    return writes.filter((write) => creates(write) && write.key.includes(newKey));
+  }
+
+  /** Returns the key that the cluster has given a row, or null if the cluster lacks the row. */
+  #finalKeyOf(row: Row, earlier: readonly Sent[]): RowKey | null {
+    for (const { update, ...body } of earlier.toReversed()) {
+      const { writes, rejection } = this.#service.predict(update, this.#user);
+      const last = lastCreationOrRemoval(writes, row);
+      if (last === undefined) {
+        if (writes.length === 0 && rejection === null && names(update, row)) return row.key;
+        continue;
+      }
+      if (!creates(last)) return null;
+      const isLike = (write: Write): boolean => creates(write) && write.table === row.table;
+      const final = this.#service.predict(update, this.#user, body).writes.filter(isLike);
+      if (final.some((write) => isOn(write, row))) return row.key;
+      const called = writes.filter(isLike);
+      if (final.length === called.length) return final[called.indexOf(last)]?.key ?? null;
+    }
+    return this.#isStored(row.table, row.key) === true ? row.key : null;
+  }
+}
+
+const lastCreationOrRemoval = (writes: Prediction, row: Row): Write | undefined =>
+  writes.findLast(
+    (write) => write.method !== 'patch' && write.method !== 'add' && isOn(write, row),
+  );
+
+/** The device cannot run some updates, such as forced ones. Such an update may create each row that it names. */
+function names({ id, args }: QueuedUpdate, { key }: Pick<Write, 'key'>): boolean {
+  const last = key.at(-1);
+  return last === id || valuesIn(args).includes(last);
+}
+
+function withMoves(value: unknown, moves: ReadonlyMap<unknown, unknown>): unknown {
+  if (Array.isArray(value)) return value.map((item) => withMoves(item, moves));
+  if (isContainer(value))
+    return Object.fromEntries(
+      Object.entries(value).map(([key, item]) => [key, withMoves(item, moves)]),
+    );
+  if (moves.has(value) || typeof value !== 'string') return moves.get(value) ?? value;
+  let text = value;
+  for (const [from, to] of moves)
+    if (isDistinctive(from)) text = text.replaceAll(String(from), () => String(to));
+  return text;
+}
+
+const MISSING: Reason = {
+  code: 'REFUSED',
+  message:
+    'the update was not sent, because the update that creates its row has not taken effect: retry that update first',
+};
+
+const MOVED: Reason = {
+  code: 'REFUSED',
+  message:
+    'the update was not sent, because its row got another key when the cluster created that row: retry the update to send it to that row',
+};

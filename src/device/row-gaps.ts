@@ -1,0 +1,85 @@
+/** Decides what a page may read of the rows of another version, and whether the cluster's answer can stand in (rule A44). */
+
+import type { ScopeLayout, TableLayout } from '../base/rows-query.js';
+import { isContainer, isSameJson } from '../base/same-values.js';
+import { markOf } from '../engine/merged/layout.js';
+import { markOfName } from '../engine/merged/moved-names.js';
+import { wordsOf } from '../engine/sql/schema.js';
+
+/** A table or column of the page that the rows cannot fill. */
+export interface Gap {
+  readonly table: string;
+  /** Null for the whole table. */
+  readonly column: string | null;
+  /** `unlisted`: the cluster has the table outside the scope. `reused`: the name means something else there. */
+  readonly cause: 'unlisted' | 'missing' | 'reused';
+}
+
+export function gapsIn(page: ScopeLayout, rows: ScopeLayout): Gap[] {
+  const earlier = Math.min(page.version, rows.version);
+  // Only the later version knows the migrations between the two.
+  const { history } = page.version >= rows.version ? page : rows;
+  const hasMoved = (table: string, column?: string): boolean =>
+    (history?.moved[markOfName(table, column)] ?? 0) > earlier;
+  /** Without the migrations, a new name may replace an old name that is gone. */
+  const isAddedTo = (stored: readonly string[], wanted: readonly string[]): boolean =>
+    rows.version < page.version &&
+    ((history?.since ?? Infinity) <= earlier || stored.every((name) => wanted.includes(name)));
+
+  function causeOfTable(table: string, { key, columns }: TableLayout): Gap['cause'] | null {
+    const stored = rows.tables[table];
+    const exists = stored !== undefined || rows.merged.includes(markOf(table));
+    if (hasMoved(table)) return exists ? 'reused' : 'missing';
+    if (!exists) return isAddedTo(rows.merged, page.merged) ? null : 'missing';
+    const isMoved = (column: string): boolean => hasMoved(table, column);
+    if (stored === undefined)
+      return Object.keys({ ...key, ...columns }).some(isMoved) ? 'reused' : 'unlisted';
+    if (!isSameJson(key, stored.key)) return 'missing';
+    return Object.keys(key).some(isMoved) ? 'reused' : null;
+  }
+
+  return Object.entries(page.tables).flatMap(([table, layout]): Gap[] => {
+    const cause = causeOfTable(table, layout);
+    const stored = rows.tables[table]?.columns;
+    if (cause !== null) return [{ table, column: null, cause }];
+    if (stored === undefined) return [];
+    const isAdded = isAddedTo(Object.keys(stored), Object.keys(layout.columns));
+    return Object.entries(layout.columns).flatMap(([column, definition]): Gap[] => {
+      const isStored = Object.hasOwn(stored, column);
+      const fits = isStored ? isSameJson(definition, stored[column]) : isAdded;
+      if (fits && !hasMoved(table, column)) return [];
+      return [{ table, column, cause: isStored ? 'reused' : 'missing' }];
+    });
+  });
+}
+
+/** After these words, a star selects all columns. */
+const BEFORE_ALL_COLUMNS = ['select', 'distinct', 'all', ',', '.'];
+
+/** Whether a statement that reads the gap's table may read its column. A device has no views, so a statement names what it reads. */
+export function mayRead(sql: string, { column }: Gap): boolean {
+  if (column === null) return true;
+  const words = wordsOf(sql).map((word) => word.toLowerCase());
+  return words.some(
+    (word, at) =>
+      [column.toLowerCase(), 'natural'].includes(word) ||
+      (word === '*' && BEFORE_ALL_COLUMNS.includes(words[at - 1] ?? '')) ||
+      (word === 'in' && words[at + 1] !== '('),
+  );
+}
+
+/**
+ * Whether the cluster's answer can stand in for a run that has read these gaps. Its query may have other fields than the page's.
+ * `own` is the value of that run, whose fields are right although their values are not.
+ */
+export const canStandIn = (answer: unknown, own: unknown, gaps: readonly Gap[]): boolean =>
+  gaps.every(({ cause }) => cause !== 'reused') && hasFieldsOf(own, answer);
+
+/** False if `own` has nothing to compare with. */
+function hasFieldsOf(own: unknown, answer: unknown): boolean {
+  if (!isContainer(answer)) return answer !== undefined && (answer === null || !isContainer(own));
+  if (!isContainer(own) || Array.isArray(own) !== Array.isArray(answer)) return false;
+  if (Array.isArray(answer))
+    return answer.every((item, at) => hasFieldsOf(own[at] ?? own[0], item));
+  return Object.keys(own).every((field) => hasFieldsOf(own[field], answer[field]));
+}

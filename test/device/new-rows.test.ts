@@ -1,0 +1,273 @@
+/** No edit ends as done because its row is missing (rule A47). */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { refuse } from '../../src/base/refusal.js';
+import type { ApplyContext } from '../../src/engine/contract/contract.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import type { Store } from '../../src/offline/api.js';
+import { DAY_MS } from '../offline/scene.js';
+import { RowScene, type RowTab } from './scene.js';
+
+const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
+const key = { ws: text, id: text };
+
+const KEYS: Record<string, (context: ApplyContext) => string> = {
+  stamp: ({ stamp }) => stamp,
+  random: ({ random }) => `report-${random()}`,
+  day: ({ timeMs }) => new Date(timeMs).toISOString().slice(0, 10),
+};
+
+let isClosed = false;
+const check = () => (isClosed ? refuse('closed') : undefined);
+
+/** Version 2 has one more argument, and one more update. */
+const reportsOf = (version: number): Service =>
+  defineService({
+    ...{ name: 'reports', edition: 2, version, migrations: version > 1 ? { 2: '' } : {} },
+    tables: {
+      reports: { key, columns: { notes: text.max(20).default('') } },
+      photos: { key, columns: { link: text } },
+    },
+    scopes: {
+      workspace: { by: ['ws'], tables: ['reports', 'photos'], queries: ['all'], allow: () => true },
+    },
+    queries: {
+      all: {
+        about,
+        args: z.object({ ws: text, table: text.default('reports') }),
+        run: (db, { ws, table }) => db.all(`SELECT * FROM ${table} WHERE ws = ? ORDER BY id`, [ws]),
+      },
+    },
+    updates: {
+      start: {
+        ...{ about, ordering, check },
+        args: z.object({
+          ...key,
+          notes: text.optional(),
+          title: text.max(5).optional(),
+          ...(version > 1 && { urgent: z.boolean().optional() }),
+        }),
+        apply: (db, { ws, id, notes }, context) =>
+          db.put('reports', { ws, id: KEYS[id]?.(context) ?? id, notes }),
+      },
+      book: {
+        ...{ about, ordering: 'forced', args: z.object(key) },
+        apply: (db, row) => check() ?? db.put('reports', row) ?? null,
+      },
+      write: {
+        ...{ about, ordering, args: z.object({ ...key, notes: text }) },
+        apply: (db, { notes, ...row }) => db.patch('reports', row, { notes }),
+      },
+      attach: {
+        ...{ about, ordering, args: z.object({ ...key, link: text }) },
+        apply: (db, photo) => db.put('photos', photo),
+      },
+    },
+  });
+
+const [FIRST, SECOND] = [reportsOf(1), reportsOf(2)];
+
+interface Page extends RowTab {
+  readonly rows: RowScene;
+  readonly call: (operation: string, args: object) => Promise<string>;
+  /** The ids of the reports that the page shows. */
+  readonly shownIds: () => string[];
+}
+
+type Init = NonNullable<Parameters<RowScene['open']>[0]>;
+
+/** The first step begins offline, with the report `old` on the device. */
+function play(init: Init, ...steps: (number | ((page: Page) => Promise<void>))[]): Promise<void> {
+  let page: Page;
+  async function begin(rows: RowScene): Promise<void> {
+    isClosed = false;
+    await rows.update('start', { id: 'old' });
+    const opened = await rows.open(init);
+    const shown = opened.watch('all');
+    await rows.agrees(shown, 'all');
+    opened.tab.goOffline();
+    page = {
+      ...{ ...opened, rows },
+      call: (operation, args) => opened.store.update(operation, { ws: 'w', ...args }),
+      shownIds: () => ((shown.at(-1)?.value ?? []) as { id: string }[]).map(({ id }) => id),
+    };
+  }
+  const rest = steps.map((step) => (typeof step === 'number' ? step : () => step(page)));
+  return RowScene.playIn({ service: FIRST }, begin, ...rest);
+}
+
+const failedOf = ({ status }: Store) => status.get().failed.map(({ operation }) => operation);
+
+async function send({ tab, rows, store }: Page): Promise<void> {
+  tab.goOnline();
+  await rows.drained(store);
+}
+
+async function retryAll(page: Page): Promise<void> {
+  for (const { id } of page.store.status.get().failed) await page.store.retry(id);
+  await send(page);
+}
+
+async function storedNotes({ rows }: Page): Promise<string[]> {
+  return ((await rows.query('all')) as { notes: string }[])
+    .map(({ notes }) => notes)
+    .filter(Boolean);
+}
+
+describe('the edit of a row that a pending update creates', () => {
+  for (const order of [undefined, 'dependencies'] as const) {
+    for (const creator of ['start', 'book']) {
+      it(`is listed with a refused ${creator}, and a retry restores the row (order ${order})`, () =>
+        play({ order }, async (page) => {
+          await Promise.all([
+            page.call(creator, { id: 'new' }),
+            page.call('write', { id: 'new', notes: 'tiles' }),
+          ]);
+          await page.call('write', { id: 'old', notes: 'other' });
+          isClosed = true;
+          await send(page);
+          expect(failedOf(page.store)).to.deep.equal([creator, 'write']);
+          expect(page.store.status.get().failed[1]).to.deep.include({
+            outcome: 'refused',
+            args: { ws: 'w', id: 'new', notes: 'tiles' },
+          });
+          isClosed = false;
+          await retryAll(page);
+          expect(await storedNotes(page)).to.deep.equal(['tiles', 'other']);
+        }));
+    }
+  }
+
+  it('is listed after a withdrawal, until a later update creates the row', () =>
+    play({}, async (page) => {
+      const id = await page.call('start', { id: 'new' });
+      await page.call('write', { id: 'new', notes: 'tiles' });
+      await page.store.withdraw(id);
+      await send(page);
+      await retryAll(page);
+      expect(failedOf(page.store)).to.deep.equal(['write']);
+      await page.store.outcome(await page.call('start', { id: 'new' }));
+      await retryAll(page);
+      expect(await storedNotes(page)).to.deep.equal(['tiles']);
+    }));
+
+  it('takes effect if the refused update would only have replaced the row', () =>
+    play({}, async (page) => {
+      await page.call('start', { id: 'old' });
+      await page.call('write', { id: 'old', notes: 'tiles' });
+      isClosed = true;
+      await send(page);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([['start'], ['tiles']]);
+    }));
+
+  it('travels in one batch with that update', () =>
+    play({}, async (page) => {
+      for (const id of 'abcde') {
+        await page.call('start', { id });
+        await page.call('write', { id, notes: id });
+      }
+      await send(page);
+      const claims = page.rows.logs
+        .named('tracker')
+        .entries.filter((each) => each.text.includes('"claim",'));
+      expect(claims.length).to.be.within(1, 2);
+      expect(await storedNotes(page)).to.deep.equal(['a', 'b', 'c', 'd', 'e']);
+    }));
+
+  for (const id of ['stamp', 'random']) {
+    it(`reaches the row although its key follows from the ${id}, and so does a link to the row`, () =>
+      play({}, async (page) => {
+        await page.call('start', { id });
+        const shownId = page.shownIds().find((each) => each !== 'old') ?? '';
+        await page.call('write', { id: shownId, notes: 'tiles' });
+        await page.call('attach', { id: 'photo', link: `/reports/${shownId}` });
+        await send(page);
+        expect(await storedNotes(page)).to.deep.equal(['tiles']);
+        // A form may still hold the key that the page has shown first.
+        await page.call('write', { id: shownId, notes: 'gutter' });
+        await send(page);
+        const stored = (await page.rows.query('all')) as { id: string; notes: string }[];
+        const report = stored.find(({ notes }) => notes === 'gutter');
+        expect(await page.rows.query('all', { table: 'photos' })).to.deep.equal([
+          { ws: 'w', id: 'photo', link: `/reports/${report?.id}` },
+        ]);
+      }));
+  }
+
+  it("is listed if the row's day has changed, and a retry sends it to the new day", () =>
+    play(
+      {},
+      async (page) => {
+        await page.call('start', { id: 'day' });
+        await page.call('write', { id: page.shownIds()[0], notes: 'tiles' });
+      },
+      2 * DAY_MS,
+      async (page) => {
+        await send(page);
+        expect(
+          page.store.status
+            .get()
+            .failed.map(({ message }) => message)
+            .join(),
+        ).to.include('another key');
+        await retryAll(page);
+        expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['tiles']]);
+      },
+    ));
+});
+
+describe('an update of a page that has shipped before its cluster', () => {
+  for (const [order, meanwhile] of [
+    [undefined, []],
+    ['dependencies', ['other']],
+  ] as const) {
+    it(`waits for the upgrade with the later updates of its rows (order ${order})`, () =>
+      play({ service: SECOND, order }, async (page) => {
+        const { rows, store, call } = page;
+        await call('start', { id: 'new', urgent: true });
+        await call('write', { id: 'new', notes: 'tiles' });
+        await call('start', { id: 'new', notes: 'anew' });
+        await call('write', { id: 'old', notes: 'other' });
+        page.tab.goOnline();
+        await rows.scene.becomes('a reason', () => {
+          const { error, waiting, pending } = store.status.get();
+          return (
+            (waiting[0] ?? error)?.code === 'VERSION' && pending.length === 4 - meanwhile.length
+          );
+        });
+        expect(await storedNotes(page)).to.deep.equal(meanwhile);
+        await rows.release(SECOND);
+        await rows.drained(store);
+        expect([failedOf(store), await storedNotes(page)]).to.deep.equal([[], ['anew', 'other']]);
+      }));
+  }
+
+  it("is refused if the page's service rejects it too", () =>
+    play({ service: SECOND }, async (page) => {
+      await page.call('start', { id: 'new', urgent: 'very' });
+      await send(page);
+      expect(failedOf(page.store)).to.deep.equal(['start']);
+    }));
+});
+
+describe("an update that the page's own schema rejects", () => {
+  const FAULTS = [
+    ['an argument', { title: 'too long' }, 'title must be'],
+    ['a column', { notes: 'x'.repeat(21) }, 'notes cannot be'],
+  ] as const;
+  for (const [part, args, cause] of FAULTS) {
+    it(`is reported without a network for ${part}, and the edits of its row are listed`, () =>
+      play({}, async (page) => {
+        await page.call('start', { id: 'new', ...args });
+        expect(page.store.status.get().error).to.include({ code: 'INVALID' });
+        expect(page.store.status.get().error?.message).to.include(cause);
+        await page.call('write', { id: 'new', notes: 'tiles' });
+        await send(page);
+        expect([page.store.status.get().error, failedOf(page.store)]).to.deep.equal([
+          null,
+          ['start', 'write'],
+        ]);
+      }));
+  }
+});

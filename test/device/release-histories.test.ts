@@ -1,0 +1,322 @@
+/**
+ * Draws histories of releases, and upgrades pages and cluster in any order, with pending edits (rules A44, A47). Each
+ * value names the column that it was written to, so a value under another name shows.
+ */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { type Random, SeededRandom } from '../../src/base/random.js';
+import { refuse } from '../../src/base/refusal.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
+import type { QueryState } from '../../src/offline/api.js';
+import { RowScene, type RowTab } from './scene.js';
+
+const SEEDS = Number(process.env['HISTORIES'] ?? 8);
+const [VERSIONS, EVENTS] = [5, 40];
+const [TABLE_NAMES, COLUMN_NAMES] = [
+  ['red', 'blue', 'green'],
+  ['a', 'b', 'c'],
+];
+
+/** `id` stays through renames, and is never used again. */
+interface Named {
+  readonly id: string;
+  readonly name: string;
+}
+
+interface Table extends Named {
+  readonly columns: readonly Named[];
+}
+
+interface Release {
+  readonly tables: readonly Table[];
+  readonly migration: string;
+}
+
+type Row = Record<string, string>;
+
+const pick = <Item>(random: Random, items: readonly Item[]): Item | undefined =>
+  items.length === 0 ? undefined : items[random.below(items.length)];
+
+const unused = (names: readonly string[], taken: readonly Named[]): string[] =>
+  names.filter((name) => taken.every((each) => each.name !== name));
+
+function releaseAfter({ tables }: Release, id: string, random: Random): Release {
+  const table = pick(random, tables) as Table;
+  const column = pick(random, table.columns);
+  const [newTable, newColumn] = [
+    unused(TABLE_NAMES, tables),
+    unused(COLUMN_NAMES, table.columns),
+  ].map((names) => pick(random, names));
+  const otherTables = tables.filter((each) => each !== table);
+  const others = table.columns.filter((each) => each !== column);
+  const changed = (fields: Partial<Table>, sql = ''): Release => ({
+    tables: [...otherTables, { ...table, ...fields }],
+    migration: sql && `ALTER TABLE ${table.name} ${sql}`,
+  });
+  const addition = newColumn && changed({ columns: [...table.columns, { id, name: newColumn }] });
+  const choices = [
+    addition,
+    addition,
+    column &&
+      newColumn &&
+      changed(
+        { columns: [...others, { ...column, name: newColumn }] },
+        `RENAME ${column.name} TO ${newColumn}`,
+      ),
+    column && changed({ columns: others }, `DROP COLUMN ${column.name}`),
+    newTable && changed({ name: newTable }, `RENAME TO ${newTable}`),
+    newTable && {
+      tables: [...tables, { id, name: newTable, columns: [{ id: `${id}a`, name: 'a' }] }],
+      migration: '',
+    },
+    otherTables.length > 0 && { tables: otherTables, migration: `DROP TABLE ${table.name}` },
+  ];
+  return pick(random, choices.filter(Boolean)) as Release;
+}
+
+/** Each column has an update, and an optional argument of the update that creates a row. */
+function serviceOf(releases: readonly Release[], isClosed: () => boolean): Service {
+  const { tables } = releases.at(-1) as Release;
+  const [text, kind] = [z.string(), { about: 'A test', ordering: 'causal' }];
+  const key = { ws: text, id: text };
+  const each = <Value>(items: readonly Named[], entryOf: (item: Named) => [string, Value]) =>
+    Object.fromEntries(items.map(entryOf));
+  type Db = MergedDatabase<TableDefinitions>;
+  const updatesOf = ({ id: table, name, columns }: Table): [string, object][] => [
+    [
+      `create${table}`,
+      {
+        ...kind,
+        args: z.object({ ...key, ...each(columns, ({ id }) => [id, text.optional()]) }),
+        check: () => (isClosed() ? refuse('closed') : undefined),
+        apply: (db: Db, args: Row) =>
+          db.put(name, {
+            ws: 'w',
+            id: args['id'],
+            ...each(columns, (column) => [column.name, args[column.id]]),
+          }),
+      },
+    ],
+    ...columns.map((column): [string, object] => [
+      `set${column.id}`,
+      {
+        ...kind,
+        args: z.object({ ...key, value: text }),
+        apply: (db: Db, { value, ...row }: Row) =>
+          db.patch(name, row, { [column.name]: value } as never),
+      },
+    ]),
+  ];
+  return defineService({
+    ...{ name: 'history', edition: 2, version: releases.length },
+    migrations: Object.fromEntries(
+      releases.slice(1).map(({ migration }, at) => [at + 2, migration]),
+    ),
+    tables: Object.fromEntries(
+      tables.map(({ name, columns }) => [
+        name,
+        { key, columns: each(columns, (column) => [column.name, text.default('')]) },
+      ]),
+    ),
+    scopes: {
+      workspace: {
+        by: ['ws'],
+        tables: tables.map(({ name }) => name),
+        queries: ['read'],
+        allow: () => true,
+      },
+    },
+    queries: {
+      read: {
+        about: 'A test',
+        args: z.object({ ws: text, table: text, columns: text }),
+        run: (db, { ws, table, columns }) =>
+          db.all(`SELECT ${columns} FROM ${table} WHERE ws = ? ORDER BY id`, [ws]),
+      },
+    },
+    updates: Object.fromEntries(tables.flatMap(updatesOf)) as {},
+  });
+}
+
+/** A call that the page has stored. Each call writes a cell of its own. */
+interface Edit {
+  readonly operation: string;
+  readonly table: string;
+  readonly row: string;
+  readonly column: string | undefined;
+}
+
+const valueOf = (row: string, column: string): string => `${column} of ${row}`;
+
+class History {
+  readonly counts = { values: 0, hidden: 0, done: 0, listed: 0 };
+  readonly #random: Random;
+  readonly #releases: Release[];
+  readonly #services: Service[];
+  readonly #edits: Edit[] = [];
+  /** The rows that the page has shown or created, by the id of their table. */
+  readonly #rowIds = new Map<string, Set<string>>();
+  readonly #faults: string[] = [];
+  readonly #order: 'dependencies' | undefined;
+  #rows!: RowScene;
+  #page!: RowTab;
+  #at = { cluster: 0, page: 0 };
+  #isOffline = false;
+  #isClosed = false;
+
+  constructor(seed: number) {
+    const random = (this.#random = new SeededRandom(seed));
+    const columns = ['a', 'b'].map((name) => ({ id: `first${name}`, name }));
+    const releases = [
+      { tables: [{ id: 'first', name: 'red', columns }], migration: '' },
+    ] as Release[];
+    while (releases.length < VERSIONS)
+      releases.push(releaseAfter(releases.at(-1) as Release, `v${releases.length + 1}`, random));
+    this.#releases = releases;
+    this.#services = releases.map((_, at) =>
+      serviceOf(releases.slice(0, at + 1), () => this.#isClosed),
+    );
+    this.#order = pick(random, [undefined, 'dependencies'] as const);
+  }
+
+  play(): Promise<void> {
+    return RowScene.playIn({ service: this.#services[0] as Service, replicas: 1 }, async (rows) => {
+      this.#rows = rows;
+      await rows.update('createfirst', { id: 'first 0', firsta: valueOf('first 0', 'firsta') });
+      await this.#load(0);
+      for (let event = 0; event < EVENTS; event++) {
+        await this.#act(event + 1);
+        await rows.scene.world.pause(pick(this.#random, [0, 0, 3000]) as number);
+      }
+      await this.#settle();
+    });
+  }
+
+  #tablesAt(version: number): readonly Table[] {
+    return (this.#releases[version] as Release).tables;
+  }
+
+  async #act(event: number): Promise<void> {
+    const random = this.#random;
+    const later = (version: number): number =>
+      Math.min(VERSIONS - 1, version + 1 + random.below(2));
+    const choice = random.below(12);
+    if (choice === 0) return this.#upgrade(later(this.#at.cluster));
+    if (choice === 1) return this.#load(later(this.#at.page));
+    if (choice === 2) return this.#load(random.below(VERSIONS));
+    if (choice === 3) return void (this.#isClosed = !this.#isClosed);
+    if (choice <= 5) return this.#setOffline(!this.#isOffline);
+    const table = pick(random, this.#tablesAt(this.#at.page)) as Table;
+    const column = pick(random, table.columns)?.id;
+    const known = this.#rowIds.get(table.id) ?? new Set(table.id === 'first' ? ['first 0'] : []);
+    this.#rowIds.set(table.id, known);
+    const isFree = (row: string): boolean =>
+      this.#edits.every((each) => each.row !== row || each.column !== column);
+    const edited =
+      choice > 8 && column !== undefined ? pick(random, [...known].filter(isFree)) : undefined;
+    const row = edited ?? `${table.id} ${event}`;
+    known.add(row);
+    const fields = column && { [edited === undefined ? column : 'value']: valueOf(row, column) };
+    const operation = edited === undefined ? `create${table.id}` : `set${column}`;
+    await this.#page.store.update(operation, { ws: 'w', id: row, ...fields });
+    this.#edits.push({ operation, table: table.id, row, column });
+  }
+
+  #setOffline(isOffline: boolean): void {
+    this.#isOffline = isOffline;
+    if (isOffline) this.#page.tab.goOffline();
+    else this.#page.tab.goOnline();
+  }
+
+  async #upgrade(version: number): Promise<void> {
+    this.#at.cluster = version;
+    await this.#rows.release(this.#services[version] as Service);
+  }
+
+  /** Loads the page of a version, which watches each table as a whole and column by column. */
+  async #load(version: number): Promise<void> {
+    await this.#page?.store.close();
+    this.#at.page = version;
+    const init = {
+      service: this.#services[version] as Service,
+      isOffline: this.#isOffline,
+      order: this.#order,
+    };
+    this.#page = await this.#rows.open(init);
+    for (const table of this.#tablesAt(version))
+      for (const read of [table.columns, ...table.columns.map((column) => [column])]) {
+        const columns = read === table.columns ? '*' : `id, ${read[0]?.name}`;
+        const query = this.#page.store.query('read', { ws: 'w', table: table.name, columns });
+        query.subscribe((state) => this.#check(state, table, read));
+      }
+  }
+
+  #check({ value = [], error }: QueryState, table: Table, read: readonly Named[]): void {
+    if (error?.code === 'VERSION') this.counts.hidden++;
+    for (const row of value as Row[]) {
+      const id = row['id'] ?? '';
+      const isOwn = (column: Named): boolean =>
+        ['', valueOf(id, column.id)].includes(row[column.name] ?? '?');
+      this.counts.values += read.filter(({ name }) => row[name] !== '').length;
+      if (!id.startsWith(`${table.id} `) || !read.every(isOwn))
+        this.#faults.push(
+          `the page of ${JSON.stringify(this.#at)} shows ${JSON.stringify(row)} in ${table.id}`,
+        );
+    }
+  }
+
+  /** Checks the edits after the last release, and again after a retry of all listed edits. */
+  async #settle(): Promise<void> {
+    this.#isOffline = false;
+    await this.#upgrade(VERSIONS - 1);
+    await this.#load(VERSIONS - 1);
+    const { store } = this.#page;
+    for (const isRetried of [false, true]) {
+      this.#isClosed &&= !isRetried;
+      for (const { id } of isRetried ? store.status.get().failed : []) await store.retry(id);
+      await this.#rows.drained(store);
+      const listed = store.status
+        .get()
+        .failed.map(({ operation, args }) => `${operation} ${String(args['id'])}`);
+      this.counts.listed += listed.length;
+      for (const edit of this.#edits)
+        if (!listed.includes(`${edit.operation} ${edit.row}`)) await this.#expectStored(edit);
+    }
+    const story = this.#releases.map(({ migration }) => migration).join('; ');
+    expect(this.#faults.slice(0, 3), story).to.deep.equal([]);
+  }
+
+  async #expectStored({ table: tableId, row, column: columnId }: Edit): Promise<void> {
+    const table = this.#tablesAt(VERSIONS - 1).find(({ id }) => id === tableId);
+    if (table === undefined) return;
+    const column = table.columns.find(({ id }) => id === columnId);
+    const rows = (await this.#rows.query('read', { table: table.name, columns: '*' })) as Row[];
+    const stored = rows.find(({ id }) => id === row);
+    this.counts.done++;
+    if (
+      stored === undefined ||
+      (column !== undefined && stored[column.name] !== valueOf(row, column.id))
+    )
+      this.#faults.push(`the edit of ${columnId} in ${row} is neither stored nor listed`);
+  }
+}
+
+describe('a history of releases', function () {
+  this.timeout(60_000);
+  const totals = { values: 0, hidden: 0, done: 0, listed: 0 };
+
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    it(`shows no value of another column, and stores or lists each edit (seed ${seed})`, async () => {
+      const history = new History(seed);
+      await history.play();
+      for (const [name, count] of Object.entries(history.counts))
+        totals[name as keyof typeof totals] += count;
+    });
+  }
+
+  it('has shown values, hidden answers, and both stored and listed edits', () => {
+    for (const [name, count] of Object.entries(totals)) expect(count, name).to.be.above(0);
+  });
+});

@@ -1,0 +1,46 @@
+import { expect } from 'chai';
+import { canStandIn, type Gap, mayRead } from '../../src/device/row-gaps.js';
+import { markOfName, nameHistoryOf } from '../../src/engine/merged/moved-names.js';
+
+const GAP: Gap = { table: 'tasks', column: 'dueAt', cause: 'missing' };
+
+describe('the gaps in the rows of another version', () => {
+  it('follow from each form of a rename or drop', () => {
+    const history = nameHistoryOf(4, {
+      3: `alter table "Tasks" rename title to [name]; -- DROP TABLE kept
+          ALTER TABLE main.tasks DROP COLUMN dueAt; ALTER TABLE tasks ADD COLUMN note TEXT`,
+      4: "DROP TABLE IF EXISTS tags; ALTER TABLE a RENAME TO b; ALTER TABLE tasks DROP 'title'",
+    });
+    const moved = { 'tasks name': 3, 'tasks dueAt': 3, 'tasks title': 4, tags: 4, a: 4, b: 4 };
+    const marks = Object.entries(moved).map(([name, version]) => {
+      const [table = '', column] = name.split(' ');
+      return [markOfName(table, column), version] as const;
+    });
+    expect(history).to.deep.equal({ since: 2, moved: Object.fromEntries(marks) });
+  });
+
+  it('concern a statement that names the column, or takes all columns', () => {
+    const reading = [
+      ...['SELECT t."DUEAT" FROM tasks t', 'SELECT id FROM tasks ORDER BY dueAt'],
+      ...['SELECT * FROM tasks', 'SELECT id, t.* FROM tasks t', 'SELECT DISTINCT * FROM tasks'],
+      ...['SELECT id FROM tasks NATURAL JOIN days', 'SELECT (1, 2, 3) IN tasks'],
+    ];
+    const others = [
+      'SELECT count(*), 2 * 3 FROM tasks',
+      "SELECT 'dueAt' FROM tasks WHERE id IN (1)",
+    ];
+    expect([...reading, ...others].filter((sql) => mayRead(sql, GAP))).to.deep.equal(reading);
+  });
+
+  it("let the cluster's answer stand in only with the fields of the page's run", () => {
+    const own = [{ id: 'a', notes: '' }];
+    expect(canStandIn([{ id: 'a', notes: 'x', more: 1 }], own, [GAP])).to.equal(true);
+    expect(canStandIn([], own, [GAP])).to.equal(true);
+    expect(canStandIn('x', '', [GAP])).to.equal(true);
+    expect(canStandIn([{ id: 'a', findings: 'x' }], own, [GAP])).to.equal(false);
+    expect(canStandIn([{ id: 'a', findings: 'x' }], [], [GAP]), 'nothing to compare').to.equal(
+      false,
+    );
+    expect(canStandIn(own, own, [{ ...GAP, cause: 'reused' }])).to.equal(false);
+  });
+});
