@@ -16,6 +16,9 @@ import type { Prediction, Write } from './prediction.js';
 /** A page may hold the key of a row that so many done updates ago was still pending. */
 const DONE_SEARCHED = 256;
 
+/** Two calls within this time may read the same second from the clock. */
+const SAME_READING_MS = 1000;
+
 /** Whether the device's rows from the cluster have this row; undefined if no open scope covers the row. */
 export type IsStored = (table: string, key: RowKey) => boolean | undefined;
 
@@ -32,6 +35,9 @@ const isOn = (write: Write, { table, key }: Row): boolean =>
 /** No other argument equals such a value by chance. A stamp and a time in milliseconds are distinctive, but a day is not. */
 const isDistinctive = (value: unknown): value is Value =>
   typeof value === 'string' ? value.length >= 16 : typeof value === 'number' && value >= 1e12;
+
+const isTime = (value: Value): boolean =>
+  typeof value === 'number' || /^\d{4}-\d\d-\d\d[T ][\d:.]+Z?$/.test(value);
 
 const valuesIn = (value: unknown): unknown[] =>
   isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
@@ -64,13 +70,19 @@ export class NewRows {
       ...state.failed,
       ...[...state.pending, ...drafts.after(0, state)].map(({ update }) => update),
     ];
-    const edited = editsIn(this.#asCalled(call)).filter((edit) => this.#isNew(edit, earlier));
-    const keys = new Set(edited.map(({ key }) => key as NewKey));
+    const edited = editsIn(this.#asCalled(call)).flatMap((edit) => {
+      const creator = this.#creatorOf(edit, earlier);
+      return creator === undefined ? [] : { key: edit.key as Value[], creator: creator.id };
+    });
+    const mentioned = new Set<Value>();
     let text: string | undefined;
     for (const update of earlier)
-      for (const value of this.#provisionalValuesOf(update))
-        if ((text ??= JSON.stringify(call.args)).includes(String(value))) keys.add(value);
-    return [...keys];
+      for (const value of this.#provisionalValuesOf(update)) {
+        // The page may pass its own reading of the clock.
+        if (call.timeMs - update.timeMs < SAME_READING_MS && isTime(value)) continue;
+        if ((text ??= JSON.stringify(call.args)).includes(String(value))) mentioned.add(value);
+      }
+    return [...edited, ...Array.from(mentioned, (value) => ({ key: [value] }))];
   }
 
   /** Returns the last key value of each row that an update may write, apart from the counters that it adds to. */
@@ -80,8 +92,8 @@ export class NewRows {
     return writes.flatMap(({ method, key }) => (method === 'add' ? [] : key.slice(-1)));
   }
 
-  creates({ update }: Pending, newKey: NewKey): boolean {
-    const [writes, key] = [this.#asCalled(update), [newKey].flat()];
+  creates({ update }: Pending, { key }: NewKey): boolean {
+    const writes = this.#asCalled(update);
     if (writes.length === 0) return names(update, { key });
     return writes.some(
       (write) => creates(write) && key.every((value) => write.key.includes(value)),
@@ -90,12 +102,13 @@ export class NewRows {
 
   /**
    * Returns the arguments with which an update reaches its new rows, or why it cannot. `earlier` has the updates that take
-   * effect before it, oldest first.
+   * effect before it, oldest first. `isForgotten` says whether an even earlier update is done.
    */
   judge(
     { update, newKeys = [], calledAfter }: Pending,
     args: Arguments,
     earlier: readonly Sent[],
+    isForgotten: (id: string) => boolean,
   ): { readonly args: Arguments } | Reason {
     const moves = new Map<unknown, unknown>();
     for (const newKey of newKeys) {
@@ -103,8 +116,8 @@ export class NewRows {
         const final = this.#finalKeyOf(row, earlier);
         return final === null ? [] : [[row.key, final] as const];
       });
-      if (found[0] === undefined) return MISSING;
-      const [key, final] = found[0];
+      if (found[0] === undefined && !isForgotten(newKey.creator ?? '')) return MISSING;
+      const [key, final] = found[0] ?? [[], []];
       for (const [at, value] of key.entries()) if (value !== final[at]) moves.set(value, final[at]);
     }
     if (moves.size === 0) return { args };
@@ -113,7 +126,7 @@ export class NewRows {
     const moved = withMoves(args, moves) as Arguments;
     const { writes } = this.#service.predict(update, this.#user, { args: moved });
     const isLeftBehind = editsIn(writes).some(({ key }) => key.some((value) => moves.has(value)));
-    return isLeftBehind || (newKeys.some(Array.isArray) && writes.length === 0)
+    return isLeftBehind || (newKeys.some(({ creator }) => creator) && writes.length === 0)
       ? MOVED
       : { args: moved };
   }
@@ -122,21 +135,24 @@ export class NewRows {
     return this.#service.predict(update, this.#user).writes;
   }
 
-  #isNew(row: Row, earlier: readonly QueuedUpdate[]): boolean {
-    if (!this.#service.heldTables.includes(row.table)) return false;
+  /** Returns the update that creates a row, if the row is new. */
+  #creatorOf(row: Row, earlier: readonly QueuedUpdate[]): QueuedUpdate | undefined {
+    if (!this.#service.heldTables.includes(row.table)) return undefined;
     const isStored = this.#isStored(row.table, row.key);
-    let isCreated = false;
+    let creator: QueuedUpdate | undefined;
     for (const update of earlier.toReversed()) {
       const writes = this.#asCalled(update);
       const last = lastCreationOrRemoval(writes, row);
-      if (last !== undefined && !creates(last)) return isCreated;
-      if (last === undefined && writes.length === 0 && names(update, row))
-        isCreated ||= isStored === false || this.#service.objectionTo(update, this.#user) != null;
-      else isCreated ||= last !== undefined;
+      if (last !== undefined && !creates(last)) return creator;
+      const mayCreate =
+        writes.length === 0 &&
+        names(update, row) &&
+        (isStored === false || this.#service.objectionTo(update, this.#user) != null);
+      if (last !== undefined || mayCreate) creator ??= update;
       // A stored row is new only if an even earlier update removes it.
-      if (isCreated && isStored !== true) return true;
+      if (creator !== undefined && isStored !== true) return creator;
     }
-    return false;
+    return undefined;
   }
 
   /** Returns the distinctive key values that follow from the update's stamp. */
@@ -156,35 +172,39 @@ export class NewRows {
   }
 
   /** Returns the rows that an update's new key may mean. The page that has queued the update may have had other tables. */
-  #rowsWith(newKey: NewKey, update: QueuedUpdate, earlier: readonly Sent[]): readonly Row[] {
-    if (typeof newKey === 'object') {
-      const edit = editsIn(this.#asCalled(update)).find(({ key }) => isSame(key, newKey));
-      return edit ? [edit] : this.#service.heldTables.map((table) => ({ table, key: newKey }));
+  #rowsWith(
+    { key, creator }: NewKey,
+    update: QueuedUpdate,
+    earlier: readonly Sent[],
+  ): readonly Row[] {
+    if (creator !== undefined) {
+      const edit = editsIn(this.#asCalled(update)).find((each) => isSame(each.key, key));
+      return edit ? [edit] : this.#service.heldTables.map((table) => ({ table, key }));
     }
-    const creator = earlier.findLast((each) =>
-      this.#provisionalValuesOf(each.update).includes(newKey),
-    );
-    const writes = creator === undefined ? [] : this.#asCalled(creator.update);
-    return writes.filter((write) => creates(write) && write.key.includes(newKey));
+    const [value = ''] = key;
+    const sent = earlier.findLast((each) => this.#provisionalValuesOf(each.update).includes(value));
+    const writes = sent === undefined ? [] : this.#asCalled(sent.update);
+    return writes.filter((write) => creates(write) && write.key.includes(value));
   }
 
   /** Returns the key that the cluster has given a row, or null if the cluster lacks the row. */
   #finalKeyOf(row: Row, earlier: readonly Sent[]): RowKey | null {
+    let isNamed = false;
     for (const { update, ...body } of earlier.toReversed()) {
       const { writes, rejection } = this.#service.predict(update, this.#user);
       const last = lastCreationOrRemoval(writes, row);
       if (last === undefined) {
-        if (writes.length === 0 && rejection === null && names(update, row)) return row.key;
+        isNamed ||= writes.length === 0 && rejection === null && names(update, row);
         continue;
       }
-      if (!creates(last)) return null;
+      if (!creates(last)) return isNamed ? row.key : null;
       const isLike = (write: Write): boolean => creates(write) && write.table === row.table;
       const final = this.#service.predict(update, this.#user, body).writes.filter(isLike);
       if (final.some((write) => isOn(write, row))) return row.key;
       const called = writes.filter(isLike);
       if (final.length === called.length) return final[called.indexOf(last)]?.key ?? null;
     }
-    return this.#isStored(row.table, row.key) === true ? row.key : null;
+    return isNamed || this.#isStored(row.table, row.key) === true ? row.key : null;
   }
 }
 

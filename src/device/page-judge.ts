@@ -3,6 +3,7 @@
 import { HearsayError } from '../base/errors.js';
 import type { QueuedUpdate } from '../offline/api.js';
 import type { TabContext } from '../offline/context.js';
+import { isInRun } from '../offline/done.js';
 import type { UpdateJudge } from '../offline/update-judge.js';
 import type { LocalService } from './local-service.js';
 import { type IsStored, NewRows } from './new-rows.js';
@@ -23,7 +24,10 @@ export class PageJudge implements UpdateJudge {
 
   readonly creates: UpdateJudge['creates'] = (...given) => this.#rows.creates(...given);
 
-  readonly judge: UpdateJudge['judge'] = (...given) => this.#rows.judge(...given);
+  readonly judge: UpdateJudge['judge'] = (...given) =>
+    this.#rows.judge(...given, (id) =>
+      this.#context.journal.state.doneRuns.some((run) => isInRun(run, id)),
+    );
 
   readonly keysNeededBy: UpdateJudge['keysNeededBy'] = (call) => {
     const { state, drafts } = this.#context.journal;

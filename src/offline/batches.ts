@@ -77,7 +77,7 @@ class PassedRows {
     if (this.#held.size > 0 && this.#rowsOf(next).some((row) => this.#held.has(row))) return true;
     if (next.newKeys === undefined) return false;
     for (const row of this.#unread.splice(0).flatMap(this.#rowsOf)) this.#written.add(row);
-    return next.newKeys.some((key) => this.#written.has([key].flat().at(-1)));
+    return next.newKeys.some(({ key }) => this.#written.has(key.at(-1)));
   }
 }
 

@@ -35,8 +35,12 @@ export interface Rank {
   readonly hasRival?: boolean;
 }
 
-/** The key of a row that an earlier update of the store creates, or one provisional value of such a key (rule A47). */
-export type NewKey = readonly (string | number)[] | string | number;
+/** A row that an earlier update of the store creates (rule A47). */
+export interface NewKey {
+  readonly key: readonly (string | number)[];
+  /** The id of that update. Absent if `key` has only one provisional value, which the arguments mention. */
+  readonly creator?: string;
+}
 
 export interface Pending {
   readonly update: QueuedUpdate;

@@ -15,6 +15,7 @@ const key = { ws: text, id: text };
 const KEYS: Record<string, (context: ApplyContext) => string> = {
   stamp: ({ stamp }) => stamp,
   random: ({ random }) => `report-${random()}`,
+  time: ({ timeMs }) => new Date(timeMs).toISOString(),
   day: ({ timeMs }) => new Date(timeMs).toISOString().slice(0, 10),
 };
 
@@ -194,6 +195,34 @@ describe('the edit of a row that a pending update creates', () => {
         ]);
       }));
   }
+
+  it("leaves the page's own reading of the clock alone, although a new key equals it", () =>
+    play({}, async (page) => {
+      await page.call('start', { id: 'time' });
+      const link = page.shownIds()[0];
+      await page.call('attach', { id: 'photo', link });
+      await page.rows.scene.world.pause(5000);
+      await send(page);
+      expect(await page.rows.query('all', { table: 'photos' })).to.deep.equal([
+        { ws: 'w', id: 'photo', link },
+      ]);
+    }));
+
+  it('takes effect after a logout has erased that done update', () =>
+    play({}, async (page) => {
+      const { rows, store, tab, call } = page;
+      tab.goOnline();
+      const unwatched = { ws: 'other', id: 'new' };
+      await store.outcome(await call('start', unwatched));
+      tab.goOffline();
+      await call('write', { ...unwatched, notes: 'tiles' });
+      await store.erase();
+      const next = await rows.open();
+      await rows.drained(next.store);
+      expect(await rows.query('all', { ws: 'other' })).to.deep.equal([
+        { ...unwatched, notes: 'tiles' },
+      ]);
+    }));
 
   it("is listed if the row's day has changed, and a retry sends it to the new day", () =>
     play(
