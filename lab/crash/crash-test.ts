@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../src/base/random.js';
+import { CRASHES } from './disk.js';
 import { type PlantedFault, Product } from './product.js';
 import { compileRecorder } from './recording.js';
 import { branch, loneMember, memberOfThree, migratingMember } from './replica-subjects.js';
@@ -28,6 +29,8 @@ export interface CrashTestOptions {
   readonly subjects?: readonly string[] | undefined;
   /** A built checkout. @default this one */
   readonly checkout?: string | undefined;
+  /** @default every kind of crash */
+  readonly killsOnly?: boolean;
   readonly planted?: PlantedFault | undefined;
   /** The subjects that run at a time. @default 2 */
   readonly jobs?: number;
@@ -66,6 +69,7 @@ export async function testCrashes(
     const shared = {
       product: new Product(checkout, folder, planted),
       recorder: compileRecorder(folder),
+      kinds: options.killsOnly === true ? (['kill'] as const) : CRASHES,
       onFinding,
       isOver,
     };

@@ -9,17 +9,22 @@ import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Image } from './image.js';
 import type { Operation } from './recording.js';
 
-/** What each kind of crash does to all that is not synced. */
-export const CRASHES = {
-  kill: 'keeps it',
-  'power cut': 'drops it',
-  'lost writes': 'keeps the names, and drops the writes',
-  'undone renames': 'keeps all but the renames',
-  'torn writes': 'keeps some sectors, and the earlier changes of each folder',
-} as const;
+/** The kinds of crash differ in what they do to all that is not synced. */
+export const CRASHES = [
+  // Keeps it.
+  'kill',
+  // Drops it.
+  'power cut',
+  // Keeps the names, and drops the writes.
+  'lost writes',
+  // Keeps all but the renames.
+  'undone renames',
+  // Keeps some sectors, and the earlier changes of each folder.
+  'torn writes',
+] as const;
 
 export interface Crash {
-  readonly kind: keyof typeof CRASHES;
+  readonly kind: (typeof CRASHES)[number];
   readonly seed: number;
 }
 

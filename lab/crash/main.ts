@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { HearsayError, thrownText } from '../../src/base/errors.js';
 import { helpText } from '../../src/platform/flags/help.js';
-import { flag, readValues, type Values } from '../../src/platform/flags/options.js';
+import { flag, readValues, toggle, type Values } from '../../src/platform/flags/options.js';
 import { splitWords } from '../../src/platform/flags/split.js';
 import { oneOf, seed, text, wholeNumber } from '../../src/platform/flags/values.js';
 import { END_SIGNALS } from '../../src/tools/cli/surroundings.js';
@@ -24,6 +24,7 @@ const FLAGS = {
   seed: flag('--seed N', 'determines the choice of states', seed).default(1),
   jobs: flag('--jobs N', 'the subjects that run at a time', wholeNumber(1, 64)).default(3),
   findings: flag('--findings N', 'stop after so many findings', wholeNumber(1, 1000)).default(1),
+  killsOnly: toggle('--kills-only', 'leave out the power cuts'),
   checkout: flag('--checkout DIR', 'test the build in another checkout', text),
   plant: flag(
     '--plant',

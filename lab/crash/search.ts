@@ -13,6 +13,7 @@ import {
   drawCrash,
   failuresIn,
   inTurns,
+  type Situated,
 } from './choice.js';
 import type { Crash } from './disk.js';
 import { History } from './history.js';
@@ -52,6 +53,7 @@ export interface SearchInit {
   readonly recorder: string;
   /** An unused folder. */
   readonly root: string;
+  readonly kinds: readonly Crash['kind'][];
   readonly random: Random;
   readonly onFinding: (finding: Finding) => void;
   readonly isOver: () => boolean;
@@ -79,30 +81,33 @@ export class Search {
 
   /** Ends once so many different states were tried, or all of them. */
   async run(wanted: number): Promise<void> {
-    const { random, isOver, root } = this.#init;
+    const { kinds, random, isOver, root } = this.#init;
     this.#ports = await reservePorts(2 * NAMES.length);
     try {
       const phases = await this.#recordWorkload();
-      const inPhases = <Item>(groupsOf: (history: History) => Item[][]) =>
+      const inPhases = <Item>(itemsOf: (history: History) => Situated<Item>[]) =>
         inTurns(
-          phases.flatMap((recorded) =>
-            groupsOf(recorded.history).map((group) => group.map((item) => ({ ...recorded, item }))),
+          phases.map((recorded) =>
+            itemsOf(recorded.history).map(
+              ([situation, item]) => [situation, { ...recorded, item }] as const,
+            ),
           ),
           random,
         );
       const failures = inPhases(({ lastOperations }) => failuresIn(lastOperations));
       let passed = 0;
-      const cuts = inPhases(({ lastOperations }) => [cutsAfterAcknowledgementsIn(lastOperations)]);
-      const points = inPhases(({ lastOperations }) => crashPointsIn(lastOperations, random));
-      for (const { phase, history, item } of [...[...cuts].slice(0, phases.length), ...points]) {
+      const cuts = inPhases(({ lastOperations }) => cutsAfterAcknowledgementsIn(lastOperations));
+      const firstCuts = kinds.includes('power cut') ? cuts.slice(0, phases.length) : [];
+      const points = inPhases(({ lastOperations }) => crashPointsIn(lastOperations, kinds, random));
+      for (const { phase, history, item } of [...firstCuts, ...points]) {
         if (this.#tried.size >= wanted || isOver()) break;
         const story = `${phase.name}: ${describePoint(history, item)}`;
         const crashed = history.cutAfter(item.count);
         if (!(await this.#check(phase, crashed, item.crash, story))) continue;
         const turn = ++passed % ROUND;
         if (turn === 2) await this.#crashRecovery(phase, crashed, item.crash, story);
-        const failure = turn === 1 ? failures.next() : null;
-        if (failure?.done === false) await this.#fail(failure.value, failure.value.item);
+        const failure = turn === 1 ? failures.shift() : undefined;
+        if (failure !== undefined) await this.#fail(failure, failure.item);
       }
     } finally {
       await this.#lastStage?.stop('SIGKILL');
@@ -159,18 +164,18 @@ export class Search {
     const failed = history?.lastOperations.find(({ kind }) => kind === 'failure');
     // The threads of this run may have made fewer calls.
     if (history === null || failed === undefined) return;
-    const crash = drawCrash(this.#init.random);
+    const crash = drawCrash(this.#init.kinds, this.#init.random);
     if (await this.#check(phase, history, crash, `${story} (${failed.path}), then ${crash.kind}`))
       this.counts.afterFailure++;
   }
 
   async #crashRecovery(phase: Phase, crashed: History, crash: Crash, story: string): Promise<void> {
-    const { random } = this.#init;
+    const { kinds, random } = this.#init;
     const history = await this.#recordOrReport(story, crashed, crash, null, (stage) =>
       phase.verify(stage, crashed.ledger),
     );
     if (history === null) return;
-    const points = [...inTurns(crashPointsIn(history.lastOperations, random), random)];
+    const points = inTurns([crashPointsIn(history.lastOperations, kinds, random)], random);
     for (const point of points.slice(0, POINTS_A_RECOVERY)) {
       const both = `${story}; in the recovery, ${describePoint(history, point)}`;
       if (await this.#check(phase, history.cutAfter(point.count), point.crash, both))
