@@ -104,14 +104,8 @@ class Replay {
   #applyInDoubt(entry: Entry): boolean {
     if (entry.kind === 'claim') this.#noteClaim(entry);
     else if (entry.kind === 'report') this.#noteReport(entry);
-    else if (entry.kind === 'retry') {
-      this.#hasNumbers = false;
-      const repeat = this.#state.repeats.get(entry.id);
-      this.#state.failed = this.#state.failed.map((each) =>
-        each.id === entry.id ? { ...each, ...IN_DOUBT } : each,
-      );
-      if (repeat !== undefined) this.#state.repeats.set(entry.id, { ...repeat, keepsId: false });
-    } else if (entry.kind === 'withdraw') {
+    else if (entry.kind === 'retry') this.#hasNumbers = false;
+    else if (entry.kind === 'withdraw') {
       const pending = pendingWith(this.#state, numberIn(entry.id));
       return pending !== undefined && this.#doubted.has(pending);
     } else if (entry.kind === 'lookup-refused') {
@@ -155,6 +149,12 @@ class Replay {
 
   finish(): StoreState {
     const state = this.#state;
+    if (!this.#hasNumbers) {
+      // A retry may have sent any of these updates.
+      state.failed = state.failed.map((each) => ({ ...each, ...IN_DOUBT }));
+      for (const [id, repeat] of state.repeats)
+        state.repeats.set(id, { ...repeat, keepsId: false });
+    }
     const isOver = (pending: Pending): boolean =>
       !this.#hasNumbers || this.#doubted.has(pending) || isStandIn(pending.update);
     const over = state.pending.filter(isOver);

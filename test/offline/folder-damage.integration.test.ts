@@ -13,8 +13,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Cluster, connect, startCluster } from '../../src/index.js';
-import { FOLDER_ROWS } from '../../src/offline/folder.js';
+import { FOLDER_ROWS, openFolder } from '../../src/offline/folder.js';
 import { keyAt } from '../../src/offline/folder-keys.js';
+import { entryText } from '../../src/offline/format.js';
 import { closing } from '../../src/offline/stored-rows.js';
 import { openStore, type Store, type StoreStatus } from '../../src/offline-node.js';
 import { openLevel } from '../../src/platform/journal/level-database.js';
@@ -196,6 +197,20 @@ describe('a store whose folder is damaged', () => {
       ['withdrawn'],
       'unknown',
     ]);
+  });
+
+  it('calls no update refused whose retry may be lost', async () => {
+    await visit(async (store) => {
+      const basis = await store.update('sell', { item: 'basis' });
+      const id = await store.update('sell', { item: 'retried' }, { dependsOn: basis });
+      await store.withdraw(basis);
+      await store.close();
+      const raw = await openFolder(storage, 'ann');
+      await closing(raw, raw.exchange(0, [entryText({ kind: 'retry', id })]));
+    });
+    flip('"retry"');
+    const { failed } = await visit();
+    expect([itemsOf(failed), failed[0]?.outcome]).to.deep.equal([['retried'], 'unknown']);
   });
 
   for (const hit of ['"claim":1', '"report"', '"open"', '"cluster"', '"item":"second']) {
