@@ -89,3 +89,6 @@ export function placeOf(path: readonly PropertyKey[]): string {
   }
   return place;
 }
+
+/** Ends the error that a client gets once after its cluster was replaced or restored. */
+export const NOT_SENT = 'this request was not sent, try again';

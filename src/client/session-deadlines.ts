@@ -1,5 +1,6 @@
 /** Ends requests without an answer: at their deadline, on an abort, or when the session or its cluster ends. */
 
+import { NOT_SENT } from '../base/phrases.js';
 import type { SessionId } from '../base/ids.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { SessionError } from './session-events.js';
@@ -162,7 +163,7 @@ export function failAll(
  */
 export function onClusterChanged(turn: Turn, session: SessionId, why: string): void {
   const { state } = turn;
-  const message = `${why}; this request was not sent, try again`;
+  const message = `${why}; ${NOT_SENT}`;
   const isTold = state.open.size > 0;
   failAll(
     turn,
@@ -185,7 +186,7 @@ export function onClusterRestored(turn: Turn, why: string, isRefilled = false): 
   state.isNoticeForQuery = isRefilled;
   const error = {
     code: 'UNAVAILABLE',
-    message: `${why}; this request was not sent, try again`,
+    message: `${why}; ${NOT_SENT}`,
     definite: true,
   } as const;
   const queries = [...state.open.values()].filter(({ call }) => call.kind === 'query');

@@ -6,6 +6,7 @@
  * leaves the cart unchanged.
  */
 
+import { NOT_SENT } from '../../base/phrases.js';
 import type { Arguments, OperationDescription } from '../../wire/messages.js';
 import {
   type Answers,
@@ -58,7 +59,8 @@ export type Cart = ReadonlyMap<string, number>;
 
 /** An update, with the data needed to handle its reply. `kind` is the name of the operation. */
 export type ShopUpdate =
-  | { readonly kind: 'order'; readonly cart: Cart }
+  /** `arrival` says where and when the user gets the food. */
+  | { readonly kind: 'order'; readonly cart: Cart; readonly arrival: string }
   | { readonly kind: 'cancel'; readonly orderId: number }
   | { readonly kind: 'register' };
 
@@ -191,11 +193,15 @@ export function checkoutOf(shop: ShopModel): Checkout {
   const bill = billOf(shop);
   const args = orderArguments(shop);
   if (bill === null || args === null) return { kind: 'no-price' };
-  if (needsAddress(bill.delivery)) {
-    if (shop.answers.details === undefined) return { kind: 'address-loading' };
-    if (shop.answers.details === null) return { kind: 'no-address' };
-  }
-  return { kind: 'ready', update: { kind: 'order', cart: shop.cart }, args };
+  const ready = (how: string): Checkout => {
+    const arrival = `${how} in about ${bill.delivery.minutes} min.`;
+    return { kind: 'ready', update: { kind: 'order', cart: shop.cart, arrival }, args };
+  };
+  if (!needsAddress(bill.delivery)) return ready('Collect it');
+  const { details } = shop.answers;
+  if (details === undefined) return { kind: 'address-loading' };
+  if (details === null) return { kind: 'no-address' };
+  return ready(`It arrives at ${details.address}, ${details.postcode}`);
 }
 
 // Queries
@@ -209,6 +215,10 @@ const QUESTION_NAMES: Readonly<Record<Question, string>> = {
   details: 'your details',
 };
 
+/** Returns the arguments of every query but `cost`. */
+export const argumentsOf = (question: Question): Arguments =>
+  question === 'orders' ? { limit: ORDERS_SHOWN } : {};
+
 /** Starts a query as request `id`. If `args` is null, the order is incomplete and there is nothing to send. */
 export function startQuery(
   shop: ShopModel,
@@ -216,8 +226,7 @@ export function startQuery(
   id: number,
 ): { change: ShopChange; args: Arguments | null } {
   const change = { asked: { ...shop.asked, [question]: id } };
-  if (question === 'orders') return { change, args: { limit: ORDERS_SHOWN } };
-  if (question !== 'cost') return { change, args: {} };
+  if (question !== 'cost') return { change, args: argumentsOf(question) };
   const args = orderArguments(shop);
   return { change: args === null ? withoutBill(shop) : change, args };
 }
@@ -225,6 +234,10 @@ export function startQuery(
 /** Returns the query of request `id`, or undefined if a newer request has replaced it. */
 export const questionOf = ({ asked }: ShopModel, id: number): Question | undefined =>
   (Object.keys(asked) as Question[]).find((question) => asked[question] === id);
+
+/** Whether the client has withheld a request, only to report a replaced cluster. A view repeats such a query. */
+export const wasNotSent = (reply: Reply): boolean =>
+  reply.kind === 'failed' && reply.message.endsWith(NOT_SENT);
 
 export function finishQuery(
   shop: ShopModel,
@@ -293,8 +306,8 @@ function successText(update: ShopUpdate, result: unknown): string {
   switch (update.kind) {
     case 'order':
       return isPlaced(result)
-        ? `Thank you! Order ${result.orderId} is placed: ${pounds(result.total)} in total.`
-        : 'Thank you! The order is placed.';
+        ? `Thank you! Order ${result.orderId} is placed: ${pounds(result.total)} in total. ${update.arrival}`
+        : `Thank you! The order is placed. ${update.arrival}`;
     case 'cancel': {
       const refund = isCancelled(result) ? ` Your refund is ${pounds(result.refund)}.` : '';
       return `Order ${update.orderId} is cancelled.${refund}`;

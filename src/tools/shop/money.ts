@@ -7,6 +7,8 @@ export function pounds(pence: number): string {
   return pence < 0 ? `-${text}` : text;
 }
 
+export const priceText = (pence: number): string => (pence === 0 ? 'free' : pounds(pence));
+
 /** Parses `2`, `2.5`, `2,50` or `£2.50` as pence. Returns 0 for empty text, and null for invalid text. */
 export function readPounds(text: string): number | null {
   const found = /^\s*£?\s*(\d{1,6})?(?:[.,](\d{0,2}))?\s*$/.exec(text);

@@ -2,6 +2,7 @@
 
 import type { Inspection } from '../../base/inspection.js';
 import type { ClusterStatus, PlainTimestamp } from '../../client/api.js';
+import type { Question } from '../shop/answers.js';
 import type { Page } from './shop/shop.js';
 import type { LogLine, Outcome, Panel, SettableStatus, Size } from './state.js';
 import type { Edit } from './text-field.js';
@@ -54,6 +55,8 @@ export type Action =
   | { readonly kind: 'unreadable' }
   /** The first action. It loads the data of the first screen. */
   | { readonly kind: 'started' }
+  /** The shop's query has a new answer. */
+  | { readonly kind: 'shop-changed'; readonly question: Question }
   | { readonly kind: 'resized'; readonly size: Size }
   | { readonly kind: 'frontend-changed'; readonly frontend: string | null }
   /** A request is still unanswered after `seconds`. */

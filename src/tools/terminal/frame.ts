@@ -215,12 +215,12 @@ const PROMPT_WIDTH = 30;
 /** Draws user, front end, requested and achieved consistency, copies of the last update, and timestamp. */
 function statusBar(state: State): Line {
   const { user, frontend, consistency, guarantee, copies } = state;
-  const seen = shortTimestamp(state.timestamp);
+  // A newcomer takes `!0:8` for an error.
+  const seen = shortTimestamp(state.timestamp).replace('!0:', 'forced:');
+  const via = [span('via ', 'faint'), span(frontend?.replace(/^wss?:\/\//, '') ?? '')];
   const parts: Span[][] = [
     [span('user ', 'faint'), span(user === '' ? 'nobody' : user, 'strong')],
-    frontend === null
-      ? [span('no front end', 'bad')]
-      : [span('via ', 'faint'), span(frontend.replace(/^wss?:\/\//, ''))],
+    frontend === null ? [span('no front end', 'bad')] : via,
     [
       span('level ', 'faint'),
       span(consistency, 'strong'),
@@ -229,14 +229,17 @@ function statusBar(state: State): Line {
         : [span(' → ', 'faint'), span(guarantee, guaranteeRole(guarantee, consistency))]),
     ],
     copies === null ? [] : [span('copies ', 'faint'), span(`${copies}`, copiesRole(copies))],
-    seen === '' ? [span('nothing seen yet', 'faint')] : [span(seen)],
+    seen === '' ? [span('no updates seen', 'faint')] : [span('seen ', 'faint'), span(seen)],
   ];
-  const shown = parts.filter((part) => part.length > 0);
-  const spans = shown.flatMap((part, index) => [
-    span(index === 0 ? ' ' : ' │ ', 'border'),
-    ...part,
-  ]);
-  return fit(spans, state.size.columns);
+  const lineOf = (shown: readonly Span[][]): Line =>
+    shown
+      .filter((part) => part.length > 0)
+      .flatMap((part, index) => [span(index === 0 ? ' ' : ' │ ', 'border'), ...part]);
+  const { columns } = state.size;
+  const whole = lineOf(parts);
+  // In a narrow bar, the timestamp matters more than the front end.
+  const line = lineWidth(whole) > columns ? lineOf(parts.filter((part) => part !== via)) : whole;
+  return fit(line, columns);
 }
 
 /** Draws the available keys, the current hint, or the filter prompt. */

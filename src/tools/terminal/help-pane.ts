@@ -22,6 +22,9 @@ export function helpLines(state: State, width: number): Line[] {
     ...entryLines(state.shop === null ? FIRST_STEPS : FIRST_ORDER, width),
     ...entryLines(CLUSTER_STEPS, width),
     [],
+    [span('The status line', 'strong')],
+    ...entryLines(STATUS_LINE, width),
+    [],
     ...keys,
     [span('Words and colours', 'strong')],
     ...legend(width),
@@ -43,6 +46,17 @@ const FIRST_ORDER = [
 const CLUSTER_STEPS = [
   step('s, F5', 'set a replica ACTIVE, OVERLOADED or OFFLINE'),
   step('i, F6', 'look inside a replica'),
+];
+
+const STATUS_LINE = [
+  step('user, via', 'your user, and the front end that this client uses'),
+  step('level auto → fresh', 'the consistency that you ask for (F2), and that of the last answer'),
+  step('copies 2', 'how many replicas stored your last update before it was acknowledged'),
+  step(
+    'seen forced:8 rm-1:2',
+    "this client's timestamp: it has seen 8 of the primary's decisions (!0 in the log), and 2 updates that rm-1 accepted",
+  ),
+  step('no updates seen', 'all answers so far came from the initial data'),
 ];
 
 function legend(width: number): Line[] {
@@ -68,7 +82,7 @@ function legend(width: number): Line[] {
       span('rm-1:12→13'),
       'a timestamp that moves: the replica has executed one more record of rm-1',
     ],
-    [span('!0:6'), "in a timestamp: counts the primary's decisions, such as forced updates"],
+    [span('!0:6'), "in a timestamp: counts the primary's decisions"],
     [
       span('*3', 'warning'),
       'inside a replica: a dependency that the value timestamp does not cover',

@@ -8,6 +8,7 @@ import { HearsayError } from '../../base/errors.js';
 import { Unrepeated } from '../../platform/observe/event-filter.js';
 import type { Consistency, TraceEvent } from '../../wire/messages.js';
 import type { Client, InspectingClient } from '../../client/api.js';
+import { followShop } from '../shop/follow.js';
 import type { Action } from './actions.js';
 import { frameOf } from './frame.js';
 import { actionOf, takesText } from './keymap.js';
@@ -94,6 +95,11 @@ class TerminalClient implements Terminal {
       client.watch((event) => this.#note(event)),
       client.onFrontend((now) => this.#dispatch({ kind: 'frontend-changed', frontend: now })),
     );
+    if (this.#state.shop !== null) {
+      this.#stopListening.push(
+        followShop(client, (question) => this.#dispatch({ kind: 'shop-changed', question })),
+      );
+    }
     this.#dispatch({ kind: 'started' });
     this.#draw();
   }

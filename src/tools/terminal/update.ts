@@ -24,7 +24,7 @@ import {
 import { only, type Step } from './request.js';
 import { resultLines } from './results-pane.js';
 import { type Move, scrolled } from './scroll.js';
-import { askAll, keepOrder, shopAnswered } from './shop/calls.js';
+import { ask, askAll, keepOrder, shopAnswered } from './shop/calls.js';
 import { isShopKey, onShopKey } from './shop/keys.js';
 import {
   draftOf,
@@ -44,7 +44,7 @@ const NEXT_LEVEL: Readonly<Record<Consistency, Consistency>> = {
 /** Actions that the user did not cause. They leave hints and questions in place. */
 const BACKGROUND_ACTIONS: readonly Action['kind'][] = [
   ...(['started', 'resized', 'frontend-changed', 'waited', 'answered', 'status-received'] as const),
-  ...(['status-set', 'inspected', 'logged'] as const),
+  ...(['status-set', 'inspected', 'logged', 'shop-changed'] as const),
 ];
 
 export function update(before: State, action: Action): Step {
@@ -72,6 +72,8 @@ export function update(before: State, action: Action): Step {
     }
     case 'started':
       return askAll(state);
+    case 'shop-changed':
+      return ask(state, [action.question]);
     case 'open-replicas':
       return openReplicas(state, false);
     case 'set-status':
@@ -117,6 +119,7 @@ type RequestingKind =
   | 'redraw'
   | 'quit'
   | 'started'
+  | 'shop-changed'
   | 'answered'
   | 'open-replicas'
   | 'set-status'

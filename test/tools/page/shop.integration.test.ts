@@ -1,16 +1,20 @@
 /** Orders food on the page, in a real browser and against a real cluster. */
 
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
+import { connect } from '../../../src/index.js';
 import { HearsayProcess } from '../cli/hearsay-process.js';
 import { closePages, executablePath, sharedBrowser } from './browser.js';
 
 const ORDER = '.cart [type=submit]';
 const ONE_MORE = '[aria-label="One Charred Leeks more"]';
-/** No test here looks up a postcode. */
-const UNUSED_URL = 'http://127.0.0.1:9';
+const LOCATED = JSON.stringify({ status: 200, result: { latitude: 51.75, longitude: -1.25 } });
 
 describe('the shop of the page', () => {
+  const postcodes = createServer((_request, response) => response.end(LOCATED));
   let cluster: HearsayProcess;
   let browser: Browser;
   let page: Page;
@@ -25,14 +29,9 @@ describe('the shop of the page', () => {
 
   before(async function () {
     if (executablePath === undefined) return this.skip();
-    const service = [
-      '--service',
-      'hungry',
-      '--postcodes-io',
-      UNUSED_URL,
-      '--getthedata',
-      UNUSED_URL,
-    ];
+    await once(postcodes.listen(0, '127.0.0.1'), 'listening');
+    const url = `http://127.0.0.1:${(postcodes.address() as AddressInfo).port}`;
+    const service = ['--service', 'hungry', '--postcodes-io', url, '--getthedata', url];
     cluster = new HearsayProcess('up', '1', '1', '--ephemeral', '--no-client', ...service);
     await cluster.untilSaid(/^ready$/m);
     browser = await sharedBrowser();
@@ -41,6 +40,7 @@ describe('the shop of the page', () => {
   after(async () => {
     await closePages();
     await HearsayProcess.endAll();
+    postcodes.close();
   });
 
   beforeEach(async () => {
@@ -85,5 +85,40 @@ describe('the shop of the page', () => {
     await page.click('[aria-label="Add Charred Leeks"]');
     await page.waitForSelector('text=Delivery needs an address');
     expect(await page.isDisabled(ORDER)).to.equal(true);
+  });
+
+  it('shows three dishes and the whole address form in 720 pixels, with the prices in a column', async () => {
+    await page.selectOption('.cart select', { index: 0 });
+    for (const _ of [1, 2]) await page.click('.course button:text("Add"):enabled');
+    await page.waitForSelector('.cart tr:nth-child(4)');
+    await page.waitForSelector('text=Delivery needs an address');
+    const save = await page.locator('.details button').boundingBox();
+    expect((save?.y ?? NaN) + (save?.height ?? NaN)).to.be.below(720);
+    const edges = await page.evaluate<number[]>(
+      `[...document.querySelectorAll('.course .price')].map((price) => Math.round(price.getBoundingClientRect().right))`,
+    );
+    expect(new Set(edges).size).to.equal(1);
+    expect(await page.textContent('.cart select')).to.include('collect: free');
+  });
+
+  it('follows the details and orders of another client, and confirms with address and time', async () => {
+    await page.fill('[aria-label=user]', 'twin');
+    await page.keyboard.press('Tab');
+    await page.waitForSelector('text=Add a dish from the menu');
+    await page.click('[aria-label="Add Charred Leeks"]');
+    await page.waitForSelector('text=Delivery needs an address');
+    const other = await connect(cluster.urls('fe'), { user: 'twin' });
+    try {
+      const name = { first: 'Al', last: 'Li', phone: '01865' };
+      await other.update('register', { ...name, postcode: 'OX1 1DP', address: '1 High St' });
+      await page.click(`${ORDER}:enabled`);
+      await page.waitForSelector('text=/It arrives at 1 High St, OX1 1DP in about \\d+ min/');
+      expect(await page.inputValue('[name=address]')).to.equal('1 High St');
+      const [{ orderId }] = (await other.query('orders')).value as [{ orderId: number }];
+      await other.update('cancel', { orderId });
+      await page.waitForSelector('.orders li.gone');
+    } finally {
+      await other.close();
+    }
   });
 });

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { frameOf } from '../../../src/tools/terminal/frame.js';
+import { helpLines } from '../../../src/tools/terminal/help-pane.js';
 import { KEYMAP } from '../../../src/tools/terminal/keymap.js';
 import { lineWidth, plainText } from '../../../src/tools/terminal/line.js';
 import type { Outcome } from '../../../src/tools/terminal/state.js';
@@ -38,7 +39,7 @@ const AT_START = `
 │                                                                              │
 │                                                                              │
 └──────────────────────────────────────────────────────────────────────────────┘
- user 42 │ via 127.0.0.1:7100 │ level auto │ nothing seen yet
+ user 42 │ via 127.0.0.1:7100 │ level auto │ no updates seen
  Enter open  / filter  s statuses  i inside  ? help  q quit  Tab next  Esc back`;
 
 const AFTER_AN_ANSWER = `
@@ -64,7 +65,7 @@ const AFTER_AN_ANSWER = `
 │                                                                              │
 │                                                                              │
 └──────────────────────────────────────────────────────────────────────────────┘
- user 42 │ via 127.0.0.1:7100 │ level auto → fresh │ rm-1:12 rm-2:3
+ user 42 │ via 127.0.0.1:7100 │ level auto → fresh │ seen rm-1:12 rm-2:3
  Enter run  Tab next  Esc back  F1 help  F5 statuses  F6 inside  Ctrl-C quit`;
 
 describe('the screen', () => {
@@ -178,5 +179,18 @@ describe('the screen', () => {
         }
       }),
     );
+  });
+});
+
+describe('the hints of the terminal client', () => {
+  it('lead from a title in the field movieId to search', () => {
+    const state = pressed(startState(), 'enter', ...typing('Jurassic'), 'enter');
+    expect(screenOf(state).replace(/[\s│]+/g, ' ')).to.match(/press Esc and choose search/);
+  });
+
+  it('explain the status line', () => {
+    const help = helpLines(startState(), 200).map(plainText).join('\n');
+    for (const words of ['level auto', 'copies 2', 'seen forced:8', 'no updates seen'])
+      expect(help).to.include(words);
   });
 });

@@ -58,7 +58,7 @@ describe('the terminal client in a terminal', () => {
     await terminal.see(/cannot set rm-3 to OFFLINE: rm-3 cannot be reached/);
     // Both bars are cut to the width.
     terminal.resize(60, 18);
-    await terminal.see(/nothing seen y…\n Right status/);
+    await terminal.see(/no updates seen\n Right status/);
     terminal.press('Escape');
     await terminal.see(/1 movies/);
   });

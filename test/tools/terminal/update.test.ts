@@ -187,7 +187,7 @@ describe('answers', () => {
       answered(asked, 1, { kind: 'done', result: null, copies, timestamp, tookMs: 4 });
     expect(textsIn(done(2), 'good')).to.include.members(['2 copies', 'done']);
     expect(textsIn(done(1), 'warning')).to.include('1 copy');
-    expect(screenOf(done(2))).to.include('copies 2 │ rm-1:12 rm-2:3');
+    expect(screenOf(done(2))).to.include('copies 2 │ seen rm-1:12 rm-2:3');
   });
 
   it('may be errors, which say whether anything may have happened', () => {

@@ -2,6 +2,7 @@
 
 import { HearsayError, type PageClient } from '../../../browser.js';
 import type { Question } from '../../shop/answers.js';
+import { followShop } from '../../shop/follow.js';
 import {
   EMPTY_SHOP,
   type Failure,
@@ -15,10 +16,14 @@ import {
   STALE_AFTER,
   startQuery,
   startUpdate,
+  wasNotSent,
 } from '../../shop/model.js';
 import type { Arguments } from '../../../wire/messages.js';
 
-const INSTRUCTIONS: Instructions = { reload: 'press Reload', checkOrders: 'check your orders' };
+const INSTRUCTIONS: Instructions = {
+  reload: 'press Reload',
+  checkOrders: 'check the order history',
+};
 
 export interface PageShop extends ShopModel {
   readonly tipText: string;
@@ -37,6 +42,12 @@ export class ShopDriver {
     this.#onChange = onChange;
   }
 
+  /** Loads the shop, and keeps it current. Returns a function that stops. */
+  start(): () => void {
+    this.reload();
+    return followShop(this.#client, (question) => void this.#query(question));
+  }
+
   reload(): void {
     this.#apply({ notice: null });
     for (const question of ['motd', 'menu', 'deliveries', 'orders', 'details'] as const)
@@ -49,9 +60,9 @@ export class ShopDriver {
     void this.#query('cost');
   }
 
-  /** Sends an update, unless another is in progress. */
-  async send(update: ShopUpdate, args: Arguments): Promise<void> {
-    if (this.shop.sent !== null) return;
+  /** Sends an update, unless another is in progress. Returns whether it succeeded, once the answers show it. */
+  async send(update: ShopUpdate, args: Arguments): Promise<boolean> {
+    if (this.shop.sent !== null) return false;
     this.#apply({
       ...startUpdate(update, this.#nextId++),
       isNoticeAtDetails: update.kind === 'register',
@@ -63,7 +74,8 @@ export class ShopDriver {
       .finally(() => clearInterval(timer));
     this.#apply(finishUpdate(this.shop, update, reply, INSTRUCTIONS));
     if (update.kind === 'order' && reply.kind === 'done') this.#apply({ tipText: '' });
-    for (const question of STALE_AFTER[update.kind]) void this.#query(question);
+    await Promise.all(STALE_AFTER[update.kind].map((question) => this.#query(question)));
+    return reply.kind === 'done';
   }
 
   async #query(question: Question): Promise<void> {
@@ -75,6 +87,7 @@ export class ShopDriver {
       .query(question, args)
       .then(({ value }): Reply => ({ kind: 'value', value }), failureOf);
     if (questionOf(this.shop, id) === undefined) return;
+    if (wasNotSent(reply)) return this.#query(question);
     this.#apply(finishQuery(this.shop, question, reply, INSTRUCTIONS));
     // The price needs a delivery option.
     if (question === 'deliveries') await this.#query('cost');

@@ -16,27 +16,27 @@ import {
   shortageText,
   withQuantity,
 } from '../../shop/model.js';
-import { pounds, readPounds } from '../../shop/money.js';
+import { pounds, priceText, readPounds } from '../../shop/money.js';
 import { ShopDriver } from './shop-driver.js';
 
 export function ShopView({ client }: { client: PageClient }) {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const driver = useMemo(() => new ShopDriver(client, () => redraw(null)), [client]);
-  useEffect(() => driver.reload(), [driver]);
+  useEffect(() => driver.start(), [driver]);
   const { answers, isNoticeAtDetails } = driver.shop;
   return (
     <div class="shop">
       <MenuView driver={driver} />
       <div class="side">
         <CheckoutView driver={driver} />
-        <OrdersView driver={driver} />
         <DetailsView
-          key={`${client.user} ${answers.details?.postcode}`}
+          key={client.user}
           details={answers.details ?? null}
           onSave={(details) => driver.send({ kind: 'register' }, details)}
         >
           {isNoticeAtDetails ? <NoticeView driver={driver} /> : null}
         </DetailsView>
+        <OrdersView driver={driver} />
       </div>
     </div>
   );
@@ -84,7 +84,7 @@ function MenuView({ driver }: { driver: ShopDriver }) {
       {cart.size === 0 ? null : (
         <a class="to-cart" href="#order">
           {dishCount(cart.values())}
-          {bill === null ? '' : `, ${pounds(bill.total)}`}: go to your order
+          {bill === null ? '' : `, ${pounds(bill.total)}`}: go to the cart
         </a>
       )}
     </section>
@@ -99,9 +99,9 @@ function CheckoutView({ driver }: { driver: ShopDriver }) {
   const bill = billOf(shop);
   const checkout = checkoutOf(shop);
   return (
-    <section class="card cart" id="order" aria-label="Your order">
+    <section class="card cart" id="order" aria-label="Cart">
       <header>
-        <h2>Your order</h2>
+        <h2>Cart</h2>
       </header>
       {shop.isNoticeAtDetails ? null : <NoticeView driver={driver} />}
       {cart.size === 0 ? (
@@ -142,23 +142,23 @@ function CheckoutView({ driver }: { driver: ShopDriver }) {
             >
               {deliveries.map(({ delivery: name, price, minutes }) => (
                 <option value={name}>
-                  {name}: {pounds(price)}, {minutes} min
+                  {name}: {priceText(price)}, {minutes} min
                 </option>
               ))}
             </select>
-            {delivery?.about}
           </label>
           <label>
             Tip in pounds
             <input
               inputMode="decimal"
               value={shop.tipText}
-              placeholder="optional, like 1.50"
+              placeholder="like 1.50"
               onInput={({ currentTarget: { value } }) =>
                 driver.changeOrder({ tipText: value, tip: readPounds(value) })
               }
             />
           </label>
+          <p class="hint">{delivery?.about}</p>
           {checkout.kind === 'invalid-tip' ? <p class="trouble">{INVALID_TIP}</p> : null}
           {checkout.kind === 'no-address' ? (
             <p class="trouble">
@@ -186,9 +186,9 @@ function extrasOf(bill: Bill | undefined): (readonly [name: string, pence: numbe
 function OrdersView({ driver }: { driver: ShopDriver }) {
   const { orders } = driver.shop.answers;
   return (
-    <section class="card orders" aria-label="Your orders">
+    <section class="card orders" aria-label="Order history">
       <header>
-        <h2>Your orders</h2>
+        <h2>Order history</h2>
         <div class="buttons">
           <button type="button" onClick={() => driver.reload()}>
             Reload
@@ -277,11 +277,13 @@ const FIELDS = [
   ['first', 'First name', 'given-name'],
   ['last', 'Last name', 'family-name'],
   ['phone', 'Phone', 'tel'],
-  ['address', 'Address', 'street-address'],
   ['postcode', 'Postcode', 'postal-code'],
+  ['address', 'Address', 'street-address'],
 ] as const;
 
-type Field = (typeof FIELDS)[number][0];
+type Texts = Readonly<Record<(typeof FIELDS)[number][0], string>>;
+
+const NO_TEXTS: Texts = { first: '', last: '', phone: '', postcode: '', address: '' };
 
 function DetailsView({
   details,
@@ -289,14 +291,16 @@ function DetailsView({
   children,
 }: {
   details: Details | null;
-  onSave: (details: Readonly<Record<Field, string>>) => Promise<void>;
+  onSave: (details: Texts) => Promise<boolean>;
   /** The result of saving. */
   children: ComponentChildren;
 }) {
-  const empty = { first: '', last: '', phone: '', postcode: '', address: '' };
-  const [texts, setTexts] = useState<Readonly<Record<Field, string>>>(
-    details === null ? empty : pick(details),
-  );
+  // The form follows the saved details until the user types.
+  const [typed, setTyped] = useState<Texts | null>(null);
+  const texts = typed ?? (details === null ? NO_TEXTS : pick(details));
+  const save = async (): Promise<void> => {
+    if (await onSave(texts)) setTyped((now) => (now === typed ? null : now));
+  };
   return (
     <section class="card details" aria-label="Your details">
       <header>
@@ -305,7 +309,7 @@ function DetailsView({
       <form
         onSubmit={(event) => {
           event.preventDefault();
-          void onSave(texts);
+          void save();
         }}
       >
         {FIELDS.map(([name, label, autocomplete]) => (
@@ -316,7 +320,7 @@ function DetailsView({
               autocomplete={autocomplete}
               required
               value={texts[name]}
-              onInput={(event) => setTexts({ ...texts, [name]: event.currentTarget.value })}
+              onInput={(event) => setTyped({ ...texts, [name]: event.currentTarget.value })}
             />
           </label>
         ))}

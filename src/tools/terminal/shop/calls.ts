@@ -17,6 +17,7 @@ import {
   STALE_AFTER,
   startQuery,
   startUpdate,
+  wasNotSent,
 } from '../../shop/model.js';
 import { noteProblem, submit } from '../form.js';
 import { andThen, call, callAndRecord, only, type Step } from '../request.js';
@@ -133,7 +134,9 @@ export function saveDetails(state: State, shop: Shop): Step {
   if (shop.sent !== null) return only(state);
   const { state: next, requests } = submit(state, shop.operations.register);
   if (requests.length === 0) return only(next);
-  return { state: withShop(next, startUpdate({ kind: 'register' }, state.nextId)), requests };
+  const uneditedDetails = draftOf(state, shop.operations.register).fields.map(textOf);
+  const started = startUpdate({ kind: 'register' }, state.nextId);
+  return { state: withShop(next, { ...started, uneditedDetails }), requests };
 }
 
 function send(state: State, { operations }: Shop, update: ShopUpdate, args: Arguments): Step {
@@ -149,6 +152,7 @@ export function shopAnswered(state: State, shop: Shop, id: number, reply: Reply)
   if (shop.sent?.id === id) return updateAnswered(state, shop, shop.sent, reply);
   const question = questionOf(shop, id);
   if (question === undefined) return only(state);
+  if (wasNotSent(reply)) return askOne(state, question);
   const change = finishQuery(shop, question, reply, INSTRUCTIONS);
   const next = withShop(state, change);
   if (question === 'details')
@@ -160,16 +164,20 @@ export function shopAnswered(state: State, shop: Shop, id: number, reply: Reply)
 }
 
 /** Fills the form with the saved details, unless the user has typed in it. */
-function withKnownDetails(state: State, { operations }: Shop, details: Details | null): State {
-  const operation = operations.register;
+function withKnownDetails(state: State, shop: Shop, details: Details | null): State {
+  const operation = shop.operations.register;
   const draft = draftOf(state, operation);
-  if (details === null || draft.fields.some((field) => textOf(field) !== '')) return state;
+  const isEdited = draft.fields.some(
+    (field, index) => textOf(field) !== (shop.uneditedDetails[index] ?? ''),
+  );
+  if (details === null || isEdited || shop.sent?.kind === 'register') return state;
   const texts = new Map<string, unknown>(Object.entries(details));
   const fields = operation.arguments.map(({ name }) => {
     const text = texts.get(name);
     return typeof text === 'string' ? { ...EMPTY_FIELD, before: text } : EMPTY_FIELD;
   });
-  return { ...state, drafts: new Map(state.drafts).set(operation.name, { ...draft, fields }) };
+  const drafts = new Map(state.drafts).set(operation.name, { ...draft, fields });
+  return withShop({ ...state, drafts }, { uneditedDetails: fields.map(textOf) });
 }
 
 /** Moves on to the next page after a success, unless the user has already left the page of the update. */
@@ -193,7 +201,7 @@ function notSaved(state: State, { operations, page }: Shop, failure: Failure): S
   const note = definite
     ? message
     : `${message} (your details may not be saved: press Enter to retry)`;
-  const noted = noteProblem(state, operations.register, note);
+  const noted = noteProblem(withShop(state, { uneditedDetails: [] }), operations.register, note);
   const where = page === 'details' ? 'the form says why' : 'press 4 to see why';
   return withNotice(
     noted,

@@ -11,7 +11,7 @@ import {
   quantityOf,
   shortageText,
 } from '../../shop/model.js';
-import { pounds } from '../../shop/money.js';
+import { pounds, priceText } from '../../shop/money.js';
 import { formLines, inputSpans, widestField } from '../form-pane.js';
 import { cells, type Line, pad, type Role, span, widthOf, wrap } from '../line.js';
 import { around } from '../scroll.js';
@@ -223,7 +223,7 @@ function rowLines(shop: Shop, row: CheckoutRow, isChosen: boolean, columns: numb
 
 function deliveryText(shop: Shop, delivery: Delivery): string {
   const isTaken = chosenDelivery(shop) === delivery;
-  const price = delivery.price === 0 ? 'free' : pounds(delivery.price);
+  const price = priceText(delivery.price);
   const name = pad(delivery.delivery, NAME_WIDTH - 4);
   return `(${isTaken ? '•' : ' '}) ${name}${pad(price, PRICE_WIDTH, 'right')}  ${delivery.minutes} min`;
 }

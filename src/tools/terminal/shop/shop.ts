@@ -30,6 +30,8 @@ export interface Shop extends ShopModel {
   /** The row of the checkout under the cursor. */
   readonly row: number;
   readonly tipField: TextField;
+  /** The texts of the details form when it was last filled or submitted. Other texts are the user's edits. */
+  readonly uneditedDetails: readonly string[];
   /** The order under the cursor, or null for the first. */
   readonly orderId: number | null;
   /** The order that a second press of the key cancels. */
@@ -47,6 +49,7 @@ export function initialShop(descriptions: readonly OperationDescription[]): Shop
     item: null,
     row: 0,
     tipField: EMPTY_FIELD,
+    uneditedDetails: [],
     orderId: null,
     cancelling: null,
   };

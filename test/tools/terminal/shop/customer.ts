@@ -1,6 +1,7 @@
 /** A customer at the ordering screen: keys in, screens out, answers from a real hungry in this process. */
 
 import { HearsayError } from '../../../../src/base/errors.js';
+import type { Question } from '../../../../src/tools/shop/answers.js';
 import type { TerminalCall, Request } from '../../../../src/tools/terminal/request.js';
 import type { Shop } from '../../../../src/tools/terminal/shop/shop.js';
 import {
@@ -115,6 +116,13 @@ export class Customer {
     if (call === undefined) throw new Error(`no ${name} waits`);
     this.#waiting = this.#waiting.filter((other) => other !== call);
     this.#answered(call, outcome);
+  }
+
+  /** Reports a new answer, as a watch does. */
+  notify(question: Question): void {
+    const { state, requests } = update(this.state, { kind: 'shop-changed', question });
+    this.state = state;
+    this.#take(requests);
   }
 
   /** The seconds that the update under way has taken. */

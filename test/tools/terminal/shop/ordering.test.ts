@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { NOT_SENT } from '../../../../src/base/phrases.js';
 import { cartValue } from '../../../../src/tools/shop/model.js';
 import { initialShop } from '../../../../src/tools/terminal/shop/shop.js';
 import { hungry } from '../../../../src/services/hungry/hungry.js';
@@ -68,6 +69,15 @@ describe('the ordering screen', () => {
     expect(customer.screen).to.not.include('no answer came');
     customer.answer();
     expect(customer.shop.answers.cost).to.include({ tip: 1200 });
+  });
+
+  it('repeats a query that was not sent because the cluster was replaced', async () => {
+    const customer = await Customer.enter(undefined, true);
+    const failure = { code: 'UNAVAILABLE', definite: true, tookMs: 1 } as const;
+    customer.answerWith('motd', { kind: 'failed', message: `gone; ${NOT_SENT}`, ...failure });
+    customer.answer();
+    expect(customer.shop.notice).to.equal(null);
+    expect(customer.shop.answers.motd).to.be.a('string');
   });
 
   it('says what did not come, and asks again', async () => {

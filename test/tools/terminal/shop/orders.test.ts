@@ -186,6 +186,24 @@ describe('my details', () => {
       .and.include('not on the map');
   });
 
+  it('follow another client, also after a save here, but never replace an edit', async () => {
+    const customer = await Customer.enter();
+    const moveTo = (address: string): void => {
+      const saved = customer.service.query('details', {}, 'alice') as object;
+      customer.service.update('register', { ...saved, address }, 'alice');
+      customer.notify('details');
+    };
+    customer.press('4');
+    customer.register('ox11dp');
+    moveTo('Elsewhere');
+    expect(customer.screen).to.match(/address +\* Elsewhere/);
+    customer.type(' too');
+    moveTo('Far away');
+    expect(customer.screen)
+      .to.match(/address +\* Elsewhere too/)
+      .and.include('Far away');
+  });
+
   it('say what is missing without asking anybody', async () => {
     const customer = await Customer.enter();
     customer.press('4', 'enter');
