@@ -251,3 +251,20 @@ describe('an update that is validated without the watchdog', () => {
     for (const value of withCode) expect(isPlain(z.array(z.object({ value })))).to.equal(false);
   });
 });
+
+describe('a logged update of an earlier version', () => {
+  const body = bodyOf(serviceOf(z.object({ status: z.string(), note: z.string() })), {
+    status: 'wontfix',
+    note: '',
+  });
+  const replay = (args: z.ZodObject) => () =>
+    new UpdateBodies(serviceOf(args)).expectExecutable(body);
+
+  it('executes if the service has dropped an argument and a value', () => {
+    expect(replay(z.object({ status: z.enum(['open']) }))).not.to.throw();
+  });
+
+  it('fails if the service has renamed a required argument', () => {
+    expect(replay(z.object({ status: z.string(), remark: z.string() }))).to.throw('needs remark');
+  });
+});

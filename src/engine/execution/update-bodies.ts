@@ -163,7 +163,7 @@ export class UpdateBodies {
 
   /**
    * Throws if this version of the service cannot execute a causal update that an earlier version has accepted (rule K9).
-   * An argument that the service has dropped does no harm.
+   * A dropped argument or value does no harm. A dropped argument beside a missing one was renamed.
    */
   expectExecutable(body: UpdateBody): void {
     const { operation, args } = body;
@@ -173,6 +173,8 @@ export class UpdateBodies {
         `version ${this.#service.version} of the service has no causal update ${operation}`,
       );
     if (this.#knowsNames(body)) return;
+    if (known.arguments.every(({ name, required }) => !required || Object.hasOwn(args, name)))
+      return;
     const isKnown = (given: string): boolean => known.arguments.some(({ name }) => name === given);
     this.#parse(body, Object.fromEntries(Object.entries(args).filter(([given]) => isKnown(given))));
   }
