@@ -9,6 +9,7 @@ import {
   type Expression,
   expressionBuilder,
   Kysely,
+  type KyselyPlugin,
   ParseJSONResultsPlugin,
   type QueryCreator,
   sql,
@@ -34,6 +35,8 @@ const card = z.object({
   both: z.object({ a: z.boolean() }).and(z.record(z.string(), z.boolean())),
   pair: z.tuple([z.string(), z.boolean()]),
   any: z.json(),
+  own: z.custom<unknown[] | boolean | string>(),
+  size: z.number().transform(Math.abs),
 });
 const typed = withKysely({
   tables: {
@@ -62,6 +65,7 @@ const cardOf = (
 ): z.infer<typeof card> => ({
   ...{ home: { city, main: on }, tree: { open: on, children: [{ open: !on, children: [] }] } },
   ...{ both: { a: on }, pair: [city, on], any },
+  ...{ own: on ? [city] : city === '7' || '[]', size: on ? 10 : 9 },
 });
 const PEOPLE = [
   { id: '1', is_on: true, n: 15, word: '7', tags: null, card: cardOf('York', true, 1) },
@@ -86,7 +90,7 @@ interface Path extends Expression<unknown> {
 }
 
 const pathOf = (
-  column: 'card' | 'v',
+  column: 'card' | 'v' | 'n',
   operator: '->' | '->>' | '->>$',
   steps: readonly (string | number)[],
 ): Path =>
@@ -350,6 +354,85 @@ describe('the rows of typed statements', () => {
     }
   });
 
+  it('fail if a plugin might have changed them', () => {
+    const pluginOf = (transformResult: KyselyPlugin['transformResult']): KyselyPlugin => ({
+      transformQuery: ({ node }) => node,
+      transformResult,
+    });
+    const log: unknown[] = [];
+    const changing = [
+      new ParseJSONResultsPlugin(),
+      pluginOf(async ({ result }) => ({ ...result, rows: [] })),
+      pluginOf(async (args) => {
+        for (const row of args.result.rows) row['word'] = null;
+        return args.result;
+      }),
+      pluginOf(async (args) => {
+        Object.assign(args, { changed: true });
+        return args.result;
+      }),
+    ];
+    const logger = pluginOf(async (args) => {
+      log.push(args.queryId, args.result.rows.length);
+      return args.result;
+    });
+    const words = people.select('word');
+    for (const plugin of changing) {
+      expect(() => rowsOf(words.withPlugin(plugin))).to.throw('transformResult does not run');
+      expect(rowsOf(words.where('id', '=', '').withPlugin(plugin))).to.deep.equal([]);
+      expect(rowsOf(seats.select('n').withPlugin(plugin), 'apply')).to.deep.equal([{ n: 15 }]);
+    }
+    expect(rowsOf(words.withPlugin(logger))).to.have.length(PEOPLE.length);
+  });
+
+  const city = pathOf('card', '->', ['home', 'city']);
+  const size = pathOf('card', '->', ['size']);
+
+  it('match the value of a path with ->, and still its JSON text', () => {
+    const cases: [Expression<unknown>, string][] = [
+      [eb(city, '=', 'York'), '1'],
+      [eb(city, '=', '7'), '2'],
+      [eb(city, '<>', 'York'), '234'],
+      [eb(city, 'in', ['York', 'true']), '14'],
+      [eb(city, 'like', 'Yo%'), '1'],
+      [eb(size, '>', 9), '13'],
+      [eb(pathOf('card', '->', ['home', 'main']), '=', false), '24'],
+      [eb(eb.fn('lower', ['id']), '<', city), '1234'],
+      [eb(city, '=', '"York"'), '1'],
+      [eb(city, 'like', '"Yo%'), '1'],
+      [eb(size, '=', '9'), '24'],
+      [eb(pathOf('card', '->', ['pair']), '=', ['York', true]), '1'],
+    ];
+    for (const [test, ids] of cases) {
+      const statement = people.select('id').where(test as Expression<boolean>);
+      expect(
+        all(db, statement).map(({ id }) => id),
+        statement.compile().sql,
+      ).to.deep.equal([...ids]);
+    }
+  });
+
+  it('decode a part that z.custom declares, or fail', () => {
+    const own = (pathOf('card', '->>', ['own']) as unknown as ReturnType<typeof sql>).as('v');
+    expect(rowsOf(people.select(own))).to.deep.equal(PEOPLE.map(({ card }) => ({ v: card.own })));
+    expect(warnings).to.deep.equal([]);
+    const outer = kysely.selectFrom(first.select(own).as('inner')).select('v');
+    expect(() => rowsOf(outer)).to.throw('read its JSON path with ->');
+  });
+
+  it('take an INTEGER or TEXT column as the fallback of a boolean or a list', () => {
+    db.run('DELETE FROM options');
+    db.run(`INSERT INTO options (id, word) VALUES (1, '["a"]')`);
+    const fallbacks = [
+      eb.fn('coalesce', [sql.ref('people.is_on'), sql.ref('options.id')]).as('on'),
+      eb.fn('coalesce', ['tags', sql.ref('options.word')]).as('tags'),
+    ];
+    const joined = kysely.selectFrom(['people', 'options']).where('people.id', '=', '4');
+    expect(rowsOf(joined.select(fallbacks))).to.deep.equal([{ on: true, tags: ['a'] }]);
+    const orNo = kysely.selectFrom('options').select(eb.fn.coalesce('id', eb.lit(false)).as('v'));
+    expect(() => rowsOf(orNo)).to.throw('one type');
+  });
+
   it('stay those of release 0.3.0 in apply, with a warning', () => {
     const cases: [Compilable, unknown[], string][] = [
       [seats.select(orFalse), [{ v: true }], 'mixes booleans and numbers'],
@@ -360,6 +443,7 @@ describe('the rows of typed statements', () => {
       ],
       [seats.select('is_on'), [{ is_on: true }], 'column is_on wrongly'],
       [seats.select('id').where('id', 'in', [1]), [], 'pass them as text'],
+      [seats.select('n').where(pathOf('n', '->', ['a']), '=', 'York'), [], 'use ->>'],
       [
         seats.withPlugin(new CamelCasePlugin()).select('n as rowSize'),
         [{ row_size: 15 }],

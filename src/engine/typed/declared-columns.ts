@@ -13,8 +13,10 @@ import {
   encodingOfShape,
   encodingOfType,
   NUMBER,
+  OPAQUE_MARK,
   type TableColumns,
   UNKNOWN,
+  withSource,
 } from './encodings.js';
 
 const ENCODED_TYPES: ReadonlyMap<string, Encoding> = new Map([
@@ -37,10 +39,17 @@ export function declaredTables(merged: TableDefinitions, schema: Schema): TableC
   return tables;
 }
 
+const shapeOf = (schema: z.ZodType): z.core.JSONSchema.JSONSchema =>
+  z.toJSONSchema(schema, {
+    unrepresentable: 'any',
+    override({ zodSchema, jsonSchema }) {
+      if (['custom', 'transform'].includes(zodSchema._zod.def.type)) jsonSchema[OPAQUE_MARK] = true;
+    },
+  });
+
 const mergedColumnsOf = ({ key, columns, counters = [] }: TableDefinition): Columns => [
   ...Object.entries({ ...key, ...columns }).map(
-    ([name, schema]) =>
-      [name, encodingOfShape(z.toJSONSchema(schema, { unrepresentable: 'any' }))] as const,
+    ([name, schema]) => [name, encodingOfShape(shapeOf(schema))] as const,
   ),
   ...counters.map((name) => [name, NUMBER] as const),
 ];
@@ -50,5 +59,5 @@ const createdColumnsOf = (statement: string): Columns =>
     .filter(([first = '']) => !TABLE_CONSTRAINT.test(first.toLowerCase()))
     .map(([name = '', type = '']) => [
       wordsOf(name).join(''),
-      ENCODED_TYPES.get(type.toLowerCase()) ?? encodingOfType(type),
+      ENCODED_TYPES.get(type.toLowerCase()) ?? withSource(encodingOfType(type), 'sql-column'),
     ]);

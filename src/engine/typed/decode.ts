@@ -11,7 +11,10 @@ import {
   hasKind,
   isEncoded,
   isJsonText,
+  isOpaque,
+  isStoredForm,
   mixtureIn,
+  needsDecoding,
   nestedColumnsOf,
   UNKNOWN,
 } from './encodings.js';
@@ -39,7 +42,7 @@ export const mixturesIn = (columns: Columns): string[] =>
  */
 export function decodeRow(row: Row, columns: Columns, mistakes: Set<string>): void {
   for (const [name, encoding] of columns) {
-    if (encoding.some(isEncoded) && row[name] !== undefined)
+    if (encoding.some(needsDecoding) && row[name] !== undefined)
       row[name] = decoded(name, row[name], encoding, mistakes);
   }
 }
@@ -50,6 +53,7 @@ function decoded(
   encoding: Encoding,
   mistakes: Set<string>,
 ): unknown {
+  if (encoding.some(isOpaque)) checkOpaque(column, stored, mistakes);
   if (typeof stored === 'number') return decodedNumber(column, stored, encoding);
   // Inside of other JSON, a value may be parsed already.
   const value =
@@ -61,6 +65,14 @@ function decoded(
   const columns = nestedColumnsOf(encoding);
   for (const inner of [value].flat()) if (isPlainObject(inner)) decodeRow(inner, columns, mistakes);
   return value;
+}
+
+/** `->>` returns a list as it returns its JSON text, and true as 1. */
+function checkOpaque(column: string, stored: unknown, mistakes: Set<string>): void {
+  const mistake = `the column ${column} comes from z.custom or a transform, whose type is unknown: read its JSON path with ->`;
+  if (typeof stored === 'string' && isContainer(jsonIn(stored))) throw new InvariantError(mistake);
+  // Released programs read the numbers of a transform in this way.
+  if (stored === 0 || stored === 1) mistakes.add(mistake);
 }
 
 /** Whether no other alternative can have yielded the value. */
@@ -77,7 +89,8 @@ const FALSE_TEXT = /^(?:false|f|no|n|off)?$/i;
 function decodedNumber(column: string, stored: number, encoding: Encoding): number | boolean {
   if (!hasKind(encoding, 'boolean')) return stored;
   if (stored !== 0 && stored !== 1) return isOnlyBoolean(encoding, stored) ? true : stored;
-  if (hasKind(encoding, 'number')) throw new InvariantError(mixed(column, encoding));
+  if (hasKind(encoding, 'number') && !isStoredForm(encoding, 'number'))
+    throw new InvariantError(mixed(column, encoding));
   return stored === 1;
 }
 
@@ -101,6 +114,7 @@ function decodedText(
   const value = jsonIn(stored);
   const isJson = hasKind(encoding, 'extracted') ? value !== undefined : isContainer(value);
   if (!hasKind(encoding, 'text')) return isJson || value === null ? value : stored;
+  if (isContainer(value) && isStoredForm(encoding, 'text')) return value;
   if (isJson) throw new InvariantError(mixed(column, encoding));
   return stored;
 }

@@ -35,8 +35,10 @@ import { isPlainObject } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { orElse } from '../../base/or-else.js';
 import type { SqlValue } from '../../platform/ports/database.js';
+import { isUsedAsValue } from './compared-paths.js';
 import type { Defaults } from './declared-defaults.js';
 import { type Encoding, type Form, hasKind, type TableColumns } from './encodings.js';
+import { withOperator } from './mixed-paths.js';
 import { RecordingExecutor } from './plugins.js';
 import { encodingWithin } from './result-columns.js';
 
@@ -44,7 +46,9 @@ import { encodingWithin } from './result-columns.js';
 export interface Compiled extends CompiledQuery {
   /** The operands that may be text, and that `in` compares with numbers. In `sql`, no text matches a number. */
   readonly comparedWithNumbers?: Encoding;
-  /** Compiles a statement so that such numbers match as after `=`. That is not for `apply` or `seed`. */
+  /** Whether `sql` compares or sorts the JSON text of a `->` path, although the statement means its value. */
+  readonly comparesJsonText?: boolean;
+  /** Compiles a statement without those two mistakes. That is not for `apply` or `seed`. */
   readonly recompile?: (query: RootOperationNode) => Compiled;
 }
 
@@ -77,8 +81,9 @@ class RejectingDriver extends DummyDriver {
 class Compiler extends SqliteQueryCompiler {
   readonly #tables: TableColumns;
   readonly #defaults: Defaults;
-  #convertsLists = false;
+  #corrects = false;
   #comparedWithNumbers: Form[] = [];
+  #comparesJsonText = false;
 
   constructor(tables: TableColumns, defaults: Defaults) {
     super();
@@ -90,12 +95,14 @@ class Compiler extends SqliteQueryCompiler {
     return this.#compile(query, id, false);
   }
 
-  #compile(query: RootOperationNode, id: QueryId, convertsLists: boolean): Compiled {
-    this.#convertsLists = convertsLists;
+  #compile(query: RootOperationNode, id: QueryId, corrects: boolean): Compiled {
+    this.#corrects = corrects;
     this.#comparedWithNumbers = [];
+    this.#comparesJsonText = false;
     return {
       ...super.compileQuery(query, id),
       comparedWithNumbers: this.#comparedWithNumbers,
+      comparesJsonText: this.#comparesJsonText,
       recompile: (other) => this.#compile(other, id, true),
     };
   }
@@ -123,10 +130,16 @@ class Compiler extends SqliteQueryCompiler {
     if (list.values.some(Number.isInteger)) this.#noteComparedWithNumbers(leftOperand);
     this.visitNode(leftOperand);
     // `+value` has no affinity, so it takes that of the left operand (https://sqlite.org/datatype3.html, 4.2).
-    const value = this.#convertsLists ? '+value' : 'value';
+    const value = this.#corrects ? '+value' : 'value';
     this.append(` ${operator.operator} (select ${value} from json_each(`);
     this.appendValue(storedValuesOf(list.values));
     this.append('))');
+  }
+
+  protected override visitJSONReference(node: JSONReferenceNode): void {
+    const isValue = isUsedAsValue(node, this.parentNode, (other) => this.#encodingOf(other));
+    this.#comparesJsonText ||= isValue;
+    super.visitJSONReference(isValue && this.#corrects ? withOperator(node, '->>') : node);
   }
 
   /** Accepts no rows, and rows that omit different columns. Kysely would write NULL instead of a column's default. */
@@ -172,8 +185,12 @@ class Compiler extends SqliteQueryCompiler {
   }
 
   #noteComparedWithNumbers(node: OperationNode): void {
-    const encoding = orElse(() => encodingWithin(this.nodeStack, node, this.#tables), []);
+    const encoding = this.#encodingOf(node);
     if (!hasKind(encoding, 'number')) this.#comparedWithNumbers.push(...encoding);
+  }
+
+  #encodingOf(node: OperationNode): Encoding {
+    return orElse(() => encodingWithin(this.nodeStack, node, this.#tables), []);
   }
 
   get #insertedTable(): TableNode | undefined {

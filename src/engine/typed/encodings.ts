@@ -4,7 +4,12 @@ import type { z } from 'zod';
 
 type JsonShape = z.core.JSONSchema.JSONSchema;
 
-export type Form =
+export type Form = Kind & {
+  /** An INTEGER or TEXT `sql-column` may hold a flag or JSON. An `opaque` value is declared by code, which names no type. */
+  readonly source?: 'constant' | 'sql-column' | 'opaque';
+};
+
+type Kind =
   | { readonly kind: 'boolean' | 'number' | 'text' }
   /** A constant or raw SQL, which may be written in the form of another alternative, such as `'[]'`. */
   | { readonly kind: 'unknown'; readonly constant?: string }
@@ -29,6 +34,14 @@ export const TEXT: Encoding = [{ kind: 'text' }];
 export const UNKNOWN: Encoding = [{ kind: 'unknown' }];
 export const ANY_JSON: Encoding = [{ kind: 'json', shape: {}, root: {} }];
 
+export const withSource = (encoding: Encoding, source: NonNullable<Form['source']>): Encoding =>
+  encoding.map((form) => ({ ...form, source }));
+
+/** Marks the JSON Schema of `z.custom` and of a transform. Otherwise it would equal that of `z.unknown`. */
+export const OPAQUE_MARK = 'x-opaque';
+
+export const isOpaque = ({ source }: Form): boolean => source === 'opaque';
+
 const SCALARS: Readonly<Record<string, Encoding>> = {
   boolean: BOOLEAN,
   integer: NUMBER,
@@ -45,11 +58,21 @@ export const isJsonText = ({ kind }: Form): boolean =>
 
 export const isEncoded = (form: Form): boolean => form.kind === 'boolean' || isJsonText(form);
 
+export const needsDecoding = (form: Form): boolean => isEncoded(form) || isOpaque(form);
+
 /** Names two types of an encoding that SQLite stores alike, if there are any. */
 export function mixtureIn(encoding: Encoding): string | undefined {
   if (hasKind(encoding, 'boolean') && hasKind(encoding, 'number')) return 'booleans and numbers';
   return hasKind(encoding, 'text') && encoding.some(isJsonText) ? 'JSON and text' : undefined;
 }
+
+/** Whether the alternatives of this kind are SQL columns that store a declared boolean or JSON value, such as a flag. */
+export const isStoredForm = (encoding: Encoding, kind: 'number' | 'text'): boolean =>
+  encoding.every((form) => form.kind !== kind || form.source === 'sql-column') &&
+  encoding.some(
+    (form) =>
+      form.source !== 'constant' && (kind === 'text' ? isJsonText(form) : form.kind === 'boolean'),
+  );
 
 /** Follows SQLite's rules of affinity (https://sqlite.org/datatype3.html). */
 export function encodingOfType(type: string): Encoding {
@@ -71,7 +94,7 @@ export function encodingOfShape(
   if (others !== undefined && type === undefined)
     return others.flatMap((other) => encodingOfShape(other, root, seen));
   const types = type ?? values?.map((value) => (value === null ? 'null' : typeof value));
-  if (types === undefined) return UNKNOWN;
+  if (types === undefined) return OPAQUE_MARK in shape ? withSource(UNKNOWN, 'opaque') : UNKNOWN;
   return [types]
     .flat()
     .flatMap((name): Encoding => SCALARS[name] ?? [{ kind: 'json', shape, root }]);
@@ -89,7 +112,7 @@ export const encodingOfPart = (whole: Encoding, step: string): Encoding =>
   whole.flatMap((form) => {
     if (form.kind === 'extracted') return encodingOfPart(form.part, step);
     if (form.kind === 'rows') return form.columns.find(([name]) => name === step)?.[1] ?? [form];
-    if (form.kind !== 'json') return UNKNOWN;
+    if (form.kind !== 'json') return isOpaque(form) ? [form] : UNKNOWN;
     return partsOf(form.shape, step).flatMap((part) => {
       if (part === false) return [];
       return typeof part === 'object' ? encodingOfShape(part, form.root) : UNKNOWN;

@@ -11,7 +11,7 @@ import {
   SelectQueryNode,
 } from 'kysely';
 import type { Row } from './decode.js';
-import { type Columns, mixtureIn } from './encodings.js';
+import { type Columns, isOpaque, mixtureIn } from './encodings.js';
 import { nameOf } from './result-columns.js';
 
 const twinOf = (column: string): string => `${column} ->`;
@@ -21,7 +21,9 @@ export function withTwins(
   query: RootOperationNode,
   columns: Columns,
 ): { query: RootOperationNode; twinned: readonly string[] } {
-  const mixed = columns.filter(([, encoding]) => mixtureIn(encoding)).map(([name]) => name);
+  const mixed = columns
+    .filter(([, encoding]) => mixtureIn(encoding) !== undefined || encoding.some(isOpaque))
+    .map(([name]) => name);
   if (mixed.length === 0 || !SelectQueryNode.is(query) || query.setOperations !== undefined)
     return { query, twinned: [] };
   const twins = new Map<string, SelectionNode>();
@@ -29,7 +31,10 @@ export function withTwins(
     const name = nameOf(selection);
     if (!mixed.includes(name) || !AliasNode.is(selection) || !JSONReferenceNode.is(selection.node))
       continue;
-    const twin = AliasNode.create(asJson(selection.node), IdentifierNode.create(twinOf(name)));
+    const twin = AliasNode.create(
+      withOperator(selection.node, '->'),
+      IdentifierNode.create(twinOf(name)),
+    );
     twins.set(name, SelectionNode.create(twin));
   }
   return {
@@ -38,8 +43,11 @@ export function withTwins(
   };
 }
 
-function asJson({ reference, traversal }: JSONReferenceNode): JSONReferenceNode {
-  const operator = OperatorNode.create('->');
+export function withOperator(
+  { reference, traversal }: JSONReferenceNode,
+  arrow: '->' | '->>',
+): JSONReferenceNode {
+  const operator = OperatorNode.create(arrow);
   return JSONReferenceNode.create(
     reference,
     JSONPathNode.is(traversal)

@@ -1,15 +1,19 @@
 /** Finds out what Kysely's plugins do to a statement. Their `transformResult` is asynchronous, so a service cannot run it. */
 
 import {
+  CamelCasePlugin,
   type ConnectionProvider,
   DefaultQueryExecutor,
   type DialectAdapter,
   type KyselyPlugin,
   type OperationNode,
+  ParseJSONResultsPlugin,
   type QueryCompiler,
   type QueryId,
   type RootOperationNode,
 } from 'kysely';
+import { jsonIn } from '../../base/or-else.js';
+import { isContainer } from '../../base/same-values.js';
 import { type Columns, nestedColumnsOf, type TableColumns } from './encodings.js';
 import { resultColumnsOf } from './result-columns.js';
 
@@ -85,18 +89,47 @@ const lostNames = (written: Columns, returned: Columns): string[] =>
     return successor === undefined || written.some(([other]) => other === successor) ? [] : name;
   });
 
+export const SKIPPED_PLUGIN =
+  "a plugin's transformResult does not run: remove it, and change the rows in the service";
+
 /** The source of a `transformResult` that only returns its result. Calling the function could have effects. */
 const RETURNS_RESULT =
   /^[^;]*?(?:\)\s*\{\s*return|=>(?:\s*\{\s*return)?)\s*(?:Promise\.resolve\()?(?:\w+\.)?result\)?[;\s}]*$/;
 
-/** Describes the plugins of a statement that may expect to change its rows. */
-export const skippedPluginsOf = (statement: OperationNode): string[] =>
-  (transformations?.get(statement)?.plugins ?? [])
-    .filter(
-      (plugin: { transformResult: unknown }) =>
-        !RETURNS_RESULT.test(String(plugin.transformResult)),
-    )
-    .map(
-      () =>
-        "a plugin's transformResult does not run: remove it, and change the rows in the service",
-    );
+const sourceOf = (plugin: { transformResult: unknown }): string => String(plugin.transformResult);
+
+const skippedPluginsOf = (statement: OperationNode): KyselyPlugin[] =>
+  (transformations?.get(statement)?.plugins ?? []).filter(
+    (plugin) => !RETURNS_RESULT.test(sourceOf(plugin)),
+  );
+
+/** Whether a plugin of the statement does anything with its result. */
+export const skipsPlugin = (statement: OperationNode): boolean =>
+  skippedPluginsOf(statement).length > 0;
+
+/** Whether a plugin might have changed these decoded rows. */
+export const mayNeedPlugin = (statement: OperationNode, rows: readonly unknown[]): boolean =>
+  rows.length > 0 &&
+  skippedPluginsOf(statement).some((plugin) => {
+    // `renamingIn` finds what this plugin would change.
+    if (plugin.constructor === CamelCasePlugin) return false;
+    if (plugin.constructor === ParseJSONResultsPlugin) return hasJsonText(rows);
+    return !onlyObserves(sourceOf(plugin));
+  });
+
+const hasJsonText = (value: unknown): boolean =>
+  typeof value === 'string'
+    ? /^[[{]/.test(value) && jsonIn(value) !== undefined
+    : isContainer(value) && Object.values(value).some(hasJsonText);
+
+/** Whether a function at most counts the rows of its result, and then returns that result, as a logger does. */
+function onlyObserves(source: string): boolean {
+  const body = source.replace(/^[^)]*\)/, '').replaceAll(/\b(?:\w+\.)?result\.rows\.length\b/g, '');
+  const ending = /(?:\breturn\s+|,\s*)(?:Promise\.resolve\()?(?:\w+\.)?result\)?[;\s}]*$/.exec(
+    body,
+  );
+  if (ending === null) return false;
+  const [, parameter = 'result'] = /^[^(]*\(\s*(\w+)/.exec(source) ?? [];
+  const escapes = new RegExp(`\\b(?:result|rows|${parameter}(?!\\.queryId))\\b`);
+  return !escapes.test(body.slice(0, ending.index));
+}

@@ -40,12 +40,13 @@ import {
   encodingOfPart,
   encodingOfType,
   hasKind,
-  isEncoded,
+  needsDecoding,
   NUMBER,
   releasedEncodingOfPart,
   type TableColumns,
   TEXT,
   UNKNOWN,
+  withSource,
 } from './encodings.js';
 
 /** The clauses that decide a result, in any kind of statement. */
@@ -240,10 +241,10 @@ function encodingOfColumn(name: string, table: TableNode | undefined, scope: Sco
 
 function encodingOfValue(value: unknown): Encoding {
   if (value === null) return [];
-  if (typeof value === 'boolean') return BOOLEAN;
+  if (typeof value === 'boolean') return withSource(BOOLEAN, 'constant');
   if (typeof value === 'number' || typeof value === 'string')
     return [{ kind: 'unknown', constant: String(value).toWellFormed() }];
-  return Array.isArray(value) || isPlainObject(value) ? ANY_JSON : UNKNOWN;
+  return Array.isArray(value) || isPlainObject(value) ? withSource(ANY_JSON, 'constant') : UNKNOWN;
 }
 
 function isTest(node: OperationNode): boolean {
@@ -271,7 +272,7 @@ function choicesOf(node: OperationNode, scope: Scope): readonly (OperationNode |
   return args.filter((_, at) => isChoice(at, args.length));
 }
 
-const yieldsJson = ({ traversal }: JSONReferenceNode): boolean =>
+export const yieldsJson = ({ traversal }: JSONReferenceNode): boolean =>
   (JSONPathNode.is(traversal) ? traversal.inOperator : traversal.operator)?.operator === '->';
 
 function encodingOfPath(node: JSONReferenceNode, scope: Scope): Encoding {
@@ -285,7 +286,7 @@ function encodingOfPath(node: JSONReferenceNode, scope: Scope): Encoding {
   if (!yieldsJson(node)) return part;
   const isOfRows = hasKind(whole, 'rows');
   if (!scope.isEmbedded) return [{ kind: 'extracted', part, isOfRows }];
-  return isOfRows ? part : [...part.filter((form) => !isEncoded(form)), ...UNKNOWN];
+  return isOfRows ? part : [...part.filter((form) => !needsDecoding(form)), ...UNKNOWN];
 }
 
 /** Recognizes `sql.ref`, `sql.lit` and the helpers for nested rows. Other raw SQL stays as SQLite returns it. */

@@ -5,6 +5,7 @@
 
 import type { Compilable } from 'kysely';
 import { assert, InvariantError } from '../../base/assert.js';
+import { thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { orElse } from '../../base/or-else.js';
 import { shortened } from '../../base/phrases.js';
@@ -14,9 +15,9 @@ import { runningWriter } from '../sql/running-writer.js';
 import type { Caller } from '../sql/statement.js';
 import { decodeRow, decodeRowAsReleased, mixturesIn, ONE_TYPE, type Row } from './decode.js';
 import { type Compiled, storedValuesOf } from './dialect.js';
-import { type Columns, hasKind, isEncoded, type TableColumns } from './encodings.js';
+import { type Columns, hasKind, needsDecoding, type TableColumns } from './encodings.js';
 import { adoptTwins, withTwins } from './mixed-paths.js';
-import { renamingIn, skippedPluginsOf } from './plugins.js';
+import { mayNeedPlugin, renamingIn, SKIPPED_PLUGIN, skipsPlugin } from './plugins.js';
 import { resultColumnsOf } from './result-columns.js';
 
 /** The statement guard's database has these members. A wrapper or a test's plain database lacks them. */
@@ -38,7 +39,7 @@ export function readRows(
   read: Read,
 ): Row[] {
   const compiled = compile(db, statement);
-  warn(db, compiled, skippedPluginsOf(compiled.query));
+  if (skipsPlugin(compiled.query)) warn(db, compiled, [SKIPPED_PLUGIN]);
   return (runsAsReleased() ? releasedRows : typedRows)(db, compiled, tables, read);
 }
 
@@ -48,11 +49,13 @@ function compile(db: Guarded, statement: Compilable): Compiled {
     'pass the database and a statement of Kysely, as in all(db, kysely.selectFrom(…).select(…))',
   );
   const compiled: Compiled = statement.compile();
-  const { comparedWithNumbers = [] } = compiled;
-  if (comparedWithNumbers.length === 0) return compiled;
+  const { comparedWithNumbers = [], comparesJsonText = false } = compiled;
+  if (comparedWithNumbers.length === 0 && !comparesJsonText) return compiled;
   if (!runsAsReleased()) return compiled.recompile?.(compiled.query) ?? compiled;
   if (hasKind(comparedWithNumbers, 'text'))
     warn(db, compiled, ['the numbers after "in" match no text: pass them as text']);
+  if (comparesJsonText)
+    warn(db, compiled, ['a path with -> is compared or sorted as JSON text: use ->>']);
   return compiled;
 }
 
@@ -74,6 +77,7 @@ function typedRows(db: Guarded, compiled: Compiled, tables: TableColumns, read: 
     decodeRow(row, encoded, mistakes);
     if (extended !== undefined) adoptTwins(row, twinned);
   }
+  if (mayNeedPlugin(compiled.query, rows)) throw new InvariantError(SKIPPED_PLUGIN);
   warn(db, compiled, mistakes);
   return rows;
 }
@@ -106,8 +110,12 @@ function wrongValueIn(
 ): string | undefined {
   for (const row of rows.slice(0, ROWS_COMPARED)) {
     const [right, given] = [{ ...row }, { ...row }];
-    decodeRow(right, columns, new Set());
     decodeRowAsReleased(given, released);
+    try {
+      decodeRow(right, columns, new Set());
+    } catch (error) {
+      return thrownText(error);
+    }
     const name = differingArgument(right, given);
     if (name !== undefined) return `apply and seed decode the column ${name} wrongly: ${ONE_TYPE}`;
   }
@@ -115,7 +123,7 @@ function wrongValueIn(
 }
 
 const encodedAmong = (columns: Columns): Columns =>
-  columns.filter(([, encoding]) => encoding.some(isEncoded));
+  columns.filter(([, encoding]) => encoding.some(needsDecoding));
 
 function warn(db: Guarded, { sql }: Compiled, mistakes: Iterable<string>): void {
   const caller = runningWriter() ?? db;
