@@ -28,6 +28,8 @@ const LIBRARY = 'src/library';
 const BROWSER_LIBRARY = 'src/browser-library';
 const PAGE = 'src/page/files';
 
+const SQL_JS = './node_modules/sql.js/dist/sql-wasm-browser';
+
 const ENGINE_THREADS = [
   'src/engine/limits/watchdog-main.ts',
   'src/engine/sqlite/pages/disk-main.ts',
@@ -172,8 +174,10 @@ async function bundleLibrary(entryPoints, place, { platform, sourcemap }) {
   });
   removeOthers(folder, Object.keys(metafile.outputs));
   expectComplete(root, metafile);
-  if (platform === 'browser')
+  if (platform === 'browser') {
     for (const path of Object.keys(metafile.outputs)) dropBareImports(path);
+    copyFileSync(join(root, `${SQL_JS}.wasm`), join(folder, 'sqlite.wasm'));
+  }
   const licenses = licensesOf(Object.keys(metafile.inputs));
   if (licenses !== '') writeFileSync(join(folder, 'LICENSES.txt'), licenses);
 }
@@ -194,9 +198,8 @@ function withWs() {
 
 /** `hearsay/device` carries sql.js and its WebAssembly module, so that an application's bundler needs no setting. */
 function withSqlJs() {
-  const script = './node_modules/sql.js/dist/sql-wasm-browser.js';
-  const module = readFileSync(join(root, script.replace(/js$/, 'wasm')), 'base64');
-  return { alias: { 'sql.js': script }, define: { SQLITE_WASM: JSON.stringify(module) } };
+  const module = readFileSync(join(root, `${SQL_JS}.wasm`), 'base64');
+  return { alias: { 'sql.js': `${SQL_JS}.js` }, define: { SQLITE_WASM: JSON.stringify(module) } };
 }
 
 /** Turns each `require` of a module of Node into an import. An application's bundler cannot follow `REQUIRE`. */

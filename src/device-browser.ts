@@ -4,7 +4,7 @@
  * @module
  */
 
-import { loadBrowserSqlite } from './device/browser-sqlite.js';
+import { loadEmbeddedSqlite, loadSqliteFrom } from './device/browser-sqlite.js';
 import type { SqlJs } from './engine/sqlite/sql-js.js';
 import { deviceOf } from './device/device-rows.js';
 import type { Service } from './engine/contract/define.js';
@@ -17,8 +17,20 @@ let sqlite: Promise<SqlJs> | undefined;
  *
  * @throws HearsayError INVALID if the service declares no scope, or a malformed one.
  */
-export function onDevice(service: Service): OnDevice {
-  const load = (): Promise<SqlJs> => (sqlite ??= loadBrowserSqlite());
+export const onDevice = (service: Service): OnDevice => withSqlite(service, loadEmbeddedSqlite);
+
+/** Like `onDevice`, but loads SQLite from `url`, which serves `hearsay/sqlite.wasm`. The script then lacks that module. */
+export const onDeviceWithWasm = (service: Service, url: string | URL): OnDevice =>
+  withSqlite(service, () =>
+    loadSqliteFrom(url).catch((error: unknown) => {
+      // The next scope repeats a failed download.
+      sqlite = undefined;
+      throw error;
+    }),
+  );
+
+function withSqlite(service: Service, start: () => Promise<SqlJs>): OnDevice {
+  const load = (): Promise<SqlJs> => (sqlite ??= start());
   const device = deviceOf(service, load);
   // SQLite compiles while the store opens. The first scope reports a failure.
   load().catch(() => {});

@@ -20,3 +20,7 @@ let sqlite: Promise<SqlJs> | undefined;
  */
 export const onDevice = (service: Service): OnDevice =>
   deviceOf(service, () => (sqlite ??= loadSqlJsModule(SCOPE_EDITION)));
+
+/** Like `onDevice`, but a browser loads SQLite from `url`, which serves `hearsay/sqlite.wasm`. Node ignores `url`. */
+export const onDeviceWithWasm = (service: Service, _url: string | URL): OnDevice =>
+  onDevice(service);

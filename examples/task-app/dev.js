@@ -5,13 +5,16 @@ import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { createToken } from 'hearsay';
 import { createLogger, createServer, preview } from 'vite';
 import { z } from 'zod';
 
-const { bin } = JSON.parse(readFileSync('node_modules/hearsay/package.json', 'utf8'));
-const HEARSAY = `node_modules/hearsay/${bin.hearsay}`;
+// In a workspace, the package lies in a parent folder.
+const manifest = new URL(import.meta.resolve('hearsay/package.json'));
+const { bin } = JSON.parse(readFileSync(manifest, 'utf8'));
+const HEARSAY = fileURLToPath(new URL(bin.hearsay, manifest));
 const KEY = 'dev.key';
 
 /** Starts a cluster that reloads the service, and returns the URL of its front end. */

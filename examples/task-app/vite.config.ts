@@ -1,17 +1,40 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { VitePWA } from 'vite-plugin-pwa';
 import { defineConfig } from 'vitest/config';
-import { serviceWorker } from './service-worker-plugin.ts';
+
+const isPublic = (file: string) => existsSync(join(import.meta.dirname, 'page/public', file));
+
+// Bundles page/service-worker.ts with the list of the build's files. page/release.tsx registers that worker.
+const serviceWorker = VitePWA({
+  strategies: 'injectManifest',
+  srcDir: '.',
+  filename: 'service-worker.ts',
+  injectRegister: false,
+  manifest: false,
+  injectManifest: {
+    globPatterns: ['{**,.well-known/**}/*'],
+    globIgnores: ['**/*.map'],
+    maximumFileSizeToCacheInBytes: Number.MAX_SAFE_INTEGER,
+    // Every file gets a revision, because a name may lack a hash.
+    dontCacheBustURLsMatching: /^$/,
+    manifestTransforms: [
+      (files) => ({ manifest: files.map((file) => ({ ...file, isPublic: isPublic(file.url) })) }),
+    ],
+  },
+});
 
 export default defineConfig({
   root: 'page',
   build: {
     outDir: '../dist',
     emptyOutDir: true,
-    // The page carries SQLite.
-    chunkSizeWarningLimit: 2500,
+    // One script holds React, the store and the service.
+    chunkSizeWarningLimit: 1200,
     // The hooks' "use client" concerns only server components.
     rolldownOptions: { checks: { moduleLevelDirective: false } },
   },
-  plugins: [serviceWorker()],
+  plugins: [serviceWorker],
   // `dedupe` and `external` make a linked clone of hearsay act like an installed package.
   resolve: { dedupe: ['react'] },
   test: {

@@ -149,6 +149,18 @@ describe('rows in a browser', () => {
   });
 });
 
+describe('a page with `onDeviceWithWasm`', () => {
+  it('lacks the module of SQLite, which `onDevice` carries', async () => {
+    const carriesModule = async (name: string): Promise<boolean | undefined> => {
+      const stdin = { contents: `export { ${name} } from 'hearsay/device';`, resolveDir: PACKAGE };
+      const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
+      return outputFiles[0]?.text.includes(btoa('\0asm\x01\0'));
+    };
+    expect(await carriesModule('onDevice')).to.equal(true);
+    expect(await carriesModule('onDeviceWithWasm')).to.equal(false);
+  });
+});
+
 describe('a page without `hearsay/device`', () => {
   it('bundles neither SQLite nor the code for rows', async () => {
     const contents = "export { connect } from 'hearsay'; export * from 'hearsay/offline';";

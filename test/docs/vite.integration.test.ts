@@ -1,7 +1,11 @@
 /** Creates the application of docs/coding/vite.md from the packed package, and drives it in Chromium. */
 
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { dirname, extname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import { unverifiedClaims } from '../../src/platform/access/tokens.js';
@@ -14,6 +18,13 @@ import { withFewerTrials } from './fewer-trials.js';
 import { blocks, read, ROOT } from './pages.js';
 
 const RECIPE = 'docs/coding/vite.md';
+
+const PWA_PLUGIN = join(ROOT, 'node_modules/vite-plugin-pwa/package.json');
+const TYPES: Readonly<Record<string, string>> = {
+  '.js': 'text/javascript',
+  '.css': 'text/css',
+  '.wasm': 'application/wasm',
+};
 
 type Manifest = Record<'dependencies' | 'devDependencies' | 'scripts', Record<string, string>>;
 
@@ -109,7 +120,7 @@ describe('the application of `hearsay new --app`', () => {
   const allSent = (): Promise<void> => page.getByText('connected, 0 pending').waitFor();
 
   before(async function () {
-    if (executablePath === undefined) return this.skip();
+    if (executablePath === undefined || !existsSync(PWA_PLUGIN)) return this.skip();
     project = new ExampleProject([]);
     await project.type(`npm pack --ignore-scripts '${ROOT}' && tar -xzf hearsay-*.tgz
       mkdir -p node_modules/.bin && mv package node_modules/hearsay && cd node_modules/.bin
@@ -129,6 +140,8 @@ describe('the application of `hearsay new --app`', () => {
   it('compiles strictly, and passes its tests', async () => {
     project.write('service.test.ts', withFewerTrials(textOf('service.test.ts')));
     await project.type('npm test');
+    const { version } = JSON.parse(readFileSync(PWA_PLUGIN, 'utf8')) as { version: string };
+    expect(manifestIn('.').devDependencies).to.include({ 'vite-plugin-pwa': version });
   });
 
   it('logs users in during development, and applies the rule to them', async () => {
@@ -145,6 +158,14 @@ describe('the application of `hearsay new --app`', () => {
     await page.getByText('This task belongs to Zoë; 東京.').waitFor();
     await page.getByLabel('Milk').waitFor();
     await project.typeFrom(RECIPE, 'npx hearsay sql');
+  });
+
+  it('shows a refused edit, and sends it again', async () => {
+    await page.getByText('Not saved').click();
+    await page.getByText(/^remove \{\s+"id"/).waitFor();
+    await sendUpdate(page, () => page.getByText('Retry').click());
+    await page.getByText('Dismiss').click();
+    await page.getByText('Not saved').waitFor({ state: 'detached' });
   });
 
   it('reloads a changed service and a changed page, and keeps the data', async () => {
@@ -263,6 +284,7 @@ describe('the application of `hearsay new --app`', () => {
     expect(state).to.equal('redundant');
     await page.reload();
     await page.getByText('Delete').first().waitFor();
+    await page.getByText('could not store the latest version').waitFor();
   });
 
   it('reports missing rows instead of showing an empty list', async () => {
@@ -272,5 +294,75 @@ describe('the application of `hearsay new --app`', () => {
     await page.reload();
     await logIn('carol');
     await page.getByText('The tasks are not on this device').waitFor();
+  });
+
+  describe('on a host with a cache, a stamping step and a login proxy', () => {
+    const host = {
+      folder: 'first',
+      staleFolder: '',
+      isLoggedIn: true,
+      sent: new Map<string, number>(),
+    };
+    const server = createServer(({ url = '/' }, response) => {
+      const { pathname, searchParams } = new URL(url, 'http://host');
+      if (pathname === '/oauth2/start') {
+        host.isLoggedIn = true;
+        return response.writeHead(302, { location: searchParams.get('to') ?? '/' }).end();
+      }
+      const login = `/oauth2/start?to=${encodeURIComponent(url)}`;
+      if (!host.isLoggedIn)
+        return response
+          .writeHead(401, { 'content-type': 'text/html' })
+          .end(`<a href="${login}">Sign in</a>`);
+      const isFile = pathname !== '/' && existsSync(project.path(host.folder + pathname));
+      const file = isFile ? pathname : '/index.html';
+      const folder = (file === '/index.html' && host.staleFolder) || host.folder;
+      const stamp = file.endsWith('.js') ? '\n//# debugId=1' : '';
+      const body = Buffer.concat([readFileSync(project.path(folder + file)), Buffer.from(stamp)]);
+      host.sent.set(file, gzipSync(body).length);
+      const type = TYPES[extname(file)] ?? 'text/html';
+      return response
+        .writeHead(200, { 'content-type': type, 'cache-control': 'no-store' })
+        .end(body);
+    });
+
+    before(async () => {
+      await page.close();
+      await stop();
+      await project.type('npx vite build --outDir ../first');
+      edit('page/main.tsx', '</h1>', ' second</h1>');
+      await project.type('npx vite build --outDir ../second');
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      page = await browser.newPage();
+      await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+      await page.waitForFunction('navigator.serviceWorker.controller !== null');
+    });
+
+    after(() => server.close().closeAllConnections());
+
+    it('rejects an old index.html, and then downloads the release in less than 300 kB', async () => {
+      Object.assign(host, { folder: 'second', staleFolder: 'first', sent: new Map() });
+      await page.reload();
+      await page.getByText('could not store the latest version').waitFor();
+      host.staleFolder = '';
+      await page.reload();
+      await page.getByRole('button', { name: 'Reload' }).click();
+      await page.getByText('tasks second').waitFor();
+      expect([...host.sent.values()].reduce((sum, size) => sum + size)).to.be.within(
+        100_000,
+        300_000,
+      );
+    });
+
+    it("leads to the proxy's login, and afterwards loads offline", async () => {
+      host.isLoggedIn = false;
+      await page.reload();
+      await page.getByText('Continue').click();
+      await page.getByText('Sign in').click();
+      await page.getByText('tasks second').waitFor();
+      server.close().closeAllConnections();
+      await page.reload();
+      await page.getByText('tasks second').waitFor();
+    });
   });
 });

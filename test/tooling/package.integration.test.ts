@@ -297,7 +297,7 @@ describe('the types of the package', () => {
       readonly typesVersions: unknown;
     };
     const subpaths = Object.entries(exports)
-      .filter(([path]) => path !== '.')
+      .filter(([path]) => !/\.(json|wasm)?$/.test(path))
       .map(([path, { types }]) => [path.slice('./'.length), [types]] as const);
     expect(typesVersions).to.deep.equal({ '*': Object.fromEntries(subpaths) });
   });

@@ -1,18 +1,40 @@
 import { useEffect, useState } from 'react';
 import { useStatus } from './store.ts';
 
-const HOUR_MS = 3_600_000;
+const MINUTE_MS = 60_000;
 
-/** Installs the service worker, which then downloads the newest build. */
-async function checkForBuild() {
+type Trouble = 'login' | 'installation' | null;
+
+/** Installs the service worker, which downloads the newest build. Returns whether the device then has that build. */
+async function install(): Promise<boolean> {
   const registration = await navigator.serviceWorker.register('/service-worker.js');
-  await registration.update();
+  if (registration.installing === null) await registration.update();
+  const worker = registration.installing;
+  if (worker === null) return true;
+  await new Promise((resolve) => worker.addEventListener('statechange', resolve, { once: true }));
+  return worker.state !== 'redundant';
 }
+
+async function checkForBuild(): Promise<Trouble> {
+  if (await install().catch(console.warn)) return null;
+  const probe = { method: 'HEAD', redirect: 'manual', cache: 'no-store' } as const;
+  const answer = await fetch('/', probe).catch(() => null);
+  // Being offline is no trouble.
+  if (answer === null) return null;
+  const isAtLogin = answer.type === 'opaqueredirect' || [401, 403].includes(answer.status);
+  return isAtLogin ? 'login' : 'installation';
+}
+
+// The worker leaves this link to a login proxy. Without the query, the page loads offline again.
+const LOGIN_LINK = '/?login';
+if (location.search === '?login') history.replaceState(null, '', '/');
 
 /** Offers a reload once the device has a newer build than this tab. Pending updates survive the reload. */
 function NewBuild() {
   const [isReady, setIsReady] = useState(false);
-  const isConnected = useStatus().connection === 'connected';
+  const [trouble, setTrouble] = useState<Trouble>(null);
+  const { connection, isOutdated } = useStatus();
+  const isConnected = connection === 'connected';
 
   useEffect(() => {
     const { serviceWorker } = navigator;
@@ -21,6 +43,7 @@ function NewBuild() {
     // After a forced reload, no worker controls the tab although one is active.
     void serviceWorker.getRegistration().then((found) => (hasWorker ||= found?.active != null));
     function onNewWorker() {
+      setTrouble(null);
       setIsReady(hasWorker);
       hasWorker = true;
     }
@@ -30,16 +53,36 @@ function NewBuild() {
 
   // A tab may stay open for weeks. An upgrade of the cluster ends the connection, and so causes a check.
   useEffect(() => {
-    const check = () => void checkForBuild().catch(console.warn);
-    check();
-    const timer = setInterval(check, HOUR_MS);
-    return () => clearInterval(timer);
+    void checkForBuild().then(setTrouble);
   }, [isConnected]);
 
-  if (!isReady) return null;
+  // The host may get a release later than the cluster.
+  const isBehind = trouble !== null || isOutdated === true;
+  useEffect(() => {
+    const check = () => void checkForBuild().then(setTrouble);
+    const timer = setInterval(check, isBehind ? MINUTE_MS : 60 * MINUTE_MS);
+    return () => clearInterval(timer);
+  }, [isBehind]);
+
+  if (trouble === 'login') {
+    return (
+      <aside role="alert">
+        This site needs a new login. <a href={LOGIN_LINK}>Continue</a>
+      </aside>
+    );
+  }
+  if (isReady) {
+    return (
+      <aside aria-live="polite">
+        A new version is ready. <button onClick={() => location.reload()}>Reload</button>
+      </aside>
+    );
+  }
+  if (trouble === null) return null;
   return (
-    <aside aria-live="polite">
-      A new version is ready. <button onClick={() => location.reload()}>Reload</button>
+    <aside role="alert">
+      This device could not store the latest version for use without a network. It tries again every
+      minute.
     </aside>
   );
 }

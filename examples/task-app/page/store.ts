@@ -1,6 +1,7 @@
-import { onDevice } from 'hearsay/device';
+import { onDeviceWithWasm } from 'hearsay/device';
 import { openStore } from 'hearsay/offline';
 import { createHooks } from 'hearsay/react';
+import sqliteUrl from 'hearsay/sqlite.wasm?url';
 import { service } from '../service.ts';
 
 async function token(): Promise<string | null> {
@@ -16,6 +17,6 @@ export const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = creat
     user,
     token,
     // The device holds the rows, so queries answer and updates show at once, also without a network.
-    device: onDevice(service),
+    device: onDeviceWithWasm(service, sqliteUrl),
   }),
 );

@@ -40,9 +40,18 @@ const WORKBOX = ['workbox-core', 'workbox-precaching', 'workbox-routing', 'workb
 const APPLICATION: Template = {
   example: 'task-app',
   packages: ['kysely', 'react', 'react-dom', ...WORKBOX, 'zod'],
-  tools: ['@types/node', '@types/react', '@types/react-dom', 'typescript', 'vite', 'vitest'],
+  tools: [
+    '@types/node',
+    '@types/react',
+    '@types/react-dom',
+    'typescript',
+    'vite',
+    'vite-plugin-pwa',
+    'vitest',
+  ],
   scripts: () => ({
-    predev: `node -e "process.exit(fs.existsSync('node_modules/vite') ? 0 : 1)" || npm install`,
+    // In a workspace, the packages lie in a parent folder.
+    predev: `node -e "try { require.resolve('hearsay'); require.resolve('vite-plugin-pwa') } catch { process.exit(1) }" || npm install`,
     dev: 'node dev.js',
     test: 'tsc && vitest run',
     build: 'tsc && vite build',
@@ -127,11 +136,17 @@ function exampleAs(name: string, { example }: Template): Record<string, string> 
   return Object.fromEntries(files) as Record<string, string>;
 }
 
+/** Only `.ci/run full` installs this package, because its 300 dependencies would double the time of `npm ci`. */
+const EXTRA_VERSIONS: Readonly<Record<string, string>> = { 'vite-plugin-pwa': '2.0.0' };
+
 /** Returns the versions with which this package's tests run the templates. */
 function testedVersionsOf(packages: readonly string[]): Record<string, string | undefined> {
   const { dependencies, devDependencies } = manifest();
   return Object.fromEntries(
-    packages.map((name) => [name, dependencies[name] ?? devDependencies[name]]),
+    packages.map((name) => [
+      name,
+      dependencies[name] ?? devDependencies[name] ?? EXTRA_VERSIONS[name],
+    ]),
   );
 }
 

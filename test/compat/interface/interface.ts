@@ -19,8 +19,12 @@ interface Entry {
 
 /** Returns the package's entry points, for Node and for browsers. */
 function entryPoints(): [name: string, entry: Entry][] {
-  const { exports } = JSON.parse(read('package.json')) as { exports: Record<string, Entry> };
+  const { exports } = JSON.parse(read('package.json')) as {
+    exports: Record<string, Entry | string>;
+  };
   return Object.entries(exports).flatMap(([path, entry]): [string, Entry][] => {
+    // A plain file is no module.
+    if (typeof entry === 'string') return [];
     const name = `hearsay${path.slice(1)}`;
     const { browser } = entry;
     if (browser === undefined) return [[name, entry]];

@@ -44,7 +44,7 @@ describe('hearsay new', () => {
     const textOf = (file: string): string => readFileSync(join(project, file), 'utf8');
     expect(textOf('page/store.ts')).to.include("storage: 'notes'");
     expect(textOf('.gitignore')).to.include('*.key');
-    expect(textOf('package.json').match(/": "\^?\d/g)).to.have.length(15);
+    expect(textOf('package.json').match(/": "\^?\d/g)).to.have.length(16);
     const taken = outputOf(['new', join(folder, 'react'), '--app']);
     expect(await refusalOf(taken)).to.match(/choose another name/);
   });
