@@ -36,7 +36,8 @@ const card = z.object({
   pair: z.tuple([z.string(), z.boolean()]),
   any: z.json(),
   own: z.custom<unknown[] | boolean | string>(),
-  size: z.number().transform(Math.abs),
+  size: z.number(),
+  on: z.unknown().transform(Boolean),
 });
 const typed = withKysely({
   tables: {
@@ -65,7 +66,7 @@ const cardOf = (
 ): z.infer<typeof card> => ({
   ...{ home: { city, main: on }, tree: { open: on, children: [{ open: !on, children: [] }] } },
   ...{ both: { a: on }, pair: [city, on], any },
-  ...{ own: on ? [city] : city === '7' || '[]', size: on ? 10 : 9 },
+  ...{ own: on ? [city] : city === '7' || '[]', size: on ? 10 : 9, on },
 });
 const PEOPLE = [
   { id: '1', is_on: true, n: 15, word: '7', tags: null, card: cardOf('York', true, 1) },
@@ -403,19 +404,23 @@ describe('the rows of typed statements', () => {
       [eb(size, '=', '9'), '24'],
       [eb(pathOf('card', '->', ['pair']), '=', ['York', true]), '1'],
     ];
+    const bySize = kysely.selectFrom('people').select('id').orderBy(size).orderBy('id').limit(1);
+    expect(all(db, bySize)).to.deep.equal([{ id: '2' }]);
     for (const [test, ids] of cases) {
       const statement = people.select('id').where(test as Expression<boolean>);
       expect(
         all(db, statement).map(({ id }) => id),
         statement.compile().sql,
-      ).to.deep.equal([...ids]);
+      ).to.deep.equal(ids.split(''));
     }
   });
 
-  it('decode a part that z.custom declares, or fail', () => {
+  it('decode a part that z.custom or a transform declares, or fail', () => {
     const own = (pathOf('card', '->>', ['own']) as unknown as ReturnType<typeof sql>).as('v');
     expect(rowsOf(people.select(own))).to.deep.equal(PEOPLE.map(({ card }) => ({ v: card.own })));
     expect(warnings).to.deep.equal([]);
+    const on = (pathOf('card', '->>', ['on']) as unknown as ReturnType<typeof sql>).as('v');
+    expect(rowsOf(first.select(on))).to.deep.equal([{ v: true }]);
     const outer = kysely.selectFrom(first.select(own).as('inner')).select('v');
     expect(() => rowsOf(outer)).to.throw('read its JSON path with ->');
   });

@@ -16,6 +16,7 @@ const SERVER_PATHS = [/^\/(auth|db|oauth2|cdn-cgi)([/?]|$)/, /^\/\?login$/];
 /** The browser's own cache may supply such a file, so a first visit downloads it once. */
 const HASHED_NAME = /^\/assets\/.*-(?![a-z-]{8})[\w-]{8}\.\w+$/;
 
+// oxlint-disable-next-line no-underscore-dangle -- The plugin replaces this name.
 const files = self.__WB_MANIFEST.map((file) => ({ ...file, url: encodeURI(`/${file.url}`) }));
 const builtFiles = files.filter(({ isPublic }) => !isPublic);
 const fileAt = (path: string) => files.find(({ url }) => url === path);
@@ -43,7 +44,7 @@ async function isOfThisBuild(path: string, response: Response) {
 addPlugins([
   {
     // The revision in the URL bypasses a host's cache of an earlier file with the same name.
-    async requestWillFetch({ request, event }) {
+    async requestWillFetch({ request, event }: { request: Request; event: Event }) {
       const file = fileAt(new URL(request.url).pathname);
       if (event.type !== 'install' || file === undefined) return request;
       if (HASHED_NAME.test(file.url)) return new Request(file.url);

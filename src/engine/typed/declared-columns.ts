@@ -43,7 +43,8 @@ const shapeOf = (schema: z.ZodType): z.core.JSONSchema.JSONSchema =>
   z.toJSONSchema(schema, {
     unrepresentable: 'any',
     override({ zodSchema, jsonSchema }) {
-      if (['custom', 'transform'].includes(zodSchema._zod.def.type)) jsonSchema[OPAQUE_MARK] = true;
+      if (zodSchema instanceof z.core.$ZodCustom || zodSchema instanceof z.core.$ZodTransform)
+        jsonSchema[OPAQUE_MARK] = true;
     },
   });
 

@@ -18,8 +18,8 @@ export function followShop(
   async function follow(question: Question): Promise<void> {
     if (signal.aborted) return;
     try {
-      for await (const _answer of client.watchQuery(question, argumentsOf(question), { signal }))
-        onChange(question);
+      const answers = client.watchQuery(question, argumentsOf(question), { signal });
+      while ((await answers.next()).done !== true) onChange(question);
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof HearsayError)) throw error;
