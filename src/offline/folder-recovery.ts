@@ -10,7 +10,7 @@ import { orElse } from '../base/or-else.js';
 import {
   ifMissing,
   makeDirectory,
-  removeUnfinished,
+  settleAfterCrash,
   syncDirectory,
   writeFileAtomically,
 } from '../platform/files/atomic-file.js';
@@ -122,7 +122,7 @@ async function replaceDatabase(folder: string): Promise<OpenedLog> {
       await writeDurably(level, records.flatMap(changesFor));
       await syncDirectory(folder);
       // Such files would keep the texts that `erase` deletes.
-      await removeUnfinished(folder);
+      await settleAfterCrash(folder);
       await rm(join(folder, REPAIRED_FOLDER), { recursive: true, force: true });
       await rm(join(folder, SALVAGED_FILE));
       await syncDirectory(folder);

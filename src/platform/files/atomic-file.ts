@@ -203,6 +203,11 @@ export async function makeDirectory(path: string, mode = 0o777): Promise<void> {
     missing.unshift(existing);
     existing = dirname(existing);
   }
+  // A process may have been killed between creating that directory and this sync.
+  await syncDirectory(dirname(existing)).catch((error: unknown) => {
+    // The parent may be closed to this user, or on a file system without syncs.
+    if (hasCode(error, 'EIO', 'ENOSPC')) throw error;
+  });
   for (const directory of missing) {
     await mkdir(directory, mode).catch((error: unknown) => {
       if (!hasCode(error, 'EEXIST')) throw error;
@@ -223,18 +228,19 @@ async function isDirectory(path: string): Promise<boolean> {
   throw new Error(`${path} is not a directory`);
 }
 
-/** Creates `path` if it is missing, and deletes temporary files left by a crash. */
+/** Creates `path` if it is missing, and settles what a crash has left in it. */
 export async function openDirectoryOfFiles(path: string): Promise<void> {
   await makeDirectory(path);
-  await removeUnfinished(path);
+  await settleAfterCrash(path);
 }
 
-/** Deletes the temporary files that a crash has left in a folder. */
-export async function removeUnfinished(folder: string): Promise<void> {
+/** Deletes temporary files, and makes a rename durable whose process was killed before its sync. */
+export async function settleAfterCrash(folder: string): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {
     if (entry.isFile() && isUnfinished(entry.name))
       await rm(join(folder, entry.name), { force: true });
   }
+  await syncDirectory(folder);
 }
 
 export const isUnfinished = (name: string): boolean => name.endsWith(UNFINISHED_SUFFIX);

@@ -10,7 +10,7 @@ import type { SegmentStore, StoredSegment } from '../../platform/ports/segment-s
 import {
   ifMissing,
   makeDirectory,
-  removeUnfinished,
+  settleAfterCrash,
   writeFileAtomically,
 } from '../../platform/files/atomic-file.js';
 import { readAroundBadSectors } from '../../platform/files/readable-bytes.js';
@@ -32,7 +32,7 @@ export class SegmentFolder implements SegmentStore {
 
   async list(): Promise<readonly StoredSegment[]> {
     const segments: StoredSegment[] = [];
-    await removeUnfinished(this.#path).catch(ifMissing(null));
+    await settleAfterCrash(this.#path).catch(ifMissing(null));
     for (const name of await readdir(this.#path).catch(ifMissing([]))) {
       if (NAME.test(name)) segments.push(await this.#readHead(Number.parseInt(name, 10)));
     }

@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -48,6 +49,29 @@ describe('a data directory', () => {
     opened.push(directory);
     return directory;
   }
+
+  it('syncs the names that a killed process may have left unsynced', async () => {
+    const first = await open();
+    await first.create(beginning('initial'));
+    await first.backlog.write(1, bytesOf('head'), bytesOf('content'));
+    await closeAll();
+    const [synced, { fsync }] = [new Set<number>(), fs];
+    Object.assign(fs, {
+      fsync(file: number, done: fs.NoParamCallback) {
+        synced.add(fs.fstatSync(file).ino);
+        fsync(file, done);
+      },
+    });
+    syncBuiltinESMExports();
+    try {
+      await (await open()).backlog.list();
+    } finally {
+      Object.assign(fs, { fsync });
+      syncBuiltinESMExports();
+    }
+    for (const folder of ['..', '.', 'backlog', 'journal/snapshots', 'journal/groups'])
+      expect(synced, folder).to.include(fs.statSync(join(path, folder)).ino);
+  });
 
   it('is made in a folder that has only the files of the system', async () => {
     await mkdir(join(path, 'lost+found'), { recursive: true });
