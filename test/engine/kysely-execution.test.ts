@@ -372,9 +372,14 @@ describe('the rows of typed statements', () => {
         Object.assign(args, { changed: true });
         return args.result;
       }),
+      pluginOf(async (args) => {
+        console.debug(args.result.rows.pop());
+        return args.result;
+      }),
     ];
     const logger = pluginOf(async (args) => {
-      log.push(args.queryId, args.result.rows.length);
+      log.push(args.queryId, args.result.rows.length, JSON.stringify(args.result.rows));
+      console.debug('rows', args.result.rows);
       return args.result;
     });
     const words = people.select('word');

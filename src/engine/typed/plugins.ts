@@ -122,9 +122,16 @@ const hasJsonText = (value: unknown): boolean =>
     ? /^[[{]/.test(value) && jsonIn(value) !== undefined
     : isContainer(value) && Object.values(value).some(hasJsonText);
 
-/** Whether a function at most counts the rows of its result, and then returns that result, as a logger does. */
+const COUNTS_ROWS = /\b(?:\w+\.)?result\.rows\.length\b/g;
+/** A call that only prints. Its arguments hold no assignment and no further call. */
+const PRINTS = /\b(?:JSON\.stringify|(?:console|log|logger)\.(?:debug|info|log|table))\([^()=]*\)/g;
+
+/** Whether a function at most counts or prints the rows of its result, and then returns that result, as a logger does. */
 function onlyObserves(source: string): boolean {
-  const body = source.replace(/^[^)]*\)/, '').replaceAll(/\b(?:\w+\.)?result\.rows\.length\b/g, '');
+  const body = source
+    .replace(/^[^)]*\)/, '')
+    .replaceAll(COUNTS_ROWS, '')
+    .replaceAll(PRINTS, '');
   const ending = /(?:\breturn\s+|,\s*)(?:Promise\.resolve\()?(?:\w+\.)?result\)?[;\s}]*$/.exec(
     body,
   );
