@@ -14,6 +14,7 @@ import { numberIn, sessionIn } from '../offline/state.js';
 import { type Stamp, stampText } from '../timestamp/stamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { bodyDigest } from '../wire/digest.js';
+import { isDistinctive } from './distinctive.js';
 import { NO_WRITES, type Prediction, type Recording, recordWrites } from './prediction.js';
 
 /** The stamp of an update that is sent. */
@@ -21,8 +22,19 @@ const stampTextOf = ({ id, operation, args }: QueuedUpdate, user: string, stamp:
   stampText(stamp, sessionIn(id), bodyDigest(operation, args, user, stamp, sessionIn(id)));
 
 /** Stands in until the update is sent. The number keeps the calls of one millisecond apart. */
-const provisionalStampOf = ({ id, timeMs }: QueuedUpdate): string =>
-  stampText({ physicalMs: timeMs, logical: numberIn(id) }, sessionIn(id), '');
+const provisionalStampOf = ({ id, timeMs }: QueuedUpdate, digest = ''): string =>
+  stampText({ physicalMs: timeMs, logical: numberIn(id) }, sessionIn(id), digest);
+
+const haveSameKeys = (writes: Prediction, others: Prediction): boolean =>
+  writes.every(({ key }, at) => isSame(key, others[at]?.key));
+
+/** The store could not tell such a key from other arguments, so a link to the row would keep the provisional key. */
+const putsShortRandomKey = (writes: Prediction, redrawn: Prediction): boolean =>
+  writes.some(
+    ({ method, key }, at) =>
+      method === 'put' &&
+      key.some((value, part) => !isDistinctive(value) && value !== redrawn[at]?.key[part]),
+  );
 
 export class LocalUpdate {
   readonly hasLookup: boolean;
@@ -63,10 +75,13 @@ export class LocalUpdate {
     const recording = this.#run(update, user, stamp);
     const { writes } = recording;
     if (writes.length === 0) return recording;
-    // In a page, code can keep `Math.random` and `Date.now` from before the run, which then cannot replace them.
-    const again = this.#run(update, user, stamp).writes;
-    const isRepeatable = writes.every(({ key }, at) => isSame(key, again[at]?.key));
-    return isRepeatable && !this.#isKeyedByRealClock(update, user, writes) ? recording : NO_WRITES;
+    const redrawn = this.#run(update, user, sent ? stamp : provisionalStampOf(update, '0')).writes;
+    if (!haveSameKeys(writes, redrawn)) {
+      // In a page, code can keep `Math.random` and `Date.now` from before the run, which then cannot replace them.
+      const isRepeatable = haveSameKeys(writes, this.#run(update, user, stamp).writes);
+      if (!isRepeatable || putsShortRandomKey(writes, redrawn)) return NO_WRITES;
+    }
+    return this.#isKeyedByRealClock(update, user, writes) ? NO_WRITES : recording;
   }
 
   /**

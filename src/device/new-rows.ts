@@ -8,8 +8,9 @@ import type { RowKey } from '../engine/merged/table.js';
 import type { QueuedUpdate } from '../offline/api.js';
 import type { Drafts } from '../offline/drafts.js';
 import type { NewKey, Pending, Reason, StoreState } from '../offline/state.js';
-import type { Sent } from '../offline/update-judge.js';
+import type { KnownBody, Sent } from '../offline/update-judge.js';
 import type { Arguments } from '../wire/arguments.js';
+import { isDistinctive } from './distinctive.js';
 import type { LocalService } from './local-service.js';
 import type { Prediction, Write } from './prediction.js';
 
@@ -22,6 +23,9 @@ const SAME_READING_MS = 1000;
 /** Whether the device's rows from the cluster have this row; undefined if no open scope covers the row. */
 export type IsStored = (table: string, key: RowKey) => boolean | undefined;
 
+/** An update is `open` while it is pending or listed, and `gone` after its withdrawal or dismissal. */
+type Fate = 'done' | 'open' | 'gone';
+
 type Value = string | number;
 type Row = Pick<Write, 'table' | 'key'>;
 
@@ -31,10 +35,6 @@ const isOn = (write: Write, { table, key }: Row): boolean =>
   write.table === table &&
   (write.method === 'removeAll' || write.key.length === key.length) &&
   write.key.every((value, at) => value === key[at]);
-
-/** No other argument equals such a value by chance. A stamp and a time in milliseconds are distinctive, but a day is not. */
-const isDistinctive = (value: unknown): value is Value =>
-  typeof value === 'string' ? value.length >= 16 : typeof value === 'number' && value >= 1e12;
 
 const isTime = (value: Value): boolean =>
   typeof value === 'number' || /^\d{4}-\d\d-\d\d[T ][\d:.]+Z?$/.test(value);
@@ -102,29 +102,40 @@ export class NewRows {
 
   /**
    * Returns the arguments with which an update reaches its new rows, or why it cannot. `earlier` has the updates that take
-   * effect before it, oldest first. `isForgotten` says whether an even earlier update is done.
+   * effect before it, oldest first. `fateOf` also knows the even earlier updates.
    */
   judge(
     { update, newKeys = [], calledAfter }: Pending,
-    args: Arguments,
+    { args = update.args, stamp }: KnownBody,
     earlier: readonly Sent[],
-    isForgotten: (id: string) => boolean,
+    fateOf: (id: string) => Fate,
   ): { readonly args: Arguments } | Reason {
     const moves = new Map<unknown, unknown>();
     for (const newKey of newKeys) {
-      const found = this.#rowsWith(newKey, update, earlier).flatMap((row) => {
+      const rows = this.#rowsWith(newKey, update, earlier);
+      const found = rows.flatMap((row) => {
         const final = this.#finalKeyOf(row, earlier);
         return final === null ? [] : [[row.key, final] as const];
       });
-      if (found[0] === undefined && !isForgotten(newKey.creator ?? '')) return MISSING;
+      if (found[0] === undefined && !this.#onlyRemoves(update, newKey)) {
+        const fate = newKey.creator === undefined ? undefined : fateOf(newKey.creator);
+        // Outside the open scopes, only the user can know that the cluster had the row already.
+        const isInsisted =
+          fate === 'gone' &&
+          calledAfter !== undefined &&
+          rows.every(({ table, key }) => this.#isStored(table, key) === undefined);
+        if (fate !== 'done' && !isInsisted) return MISSING;
+      }
       const [key, final] = found[0] ?? [[], []];
       for (const [at, value] of key.entries()) if (value !== final[at]) moves.set(value, final[at]);
     }
     if (moves.size === 0) return { args };
-    // Only the user can say whether an edit of one day is meant for another day.
-    if (calledAfter === undefined && ![...moves.keys()].every(isDistinctive)) return MOVED;
     const moved = withMoves(args, moves) as Arguments;
-    const { writes } = this.#service.predict(update, this.#user, { args: moved });
+    // Only the user can say whether an edit of one day is meant for another day.
+    const isDoubtful = ![...moves.keys()].every(isDistinctive) && !isSame(moved, args);
+    if (isDoubtful && calledAfter === undefined) return MOVED;
+    // The edit may derive the key from its own time.
+    const { writes } = this.#service.predict(update, this.#user, { args: moved, stamp });
     const isLeftBehind = editsIn(writes).some(({ key }) => key.some((value) => moves.has(value)));
     return isLeftBehind || (newKeys.some(({ creator }) => creator) && writes.length === 0)
       ? MOVED
@@ -133,6 +144,12 @@ export class NewRows {
 
   #asCalled(update: QueuedUpdate): Prediction {
     return this.#service.predict(update, this.#user).writes;
+  }
+
+  /** A removal has its effect also if the row is missing. */
+  #onlyRemoves(update: QueuedUpdate, { key }: NewKey): boolean {
+    const edits = editsIn(this.#asCalled(update)).filter((edit) => isSame(edit.key, key));
+    return edits.length > 0 && edits.every(({ method }) => method === 'remove');
   }
 
   /** Returns the update that creates a row, if the row is new. */

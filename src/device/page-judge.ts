@@ -25,9 +25,12 @@ export class PageJudge implements UpdateJudge {
   readonly creates: UpdateJudge['creates'] = (...given) => this.#rows.creates(...given);
 
   readonly judge: UpdateJudge['judge'] = (...given) =>
-    this.#rows.judge(...given, (id) =>
-      this.#context.journal.state.doneRuns.some((run) => isInRun(run, id)),
-    );
+    this.#rows.judge(...given, (id) => {
+      const { doneRuns, failed, pending } = this.#context.journal.state;
+      if (doneRuns.some((run) => isInRun(run, id))) return 'done';
+      const open = [...failed, ...pending.map(({ update }) => update)];
+      return open.some((update) => update.id === id) ? 'open' : 'gone';
+    });
 
   readonly keysNeededBy: UpdateJudge['keysNeededBy'] = (call) => {
     const { state, drafts } = this.#context.journal;

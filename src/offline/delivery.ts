@@ -133,7 +133,7 @@ export class Delivery {
       const pending = this.#batch[at] as Pending;
       const { update, newKeys } = pending;
       const { args = update.args } = body;
-      let verdict = newKeys === undefined ? { args } : judge.judge(pending, args, earlier);
+      let verdict = newKeys === undefined ? { args } : judge.judge(pending, body, earlier);
       if ('args' in verdict && pending.body !== null && !isSame(verdict.args, args))
         verdict = OUTDATED_KEY;
       if (!('args' in verdict)) return at === 0 ? { bodies, refusal: verdict } : { bodies };

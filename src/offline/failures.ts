@@ -94,10 +94,10 @@ const sentBefore = (cause: Cause): Failure => ({
 /** Lists all pending updates as failed. They depend on a state that the new cluster never had. */
 export function failAll(state: StoreState, message: string): void {
   for (const pending of state.pending.splice(0)) {
-    const { update, dependsOn } = pending;
+    const { update, dependsOn, newKeys } = pending;
     const outcome = isHarmless(pending) ? 'refused' : 'unknown';
     const failure = { outcome, code: 'UNAVAILABLE', message } as const;
-    list(state, update, failure, { dependsOn, keepsId: isHarmless(pending) });
+    list(state, update, failure, { dependsOn, newKeys, keepsId: isHarmless(pending) });
   }
   state.waiting.clear();
   state.changes++;

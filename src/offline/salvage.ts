@@ -159,9 +159,9 @@ class Replay {
       !this.#hasNumbers || this.#doubted.has(pending) || isStandIn(pending.update);
     const over = state.pending.filter(isOver);
     for (const pending of over) {
-      const { update, dependsOn, edits } = pending;
+      const { update, dependsOn, edits, newKeys } = pending;
       this.#remove(pending);
-      list(state, update, IN_DOUBT, { dependsOn, edits, keepsId: false });
+      list(state, update, IN_DOUBT, { dependsOn, edits, newKeys, keepsId: false });
     }
     removeWithDependants(
       state,

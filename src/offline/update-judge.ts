@@ -23,7 +23,7 @@ export interface UpdateJudge {
   /** Returns the arguments with which an update reaches its new rows after the `earlier` updates, or why it cannot. */
   judge(
     pending: Pending,
-    args: Arguments,
+    body: KnownBody,
     earlier: readonly Sent[],
   ): { readonly args: Arguments } | Reason;
   /** Whether the page's service accepts the update, and the front end in use runs an older service. */

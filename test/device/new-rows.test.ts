@@ -15,6 +15,7 @@ const key = { ws: text, id: text };
 const KEYS: Record<string, (context: ApplyContext) => string> = {
   stamp: ({ stamp }) => stamp,
   random: ({ random }) => `report-${random()}`,
+  short: ({ random }) => random().toString(36).slice(2),
   time: ({ timeMs }) => new Date(timeMs).toISOString(),
   day: ({ timeMs }) => new Date(timeMs).toISOString().slice(0, 10),
 };
@@ -59,6 +60,15 @@ const reportsOf = (version: number): Service =>
       write: {
         ...{ about, ordering, args: z.object({ ...key, notes: text }) },
         apply: (db, { notes, ...row }) => db.patch('reports', row, { notes }),
+      },
+      writeToday: {
+        ...{ about, ordering, args: z.object({ ws: text, notes: text }) },
+        apply: (db, { ws, notes }, context) =>
+          db.patch('reports', { ws, id: KEYS['day']?.(context) ?? '' }, { notes }),
+      },
+      drop: {
+        ...{ about, ordering, args: z.object(key) },
+        apply: (db, row) => db.remove('reports', row),
       },
       attach: {
         ...{ about, ordering, args: z.object({ ...key, link: text }) },
@@ -162,6 +172,56 @@ describe('the edit of a row that a pending update creates', () => {
       expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([['start'], ['tiles']]);
     }));
 
+  it('can be retried alone outside the open scopes, where the cluster may have the row', () =>
+    play({}, async (page) => {
+      const row = { ws: 'other', id: 'new' };
+      await page.rows.update('start', row);
+      await page.call('start', row);
+      await page.call('write', { ...row, notes: 'tiles' });
+      isClosed = true;
+      await send(page);
+      await retryAll(page);
+      expect(failedOf(page.store)).to.deep.equal(['start', 'write']);
+      await page.store.dismiss(page.store.status.get().failed[0]?.id ?? '');
+      await retryAll(page);
+      expect(await page.rows.query('all', { ws: 'other' })).to.deep.equal([
+        { ...row, notes: 'tiles' },
+      ]);
+    }));
+
+  it('is sent without that update if it only removes the row', () =>
+    play({}, async (page) => {
+      await page.call('start', { id: 'new' });
+      await page.call('drop', { id: 'new' });
+      isClosed = true;
+      await send(page);
+      expect(failedOf(page.store)).to.deep.equal(['start']);
+    }));
+
+  it('cannot get a short random key, because the row shows only with its final key', () =>
+    play({}, async (page) => {
+      await page.call('start', { id: 'short' });
+      expect(page.shownIds()).to.deep.equal(['old']);
+      await send(page);
+      await page.rows.scene.becomes('the row', () => page.shownIds().length === 2);
+      const stored = (await page.rows.query('all')) as { id: string }[];
+      expect(page.shownIds()).to.deep.equal(stored.map(({ id }) => id));
+    }));
+
+  it("follows the row's day if it derives that day from its own time", () =>
+    play(
+      {},
+      async (page) => {
+        await page.call('start', { id: 'day' });
+        await page.call('writeToday', { notes: 'tiles' });
+      },
+      2 * DAY_MS,
+      async (page) => {
+        await send(page);
+        expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['tiles']]);
+      },
+    ));
+
   it('travels in one batch with that update', () =>
     play({}, async (page) => {
       for (const id of 'abcde') {
@@ -212,16 +272,14 @@ describe('the edit of a row that a pending update creates', () => {
     play({}, async (page) => {
       const { rows, store, tab, call } = page;
       tab.goOnline();
-      const unwatched = { ws: 'other', id: 'new' };
-      await store.outcome(await call('start', unwatched));
+      await store.outcome(await call('start', { id: 'new' }));
+      // The new row has yet to arrive from the cluster.
       tab.goOffline();
-      await call('write', { ...unwatched, notes: 'tiles' });
+      await call('write', { id: 'new', notes: 'tiles' });
       await store.erase();
       const next = await rows.open();
       await rows.drained(next.store);
-      expect(await rows.query('all', { ws: 'other' })).to.deep.equal([
-        { ...unwatched, notes: 'tiles' },
-      ]);
+      expect(await storedNotes(page)).to.deep.equal(['tiles']);
     }));
 
   it("is listed if the row's day has changed, and a retry sends it to the new day", () =>

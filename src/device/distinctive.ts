@@ -1,0 +1,5 @@
+/** Tells the key values that the store can recognise in a later update's arguments (rule A47). */
+
+/** No other argument equals such a value by chance. A stamp and a time in milliseconds are distinctive, but a day is not. */
+export const isDistinctive = (value: unknown): value is string | number =>
+  typeof value === 'string' ? value.length >= 16 : typeof value === 'number' && value >= 1e12;
