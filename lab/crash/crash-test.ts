@@ -60,6 +60,8 @@ export async function testCrashes(
     options.signal?.aborted === true ||
     result.findings.length >= (options.findings ?? 1);
   const onFinding = (finding: Finding): void => {
+    // Ctrl-C also reaches the product's processes, and so fails the present state.
+    if (options.signal?.aborted === true) return;
     result.findings.push(finding);
     options.onFinding?.(finding);
   };
