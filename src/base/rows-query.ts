@@ -76,7 +76,7 @@ export type ScopeLayout = {
 /** The migrations that a version knows. */
 export type NameHistory = {
   /** The oldest version that they start from. */
-  readonly since: number;
+  readonly knownAfter: number;
   /** By a short digest of a table's or column's name, the last version that has dropped, renamed or given that name. */
   readonly moved: Readonly<Record<string, number>>;
 };

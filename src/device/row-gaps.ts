@@ -24,7 +24,7 @@ export function gapsIn(page: ScopeLayout, rows: ScopeLayout): Gap[] {
   /** Without the migrations, a new name may replace an old name that is gone. */
   const isAddedTo = (stored: readonly string[], wanted: readonly string[]): boolean =>
     rows.version < page.version &&
-    ((history?.since ?? Infinity) <= earlier || stored.every((name) => wanted.includes(name)));
+    ((history?.knownAfter ?? Infinity) <= earlier || stored.every((name) => wanted.includes(name)));
 
   function causeOfTable(table: string, { key, columns }: TableLayout): Gap['cause'] | null {
     const stored = rows.tables[table];

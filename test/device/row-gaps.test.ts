@@ -16,7 +16,7 @@ describe('the gaps in the rows of another version', () => {
       const [table = '', column] = name.split(' ');
       return [markOfName(table, column), version] as const;
     });
-    expect(history).to.deep.equal({ since: 2, moved: Object.fromEntries(marks) });
+    expect(history).to.deep.equal({ knownAfter: 2, moved: Object.fromEntries(marks) });
   });
 
   it('concern a statement that names the column, or takes all columns', () => {

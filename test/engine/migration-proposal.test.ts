@@ -85,7 +85,7 @@ describe('the proposed migration', () => {
   for (const [what, [from, to, rows]] of Object.entries(changes)) {
     it(what, async () => {
       const message = String(await migrated(from, serviceOf(to)));
-      const [, version, migrations] = /takes `(.*?)` and `(.*)`\n/.exec(message) ?? [];
+      const [, version, migrations] = /requires `(.*?)` and `(.*)`\n/.exec(message) ?? [];
       const pasted = runInNewContext(`({ ${version}, ${migrations} })`) as object;
       expect(pasted, message).to.have.property('version', 2);
       expect(await migrated(from, serviceOf(to, pasted)), message).to.deep.equal(rows);

@@ -37,8 +37,8 @@ describe('a request to retire a member', () => {
     expect(cluster.answer(asked, 'declined')).to.include({
       code: 'TIMEOUT',
       message:
-        'rm-3 was not retired in time; the primary waited for a majority of the remaining members to answer: ' +
-        'not rm-4, rm-5. The request is cancelled and will have no effect',
+        'rm-3 was not retired in time; the primary waited for a majority of the remaining members to answer ' +
+        '(no answer from rm-4, rm-5). The request is cancelled and will have no effect',
     });
     for (const name of ['rm-4', 'rm-5']) cluster.start(name);
     cluster.run(10_000);

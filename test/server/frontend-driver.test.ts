@@ -128,7 +128,7 @@ describe('a front end and its cluster', () => {
     await world.frontend(['rm-1:7200']);
     await world.wait(50_000);
     expect(world.said).to.deep.equal([
-      'rm-1:7200 rejected this process: UNAVAILABLE: rm-1 does not serve yet: it waits for its data',
+      'rm-1:7200 rejected the connection: UNAVAILABLE: rm-1 does not serve yet: it waits for its data',
     ]);
     await world.wait(50_000);
     expect(world.said).to.have.length(2);

@@ -13,11 +13,11 @@ export function nameHistoryOf(
   migrations: Readonly<Record<number, string>> = {},
 ): NameHistory {
   const moved: Record<string, number> = {};
-  let since = version;
-  while (typeof migrations[since] === 'string') since--;
-  for (let to = since + 1; to <= version; to++)
+  let knownAfter = version;
+  while (typeof migrations[knownAfter] === 'string') knownAfter--;
+  for (let to = knownAfter + 1; to <= version; to++)
     for (const mark of statementsIn(migrations[to] ?? '').flatMap(marksMovedBy)) moved[mark] = to;
-  return { since, moved };
+  return { knownAfter, moved };
 }
 
 /** Returns the names that a statement drops, renames or gives. */

@@ -324,7 +324,7 @@ export class Links {
   #onRejected(link: Link, rejected: Rejected): void {
     const { code, message } = rejected;
     link.isRejected = true;
-    this.#report(link, code === 'UNAVAILABLE', ` rejected this process: ${code}: ${message}`);
+    this.#report(link, code === 'UNAVAILABLE', ` rejected the connection: ${code}: ${message}`);
     this.#handlers.onRejection?.(link.name, rejected);
     this.#handlers.onRejected?.(link.id, rejected);
     this.close(link.id, { kind: 'normal', message: 'refused' });

@@ -47,7 +47,7 @@ describe('a cluster with a key', () => {
       ...['frontend', '--name', 'fe-2', '--listen', '127.0.0.1:0', '--service', 'kv'],
       ...['--join', cluster.addressOf('rm-1')],
     );
-    const [words] = await stranger.untilSaid(/rejected this process: UNAUTHORIZED.*/);
+    const [words] = await stranger.untilSaid(/rejected the connection: UNAUTHORIZED.*/);
     expect(words).to.match(/rm-1 asks for a cluster key, but received none: .*--cluster-key FILE/);
   });
 

@@ -75,8 +75,8 @@ describe('troubles of connections', () => {
     expect(told).to.deep.equal([
       'warn fe-1 (h:5001): INVALID: another cluster',
       'detail fe-1 (h:5001): UNAVAILABLE: not needed',
-      'detail h:5001 rejected this process: UNAVAILABLE: not yet',
-      'warn h:5001 rejected this process: VERSION: too old',
+      'detail h:5001 rejected the connection: UNAVAILABLE: not yet',
+      'warn h:5001 rejected the connection: VERSION: too old',
     ]);
   });
 
