@@ -234,7 +234,7 @@ describe('service code that overruns', () => {
         while (!runs.includes('job rm-3')) await world.run(1);
         for (const name of ['rm-1', 'rm-2']) await world.until(world.crash(name));
         await world.run(120_000);
-        expect(world.replica('rm-3').driver?.waitsFor).to.contain(`(${ordering}), which does not`);
+        expect(world.replica('rm-3').driver?.waitsFor).to.contain(`(${ordering}), whose apply has`);
         await restartAll();
         await expectEverywhere(['job 1']);
       });
