@@ -46,7 +46,7 @@ export const checkFolder = (folder: string): Promise<LevelCheck> =>
     throw error;
   });
 
-/** Opens a database that begins anew after damage. A power cut may have cost it its manifest, which is no damage. */
+/** Opens a database, and empties it if it is damaged. A manifest that a power cut has lost does not count as damage. */
 export async function openCache(folder: string): Promise<Level> {
   const check = await checkFolder(folder);
   if (check.fault !== null) await destroyLevel(folder);

@@ -80,7 +80,7 @@ export async function openStoreLog(folder: string): Promise<SharedLog> {
   }
 }
 
-/** Opens a log of rows that release 0.3.0 may use too. It is a cache, so it begins anew after damage. */
+/** Opens a log of rows that release 0.3.0 may use too. The log is a cache, so the store empties a damaged log. */
 export async function openRowLog(folder: string): Promise<SharedLog> {
   const level = await openCache(folder);
   const found = await valuesIn(level).catch(() => null);
