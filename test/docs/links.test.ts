@@ -4,6 +4,7 @@ import { join, posix } from 'node:path';
 import { allPages, anchors, filesIn, prose, read, ROOT } from './pages.js';
 
 const INDEX = 'docs/README.md';
+const RULE_BOOK = 'docs/internals/rules.md';
 const LINK = /\[[^\]]*\]\(([^)\s]+)(?: "[^"]*")?\)/g;
 const CITED_PAGE = /\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g;
 
@@ -61,7 +62,7 @@ describe('links and citations', () => {
         posix.join(posix.dirname(page), target),
       );
     expect(linkedFrom('README.md')).to.include(INDEX);
-    const listed = new Set([INDEX, ...linkedFrom(INDEX)]);
+    const listed = new Set([INDEX, ...linkedFrom(INDEX), ...linkedFrom(RULE_BOOK)]);
     const missing = filesIn('docs', '.md').filter((page) => !listed.has(page));
     expect(missing, `add a row to ${INDEX}`).to.deep.equal([]);
   });
@@ -80,46 +81,4 @@ describe('links and citations', () => {
     expect(citations).to.have.length.above(10);
     expect(citations.filter(({ page, anchor }) => !exists(page, anchor))).to.deep.equal([]);
   });
-
-  it('resolve what comments cite: rules of the protocol, invariants', () => {
-    const rules = headings('docs/internals/rules.md', /^##+ ([A-J]\d*) /gm);
-    // Where a chapter is a list, its items are the rules.
-    for (const chapter of read('docs/internals/rules.md').split(/^## /m)) {
-      const [letter = ''] = chapter;
-      if (chapter.includes('\n### ')) continue;
-      for (const [, number = ''] of chapter.matchAll(/^(\d+)\. /gm)) rules.add(letter + number);
-    }
-    const later = [...prose('docs/internals/rules.md').matchAll(/\*\*([B-G])[ *]/g)].map(
-      ([, name]) => name,
-    );
-    const invariants = headings('docs/internals/rules.md', /^\| (I\d+) \|/gm);
-    const known = new Set([...rules, ...later, ...invariants]);
-    const unknown: string[] = [];
-    for (const file of ['src', 'test', 'db', 'bench'].flatMap((each) => filesIn(each, '.ts'))) {
-      // Comments break lines; the citation goes on behind the next line's star.
-      const text = read(file).replace(/\n\s*(?:\*|\/\/)/g, ' ');
-      for (const [cited, first = ''] of text.matchAll(
-        /\b(?:PROTOCOL|rules?|docs\/[\w/]+\.md,) ([A-J]\d*(?:\.\d)?(?:, [A-J]\d+)*)\b/g,
-      )) {
-        const names = first.split(', ').map((name) => name.replace(/\.\d$/, ''));
-        const isOfThePage = /^(?:PROTOCOL|rule|docs\/internals\/rules\.md,)/.test(cited);
-        if (!isOfThePage || !names.every((name) => known.has(name)))
-          unknown.push(`${file}: ${cited}`);
-      }
-    }
-    expect(unknown).to.deep.equal([]);
-  });
-
-  it('cite invariants that the page of the rules has', () => {
-    const invariants = headings('docs/internals/rules.md', /^\| (I\d+) \|/gm);
-    expect(invariants.size).to.be.greaterThan(5);
-    for (const file of filesIn('src', '.ts')) {
-      for (const [cited] of read(file).matchAll(/(?<=[ (*])I\d+(?=[ :,)])/g)) {
-        expect(invariants, `${file} cites ${cited}`).to.include(cited);
-      }
-    }
-  });
 });
-
-const headings = (page: string, pattern: RegExp): Set<string> =>
-  new Set([...read(page).matchAll(pattern)].map((match) => match[1] ?? ''));

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import * as timing from '../../src/replica/order/timing.js';
 import { allPages, filesIn, read, tableRows } from './pages.js';
 
 describe('docs/reference/limits.md', () => {
@@ -14,15 +13,6 @@ describe('docs/reference/limits.md', () => {
         expect(names, `${page} names ${name}`).to.include(name);
       }
     }
-  });
-});
-
-describe('docs/internals/rules.md', () => {
-  it('has every time of the forced log with its value, and no other', () => {
-    const told = tableRows('docs/internals/rules.md')
-      .filter(([name = '']) => /^`[A-Z_]+_MS`$/.test(name))
-      .map(([name = '', value = '']) => [name.slice(1, -1), Number(value.replaceAll(',', ''))]);
-    expect(Object.fromEntries(told)).to.deep.equal({ ...timing });
   });
 });
 

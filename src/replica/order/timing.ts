@@ -1,4 +1,4 @@
-/** Timeouts and intervals of the forced log (rules H), ms. Safety depends on none of them. */
+/** Timeouts and intervals of the forced log (rule B13), ms. Safety depends only on `RESULT_TTL_MS`. */
 
 /** The interval of heartbeats, which report the primary and what this replica holds. */
 export const HEARTBEAT_MS = 300;
@@ -42,7 +42,7 @@ export const FORWARD_AGAIN_MS = 500;
 /** How long a stamp that is ahead of the primary's clock waits for a second replica's clock before it is rejected. */
 export const SECOND_OPINION_MS = 300;
 
-/** How long results are kept, measured by stamps. A clock that is an hour off discards nothing. */
+/** How long all replicas keep results, measured by stamps. A clock that is an hour off discards nothing. */
 export const RESULT_TTL_MS = 24 * 3600 * 1000;
 
 /** A primary that is OVERLOADED for this long hands over, at most once in `HANDOVER_PAUSE_MS`. */
