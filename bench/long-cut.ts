@@ -12,7 +12,7 @@ import { ProcessCluster } from '../lab/processes/cluster.js';
 import { until } from '../lab/processes/until.js';
 import { assert } from '../src/base/assert.js';
 import type { Client } from '../src/client/api.js';
-import { lagNotes } from '../src/client/lag-notes.js';
+import { lagNotes } from '../src/client/status/lag-notes.js';
 import type { BenchProcess } from './figures.js';
 import { forgetMost, memoryOf } from './memory.js';
 import { markdownOf } from './table.js';

@@ -6,10 +6,10 @@
 
 import { networkFor } from './client/browser-connect.js';
 import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
-import { INDEXED_DB_ROWS, listIndexedDbs, openIndexedDb } from './offline/indexed-db.js';
+import { INDEXED_DB_ROWS, listIndexedDbs, openIndexedDb } from './offline/storage/indexed-db.js';
 import { expectUnsentOptions } from './offline/input.js';
 import { OfflineStore } from './offline/store.js';
-import { countIn } from './offline/unsent.js';
+import { countIn } from './offline/storage/unsent.js';
 import type { Service } from './engine/contract/define.js';
 
 export * from './offline/exports.js';

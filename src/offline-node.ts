@@ -6,10 +6,10 @@
 
 import { networkFor } from './client/connect.js';
 import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
-import { FOLDER_ROWS, listFolders, openFolder } from './offline/folder.js';
+import { FOLDER_ROWS, listFolders, openFolder } from './offline/storage/folder.js';
 import { expectUnsentOptions } from './offline/input.js';
 import { OfflineStore } from './offline/store.js';
-import { countIn } from './offline/unsent.js';
+import { countIn } from './offline/storage/unsent.js';
 import type { Service } from './engine/contract/define.js';
 
 export * from './offline/exports.js';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { assert } from '../../src/base/assert.js';
-import { ROWS, type RowsAnswer } from '../../src/base/rows-query.js';
+import { ROWS, type RowsAnswer } from '../../src/base/rows/rows-query.js';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
 import { wholeNumber } from '../../src/platform/flags/values.js';

@@ -17,7 +17,7 @@ import {
   valueType,
   wholeNumber,
 } from '../../src/platform/flags/values.js';
-import { alternatives, show } from '../../src/base/phrases.js';
+import { alternatives, show } from '../../src/base/text/phrases.js';
 
 /** Ten processes are started again in a minute at most: all replicas can be killed at once. */
 const REPLICAS_MAX = 9;

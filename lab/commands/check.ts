@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { HearsayError } from '../../src/base/errors.js';
-import { printable, printableJson } from '../../src/base/printable.js';
+import { printable, printableJson } from '../../src/base/text/printable.js';
 import { argument } from '../../src/platform/flags/options.js';
 import { command, JSON_OUTPUT } from '../../src/tools/cli/command.js';
 import { checkHistory } from '../check/check-history.js';

@@ -14,7 +14,7 @@ import {
 import { retirementOf } from '../../src/replica/members/newcomers.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Retired } from '../../src/wire/membership-messages.js';
+import type { Retired } from '../../src/wire/messages/membership.js';
 
 /** Identifies start number `start` of a member of a formed cluster, at the newest version. */
 export const identityOf = (name: Name, memberId: MemberId, start = 1): ReplicaIdentity => ({

@@ -9,7 +9,7 @@ import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
 import type { ForcedOutcome } from '../../src/log/results-table.js';
 import { isSameBallot } from '../../src/timestamp/ballot.js';
 import { TimestampBuilder, VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Tip } from '../../src/wire/forced-messages.js';
+import type { Tip } from '../../src/wire/messages/forced.js';
 import { isSameEntry } from '../invariants/names.js';
 import type { Disk } from './disk.js';
 import type { Travelling } from './greeting.js';

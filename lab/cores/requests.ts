@@ -4,7 +4,7 @@ import type { Name, SessionId } from '../../src/base/ids.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
 import type { UpdateBody } from '../../src/log/record.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Forward } from '../../src/wire/forced-messages.js';
+import type { Forward } from '../../src/wire/messages/forced.js';
 import type { Query, Update } from '../../src/wire/messages.js';
 
 export const WALL_MS = 1_700_000_000_000;

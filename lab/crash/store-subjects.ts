@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { keyAt } from '../../src/offline/folder-keys.js';
+import { keyAt } from '../../src/offline/storage/folder-keys.js';
 import type { Ledger } from './history.js';
 import { type Image, readImage } from './image.js';
 import { ownService } from './services.js';

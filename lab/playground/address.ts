@@ -1,6 +1,6 @@
 /** Writes a run and the shown step into the fragment of an address, and reads them back. */
 
-import { show } from '../../src/base/phrases.js';
+import { show } from '../../src/base/text/phrases.js';
 import { ALL_ACTIONS, nameOfAction } from './actions.js';
 import { SITUATIONS } from './situations.js';
 import { type Plan, STEPS_MAX, type TimedAction } from './timeline.js';

@@ -2,9 +2,9 @@
 
 import { assert } from '../../src/base/assert.js';
 import type { SessionId } from '../../src/base/ids.js';
-import type { SessionCall, SessionEffect, SessionEvent } from '../../src/client/session-events.js';
-import { newSession, type SessionState } from '../../src/client/session-state.js';
-import { stepSession } from '../../src/client/session.js';
+import type { SessionCall, SessionEffect, SessionEvent } from '../../src/client/session/events.js';
+import { newSession, type SessionState } from '../../src/client/session/state.js';
+import { stepSession } from '../../src/client/session/session.js';
 import type { LinkId } from '../../src/replica/interface/events.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { WithoutTime } from '../cores/core.js';

@@ -2,7 +2,7 @@
 
 import type { Counts } from '../../src/base/inspection.js';
 import type { Origin } from '../../src/base/ids.js';
-import { labelOf } from '../../src/client/inspection-notes.js';
+import { labelOf } from '../../src/client/status/inspection-notes.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Ratings } from './cinema.js';
 import type { Outcome } from './client-host.js';

@@ -2,7 +2,7 @@
 
 import { nameOf, type Origin } from '../../src/base/ids.js';
 import type { Counts, InspectedRecord, Inspection } from '../../src/base/inspection.js';
-import { labelOf } from '../../src/client/inspection-notes.js';
+import { labelOf } from '../../src/client/status/inspection-notes.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Query, Trace, Update } from '../../src/wire/messages.js';
 import { REPLICAS } from './cast.js';

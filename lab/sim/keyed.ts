@@ -7,16 +7,16 @@ import {
   type BranchCredential,
   credentialText,
   readCredential,
-} from '../../src/platform/access/branch-credential.js';
-import { BranchDoor } from '../../src/platform/access/branch-door.js';
-import { BranchTransport } from '../../src/platform/access/branch-transport.js';
-import { successionLine } from '../../src/platform/access/key-succession.js';
+} from '../../src/platform/access/branch/credential.js';
+import { BranchDoor } from '../../src/platform/access/branch/door.js';
+import { BranchTransport } from '../../src/platform/access/branch/transport.js';
+import { successionLine } from '../../src/platform/access/branch/key-succession.js';
 import { KeyedTransport } from '../../src/platform/access/keyed-transport.js';
 import {
   announcing,
   KnownOffice,
   readOfficeIdentity,
-} from '../../src/platform/access/office-keys.js';
+} from '../../src/platform/access/branch/office-keys.js';
 import { keyOf, type SharedKey } from '../../src/platform/access/shared-keys.js';
 import { readTokenKeys } from '../../src/platform/access/tokens.js';
 import { KeptFile } from '../../src/platform/files/kept-file.js';

@@ -1,8 +1,8 @@
 /** What an administrator sees inside a replica, as plain data of a bounded size. `src/replica/inspection.ts` fills it in. */
 
 import { LIMITS } from './limits.js';
-import { shortened } from './phrases.js';
-import { printable } from './printable.js';
+import { shortened } from './text/phrases.js';
+import { printable } from './text/printable.js';
 
 /** A timestamp, with one count for each of the inspection's `origins`. */
 export type Counts = readonly number[];

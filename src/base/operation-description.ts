@@ -1,7 +1,7 @@
 /** Describes a service's operations as plain data, from which clients build help texts and forms. */
 
 import { LIMITS } from './limits.js';
-import { shortened } from './phrases.js';
+import { shortened } from './text/phrases.js';
 
 export interface ArgumentDescription {
   readonly name: string;

@@ -6,7 +6,7 @@
 import { digestOf } from './digest.js';
 import { HearsayError } from './errors.js';
 import type { SessionId } from './ids.js';
-import { show } from './phrases.js';
+import { show } from './text/phrases.js';
 import type { Random } from './random.js';
 
 /** A user, or null for a session that no client may use. The empty name makes a session without an owner. */

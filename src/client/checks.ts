@@ -3,10 +3,10 @@
 import { HearsayError } from '../base/errors.js';
 import { isName, type Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
-import { show } from '../base/phrases.js';
+import { show } from '../base/text/phrases.js';
 import { checkArguments } from '../wire/arguments.js';
 import type { ClientOptions } from './api.js';
-import type { SessionCall } from './session-events.js';
+import type { SessionCall } from './session/events.js';
 
 export function withDefaults(options: ClientOptions): Required<ClientOptions> {
   const { user = '', consistency = 'auto', timeoutMs = 10_000 } = options;

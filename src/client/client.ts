@@ -13,7 +13,7 @@ import { needsTrimming } from '../timestamp/past.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { durabilityOf } from '../wire/client-update.js';
-import type { UnsettledPage, UnsettledRequest } from '../wire/membership-messages.js';
+import type { UnsettledPage, UnsettledRequest } from '../wire/messages/membership.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,
@@ -47,9 +47,14 @@ import type { ClientEvent, ClientListener } from './events.js';
 import type { ClientComponents, FrontendConnection } from './frontend-connection.js';
 import { errorOf, REPLACED } from './link.js';
 import { logIn, type LoginOptions } from './login.js';
-import { type ClusterAccess, rebuildReplica, retireReplica, setCredential } from './membership.js';
+import {
+  type ClusterAccess,
+  rebuildReplica,
+  retireReplica,
+  setCredential,
+} from './admin/membership.js';
 import { Preparer, readPrepared } from './prepared-updates.js';
-import type { SessionCall, StoredIdentity } from './session-events.js';
+import type { SessionCall, StoredIdentity } from './session/events.js';
 import type { WatchOfQuery } from './watches.js';
 
 type Args = Readonly<Record<string, unknown>>;

@@ -6,7 +6,7 @@
 import { unreachable } from '../base/assert.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
-import { withoutSecrets } from '../base/secrets.js';
+import { withoutSecrets } from '../base/text/secrets.js';
 import { newSessionId } from '../base/session-owner.js';
 import { burstLimitOf } from '../compat/older-peers.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
@@ -21,9 +21,9 @@ import { ConnectionEvents } from './events.js';
 import type { ClientComponents } from './frontend-connection.js';
 import { DISCONNECTED, errorOf, Link } from './link.js';
 import type { LoginOptions } from './login.js';
-import type { SessionCall, SessionEffect, SessionEvent } from './session-events.js';
-import { hasPast, newSession, type SessionState } from './session-state.js';
-import { stepSession } from './session.js';
+import type { SessionCall, SessionEffect, SessionEvent } from './session/events.js';
+import { hasPast, newSession, type SessionState } from './session/state.js';
+import { stepSession } from './session/session.js';
 import { EventSubscription, WatchedQueries } from './watches.js';
 
 /** A caller that is an async function takes two microtasks to adopt the promise that it returns. */

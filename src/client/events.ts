@@ -1,7 +1,7 @@
 /** The connection events of a client. */
 
 import { HearsayError } from '../base/errors.js';
-import { show } from '../base/phrases.js';
+import { show } from '../base/text/phrases.js';
 
 export interface ClientEvents {
   /** A front end answers again, after the connection was lost. */

@@ -1,8 +1,8 @@
 /** The answer that a watch holds, from which the front end's next difference starts (rule A23). */
 
-import { applyDifference, type Difference } from '../base/difference.js';
-import { reusing } from '../base/find-difference.js';
-import { isContainer, isSameJson } from '../base/same-values.js';
+import { applyDifference, type Difference } from '../base/json/difference.js';
+import { reusing } from '../base/json/find-difference.js';
+import { isContainer, isSameJson } from '../base/json/same-values.js';
 import type { Answered } from '../wire/messages.js';
 
 export interface HeldAnswer {

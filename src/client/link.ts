@@ -6,7 +6,7 @@
 import { HearsayError } from '../base/errors.js';
 import { withoutScheme } from '../platform/runtime/address-book.js';
 import { Questions } from '../platform/runtime/questions.js';
-import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
+import { UNKNOWN_CLUSTER } from '../wire/messages/hello.js';
 import type {
   ClientToFrontend,
   Failed,

@@ -5,7 +5,7 @@
  */
 
 import { isContinued, isRefilledFrom } from '../base/ids.js';
-import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
+import { UNKNOWN_CLUSTER } from '../wire/messages/hello.js';
 import type { ClusterIdentity } from '../wire/messages.js';
 
 /** A cluster that was not found for this long is given up for another one that answers. */

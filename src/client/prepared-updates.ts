@@ -14,13 +14,13 @@ import {
   seenText,
 } from '../platform/runtime/session-text.js';
 import { UpdateIssuer } from '../platform/runtime/update-issuer.js';
-import { alternatives, show } from '../base/phrases.js';
+import { alternatives, show } from '../base/text/phrases.js';
 import { laterStamp } from '../timestamp/stamp.js';
-import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
+import { UNKNOWN_CLUSTER } from '../wire/messages/hello.js';
 import type { ClientToFrontend, FrontendHello, LookedUp, MessageOf } from '../wire/messages.js';
 import type { PreparedUpdate } from './api.js';
-import type { SessionCall, StoredIdentity } from './session-events.js';
-import type { SessionState } from './session-state.js';
+import type { SessionCall, StoredIdentity } from './session/events.js';
+import type { SessionState } from './session/state.js';
 
 const RETRY_MS = 100;
 

@@ -6,7 +6,7 @@
 import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
-import { tableOf } from '../base/range-names.js';
+import { tableOf } from '../base/rows/range-names.js';
 import type { Failed, FrontendHello, Hello, Message } from '../wire/messages.js';
 import { NEWEST_PROTOCOL } from '../wire/versions.js';
 import { type Capability, supports } from './capabilities.js';

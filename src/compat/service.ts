@@ -1,7 +1,7 @@
 /** Completes a service that an older copy of the package has defined. Call it wherever a user's service enters. */
 
 import { HearsayError } from '../base/errors.js';
-import { differingArgument } from '../base/same-values.js';
+import { differingArgument } from '../base/json/same-values.js';
 import { defaultLimitsOf } from '../base/service-limits.js';
 import type { Service } from '../engine/contract/define.js';
 

@@ -1,14 +1,14 @@
 /** The answer whose rows a tab shows, and the store's own updates that those rows lack (rules A29, A43). */
 
-import { isSame } from '../base/same-values.js';
-import { asSent, doneAfter, serialOf } from '../offline/done.js';
+import { isSame } from '../base/json/same-values.js';
+import { asSent, doneAfter, serialOf } from '../offline/log/done.js';
 import type { Drafts } from '../offline/drafts.js';
-import type { CachedAnswer, StoreState } from '../offline/state.js';
-import type { Sent } from '../offline/update-judge.js';
+import type { CachedAnswer, StoreState } from '../offline/log/state.js';
+import type { Sent } from '../offline/sending/update-judge.js';
 import type { Group } from './group.js';
 import type { LocalService } from './local-service.js';
-import { type Prediction, writesIn } from './prediction.js';
-import { type Queued, QueuedWrites } from './queued-writes.js';
+import { type Prediction, writesIn } from './prediction/prediction.js';
+import { type Queued, QueuedWrites } from './prediction/queued-writes.js';
 
 /** Predicts the writes to one group. */
 export interface Predictor {

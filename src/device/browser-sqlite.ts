@@ -5,7 +5,7 @@ import { thrownText } from '../base/errors.js';
 import { SCOPE_EDITION } from '../engine/merged/scope.js';
 import { type SqlJs, startSqlJs } from '../engine/sqlite/sql-js.js';
 import { wasm } from '../engine/sqlite/webassembly.js';
-import { fromBase64 } from './row-entries.js';
+import { fromBase64 } from './storage/row-entries.js';
 
 /** The build replaces this name with the module in Base64. */
 declare const SQLITE_WASM: string;

@@ -1,8 +1,8 @@
 /** Chooses the requests by which a device finds the rows that it lacks (rules A41, A45). It does no I/O. */
 
 import { LIMITS } from '../base/limits.js';
-import { LAST_ID, type RowSet } from '../base/row-set.js';
-import type { HeldIds, Holdings, ScopeRows } from '../base/rows-query.js';
+import { LAST_ID, type RowSet } from '../base/rows/row-set.js';
+import type { HeldIds, Holdings, ScopeRows } from '../base/rows/rows-query.js';
 
 /** The sizes of sketches, in the order of their use. A changed row is two differences, and each needs 1.4 cells. */
 const SKETCH_CELLS = [24, 384, LIMITS.sketchCells];

@@ -1,12 +1,12 @@
 /** The rows of one group in one state of the cluster, with predicted writes on top (rules A41, A43). */
 
-import { NO_ROWS, RowSet } from '../base/row-set.js';
-import type { RowChanges } from '../base/rows-query.js';
-import { isSameJson } from '../base/same-values.js';
+import { NO_ROWS, RowSet } from '../base/rows/row-set.js';
+import type { RowChanges } from '../base/rows/rows-query.js';
+import { isSameJson } from '../base/json/same-values.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import { DeviceDatabase } from './device-database.js';
 import { type Group, joinDigests } from './group.js';
-import { type Prediction, runWrite } from './prediction.js';
+import { type Prediction, runWrite } from './prediction/prediction.js';
 import {
   changesIn,
   idLine,
@@ -16,7 +16,7 @@ import {
   type PartChanges,
   readIds,
   type Step,
-} from './row-changes.js';
+} from './storage/row-changes.js';
 import { RowWriter } from './row-writer.js';
 
 /** A replica's changes of each part. */

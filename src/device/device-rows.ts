@@ -8,14 +8,14 @@ import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.j
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
-import { Eviction } from './eviction.js';
+import { Eviction } from './storage/eviction.js';
 import type { Group } from './group.js';
 import { type Device, FOREIGN, HeldScope, withoutSqlite } from './held-scope.js';
 import { LocalQuery, withoutAnswer } from './local-query.js';
 import { type LocalCall, LocalService } from './local-service.js';
-import { RowStorage } from './row-storage.js';
+import { RowStorage } from './storage/row-storage.js';
 import { visitUnknownGroup } from './unknown-group.js';
-import { PageJudge } from './page-judge.js';
+import { PageJudge } from './prediction/page-judge.js';
 import { type Visit, Visits } from './visits.js';
 
 /** A group stays in memory for this long after its last query, so that the next screen answers at once. */

@@ -1,7 +1,7 @@
 /** The tables of a device's database. They have exactly the page's columns, whatever the cluster has (rule A44). */
 
 import { digestOf } from '../base/digest.js';
-import type { ScopeLayout } from '../base/rows-query.js';
+import type { ScopeLayout } from '../base/rows/rows-query.js';
 import type { Scope, ScopeTable } from '../engine/merged/scope.js';
 import { listOf, type MergedTable } from '../engine/merged/table.js';
 

@@ -1,8 +1,8 @@
 /** The scopes that one local query reads. A device fetches, stores and shows them together (rule A45). */
 
-import { NO_ROWS } from '../base/row-set.js';
-import type { ScopeLayouts, ScopeName, ScopePrefix } from '../base/rows-query.js';
-import { isSame } from '../base/same-values.js';
+import { NO_ROWS } from '../base/rows/row-set.js';
+import type { ScopeLayouts, ScopeName, ScopePrefix } from '../base/rows/rows-query.js';
+import { isSame } from '../base/json/same-values.js';
 import type { Part } from '../engine/merged/needs.js';
 import type { Scope } from '../engine/merged/scope.js';
 import type { Arguments } from '../wire/arguments.js';

@@ -1,7 +1,7 @@
 /** Proves that one access of a statement reaches only rows that a group holds (rules A43, A45). */
 
 import { jsonIn } from '../base/or-else.js';
-import type { ScopePrefix } from '../base/rows-query.js';
+import type { ScopePrefix } from '../base/rows/rows-query.js';
 import { storedOf } from '../engine/merged/needs.js';
 import type { Access, ColumnOrigin, Source } from '../engine/sqlite/ranges/value-flow.js';
 import type { SqlValue } from '../platform/ports/database.js';

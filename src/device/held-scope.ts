@@ -4,26 +4,26 @@
  */
 
 import { HearsayError, thrownText } from '../base/errors.js';
-import { NO_ROWS } from '../base/row-set.js';
-import { ROWS, type RowsAnswer } from '../base/rows-query.js';
+import { NO_ROWS } from '../base/rows/row-set.js';
+import { ROWS, type RowsAnswer } from '../base/rows/rows-query.js';
 import type { RowKey } from '../engine/merged/table.js';
-import { keyOf } from '../offline/answers.js';
+import { keyOf } from '../offline/log/answers.js';
 import { ownAnswer } from '../offline/context.js';
-import { type CachedAnswer, settledOf, timestampOf } from '../offline/state.js';
+import { type CachedAnswer, settledOf, timestampOf } from '../offline/log/state.js';
 import type { DeviceHost } from '../offline/stored-rows.js';
 import type { Completion, Watch } from '../offline/watch.js';
 import type { Answered, Failed } from '../wire/messages.js';
 import { Basis, type Predictor, predictorFor } from './basis.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import type { Copy } from './copy.js';
-import type { Eviction } from './eviction.js';
+import type { Eviction } from './storage/eviction.js';
 import type { Group } from './group.js';
-import { type CachedRows, Lenders, type Loan } from './lenders.js';
+import { type CachedRows, Lenders, type Loan } from './storage/lenders.js';
 import type { LocalService } from './local-service.js';
 import { forgetParts } from './refusals.js';
 import type { Gap } from './row-gaps.js';
-import { RowLog } from './row-log.js';
-import type { RowStorage } from './row-storage.js';
+import { RowLog } from './storage/row-log.js';
+import type { RowStorage } from './storage/row-storage.js';
 import { digestIn, ScopeCopies } from './scope-copies.js';
 
 /** A scope's answer is renewed after so many acknowledged updates, long before the store forgets them. */

@@ -1,9 +1,9 @@
 /** A live query that runs on the device. It runs again only if a table that it has read has changed (rule A43). */
 
 import { HearsayError } from '../base/errors.js';
-import { reusing } from '../base/find-difference.js';
+import { reusing } from '../base/json/find-difference.js';
 import type { QueryState } from '../offline/api.js';
-import { frozen } from '../offline/state.js';
+import { frozen } from '../offline/log/state.js';
 import type { Copy } from './copy.js';
 import type { HeldScope } from './held-scope.js';
 import type { LocalCall, LocalService } from './local-service.js';

@@ -2,7 +2,7 @@
 
 import { NO_CLAIMS } from '../base/claims.js';
 import { HearsayError, thrownText } from '../base/errors.js';
-import { failureText } from '../base/failure-text.js';
+import { failureText } from '../base/text/failure-text.js';
 import { orElse } from '../base/or-else.js';
 import { isRefusal } from '../base/refusal.js';
 import { ArgumentCheck } from '../engine/contract/argument-check.js';
@@ -21,13 +21,13 @@ import { declaresNeeds, hasNeeds, isLocal, neededBy, type Part } from '../engine
 import { type Scope, scopesOf } from '../engine/merged/scope.js';
 import { type MergedTables, mergedTablesOf } from '../engine/merged/tables.js';
 import type { QueuedUpdate } from '../offline/api.js';
-import type { KnownBody } from '../offline/update-judge.js';
+import type { KnownBody } from '../offline/sending/update-judge.js';
 import type { Stamp } from '../timestamp/stamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { GroupSchema } from './group-schema.js';
 import { Group, partNamesIn, scopeNameOf } from './group.js';
-import { LocalUpdate } from './local-update.js';
-import { NO_WRITES, type Recording } from './prediction.js';
+import { LocalUpdate } from './prediction/local-update.js';
+import { NO_WRITES, type Recording } from './prediction/prediction.js';
 import type { ScopedQuery, ScopeGuard } from './scope-guard.js';
 
 const PREDICTIONS_KEPT = 4;

@@ -1,13 +1,13 @@
 /** Deletes everything that a device keeps of the scopes to which its right has ended (rules A42, A45). */
 
 import { HearsayError } from '../base/errors.js';
-import { ROWS } from '../base/rows-query.js';
+import { ROWS } from '../base/rows/rows-query.js';
 import type { TabContext } from '../offline/context.js';
-import type { CachedAnswer } from '../offline/state.js';
+import type { CachedAnswer } from '../offline/log/state.js';
 import { partNamesIn } from './group.js';
-import { namesOf } from './lenders.js';
+import { namesOf } from './storage/lenders.js';
 import type { LocalService } from './local-service.js';
-import type { RowStorage } from './row-storage.js';
+import type { RowStorage } from './storage/row-storage.js';
 
 interface Device {
   readonly context: TabContext;

@@ -1,7 +1,7 @@
 /** Decides what a page may read of the rows of another version, and whether the cluster's answer can stand in (rule A44). */
 
-import type { ScopeLayout, TableLayout } from '../base/rows-query.js';
-import { isContainer, isSameJson } from '../base/same-values.js';
+import type { ScopeLayout, TableLayout } from '../base/rows/rows-query.js';
+import { isContainer, isSameJson } from '../base/json/same-values.js';
 import { markOf } from '../engine/merged/layout.js';
 import { markOfName } from '../engine/merged/moved-names.js';
 import { wordsOf } from '../engine/sql/schema.js';

@@ -1,12 +1,12 @@
 /** Writes sent rows into the page's tables, and keeps aside the values that those tables have no column for (rule A44). */
 
-import type { RowValue, SentRow } from '../base/rows-query.js';
+import type { RowValue, SentRow } from '../base/rows/rows-query.js';
 import type { Part } from '../engine/merged/needs.js';
 import { listOf, type MergedTable } from '../engine/merged/table.js';
 import type { DeviceDatabase } from './device-database.js';
 import { UNKNOWN_VALUES } from './group-schema.js';
 import type { Group } from './group.js';
-import { keyInGroup } from './row-changes.js';
+import { keyInGroup } from './storage/row-changes.js';
 
 interface Target {
   readonly table: MergedTable;

@@ -3,8 +3,8 @@
  * has accepted. Changes that take several answers collect in a **draft**, which no query sees.
  */
 
-import { NO_ROWS } from '../base/row-set.js';
-import type { RowsAnswer, ScopeRows } from '../base/rows-query.js';
+import { NO_ROWS } from '../base/rows/row-set.js';
+import type { RowsAnswer, ScopeRows } from '../base/rows/rows-query.js';
 import type { Part } from '../engine/merged/needs.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import type { Arguments } from '../wire/arguments.js';
@@ -12,11 +12,11 @@ import type { Answered, Failed } from '../wire/messages.js';
 import { CatchUp } from './catch-up.js';
 import { Copy } from './copy.js';
 import { type Group, joinDigests } from './group.js';
-import { canRead, changesInImage } from './image-rows.js';
-import type { Lenders } from './lenders.js';
-import { namedPut } from './positional-rows.js';
-import type { Image, PartChanges, Step } from './row-changes.js';
-import { lengthOf, type RowLog } from './row-log.js';
+import { canRead, changesInImage } from './storage/image-rows.js';
+import type { Lenders } from './storage/lenders.js';
+import { namedPut } from './storage/positional-rows.js';
+import type { Image, PartChanges, Step } from './storage/row-changes.js';
+import { lengthOf, type RowLog } from './storage/row-log.js';
 
 /** The shown copy takes steps of this length at once. Longer steps would freeze the page. */
 const AT_ONCE_LENGTH = 512 * 1024;

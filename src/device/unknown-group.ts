@@ -1,7 +1,7 @@
 /** Checks the right to a stored group whose scopes this page lacks. Another build may still read those rows (rule A44). */
 
-import { ROWS, type RowsAnswer } from '../base/rows-query.js';
-import { keyOf } from '../offline/answers.js';
+import { ROWS, type RowsAnswer } from '../base/rows/rows-query.js';
+import { keyOf } from '../offline/log/answers.js';
 import { partNamesIn, scopeNameOf } from './group.js';
 import type { Device } from './held-scope.js';
 import { forgetParts } from './refusals.js';

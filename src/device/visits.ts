@@ -3,11 +3,11 @@
  * ends, and stay current for a start without a network.
  */
 
-import { ROWS } from '../base/rows-query.js';
+import { ROWS } from '../base/rows/rows-query.js';
 import { isConnected } from '../offline/context.js';
-import { settledOf } from '../offline/state.js';
+import { settledOf } from '../offline/log/state.js';
 import { type Device, type HeldScope, RENEWAL_UPDATES } from './held-scope.js';
-import { namesOf } from './lenders.js';
+import { namesOf } from './storage/lenders.js';
 
 /** The page's own scopes go first. */
 const DELAY_MS = 2000;

@@ -18,7 +18,7 @@ import type {
   Updated,
 } from '../wire/messages.js';
 import type { Configuration } from '../log/membership.js';
-import type { ForcedAnswered } from '../wire/forced-messages.js';
+import type { ForcedAnswered } from '../wire/messages/forced.js';
 import type { ClientUpdateEvent, LinkId, WithCaller } from './state.js';
 
 export type ReplicaMessage =

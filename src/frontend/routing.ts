@@ -9,7 +9,7 @@
 
 import { ERROR_CODES } from '../base/errors.js';
 import type { Name, SessionId } from '../base/ids.js';
-import { insertSorted } from '../base/insert-sorted.js';
+import { insertSorted } from '../base/collections/insert-sorted.js';
 import { nonceOf } from '../base/session-owner.js';
 import { isAtBranch, isOwnBranch, mayBranchAsk } from './branch.js';
 import { type FrontendState, isMember, type Pending, type Replica } from './state.js';

@@ -5,8 +5,8 @@
 
 import { FollowedRequests } from '../base/followed-requests.js';
 import type { MemberId, Name, SessionId } from '../base/ids.js';
-import { TimeSlots } from '../base/time-slots.js';
-import { TransientMap } from '../base/transient-map.js';
+import { TimeSlots } from '../base/collections/time-slots.js';
+import { TransientMap } from '../base/collections/transient-map.js';
 import {
   readQuorumIn,
   type Configuration,
@@ -17,7 +17,7 @@ import {
 import type { Past } from '../timestamp/past.js';
 import { type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { type TimestampBuilder, VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { ForcedAnswered, ForcedStanding, Tip } from '../wire/forced-messages.js';
+import type { ForcedAnswered, ForcedStanding, Tip } from '../wire/messages/forced.js';
 import type {
   Acknowledged,
   Answer,

@@ -9,7 +9,7 @@ import { LIMITS } from '../base/limits.js';
 import type { Acknowledged, Answer, ClientUpdate, Collected, Declined } from '../wire/messages.js';
 import { isSameBallot } from '../timestamp/ballot.js';
 import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
-import type { ForcedAnswered } from '../wire/forced-messages.js';
+import type { ForcedAnswered } from '../wire/messages/forced.js';
 import { putOff, takeDue } from './agenda.js';
 import { isAtBranch, isOwnBranch, reachMembers, wantsMembers } from './branch.js';
 import { cancelOutstanding, noLongerToCancel, sendCancels } from './cancels.js';

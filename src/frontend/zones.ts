@@ -3,7 +3,7 @@
 import type { Name } from '../base/ids.js';
 import { orderedIn } from '../log/forced-log.js';
 import { isSameBallot } from '../timestamp/ballot.js';
-import type { ForcedAnswered } from '../wire/forced-messages.js';
+import type { ForcedAnswered } from '../wire/messages/forced.js';
 import type { Answer } from '../wire/messages.js';
 import { ownBranchOf } from './branch.js';
 import type { FrontendState, Replica } from './state.js';

@@ -5,7 +5,7 @@
  * (rule A32).
  */
 
-import { countBelow } from '../base/count-below.js';
+import { countBelow } from '../base/collections/count-below.js';
 import type { SessionId } from '../base/ids.js';
 import { compareStamps, laterStamp, type Stamp } from '../timestamp/stamp.js';
 import type { UpdateBody } from './record.js';

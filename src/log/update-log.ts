@@ -12,7 +12,7 @@
 
 import { assert, InvariantError } from '../base/assert.js';
 import { UTF8_BYTES_MAX } from '../base/bytes.js';
-import { countBelow } from '../base/count-below.js';
+import { countBelow } from '../base/collections/count-below.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import {
   type MissingRange,

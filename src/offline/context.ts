@@ -5,9 +5,9 @@ import type { ClientOptions } from '../client/api.js';
 import type { Past } from '../timestamp/past.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { Answered, Updated } from '../wire/messages.js';
-import type { StoreLog } from './journal.js';
+import type { StoreLog } from './log/journal.js';
 import type { StoreLink } from './link.js';
-import { type CachedAnswer, type Pending, plainPast, type Seen } from './state.js';
+import { type CachedAnswer, type Pending, plainPast, type Seen } from './log/state.js';
 
 export interface TabContext {
   readonly scheduler: Scheduler;

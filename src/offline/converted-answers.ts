@@ -2,10 +2,10 @@
 
 import { isPromise } from '../base/any-realm.js';
 import { HearsayError, thrownText } from '../base/errors.js';
-import { keyOf, type Predict, withLaterDone } from './answers.js';
+import { keyOf, type Predict, withLaterDone } from './log/answers.js';
 import type { StoreOptions } from './api.js';
 import { ownAnswer, type TabContext } from './context.js';
-import type { CachedAnswer, StoreState } from './state.js';
+import type { CachedAnswer, StoreState } from './log/state.js';
 
 type Query = Pick<CachedAnswer, 'operation' | 'args' | 'version'>;
 

@@ -3,7 +3,7 @@
  * them unless another tab writes first.
  */
 
-import { type Entry, type EntryOf, frozen, type Pending, type StoreState } from './state.js';
+import { type Entry, type EntryOf, frozen, type Pending, type StoreState } from './log/state.js';
 
 type QueueEntry = EntryOf<'queue'>;
 

@@ -3,8 +3,8 @@
 import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { Answered } from '../wire/messages.js';
-import { doneAfter } from './done.js';
-import { fateIn, isOld } from './fates.js';
+import { doneAfter } from './log/done.js';
+import { fateIn, isOld } from './sending/fates.js';
 import {
   type EntryOf,
   inDoubt,
@@ -12,7 +12,7 @@ import {
   type Pending,
   sessionIn,
   type StoreState,
-} from './state.js';
+} from './log/state.js';
 
 export interface Question {
   readonly tracks: SessionId;

@@ -7,7 +7,7 @@ import type { ClientOptions } from '../client/api.js';
 import { checkCall, withDefaults } from '../client/checks.js';
 import { reconnectOf } from '../client/frontend-connection.js';
 import { userOf } from '../client/login.js';
-import { alternatives, show } from '../base/phrases.js';
+import { alternatives, show } from '../base/text/phrases.js';
 import { type Arguments, copyArguments } from '../wire/arguments.js';
 import { pack } from '../wire/msgpack.js';
 import type { StoreOptions, UnsentOptions } from './api.js';

@@ -8,13 +8,13 @@ import type { ConnectInput } from '../client/api.js';
 import type { ClientComponents } from '../client/frontend-connection.js';
 import { DISCONNECTED, Link } from '../client/link.js';
 import { logIn, type LoginOptions, userOf } from '../client/login.js';
-import { FRONTEND_PATIENCE_MS, GRACE_MS } from '../client/session-requests.js';
+import { FRONTEND_PATIENCE_MS, GRACE_MS } from '../client/session/requests.js';
 import { supports } from '../compat/capabilities.js';
 import { noStoredUpdates } from '../compat/older-peers.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { Backoff } from '../platform/runtime/retry.js';
-import { show } from '../base/phrases.js';
-import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
+import { show } from '../base/text/phrases.js';
+import { UNKNOWN_CLUSTER } from '../wire/messages/hello.js';
 import type {
   ClientToFrontend,
   Failed,

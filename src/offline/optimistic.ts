@@ -3,11 +3,11 @@
 import { isPromise } from '../base/any-realm.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { OperationDescription } from '../base/operation-description.js';
-import { show } from '../base/phrases.js';
-import type { Predict } from './answers.js';
+import { show } from '../base/text/phrases.js';
+import type { Predict } from './log/answers.js';
 import type { Optimistic, StoreOptions } from './api.js';
 import type { Drafts } from './drafts.js';
-import type { CachedAnswer, StoreState } from './state.js';
+import type { CachedAnswer, StoreState } from './log/state.js';
 
 /** The returned function throws HearsayError INVALID if an optimistic function fails. */
 export function predictorOf(

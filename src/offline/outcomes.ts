@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { Failure, Outcome } from './api.js';
-import { pendingWithId, type StoreState } from './state.js';
+import { pendingWithId, type StoreState } from './log/state.js';
 
 interface Waiter {
   readonly id: string;

@@ -13,7 +13,7 @@ import type { ClientComponents } from '../client/frontend-connection.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { SharedLog } from '../platform/ports/shared-log.js';
 import type { Arguments } from '../wire/arguments.js';
-import { keyOf, type Predict } from './answers.js';
+import { keyOf, type Predict } from './log/answers.js';
 import type {
   Outcome,
   QueryState,
@@ -25,19 +25,19 @@ import type {
   UpdateId,
 } from './api.js';
 import { isConnected, ownAnswer, type TabContext } from './context.js';
-import { isOldFailure } from './done.js';
+import { isOldFailure } from './log/done.js';
 import { converterOf } from './converted-answers.js';
-import { NEWEST_FORMAT } from './format.js';
-import { StoreLog } from './journal.js';
+import { NEWEST_FORMAT } from './log/format.js';
+import { StoreLog } from './log/journal.js';
 import { StoreLink } from './link.js';
 import { misnamedIn, predictorOf, project, type Projection } from './optimistic.js';
 import { argumentsOf, expectEdits, expectId, settingsOf } from './input.js';
 import { Outcomes } from './outcomes.js';
 import { Readables } from './readables.js';
-import { LossCheck } from './loss-check.js';
-import { followsLaterUpdate, hasLostItsBasis } from './retry.js';
-import { Sender } from './sender.js';
-import { numberIn, type Pending, sizeOf } from './state.js';
+import { LossCheck } from './sending/loss-check.js';
+import { followsLaterUpdate, hasLostItsBasis } from './log/retry.js';
+import { Sender } from './sending/sender.js';
+import { numberIn, type Pending, sizeOf } from './log/state.js';
 import {
   clearRows,
   type DeviceHost,

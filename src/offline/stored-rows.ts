@@ -6,7 +6,7 @@ import type { TextStore } from '../platform/ports/text-store.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { QueryState, StoreOptions } from './api.js';
 import type { TabContext } from './context.js';
-import type { UpdateJudge } from './update-judge.js';
+import type { UpdateJudge } from './sending/update-judge.js';
 import type { Watches } from './watches.js';
 
 export type OpenLog = (storage: string, user: string) => Promise<SharedLog>;

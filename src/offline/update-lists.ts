@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { StoreStatus } from './api.js';
-import { frozen, type StoreState } from './state.js';
+import { frozen, type StoreState } from './log/state.js';
 
 type Lists = Pick<StoreStatus, 'pending' | 'waiting' | 'failed' | 'lost'>;
 

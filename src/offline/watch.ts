@@ -11,7 +11,7 @@ import type { Answered, Arguments, ClientQuery, Failed } from '../wire/messages.
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
 import { keysInAllVersions } from './converted-answers.js';
 import { foundIn, type Question, questionOf } from './inclusion.js';
-import { writtenForm } from './logged-values.js';
+import { writtenForm } from './log/logged-values.js';
 import {
   type Asked,
   type CachedAnswer,
@@ -21,7 +21,7 @@ import {
   settledOf,
   type StoreState,
   type WrittenValue,
-} from './state.js';
+} from './log/state.js';
 
 /** More updates than these to send are a backlog. */
 const BACKLOG_UPDATES = 16;

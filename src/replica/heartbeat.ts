@@ -3,7 +3,7 @@
  * a second, and further ones only with news, because each heartbeat wakes its receiver.
  */
 
-import { isSame } from '../base/same-values.js';
+import { isSame } from '../base/json/same-values.js';
 import type { Heartbeat } from '../wire/messages.js';
 import {
   branchFieldsFor,

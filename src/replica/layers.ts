@@ -6,7 +6,7 @@
 
 import { unreachable } from '../base/assert.js';
 import { NOW } from '../base/operation-description.js';
-import type { ForcedMessage } from '../wire/forced-messages.js';
+import type { ForcedMessage } from '../wire/messages/forced.js';
 import type { Fetched } from '../wire/messages.js';
 import { summariseBranches } from './gossip/branches/branch-summary.js';
 import type { ReplicaEvent } from './interface/events.js';

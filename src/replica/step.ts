@@ -5,7 +5,7 @@
  */
 
 import { assert } from '../base/assert.js';
-import { REPLACE_REPLICA } from '../base/damage-remedies.js';
+import { REPLACE_REPLICA } from '../base/text/damage-remedies.js';
 import type { MemberId } from '../base/ids.js';
 import type { Random } from '../base/random.js';
 import type { ForcedTransition } from '../log/forced-log.js';

@@ -4,7 +4,7 @@ import { HearsayError } from '../base/errors.js';
 import type { Service } from '../engine/contract/define.js';
 import { hungry } from './hungry/hungry.js';
 import { kv } from './kv/kv.js';
-import { alternatives, show } from '../base/phrases.js';
+import { alternatives, show } from '../base/text/phrases.js';
 import { movies } from './movies/movies.js';
 
 export const services: ReadonlyMap<string, Service> = new Map(

@@ -8,7 +8,7 @@
 import { isPlainObject } from '../base/any-realm.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import { placeOf, shortened } from '../base/phrases.js';
+import { placeOf, shortened } from '../base/text/phrases.js';
 
 export type Arguments = Readonly<Record<string, unknown>>;
 

@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { DIGEST_DIGITS } from '../base/digest.js';
 import { LIMITS } from '../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import { BRANCH_MESSAGES } from './branch-messages.js';
+import { BRANCH_MESSAGES } from './messages/branches.js';
 import {
   type BodyOf,
   type Declaration,
@@ -46,13 +46,13 @@ import {
   timestamp,
   whole,
 } from './fields.js';
-import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './forced-messages.js';
-import { HELLO_MESSAGES } from './hello-messages.js';
+import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './messages/forced.js';
+import { HELLO_MESSAGES } from './messages/hello.js';
 import { offeredUpdate, record } from './log-fields.js';
-import { MEMBERSHIP_MESSAGES } from './membership-messages.js';
-import { HISTORY_MESSAGES } from './history-messages.js';
-import { PACING_MESSAGES } from './pacing-messages.js';
-import { OVERRUN_MESSAGES } from './overrun-messages.js';
+import { MEMBERSHIP_MESSAGES } from './messages/membership.js';
+import { HISTORY_MESSAGES } from './messages/history.js';
+import { PACING_MESSAGES } from './messages/pacing.js';
+import { OVERRUN_MESSAGES } from './messages/overrun.js';
 import { receiptsField } from './receipts.js';
 
 const STATUS_VALUES = ['ACTIVE', 'OVERLOADED', 'OFFLINE'] as const;
@@ -717,7 +717,7 @@ export type {
   Hello,
   JoinerHello,
   ReplicaHello,
-} from './hello-messages.js';
+} from './messages/hello.js';
 export type {
   BackupPart,
   ChangeMembers,
@@ -726,7 +726,7 @@ export type {
   MemberAddress,
   MembersChanged,
   Recover,
-} from './membership-messages.js';
+} from './messages/membership.js';
 
 export type ClientToFrontend = Sent<'client > frontend'>;
 export type FrontendToClient = Sent<'frontend > client'>;

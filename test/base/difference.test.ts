@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { applyDifference, type Difference, type Step } from '../../src/base/difference.js';
-import { findDifference, reusing } from '../../src/base/find-difference.js';
-import { isContainer } from '../../src/base/same-values.js';
-import { frozen } from '../../src/offline/state.js';
+import { applyDifference, type Difference, type Step } from '../../src/base/json/difference.js';
+import { findDifference, reusing } from '../../src/base/json/find-difference.js';
+import { isContainer } from '../../src/base/json/same-values.js';
+import { frozen } from '../../src/offline/log/state.js';
 import { blocks } from '../docs/pages.js';
 
 /** Few keys and leaves, so that equal parts are common. Keys that are numbers come first in an object. */

@@ -1,8 +1,8 @@
 /** The JSON form of several rows (rule A44). */
 
 import { expect } from 'chai';
-import { headingOf, type RowList, rowListOf, rowsInList } from '../../src/base/row-list.js';
-import type { SentRow } from '../../src/base/rows-query.js';
+import { headingOf, type RowList, rowListOf, rowsInList } from '../../src/base/rows/row-list.js';
+import type { SentRow } from '../../src/base/rows/rows-query.js';
 
 const listOf = (rows: readonly SentRow[]): string =>
   rowListOf(

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { TimeSlots } from '../../src/base/time-slots.js';
+import { TimeSlots } from '../../src/base/collections/time-slots.js';
 
 describe('slots of time', () => {
   it('give what is due once, by number, and leave the rest', () => {

@@ -14,7 +14,7 @@ import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
-import { UNKNOWN_CLUSTER } from '../../src/wire/hello-messages.js';
+import { UNKNOWN_CLUSTER } from '../../src/wire/messages/hello.js';
 import type { ClientUpdate, FrontendHello, Message } from '../../src/wire/messages.js';
 import { passing } from '../sim/passing.js';
 

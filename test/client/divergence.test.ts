@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { divergences, type StateReport } from '../../src/client/member-notes.js';
+import { divergences, type StateReport } from '../../src/client/status/member-notes.js';
 
 const reports = (...states: Partial<StateReport>[]): StateReport[] =>
   states.map((state, index) => ({ name: `rm-${index + 1}`, stateHash: null, ...state }));

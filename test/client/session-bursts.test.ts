@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import type { SessionEffect } from '../../src/client/session-events.js';
+import type { SessionEffect } from '../../src/client/session/events.js';
 import { compareStamps } from '../../src/timestamp/stamp.js';
 import { ts } from '../frontend/support.js';
 import { failures, sentUpdate, sentUpdates, TestSession } from './support.js';

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { Origin } from '../../src/base/ids.js';
-import type { SessionEffect } from '../../src/client/session-events.js';
+import type { SessionEffect } from '../../src/client/session/events.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import {
   failures,

@@ -1,7 +1,7 @@
 /** A session that gets more calls than its cluster can answer. */
 
 import { expect } from 'chai';
-import type { SessionEffect } from '../../src/client/session-events.js';
+import type { SessionEffect } from '../../src/client/session/events.js';
 import { failures, sentQuery, TestSession } from './support.js';
 
 const TIMEOUT_MS = 1000;

@@ -6,7 +6,7 @@
 
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { SessionEffect } from '../../src/client/session-events.js';
+import type { SessionEffect } from '../../src/client/session/events.js';
 import type { ClientUpdate } from '../../src/wire/messages.js';
 import { TestSession } from './support.js';
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { SqlCell } from '../../src/base/sql-query.js';
 import { sqlTable } from '../../src/tools/lines/sql-table.js';
-import { runSql } from '../../src/client/sql.js';
+import { runSql } from '../../src/client/admin/sql.js';
 
 const linesOf = (columns: string[], rows: SqlCell[][], width?: number): string[] =>
   sqlTable({ columns, rows, truncated: false, warnings: [] }, width).split('\n');

@@ -6,9 +6,9 @@
 import { expect } from 'chai';
 import type { ErrorCode } from '../../src/base/errors.js';
 import type { SessionId } from '../../src/base/ids.js';
-import { stepSession } from '../../src/client/session.js';
-import type { SessionCall, SessionEffect, SessionEvent } from '../../src/client/session-events.js';
-import { newSession, type SessionInit, type SessionState } from '../../src/client/session-state.js';
+import { stepSession } from '../../src/client/session/session.js';
+import type { SessionCall, SessionEffect, SessionEvent } from '../../src/client/session/events.js';
+import { newSession, type SessionInit, type SessionState } from '../../src/client/session/state.js';
 import type { Stamp } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type {

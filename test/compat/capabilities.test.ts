@@ -10,7 +10,7 @@ import { versionChecksIn } from './version-checks.js';
 const CODECS = [
   'src/wire/',
   'src/engine/sqlite/pages/disk-files.ts',
-  'src/offline/format.ts',
+  'src/offline/log/format.ts',
   'src/platform/transport/lanes.ts',
   'src/server/replica/disk/snapshot.ts',
   'src/server/storage/backup-file.ts',

@@ -3,14 +3,14 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { SeededRandom } from '../../src/base/random.js';
-import { RowSet } from '../../src/base/row-set.js';
-import { differenceOf } from '../../src/base/row-sketch.js';
-import { ROWS, type RowsAnswer, type ScopeRows } from '../../src/base/rows-query.js';
+import { RowSet } from '../../src/base/rows/row-set.js';
+import { differenceOf } from '../../src/base/rows/row-sketch.js';
+import { ROWS, type RowsAnswer, type ScopeRows } from '../../src/base/rows/rows-query.js';
 import { CatchUp, type GroupHoldings } from '../../src/device/catch-up.js';
 import { Copy } from '../../src/device/copy.js';
 import type { Group } from '../../src/device/group.js';
 import { LocalService } from '../../src/device/local-service.js';
-import { recordWrites } from '../../src/device/prediction.js';
+import { recordWrites } from '../../src/device/prediction/prediction.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { Engine } from '../../src/engine/engine.js';
 import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';

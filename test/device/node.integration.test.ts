@@ -14,8 +14,8 @@ import {
   type Service,
   startCluster,
 } from '../../src/index.js';
-import { FOLDER_ROWS } from '../../src/offline/folder.js';
-import { keyAt } from '../../src/offline/folder-keys.js';
+import { FOLDER_ROWS } from '../../src/offline/storage/folder.js';
+import { keyAt } from '../../src/offline/storage/folder-keys.js';
 import { openLevel } from '../../src/platform/journal/level-database.js';
 import { closing } from '../../src/offline/stored-rows.js';
 import { openStore, type QueryState, type Store } from '../../src/offline-node.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
-import { ROWS } from '../../src/base/rows-query.js';
+import { ROWS } from '../../src/base/rows/rows-query.js';
 import type { ScopeDefinition } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
 import { Engine } from '../../src/engine/engine.js';

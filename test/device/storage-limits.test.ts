@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { entryKey, listingOf } from '../../src/device/row-keys.js';
+import { entryKey, listingOf } from '../../src/device/storage/row-keys.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { DAY_MS } from '../offline/scene.js';
 import { RowScene } from './scene.js';

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { z } from 'zod';
 import { onDevice } from '../../src/device-node.js';
-import { RowSlots } from '../../src/device/row-slots.js';
+import { RowSlots } from '../../src/device/storage/row-slots.js';
 import { defineService } from '../../src/index.js';
 import { openStore } from '../../src/offline-node.js';
-import { FOLDER_ROWS, openFolder } from '../../src/offline/folder.js';
+import { FOLDER_ROWS, openFolder } from '../../src/offline/storage/folder.js';
 import { closing, rowFilesOf } from '../../src/offline/stored-rows.js';
 import { PACKAGE } from '../../src/tools/cli/package.js';
 

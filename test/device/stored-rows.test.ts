@@ -2,8 +2,13 @@
 
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import type { Image } from '../../src/device/row-changes.js';
-import { imageIn, imageText, readEntry, type RowEntry } from '../../src/device/row-entries.js';
+import type { Image } from '../../src/device/storage/row-changes.js';
+import {
+  imageIn,
+  imageText,
+  readEntry,
+  type RowEntry,
+} from '../../src/device/storage/row-entries.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { changesOf, DAY_MS } from '../offline/scene.js';
 import { RowScene } from './scene.js';

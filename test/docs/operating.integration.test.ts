@@ -9,7 +9,7 @@ import { LonePostgres } from '../../bench/beside/lone-postgres.js';
 import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
-import { lagNotes } from '../../src/client/lag-notes.js';
+import { lagNotes } from '../../src/client/status/lag-notes.js';
 import { statusTable } from '../../src/tools/lines/status-table.js';
 import { type Nginx, nginxPath, startNginx } from '../integration/support/nginx.js';
 import { PostcodeSite } from '../integration/support/postcode-site.js';

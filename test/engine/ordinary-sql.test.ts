@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { faultWords } from '../../src/base/failure-text.js';
+import { faultWords } from '../../src/base/text/failure-text.js';
 import { asShown } from '../../src/compat/stored-errors.js';
 import type { Json, Schemas, ServiceInput } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';

@@ -7,7 +7,7 @@ import { mergeOf, reflects } from '../../src/frontend/queries/target.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
 import { type Ballot, isLater, ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Tip } from '../../src/wire/forced-messages.js';
+import type { Tip } from '../../src/wire/messages/forced.js';
 import type { Answer } from '../../src/wire/messages.js';
 import {
   asked,

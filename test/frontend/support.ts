@@ -13,7 +13,7 @@ import { step } from '../../src/frontend/step.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { ForcedAnswered, ForcedStanding, Tip } from '../../src/wire/forced-messages.js';
+import type { ForcedAnswered, ForcedStanding, Tip } from '../../src/wire/messages/forced.js';
 import type {
   Acknowledged,
   Answer,

@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 import { assert } from '../../src/base/assert.js';
 import { HearsayError } from '../../src/base/errors.js';
-import { show } from '../../src/base/phrases.js';
+import { show } from '../../src/base/text/phrases.js';
 import { TARGETS } from './targets.js';
 
 const PROPERTIES = 'properties';

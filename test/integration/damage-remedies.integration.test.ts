@@ -18,7 +18,11 @@ import { Product } from '../../lab/crash/product.js';
 import { KV } from '../../lab/crash/services.js';
 import { Stage, Stopped, SUBJECT } from '../../lab/crash/stage.js';
 import { reservePorts } from '../../lab/processes/ports.js';
-import { REJOIN_CLUSTER, REPLACE_REPLICA, RESTORE_BACKUP } from '../../src/base/damage-remedies.js';
+import {
+  REJOIN_CLUSTER,
+  REPLACE_REPLICA,
+  RESTORE_BACKUP,
+} from '../../src/base/text/damage-remedies.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
 

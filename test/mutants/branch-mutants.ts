@@ -1,10 +1,10 @@
 /** Bugs in branches (rules K). */
 
-import type * as same from '../../src/base/same-values.js';
+import type * as same from '../../src/base/json/same-values.js';
 import type * as branch from '../../src/frontend/branch.js';
 import type * as membership from '../../src/log/membership.js';
-import type * as done from '../../src/offline/done.js';
-import type * as losses from '../../src/offline/loss-check.js';
+import type * as done from '../../src/offline/log/done.js';
+import type * as losses from '../../src/offline/sending/loss-check.js';
 import type * as links from '../../src/replica/branch-links.js';
 import type * as summary from '../../src/replica/gossip/branches/branch-summary.js';
 import type * as branches from '../../src/replica/gossip/branches/dropped-origins.js';
@@ -233,7 +233,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     about: 'a branch repeats its report although nothing has changed',
     wrappers: [
       wrap<typeof same>(
-        'src/base/same-values.ts',
+        'src/base/json/same-values.ts',
         { isSame: () => () => false },
         'src/server/replica/branches/own-report.ts',
       ),
@@ -267,7 +267,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K13',
     about: 'a store never asks whether a branch still has its done updates',
     wrappers: [
-      wrap<typeof losses>('src/offline/loss-check.ts', {
+      wrap<typeof losses>('src/offline/sending/loss-check.ts', {
         LossCheck: (real) => override(real, { isDue: false }),
       }),
     ],
@@ -278,7 +278,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     rule: 'K13',
     about: 'a store gives a lost update a new stamp, although the old disk may return',
     wrappers: [
-      wrap<typeof done>('src/offline/done.ts', {
+      wrap<typeof done>('src/offline/log/done.ts', {
         requeueLost: (real) => (state, entry) => {
           real(state, entry);
           for (const pending of state.pending) pending.body = null;

@@ -1,9 +1,9 @@
 /** Bugs in the rights of branches (rules M). */
 
-import type * as proof from '../../src/platform/access/branch-proof.js';
+import type * as proof from '../../src/platform/access/branch/proof.js';
 import type * as pairs from '../../src/platform/access/key-pairs.js';
-import type * as succession from '../../src/platform/access/key-succession.js';
-import type * as stored from '../../src/platform/access/stored-provider-keys.js';
+import type * as succession from '../../src/platform/access/branch/key-succession.js';
+import type * as stored from '../../src/platform/access/provider/stored-keys.js';
 import type * as withholding from '../../src/replica/gossip/branches/withholding.js';
 import type * as guard from '../../src/server/replica/branch-guard.js';
 import type * as port from '../../src/server/frontend/branch-port.js';
@@ -38,7 +38,7 @@ export const BRANCH_RIGHTS_MUTANTS: readonly Mutant[] = [
     rule: 'M3',
     about: 'a member admits whoever names an enrolled public key',
     wrappers: [
-      wrap<typeof proof>('src/platform/access/branch-proof.ts', {
+      wrap<typeof proof>('src/platform/access/branch/proof.ts', {
         readBranchProof: () => () => '',
       }),
     ],
@@ -108,7 +108,7 @@ export const BRANCH_RIGHTS_MUTANTS: readonly Mutant[] = [
     rule: 'M7',
     about: 'a branch trusts a successor of the cluster key without its signature',
     wrappers: [
-      wrap<typeof succession>('src/platform/access/key-succession.ts', {
+      wrap<typeof succession>('src/platform/access/branch/key-succession.ts', {
         withSuccessors: () => (trusted, successions) =>
           new Set([...trusted, ...successions.map(([, next]) => next)]),
       }),
@@ -120,7 +120,7 @@ export const BRANCH_RIGHTS_MUTANTS: readonly Mutant[] = [
     rule: 'M8',
     about: 'the stored keys of a provider count for ever',
     wrappers: [
-      wrap<typeof stored>('src/platform/access/stored-provider-keys.ts', {
+      wrap<typeof stored>('src/platform/access/provider/stored-keys.ts', {
         StoredProviderKeys: (StoredProviderKeys) =>
           class extends StoredProviderKeys {
             override load() {

@@ -1,6 +1,6 @@
 /** Bugs in the order of updates that a program does not await (rule A27). */
 
-import type * as stamps from '../../src/client/session-stamps.js';
+import type * as stamps from '../../src/client/session/stamps.js';
 import type * as engine from '../../src/engine/engine.js';
 import type * as chains from '../../src/frontend/updates/chains.js';
 import type * as followers from '../../src/replica/gossip/followers.js';
@@ -24,7 +24,7 @@ export const BURST_MUTANTS: readonly Mutant[] = [
     rule: 'A27',
     about: 'a follower keeps its stamp although its predecessor got a later stamp',
     wrappers: [
-      wrap<typeof stamps>('src/client/session-stamps.ts', { keepStampOrder: () => () => {} }),
+      wrap<typeof stamps>('src/client/session/stamps.ts', { keepStampOrder: () => () => {} }),
     ],
     test: { file: 'test/client/session-bursts.test.ts', title: 'keeps its stamps in order' },
   },

@@ -1,16 +1,16 @@
 /** Bugs in the rows that devices hold (rules A40 to A47). */
 
-import type { ScopeRows } from '../../src/base/rows-query.js';
+import type { ScopeRows } from '../../src/base/rows/rows-query.js';
 import type * as basis from '../../src/device/basis.js';
 import type * as held from '../../src/device/held-access.js';
-import type * as lenders from '../../src/device/lenders.js';
-import type * as prediction from '../../src/device/prediction.js';
+import type * as lenders from '../../src/device/storage/lenders.js';
+import type * as prediction from '../../src/device/prediction/prediction.js';
 import type * as refusals from '../../src/device/refusals.js';
 import type * as rowGaps from '../../src/device/row-gaps.js';
-import type * as log from '../../src/device/row-log.js';
-import type * as eviction from '../../src/device/eviction.js';
-import type * as slots from '../../src/device/row-slots.js';
-import type * as storage from '../../src/device/row-storage.js';
+import type * as log from '../../src/device/storage/row-log.js';
+import type * as eviction from '../../src/device/storage/eviction.js';
+import type * as slots from '../../src/device/storage/row-slots.js';
+import type * as storage from '../../src/device/storage/row-storage.js';
 import type * as writer from '../../src/device/row-writer.js';
 import type * as unknownGroup from '../../src/device/unknown-group.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
@@ -115,7 +115,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A42',
     about: 'a tab ignores the pages of an interrupted download',
     wrappers: [
-      wrap<typeof log>('src/device/row-log.ts', {
+      wrap<typeof log>('src/device/storage/row-log.ts', {
         RowLog: (Real) => override(Real, { longestPath: () => [] }),
       }),
     ],
@@ -126,7 +126,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A42',
     about: 'a tab evicts the rows that another tab has subscribed to',
     wrappers: [
-      wrap<typeof eviction>('src/device/eviction.ts', {
+      wrap<typeof eviction>('src/device/storage/eviction.ts', {
         Eviction: (Real) => override(Real, { keep: () => () => {} }),
       }),
     ],
@@ -137,7 +137,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A42',
     about: 'the rows that release 0.3.0 has stored stay after a refusal',
     wrappers: [
-      wrap<typeof slots>('src/device/row-slots.ts', {
+      wrap<typeof slots>('src/device/storage/row-slots.ts', {
         RowSlots: (Real) => override(Real, { drop: async () => {} }),
       }),
     ],
@@ -148,7 +148,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A42',
     about: 'the stored rows of a refused scope stay on the device',
     wrappers: [
-      wrap<typeof storage>('src/device/row-storage.ts', {
+      wrap<typeof storage>('src/device/storage/row-storage.ts', {
         RowStorage: (Real) => override(Real, { drop: async () => true }),
       }),
     ],
@@ -195,7 +195,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A43',
     about: 'a predicted `ensure` replaces an existing row',
     wrappers: [
-      wrap<typeof prediction>('src/device/prediction.ts', {
+      wrap<typeof prediction>('src/device/prediction/prediction.ts', {
         runWrite: (run) => (db, of, write) =>
           run(db, of, write.method === 'ensure' ? { ...write, method: 'put' } : write),
       }),
@@ -359,7 +359,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A45',
     about: 'a new group ignores the stored rows of its scopes',
     wrappers: [
-      wrap<typeof lenders>('src/device/lenders.ts', {
+      wrap<typeof lenders>('src/device/storage/lenders.ts', {
         Lenders: (Real) => override(Real, { async *changes() {} }),
       }),
     ],

@@ -1,8 +1,8 @@
 /** Bugs in the differences between the answers of a watch (rules A23, A29). */
 
-import type * as finding from '../../src/base/find-difference.js';
+import type * as finding from '../../src/base/json/find-difference.js';
 import type * as held from '../../src/client/held-answer.js';
-import type * as logged from '../../src/offline/logged-values.js';
+import type * as logged from '../../src/offline/log/logged-values.js';
 import type * as differences from '../../src/server/frontend/live/differences.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
@@ -17,7 +17,7 @@ export const DIFFERENCE_MUTANTS: readonly Mutant[] = [
     about: 'a front end omits the last step of a difference',
     wrappers: [
       wrap<typeof finding>(
-        'src/base/find-difference.ts',
+        'src/base/json/find-difference.ts',
         { findDifference: (real) => (base, next) => real(base, next)?.slice(0, -1) ?? null },
         'src/server/frontend/live/differences.ts',
       ),
@@ -76,7 +76,7 @@ export const DIFFERENCE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'a store omits the last step of a difference',
     wrappers: [
-      wrap<typeof logged>('src/offline/logged-values.ts', {
+      wrap<typeof logged>('src/offline/log/logged-values.ts', {
         writtenForm:
           (real) =>
           (...given) => {

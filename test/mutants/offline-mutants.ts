@@ -1,15 +1,15 @@
 /** Bugs in the outbox and the cached answers of an offline store (rule A29). */
 
-import type * as answers from '../../src/offline/answers.js';
-import type * as batches from '../../src/offline/batches.js';
-import type * as callOrder from '../../src/offline/call-order.js';
+import type * as answers from '../../src/offline/log/answers.js';
+import type * as batches from '../../src/offline/sending/batches.js';
+import type * as callOrder from '../../src/offline/sending/call-order.js';
 import type * as receipts from '../../src/replica/gossip/retention/receipts.js';
-import type * as done from '../../src/offline/done.js';
-import type * as failures from '../../src/offline/failures.js';
-import type * as format from '../../src/offline/format.js';
+import type * as done from '../../src/offline/log/done.js';
+import type * as failures from '../../src/offline/log/failures.js';
+import type * as format from '../../src/offline/log/format.js';
 import type * as inclusion from '../../src/offline/inclusion.js';
-import type * as outbox from '../../src/offline/outbox.js';
-import type * as retry from '../../src/offline/retry.js';
+import type * as outbox from '../../src/offline/log/outbox.js';
+import type * as retry from '../../src/offline/log/retry.js';
 import type * as wording from '../../src/compat/wording.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
@@ -22,7 +22,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'each claim gives an update a new stamp',
     wrappers: [
-      wrap<typeof outbox>('src/offline/outbox.ts', {
+      wrap<typeof outbox>('src/offline/log/outbox.ts', {
         claim: (real) => (state, entry) => {
           const [first] = state.pending;
           if (first?.body != null) {
@@ -40,7 +40,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'a final error lists an update as refused, although an attempt may have had an effect',
     wrappers: [
-      wrap<typeof outbox>('src/offline/outbox.ts', {
+      wrap<typeof outbox>('src/offline/log/outbox.ts', {
         report: (real) => (state, entry, onDone) => {
           const attempts = entry.attempts.map((attempt) =>
             attempt.kind === 'rejected'
@@ -58,7 +58,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'an update is sent although it depends on a failed update',
     wrappers: [
-      wrap<typeof outbox>('src/offline/outbox.ts', {
+      wrap<typeof outbox>('src/offline/log/outbox.ts', {
         queue: (real) => (state, entry) => real(state, { ...entry, dependsOn: null }),
       }),
     ],
@@ -69,7 +69,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'a live query applies a pending update to an answer that includes the update',
     wrappers: [
-      wrap<typeof answers>('src/offline/answers.ts', {
+      wrap<typeof answers>('src/offline/log/answers.ts', {
         cacheAnswer: (real) => (state, entry, position, predict) => {
           const tracked = entry.tracked && { ...entry.tracked, n: 0 };
           return real(state, { ...entry, tracked }, position, predict);
@@ -82,7 +82,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     id: 'answer-lacks-acknowledged-update',
     rule: 'A29',
     about: 'an acknowledged update leaves the queue without changing the cached answers',
-    wrappers: [wrap<typeof answers>('src/offline/answers.ts', { includeDone: () => () => {} })],
+    wrappers: [wrap<typeof answers>('src/offline/log/answers.ts', { includeDone: () => () => {} })],
     test: SIMULATED,
   },
   {
@@ -90,7 +90,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: "a tab's answer replaces a later answer of another tab",
     wrappers: [
-      wrap<typeof answers>('src/offline/answers.ts', {
+      wrap<typeof answers>('src/offline/log/answers.ts', {
         cacheAnswer: (real) => (state, entry, position, predict) => {
           const after = state.answers.get(entry.key)?.position ?? 0;
           return real(state, { ...entry, after }, position, predict);
@@ -104,7 +104,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'a summary of the log omits the cached answers',
     wrappers: [
-      wrap<typeof format>('src/offline/format.ts', {
+      wrap<typeof format>('src/offline/log/format.ts', {
         summaryText: (real) => (state) => real({ ...state, answers: new Map() }),
       }),
     ],
@@ -115,7 +115,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'an update that must wait holds back all later updates',
     wrappers: [
-      wrap<typeof outbox>('src/offline/outbox.ts', {
+      wrap<typeof outbox>('src/offline/log/outbox.ts', {
         queue: (real) => (state, entry) => real(state, { ...entry, mayOvertake: undefined }),
       }),
     ],
@@ -126,7 +126,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'an update overtakes the waiting update that it depends on',
     wrappers: [
-      wrap<typeof batches>('src/offline/batches.ts', {
+      wrap<typeof batches>('src/offline/sending/batches.ts', {
         nextBatch: (real) => (state, choice) =>
           real({ ...state, pending: state.pending.filter(choice.accepts) }, choice),
       }),
@@ -152,7 +152,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'an update is withdrawn although an attempt may have had an effect',
     wrappers: [
-      wrap<typeof failures>('src/offline/failures.ts', {
+      wrap<typeof failures>('src/offline/log/failures.ts', {
         withdraw: (real) => (state, id) => {
           for (const pending of state.pending) if (pending.update.id === id) pending.doubts = 0;
           return real(state, id);
@@ -166,7 +166,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'a retried update stays in the list of failed updates, so each tab repeats it',
     wrappers: [
-      wrap<typeof retry>('src/offline/retry.ts', {
+      wrap<typeof retry>('src/offline/log/retry.ts', {
         retry: (real) => (state, entry) => {
           const failed = [...state.failed];
           const id = real(state, entry);
@@ -182,7 +182,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'a store does not list the done updates that a restored cluster lacks',
     wrappers: [
-      wrap<typeof done>('src/offline/done.ts', {
+      wrap<typeof done>('src/offline/log/done.ts', {
         listLost: (real) => (state, entry) => real(state, { ...entry, lost: [] }),
       }),
     ],
@@ -192,7 +192,9 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     id: 'late-update-wins',
     rule: 'A29',
     about: 'an update that is sent after later updates gets a later stamp',
-    wrappers: [wrap<typeof callOrder>('src/offline/call-order.ts', { noteDone: () => () => {} })],
+    wrappers: [
+      wrap<typeof callOrder>('src/offline/sending/call-order.ts', { noteDone: () => () => {} }),
+    ],
     test: SIMULATED,
   },
   {

@@ -1,7 +1,7 @@
 /** Bugs in front ends and in clients' sessions (rules A5 to A10). */
 
 import { HearsayError } from '../../src/base/errors.js';
-import type * as sessionState from '../../src/client/session-state.js';
+import type * as sessionState from '../../src/client/session/state.js';
 import type * as onUpdate from '../../src/frontend/updates/on-update.js';
 import type * as stamps from '../../src/frontend/updates/stamps.js';
 import type * as standbys from '../../src/frontend/queries/standbys.js';

@@ -7,7 +7,7 @@ import type * as recent from '../../src/engine/merged/recent-writes.js';
 import type * as row from '../../src/engine/merged/row.js';
 import type * as tables from '../../src/engine/merged/tables.js';
 import type * as schedule from '../../src/engine/merged/write-schedule.js';
-import type * as intervals from '../../src/base/intervals.js';
+import type * as intervals from '../../src/base/rows/intervals.js';
 import type * as changed from '../../src/engine/sqlite/ranges/changed-ranges.js';
 import type * as read from '../../src/engine/sqlite/ranges/read-ranges.js';
 import type { Mutant } from './mutant.js';
@@ -164,7 +164,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     rule: 'A23',
     about: 'a replica reports no change inside a followed interval',
     wrappers: [
-      wrap<typeof intervals>('src/base/intervals.ts', {
+      wrap<typeof intervals>('src/base/rows/intervals.ts', {
         Intervals: (Intervals) => override(Intervals, { add() {} }),
       }),
     ],

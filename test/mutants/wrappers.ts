@@ -1,6 +1,6 @@
 /** Ways to put something around what the product exports, typed by the files that it comes from. */
 
-import type { stepSession } from '../../src/client/session.js';
+import type { stepSession } from '../../src/client/session/session.js';
 import type { step as stepFrontend } from '../../src/frontend/step.js';
 import type { step as stepReplica } from '../../src/replica/step.js';
 import type { Wrapper } from './mutant.js';
@@ -28,7 +28,7 @@ export const aroundFrontend = (step: Around<typeof stepFrontend>): Wrapper =>
 
 /** Wraps the core of a client's session. */
 export const aroundSession = (step: Around<typeof stepSession>): Wrapper =>
-  wrap<{ stepSession: typeof stepSession }>('src/client/session.ts', { stepSession: step });
+  wrap<{ stepSession: typeof stepSession }>('src/client/session/session.ts', { stepSession: step });
 
 /** Replaces methods of a class in place, so that instances which its own file makes have them too. */
 export function override<Class extends { readonly prototype: object }>(

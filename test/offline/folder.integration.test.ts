@@ -25,7 +25,7 @@ import {
   type Store,
   type StoreOptions,
 } from '../../src/offline-node.js';
-import { keyAt } from '../../src/offline/folder-keys.js';
+import { keyAt } from '../../src/offline/storage/folder-keys.js';
 import { errorOf } from './scene.js';
 import { OPTIMISTIC, SHOP, type Shop } from './shop.js';
 

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { MemoryDevice, type StorageStep } from '../../lab/sim/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { TAKE_OVER_MS } from '../../src/offline/sender.js';
+import { TAKE_OVER_MS } from '../../src/offline/sending/sender.js';
 import { between, cut } from '../world/crowd.js';
 import { PLACES } from '../world/places.js';
 import { DAY_MS, errorOf, Scene } from './scene.js';

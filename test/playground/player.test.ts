@@ -6,7 +6,7 @@ import { ACTIONS_MAX, addressOf, fragmentOf, SEED_MAX } from '../../lab/playgrou
 import { Player } from '../../lab/playground/player.js';
 import { STEPS_MAX } from '../../lab/playground/timeline.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { labelOf } from '../../src/client/inspection-notes.js';
+import { labelOf } from '../../src/client/status/inspection-notes.js';
 import { blocks } from '../docs/pages.js';
 
 const stateOf = ({ step }: Player): string => JSON.stringify(step);

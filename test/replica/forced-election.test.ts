@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { ForcedEntry, ForcedTransition } from '../../src/log/forced-log.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Vote } from '../../src/wire/forced-messages.js';
+import type { Vote } from '../../src/wire/messages/forced.js';
 import { memberOf, sends, sent, TestReplica, ts } from './support.js';
 
 const noOp = (seq: number, n: number, owner: string): ForcedEntry => ({

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { summarise } from '../../src/base/inspection.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { labelOf, omissionNote, sectionsOf } from '../../src/client/inspection-notes.js';
+import { labelOf, omissionNote, sectionsOf } from '../../src/client/status/inspection-notes.js';
 import { inspect } from '../../src/replica/inspection.js';
 import { reflectedBy } from '../../src/replica/snapshots.js';
 import {

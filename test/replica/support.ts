@@ -24,7 +24,7 @@ import {
 import type { Recovered } from '../../src/replica/step.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { ForcedStanding } from '../../src/wire/forced-messages.js';
+import type { ForcedStanding } from '../../src/wire/messages/forced.js';
 import type { Query, StatusValue, Update } from '../../src/wire/messages.js';
 import { Core, type WithoutTime } from '../../lab/cores/core.js';
 import { Disk } from '../../lab/cores/disk.js';

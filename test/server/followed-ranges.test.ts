@@ -5,7 +5,7 @@ import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import type { Origin } from '../../src/base/ids.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { groupingOf } from '../../src/base/range-names.js';
+import { groupingOf } from '../../src/base/rows/range-names.js';
 import { FollowedTables, type Notice } from '../../src/server/frontend/live/followed-tables.js';
 import { TableNotices } from '../../src/server/replica/state/table-notices.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

@@ -7,7 +7,7 @@ import { ServiceState } from '../../src/server/replica/state/service-state.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';
-import type { Forward } from '../../src/wire/forced-messages.js';
+import type { Forward } from '../../src/wire/messages/forced.js';
 import type { Update } from '../../src/wire/messages.js';
 import { aBody, aNoOp, anUpdateEntry, aRecord, ORIGINS, session } from '../log/support.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

@@ -6,7 +6,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import { SnapshotDonor } from '../../src/server/replica/disk/snapshot-donor.js';
 import { SnapshotDownload } from '../../src/server/replica/lifecycle/snapshot-download.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
-import type { BackupPart, SnapshotPart } from '../../src/wire/membership-messages.js';
+import type { BackupPart, SnapshotPart } from '../../src/wire/messages/membership.js';
 import type { Declined } from '../../src/wire/messages.js';
 
 const NEW = { kind: 'get-snapshot', resume: null } as const;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { MemorySpool, wholeOf } from '../../src/base/byte-source.js';
 import { RunningHash } from '../../src/base/digest.js';
 import { SnapshotDownload } from '../../src/server/replica/lifecycle/snapshot-download.js';
-import type { SnapshotPart } from '../../src/wire/membership-messages.js';
+import type { SnapshotPart } from '../../src/wire/messages/membership.js';
 
 const PIECE = 4;
 

@@ -141,8 +141,7 @@ const SIMULATED = [
 ];
 
 /** Where a module of a folder begins, or of single files that share the beginning of their names. */
-const within = (place: string): string =>
-  place.includes('/') && !place.startsWith('lab/') ? `${place}-` : `${place}/`;
+const within = (place: string): string => (place.endsWith('/memory') ? `${place}-` : `${place}/`);
 
 function globalFault(tool: LintTool, folder: string, expression: string): Fault {
   const name = expression.replace('new ', '').replace(/\W.*/, '');

@@ -2,7 +2,7 @@
 
 import type { BranchStatus } from '../../src/base/peer-lag.js';
 import type { ClusterStatus, MemberStatus } from '../../src/client/api.js';
-import type { WarningKind } from '../../src/client/warnings.js';
+import type { WarningKind } from '../../src/client/status/warnings.js';
 import { MEMBER } from './terminal/fake-client.js';
 
 const BACKUP: MemberStatus = { ...MEMBER, name: 'rm-2', role: 'backup' };

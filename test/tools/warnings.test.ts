@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { ClusterStatus } from '../../src/client/api.js';
-import { warningsOf } from '../../src/client/warnings.js';
+import { warningsOf } from '../../src/client/status/warnings.js';
 import { statusTable } from '../../src/tools/lines/status-table.js';
 import { update } from '../../src/tools/terminal/update.js';
 import { pressed, screenOf, startState } from './terminal/support.js';

@@ -10,7 +10,7 @@ import type { ForcedOutcome, KeptResults, KeptSession } from '../../src/log/resu
 import { type Ballot, ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { PHYSICAL_MAX_MS, type Stamp } from '../../src/timestamp/stamp.js';
 import { bodyDigest } from '../../src/wire/digest.js';
-import type { ForcedStanding } from '../../src/wire/forced-messages.js';
+import type { ForcedStanding } from '../../src/wire/messages/forced.js';
 import type { Arguments } from '../../src/wire/messages.js';
 import { anOrigin, aTimestamp } from '../timestamp/arbitraries.js';
 

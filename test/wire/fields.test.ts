@@ -25,7 +25,7 @@ import {
   tuple,
   whole,
 } from '../../src/wire/fields.js';
-import { tip } from '../../src/wire/forced-messages.js';
+import { tip } from '../../src/wire/messages/forced.js';
 import { FrameReader, FrameWriter } from '../../src/wire/frame.js';
 import { entry, forcedOutcome, record, transition } from '../../src/wire/log-fields.js';
 import { type MessageKind, MESSAGES as TABLE } from '../../src/wire/messages.js';

@@ -5,7 +5,7 @@
 
 import { runInThisContext } from 'node:vm';
 import type { Name, SessionId } from '../../src/base/ids.js';
-import { newSession } from '../../src/client/session-state.js';
+import { newSession } from '../../src/client/session/state.js';
 import { emptyState } from '../../src/frontend/state.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import { MESSAGES } from '../../bench/samples.js';

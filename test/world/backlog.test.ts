@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { Client } from '../../src/client/api.js';
-import { lagNotes } from '../../src/client/lag-notes.js';
+import { lagNotes } from '../../src/client/status/lag-notes.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { between, cut, expectRest } from './crowd.js';

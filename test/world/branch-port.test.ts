@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
 import type { BackupClient } from '../../src/client/api.js';
-import { listFailed } from '../../src/client/failed-updates.js';
+import { listFailed } from '../../src/client/admin/failed-updates.js';
 import { DISCARD } from '../../src/wire/failed-updates.js';
 import { BranchScene } from './branch-scene.js';
 import { sessionNumber } from './raw-frontend.js';

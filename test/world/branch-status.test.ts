@@ -5,7 +5,7 @@ import { between } from '../../lab/faults/partitions.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { BranchReport } from '../../src/base/peer-lag.js';
 import type { ClusterStatus } from '../../src/client/api.js';
-import { replicasOf } from '../../src/client/member-notes.js';
+import { replicasOf } from '../../src/client/status/member-notes.js';
 import { mergeBranches } from '../../src/server/frontend/branch-status.js';
 import { donorOf } from '../../src/tools/cli/backups.js';
 import { statusTable } from '../../src/tools/lines/status-table.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { BackupClient, ClusterStatus } from '../../src/client/api.js';
-import { listUnsettled, settleUpdates } from '../../src/client/unsettled-updates.js';
+import { listUnsettled, settleUpdates } from '../../src/client/admin/unsettled-updates.js';
 import { statusTable } from '../../src/tools/lines/status-table.js';
 import type { Message } from '../../src/wire/messages.js';
 import { BranchScene } from './branch-scene.js';

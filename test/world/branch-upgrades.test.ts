@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { BackupClient } from '../../src/client/api.js';
-import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
+import { listFailed, resolveFailed } from '../../src/client/admin/failed-updates.js';
 import { CLUSTER_VERSIONS, RELEASES } from '../../src/compat/capabilities.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { statusTable } from '../../src/tools/lines/status-table.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
 import type { BackupClient } from '../../src/client/api.js';
-import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
+import { listFailed, resolveFailed } from '../../src/client/admin/failed-updates.js';
 import type { Database } from '../../src/platform/ports/database.js';
 import { refuse } from '../../src/base/refusal.js';
 import { defineService } from '../../src/engine/contract/define.js';

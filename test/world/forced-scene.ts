@@ -11,7 +11,7 @@ import { HistoryRecorder } from '../../lab/sim/recorder.js';
 import type { ReplicaHost } from '../../lab/sim/replica-host.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
-import type { ForcedAnswered } from '../../src/wire/forced-messages.js';
+import type { ForcedAnswered } from '../../src/wire/messages/forced.js';
 import type { Message } from '../../src/wire/messages.js';
 import { between, type Caller, cut, expectRest, mend } from './crowd.js';
 import type { RawFrontend } from './raw-frontend.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
 import type { InspectingClient } from '../../src/client/api.js';
-import { inspectableIn } from '../../src/client/inspection-notes.js';
+import { inspectableIn } from '../../src/client/status/inspection-notes.js';
 import { BranchScene } from './branch-scene.js';
 
 describe('looking inside a replica', () => {

@@ -7,7 +7,7 @@ import { fillHeap, spend } from '../../lab/sim/simulated-watchdog.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { STANDARD_LIMITS } from '../../src/base/service-limits.js';
 import type { BackupClient } from '../../src/client/api.js';
-import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
+import { listFailed, resolveFailed } from '../../src/client/admin/failed-updates.js';
 import type { Database } from '../../src/platform/ports/database.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { World } from './world.js';

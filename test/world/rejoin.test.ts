@@ -8,7 +8,7 @@ import type { WorldInit } from '../../lab/sim/world.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient, Client } from '../../src/client/api.js';
 import type { DiskReading } from '../../src/server/replica/disk/disk-reserve.js';
-import { absenceNotes } from '../../src/client/member-notes.js';
+import { absenceNotes } from '../../src/client/status/member-notes.js';
 import type { StoredIdentity } from '../../src/server/storage/memory-storage.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { BranchScene, VISIT } from './branch-scene.js';

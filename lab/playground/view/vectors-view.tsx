@@ -1,6 +1,6 @@
 /** Shows timestamps as rows of one table, so that a reader can compare them column by column. */
 
-import { labelOf } from '../../../src/client/inspection-notes.js';
+import { labelOf } from '../../../src/client/status/inspection-notes.js';
 import type { Vector } from '../notation.js';
 import type { Scene } from '../scene.js';
 

@@ -9,7 +9,7 @@ import type { MemberId } from '../../../src/base/ids.js';
 import type { ForcedEntry } from '../../../src/log/forced-log.js';
 import { numberOf } from '../../../src/log/record.js';
 import type { Transport } from '../../../src/platform/ports/transport.js';
-import type { Boot } from '../../../src/wire/membership-messages.js';
+import type { Boot } from '../../../src/wire/messages/membership.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { type Tap, TappedTransport } from '../tapped-transport.js';
 import { firstViolation, hasIdentity } from '../../invariants/book.js';

@@ -5,7 +5,7 @@ import type { BranchHealth } from '../../../src/base/peer-lag.js';
 import type { ClusterStatus } from '../../../src/client/api.js';
 import { runCommandLine } from '../../../src/tools/cli/command-line.js';
 import type { Surroundings } from '../../../src/tools/cli/surroundings.js';
-import { retireCommand } from '../../../src/tools/commands/retire.js';
+import { retireCommand } from '../../../src/tools/commands/members/retire.js';
 import { unsettledCommand } from '../../../src/tools/commands/unsettled.js';
 import type { World } from '../world.js';
 

@@ -1,7 +1,7 @@
 /** Reads a device's log as it is written, and records in the ledger what each entry does to the updates. */
 
 import type { FailedUpdate, LostUpdates } from '../../../src/offline/api.js';
-import type { readEntry } from '../../../src/offline/format.js';
+import type { readEntry } from '../../../src/offline/log/format.js';
 import {
   emptyStore,
   type EntryOf,
@@ -9,8 +9,8 @@ import {
   pendingWith,
   pendingWithId,
   sessionIn,
-} from '../../../src/offline/state.js';
-import { stepStore } from '../../../src/offline/step.js';
+} from '../../../src/offline/log/state.js';
+import { stepStore } from '../../../src/offline/log/step.js';
 import type { Stamp } from '../../../src/timestamp/stamp.js';
 import type { Ledger, MarkUpdate } from './ledger.js';
 

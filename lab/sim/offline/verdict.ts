@@ -1,7 +1,7 @@
 /** Judges the ledger against the marks that the replicas hold at the end. */
 
 import type { Failure } from '../../../src/offline/api.js';
-import { SUPERSEDED } from '../../../src/offline/call-order.js';
+import { SUPERSEDED } from '../../../src/offline/sending/call-order.js';
 import { compareStamps } from '../../../src/timestamp/stamp.js';
 import type { Exemption } from '../../check/exemptions.js';
 import type { Loss } from '../../check/history.js';

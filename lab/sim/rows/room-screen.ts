@@ -1,7 +1,7 @@
 /** Judges every answer that one tab gives about one room (rules A40 to A45). */
 
 import { DIGEST_DIGITS } from '../../../src/base/digest.js';
-import { numberIn, sessionIn } from '../../../src/offline/state.js';
+import { numberIn, sessionIn } from '../../../src/offline/log/state.js';
 import { type Deed, type Item, PLAIN_SHADE, type Room } from './rooms-service.js';
 
 /** `tag` names the update whose loss or failure would excuse the answer. */

@@ -7,9 +7,9 @@ import { z } from 'zod';
 import { HearsayError } from '../../base/errors.js';
 import { type ArgumentDescription, descriptionText } from '../../base/operation-description.js';
 import type { Arguments, Json } from './contract.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import { hasVaryingDefault } from './generated-values.js';
-import { placeOf, show, unknownArgument } from '../../base/phrases.js';
+import { placeOf, show, unknownArgument } from '../../base/text/phrases.js';
 
 /** The part of a zod issue that messages are made from. */
 type Issue = z.core.$ZodIssue;

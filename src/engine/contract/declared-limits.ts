@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { defaultLimitsOf, type ServiceLimits } from '../../base/service-limits.js';
 import { RETRY } from '../../wire/failed-updates.js';
 import type { Schemas, ServiceInput } from './contract.js';

@@ -8,8 +8,8 @@ import { assert, InvariantError } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
-import type { ScopePrefix } from '../../base/rows-query.js';
-import { isSameJson } from '../../base/same-values.js';
+import type { ScopePrefix } from '../../base/rows/rows-query.js';
+import { isSameJson } from '../../base/json/same-values.js';
 import type { ServiceLimits } from '../../base/service-limits.js';
 import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
@@ -36,7 +36,7 @@ import type {
   Update,
   UpdateContext,
 } from './contract.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
 import { ignoredNeedsWarnings, isLocal } from '../merged/needs.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
@@ -45,7 +45,7 @@ import { type Scope, scopesOf } from '../merged/scope.js';
 import { forgetWrites } from '../merged/sweep.js';
 import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
 import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import {
   completeArguments,
   defaultWarnings,

@@ -5,7 +5,7 @@ import { FatalError, HearsayError } from '../../base/errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { Service } from './define.js';
-import { faultWords } from '../../base/failure-text.js';
+import { faultWords } from '../../base/text/failure-text.js';
 
 /** Creates and seeds the tables. Throws FatalError for a mistake in the service. */
 export async function fillTables(

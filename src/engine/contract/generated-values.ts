@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { isPromise } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
-import { differingArgument, isContainer, isSame } from '../../base/same-values.js';
+import { differingArgument, isContainer, isSame } from '../../base/json/same-values.js';
 import type { Arguments } from './contract.js';
 import {
   type AnySchema,

@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Arguments, Outside, Update } from './contract.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 
 /** An error for the caller that the front end also logs, because the service's author must see it. */
 interface LookFault extends HearsayError {

@@ -4,12 +4,12 @@ import type { z } from 'zod';
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { descriptionText, type OperationDescription } from '../../base/operation-description.js';
-import { isSame } from '../../base/same-values.js';
+import { isSame } from '../../base/json/same-values.js';
 import { ArgumentCheck, describeArguments } from './argument-check.js';
 import type { Arguments, Outside, Query, Update } from './contract.js';
 import { GeneratedValues } from './generated-values.js';
 import { rejectedResult, runLook } from './look.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { definitionOf, isPlain, partsOf, SAME, type AnySchema, schemasIn } from './schema-parts.js';
 
 export type OperationKind = OperationDescription['kind'];

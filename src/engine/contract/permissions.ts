@@ -7,7 +7,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Database } from '../../platform/ports/database.js';
 import { isRefusal, type Refusal } from '../../base/refusal.js';
 import type { Attempt } from './contract.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import { expectSynchronous } from './returned-values.js';
 import { definitionOf } from './schema-parts.js';
 

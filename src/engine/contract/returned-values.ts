@@ -3,9 +3,9 @@
 import { isPlainObject, isPromise } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import { LIMITS } from '../../base/limits.js';
-import { placeOf, shortened } from '../../base/phrases.js';
+import { placeOf, shortened } from '../../base/text/phrases.js';
 import { isRefusal } from '../../base/refusal.js';
 import type { Json } from './contract.js';
 

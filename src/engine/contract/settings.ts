@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Service } from './define.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 
 /**
  * Returns all settings, with defaults applied. `wordFor` names a setting in messages. Throws HearsayError INVALID

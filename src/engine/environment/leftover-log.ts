@@ -2,12 +2,12 @@
 
 /* oxlint-disable no-restricted-globals -- only real processes log leftovers */
 
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import { RealScheduler } from '../../platform/runtime/system.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Service } from '../contract/define.js';
-import { faultWords } from '../../base/failure-text.js';
+import { faultWords } from '../../base/text/failure-text.js';
 import { installDateFollower } from './followers.js';
 import { containLeftovers, type LeftoverListener, titleOf } from './leftovers.js';
 import { guardOwnProcess, LOADING, mayBeOfProgram } from './process-guard.js';

@@ -20,7 +20,7 @@ import { atPresent, atTime } from '../environment/update-time.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import { bodyDigest } from '../../wire/digest.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
-import type { Forward } from '../../wire/forced-messages.js';
+import type { Forward } from '../../wire/messages/forced.js';
 import type { Arguments, QueryCall } from '../../wire/messages.js';
 
 export type UnjudgedUpdate = Omit<UpdateBody, 'digest'>;

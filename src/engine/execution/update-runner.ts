@@ -12,7 +12,7 @@ import type { Growth, StateDatabase } from '../../platform/ports/database.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { UpdateContext } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import { ReturnedRefusal } from '../contract/returned-values.js';
 import { atWriteTime } from '../environment/timed-service.js';
 import { stampText } from '../../timestamp/stamp.js';

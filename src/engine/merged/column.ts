@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { assert, InvariantError } from '../../base/assert.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { generatesValues } from '../contract/generated-values.js';
-import { placeOf, show } from '../../base/phrases.js';
+import { placeOf, show } from '../../base/text/phrases.js';
 import { schemasIn } from '../contract/schema-parts.js';
 import { usesTimeOrChance } from '../environment/update-time.js';
 

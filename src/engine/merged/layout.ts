@@ -1,8 +1,8 @@
 /** Describes a scope's tables by name, so that two versions of a service can share its rows (rule A44). */
 
 import { digestOf } from '../../base/digest.js';
-import type { RowValue, ScopeLayout, SentRow, TableLayout } from '../../base/rows-query.js';
-import { isSameJson } from '../../base/same-values.js';
+import type { RowValue, ScopeLayout, SentRow, TableLayout } from '../../base/rows/rows-query.js';
+import { isSameJson } from '../../base/json/same-values.js';
 import { COUNTER_TYPE, type MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 

@@ -1,7 +1,7 @@
 /** Reads from a service's migrations which names have changed their meaning, and when (rule A44). */
 
 import { digestOf } from '../../base/digest.js';
-import type { NameHistory } from '../../base/rows-query.js';
+import type { NameHistory } from '../../base/rows/rows-query.js';
 import { statementsIn, wordsOf } from '../sql/schema.js';
 
 /** A device needs no names of the tables outside its scopes. SQL ignores the case of a name. */

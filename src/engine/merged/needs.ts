@@ -2,8 +2,8 @@
 
 import { isPlainObject } from '../../base/any-realm.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
-import { alternatives, show } from '../../base/phrases.js';
-import type { ScopePrefix } from '../../base/rows-query.js';
+import { alternatives, show } from '../../base/text/phrases.js';
+import type { ScopePrefix } from '../../base/rows/rows-query.js';
 import type { Arguments, Query, Schemas, ServiceInput } from '../contract/contract.js';
 import type { Scope } from './scope.js';
 

@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod';
-import { show } from '../../base/phrases.js';
-import { isSame } from '../../base/same-values.js';
+import { show } from '../../base/text/phrases.js';
+import { isSame } from '../../base/json/same-values.js';
 import type { ApplyContext, Arguments, Update } from '../contract/contract.js';
 import { type AnySchema, transformsIn } from '../contract/schema-parts.js';
 import { atTime } from '../environment/update-time.js';

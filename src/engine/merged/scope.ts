@@ -5,8 +5,13 @@ import { assert } from '../../base/assert.js';
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import { alternatives, show } from '../../base/phrases.js';
-import type { NameHistory, ScopeLayout, ScopePrefix, TableLayout } from '../../base/rows-query.js';
+import { alternatives, show } from '../../base/text/phrases.js';
+import type {
+  NameHistory,
+  ScopeLayout,
+  ScopePrefix,
+  TableLayout,
+} from '../../base/rows/rows-query.js';
 import type { Schemas, ScopeDefinition, ServiceInput } from '../contract/contract.js';
 import type { Column } from './column.js';
 import { type Addition, earlierShapesOf, shapeOf } from './earlier-shapes.js';

@@ -3,7 +3,7 @@
 import { isPlainObject } from '../../base/any-realm.js';
 import { assert, InvariantError } from '../../base/assert.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { Column } from './column.js';
 import type { TableDefinition } from './definition.js';
 import { PrefixTombstones } from './recent-writes.js';

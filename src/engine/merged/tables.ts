@@ -3,7 +3,7 @@
 import { assert, InvariantError } from '../../base/assert.js';
 import type { Database, StatementDatabase } from '../../platform/ports/database.js';
 import type { Schema } from '../contract/contract.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { tablesMadeBy } from '../sql/schema.js';
 import type { TableDefinitions } from './definition.js';
 import { removePrefix, tryRemovePrefix } from './prefix.js';

@@ -1,8 +1,8 @@
 /** Finds the rows that a device lacks, from its sketch or its ids (rule A41). */
 
-import { ID_DIGITS } from '../../base/row-set.js';
-import { CELL_WORDS, differenceOf } from '../../base/row-sketch.js';
-import type { HeldIds, Holdings, ScopeRows } from '../../base/rows-query.js';
+import { ID_DIGITS } from '../../base/rows/row-set.js';
+import { CELL_WORDS, differenceOf } from '../../base/rows/row-sketch.js';
+import type { HeldIds, Holdings, ScopeRows } from '../../base/rows/rows-query.js';
 import type { ReadRow } from './row-reader.js';
 import { changesOf, type ScopeIndex, sentLengthOf } from './scope-index.js';
 

@@ -7,7 +7,7 @@ import {
   type RowForm,
   type ScopePrefix,
   type ScopeRows,
-} from '../../base/rows-query.js';
+} from '../../base/rows/rows-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Scope } from '../merged/scope.js';
 import { PageCache } from './page-cache.js';

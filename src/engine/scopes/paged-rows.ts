@@ -1,8 +1,8 @@
 /** The keys and ids of a scope's rows at a replica. It has the digest and sketch of a device's `RowSet` (rules A41, A46). */
 
 import { digestOf } from '../../base/digest.js';
-import { bucketOf, ID_DIGITS, NO_ROWS } from '../../base/row-set.js';
-import { CELL_WORDS, toggle } from '../../base/row-sketch.js';
+import { bucketOf, ID_DIGITS, NO_ROWS } from '../../base/rows/row-set.js';
+import { CELL_WORDS, toggle } from '../../base/rows/row-sketch.js';
 import { BUCKETS, PagedMap, type PagedMapInit } from './paged-map.js';
 import type { ReadRow } from './row-reader.js';
 

@@ -2,9 +2,9 @@
 
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
-import { headingOf, type RowTexts } from '../../base/row-list.js';
-import { ID_DIGITS } from '../../base/row-set.js';
-import type { RowForm, RowValue, ScopePrefix } from '../../base/rows-query.js';
+import { headingOf, type RowTexts } from '../../base/rows/row-list.js';
+import { ID_DIGITS } from '../../base/rows/row-set.js';
+import type { RowForm, RowValue, ScopePrefix } from '../../base/rows/rows-query.js';
 import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import { exactly, valueNamer } from '../merged/layout.js';
 import type { Scope, ScopeTable } from '../merged/scope.js';

@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import { HearsayError } from '../../base/errors.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import { LIMITS } from '../../base/limits.js';
-import { CELL_WORDS } from '../../base/row-sketch.js';
+import { CELL_WORDS } from '../../base/rows/row-sketch.js';
 import {
   type Holdings,
   type RowForm,
@@ -12,7 +12,7 @@ import {
   type RowsAnswer,
   type ScopePrefix,
   type ScopeRows,
-} from '../../base/rows-query.js';
+} from '../../base/rows/rows-query.js';
 import type { Scope } from '../merged/scope.js';
 
 /** After so many characters of changes, the further scopes of an answer wait. One more page still fits into a message. */

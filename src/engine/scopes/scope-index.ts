@@ -4,8 +4,8 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
-import { rowListOf } from '../../base/row-list.js';
-import type { RowChanges } from '../../base/rows-query.js';
+import { rowListOf } from '../../base/rows/row-list.js';
+import type { RowChanges } from '../../base/rows/rows-query.js';
 import type { PagedMapInit } from './paged-map.js';
 import { PagedRows } from './paged-rows.js';
 import type { ReadRow, RowReader } from './row-reader.js';

@@ -5,14 +5,14 @@ import { describeBytes } from '../../base/bytes.js';
 import type { Claims } from '../../base/claims.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import type {
   Holdings,
   RowForm,
   RowsAnswer,
   ScopePrefix,
   ScopeRows,
-} from '../../base/rows-query.js';
+} from '../../base/rows/rows-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { QueryCall } from '../../wire/messages.js';
 import type { ServiceScopes } from '../contract/define.js';

@@ -9,7 +9,7 @@ import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
 import type { ExactValue, StateDatabase } from '../../platform/ports/database.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { TABLE_FUNCTIONS, UNPORTABLE_FUNCTIONS, UNSETTLED_FUNCTIONS } from './functions.js';
 import { LiveRows } from './live-rows.js';
 import { functionOf, type Instruction } from './program.js';

@@ -28,7 +28,7 @@ import { RECENT_WRITES } from '../merged/recent-writes.js';
 import type { Fields } from '../merged/table.js';
 import { type MergedTables, TableWriter } from '../merged/tables.js';
 import type { WriteSchedule } from '../merged/write-schedule.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import {
   DATE_FUNCTIONS,
   TABLE_FUNCTIONS,

@@ -8,7 +8,7 @@ import { InvariantError } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
 import { isLargeInteger } from '../../base/large-integer.js';
 import { LIMITS } from '../../base/limits.js';
-import { shortened } from '../../base/phrases.js';
+import { shortened } from '../../base/text/phrases.js';
 import type {
   Edition,
   EditionDifference,

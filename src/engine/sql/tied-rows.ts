@@ -4,7 +4,7 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
-import { shortened } from '../../base/phrases.js';
+import { shortened } from '../../base/text/phrases.js';
 import type { MergedTables } from '../merged/tables.js';
 import {
   armsOf,

@@ -3,8 +3,8 @@
 import { isPlainObject } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { jsonIn } from '../../base/or-else.js';
-import { show } from '../../base/phrases.js';
-import { isContainer } from '../../base/same-values.js';
+import { show } from '../../base/text/phrases.js';
+import { isContainer } from '../../base/json/same-values.js';
 import {
   type Columns,
   type Encoding,

@@ -13,7 +13,7 @@ import {
   type RootOperationNode,
 } from 'kysely';
 import { jsonIn } from '../../base/or-else.js';
-import { isContainer } from '../../base/same-values.js';
+import { isContainer } from '../../base/json/same-values.js';
 import { type Columns, nestedColumnsOf, type TableColumns } from './encodings.js';
 import { resultColumnsOf } from './result-columns.js';
 

@@ -9,7 +9,7 @@
 import { orderedIn } from '../../log/forced-log.js';
 import { compareBallots, isLater, isSameBallot, ZERO_BALLOT } from '../../timestamp/ballot.js';
 import { causalPart, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Tip } from '../../wire/forced-messages.js';
+import type { Tip } from '../../wire/messages/forced.js';
 import type { Answer } from '../../wire/messages.js';
 import type { Report, Target } from '../state.js';
 

@@ -5,7 +5,7 @@
  */
 
 import type { Name } from '../../base/ids.js';
-import { insertSorted } from '../../base/insert-sorted.js';
+import { insertSorted } from '../../base/collections/insert-sorted.js';
 import type { Acknowledged } from '../../wire/messages.js';
 import { isAtBranch, isOwnBranch } from '../branch.js';
 import { isSilent } from '../routing.js';

@@ -9,7 +9,7 @@ import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { asShown } from '../../compat/stored-errors.js';
 import { isLater } from '../../timestamp/ballot.js';
-import type { ForcedAnswered } from '../../wire/forced-messages.js';
+import type { ForcedAnswered } from '../../wire/messages/forced.js';
 import type { Answer, ClientUpdate, Declined } from '../../wire/messages.js';
 import { isAtBranch, ownBranchOf } from '../branch.js';
 import { ASK_AGAIN_MS, awaited, candidates, forgiveDeclined, isSilent } from '../routing.js';

@@ -6,7 +6,7 @@
  */
 
 import { traceRequest } from '../../base/followed-requests.js';
-import { insertSorted } from '../../base/insert-sorted.js';
+import { insertSorted } from '../../base/collections/insert-sorted.js';
 import { LIMITS } from '../../base/limits.js';
 import {
   compareStamps,

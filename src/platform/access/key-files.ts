@@ -2,11 +2,11 @@
 
 import { networkInterfaces } from 'node:os';
 import { HearsayError, thrownText } from '../../base/errors.js';
-import { withoutSecretPaths } from '../../base/secrets.js';
+import { withoutSecretPaths } from '../../base/text/secrets.js';
 import { formatAddress, isLoopbackHost, parseAddress } from '../transport/address.js';
-import { type BranchCredential, readCredential } from './branch-credential.js';
+import { type BranchCredential, readCredential } from './branch/credential.js';
 import { freshFiles } from './fresh-files.js';
-import { type OfficeIdentity, readOfficeIdentity } from './office-keys.js';
+import { type OfficeIdentity, readOfficeIdentity } from './branch/office-keys.js';
 import { isCredential, readKeys, type SharedKey } from './shared-keys.js';
 import { readTokenKeys, type TokenKeys } from './tokens.js';
 

@@ -10,8 +10,8 @@ import type { Connection, Listener, ListenInit, Transport } from '../ports/trans
 import { TroubleLog } from '../runtime/trouble-log.js';
 import { parseAddress } from '../transport/address.js';
 import type { Message } from '../../wire/messages.js';
-import type { BranchDoor } from './branch-door.js';
-import { readBranchOpening } from './branch-proof.js';
+import type { BranchDoor } from './branch/door.js';
+import { readBranchOpening } from './branch/proof.js';
 import { CredentialCheck } from './credential-check.js';
 import {
   exchange,

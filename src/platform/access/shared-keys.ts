@@ -23,7 +23,7 @@ const SECRET_BYTES = 32;
 
 export const drawSecret = (): string => randomBytes(SECRET_BYTES).toString('base64url');
 
-/** Whether the text is the credential of a branch (branch-credential.ts), which holds no shared key. */
+/** Whether the text is the credential of a branch (branch/credential.ts), which holds no shared key. */
 export const isCredential = (text: string): boolean => /^\s*branch /m.test(text);
 
 /** Parses a key file, which errors call `place`. Throws INVALID if there is no key, or a malformed one. */

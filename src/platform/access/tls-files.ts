@@ -3,7 +3,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { HearsayError, thrownText } from '../../base/errors.js';
-import { withoutSecretPaths } from '../../base/secrets.js';
+import { withoutSecretPaths } from '../../base/text/secrets.js';
 import {
   ExpiryWarnings,
   isRenewalDue,

@@ -19,7 +19,7 @@ import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { TOKEN_EXPIRED } from '../../compat/wording.js';
 import type { Visitor } from '../ports/visitor.js';
-import { branchSignature, type PublicTokenKey, withBranchSignature } from './branch-tokens.js';
+import { branchSignature, type PublicTokenKey, withBranchSignature } from './branch/tokens.js';
 import { readKeys, type SharedKey } from './shared-keys.js';
 
 export type Role = 'user' | 'admin';

@@ -2,7 +2,7 @@
 
 import type { TlsFiles } from '../access/tls-files.js';
 import { HearsayError } from '../../base/errors.js';
-import { withoutSecrets } from '../../base/secrets.js';
+import { withoutSecrets } from '../../base/text/secrets.js';
 import { formatAddress, type HostAndPort, parseAddress } from '../transport/address.js';
 
 export type DiscoveryPlace =

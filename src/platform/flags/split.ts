@@ -1,6 +1,6 @@
 /** Assigns the words of a command line to the flags and arguments of a table. */
 
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { type Given, type Syntax, syntaxOf, type Table, usageError, usageOf } from './options.js';
 
 /**

@@ -5,7 +5,7 @@ import { HearsayError } from '../../base/errors.js';
 import { isName, NAME_FORM } from '../../base/ids.js';
 import { jsonIn } from '../../base/or-else.js';
 import { readPlace } from '../discovery/place.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import {
   ADDRESS_FORM,
   formatAddress,

@@ -8,7 +8,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { REPLACE_REPLICA } from '../../base/damage-remedies.js';
+import { REPLACE_REPLICA } from '../../base/text/damage-remedies.js';
 import { FatalError } from '../../base/errors.js';
 import type { JournalDamage, JournalGroup } from '../ports/journal.js';
 import { makeDirectory, renameWithRetries, syncDirectory } from '../files/atomic-file.js';

@@ -7,7 +7,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.js';
 import { wholeOf } from '../../base/byte-source.js';
-import { REJOIN_CLUSTER } from '../../base/damage-remedies.js';
+import { REJOIN_CLUSTER } from '../../base/text/damage-remedies.js';
 import { FatalError } from '../../base/errors.js';
 import type {
   Journal,

@@ -6,7 +6,7 @@
  * bidirectional characters are escaped, since a terminal might obey them.
  */
 
-import { printableJson } from '../../base/printable.js';
+import { printableJson } from '../../base/text/printable.js';
 import type { Trace, TraceEvent } from '../../wire/messages.js';
 
 /** One line, without its end. */

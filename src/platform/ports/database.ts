@@ -109,7 +109,7 @@ export interface WholeTableRead {
   readonly helpfulIndex: () => readonly string[];
 }
 
-/** Finds the ranges that statements read and change. `src/base/range-names.ts` defines ranges and groupings. */
+/** Finds the ranges that statements read and change. `src/base/rows/range-names.ts` defines ranges and groupings. */
 export interface TableTracking {
   /** Starts or stops recording the changed ranges of a grouping. Without any grouping, writes cost nothing extra. */
   follow(grouping: string, on: boolean): void;

@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Scheduler } from '../ports/scheduler.js';
-import { type ChangesPiece, joinReply } from '../../wire/history-messages.js';
+import { type ChangesPiece, joinReply } from '../../wire/messages/history.js';
 import { ABOVE_CORE_IDS, Questions } from './questions.js';
 
 export interface BatchReply {

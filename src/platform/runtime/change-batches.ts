@@ -5,7 +5,7 @@ import { readCursor } from '../../wire/history/cursor.js';
 import { type ChangeBatch, decodeBatch } from '../../wire/history/batch.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { GetChanges } from '../../wire/history-messages.js';
+import type { GetChanges } from '../../wire/messages/history.js';
 import type { BatchReply } from './batch-questions.js';
 import { Backoff, pause } from './retry.js';
 

@@ -1,7 +1,7 @@
 /** Numbered questions that wait for their answers. Each question ends once, and a late answer is ignored. */
 
 import { HearsayError } from '../../base/errors.js';
-import { TransientMap } from '../../base/transient-map.js';
+import { TransientMap } from '../../base/collections/transient-map.js';
 
 /** The first id for a driver's own questions. A core's requests share the connection and stay below this id. */
 export const ABOVE_CORE_IDS = 2 ** 40;

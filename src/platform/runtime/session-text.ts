@@ -6,14 +6,14 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { isSessionId, parseOrigin, type SessionId } from '../../base/ids.js';
-import { indexOrEnd } from '../../base/index-or-end.js';
+import { indexOrEnd } from '../../base/text/index-or-end.js';
 import { isRefilledFrom } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { learn, type Past } from '../../timestamp/past.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { laterStamp, PHYSICAL_MAX_MS, type Stamp, ZERO_STAMP } from '../../timestamp/stamp.js';
 import { type FlatEntries, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
+import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
 
 export interface Seen extends Past {
   /** The greatest stamp that the session was shown. */

@@ -5,7 +5,7 @@
 
 import type { EventSink } from '../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import { faultWords } from '../../base/failure-text.js';
+import { faultWords } from '../../base/text/failure-text.js';
 
 const PERIOD_MS = 1000;
 const LINES_A_PERIOD = 50;

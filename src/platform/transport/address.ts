@@ -4,7 +4,7 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import { withoutSecrets } from '../../base/secrets.js';
+import { withoutSecrets } from '../../base/text/secrets.js';
 
 export interface HostAndPort {
   readonly host: string;

@@ -12,7 +12,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { WebSocket } from 'ws';
 import { LIMITS } from '../../base/limits.js';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
 import { formatAddress, type HostAndPort, parseDialled, schemeOf, undialable } from './address.js';
 import { DialDeadline, type SocketOptions } from './dial-deadline.js';

@@ -9,7 +9,7 @@ import type { SessionId } from '../../base/ids.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Tip } from '../../wire/forced-messages.js';
+import type { Tip } from '../../wire/messages/forced.js';
 import type { Collected, Query, QueryCall } from '../../wire/messages.js';
 import type { AnswerBasis } from '../interface/effects.js';
 import type { LinkId } from '../interface/events.js';

@@ -28,7 +28,7 @@ import {
   type UpdateBody,
   type UpdateId,
 } from '../../log/record.js';
-import type { Tip } from '../../wire/forced-messages.js';
+import type { Tip } from '../../wire/messages/forced.js';
 import { type KeptLog, UpdateLog } from '../../log/update-log.js';
 import { WaitIndex } from '../../log/wait-index.js';
 import type { Ballot } from '../../timestamp/ballot.js';

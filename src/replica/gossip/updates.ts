@@ -8,7 +8,7 @@
  * record.
  */
 
-import { doubtedClockNote } from '../../base/doubted-clock.js';
+import { doubtedClockNote } from '../../base/text/doubted-clock.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';

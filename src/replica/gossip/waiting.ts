@@ -13,7 +13,7 @@ import { orderedIn } from '../../log/forced-log.js';
 import { numberOf } from '../../log/record.js';
 import { isLater } from '../../timestamp/ballot.js';
 import { type MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Tip } from '../../wire/forced-messages.js';
+import type { Tip } from '../../wire/messages/forced.js';
 import type { LinkId } from '../interface/events.js';
 import { fetchMissing } from './fetch.js';
 import type { Ticket, WaitingRequest } from './state.js';

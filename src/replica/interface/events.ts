@@ -6,8 +6,8 @@ import type { LogRecord, UpdateBody } from '../../log/record.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { BacklogContents } from '../../wire/backlog.js';
-import type { Forward } from '../../wire/forced-messages.js';
-import type { Boot } from '../../wire/membership-messages.js';
+import type { Forward } from '../../wire/messages/forced.js';
+import type { Boot } from '../../wire/messages/membership.js';
 import type {
   Fetch,
   FrontendToReplica,

@@ -1,7 +1,7 @@
 /** Identity and tuning of a replica: fixed for as long as its process runs. */
 
 import type { MemberId, Name, Origin } from '../../base/ids.js';
-import type { Boot } from '../../wire/membership-messages.js';
+import type { Boot } from '../../wire/messages/membership.js';
 
 /** Tuning; the defaults suit one machine or one data centre. */
 export interface ReplicaTuning {

@@ -7,7 +7,7 @@ import type { ErrorCode } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { clusterSupports } from '../../compat/capabilities.js';
 import type { Credential, Membership } from '../../log/membership.js';
-import type { SetCredential } from '../../wire/membership-messages.js';
+import type { SetCredential } from '../../wire/messages/membership.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import type { LinkId } from '../interface/events.js';
 import { mayOrderChange, orderChange } from '../order/order.js';

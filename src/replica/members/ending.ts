@@ -3,13 +3,13 @@
  * unsupported version. The next identity resubmits the updates that only this identity holds.
  */
 
-import { RESTORE_BACKUP } from '../../base/damage-remedies.js';
+import { RESTORE_BACKUP } from '../../base/text/damage-remedies.js';
 import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
 import { canRun } from '../../compat/capabilities.js';
 import { copiesIn, type Final } from '../../log/membership.js';
 import { oldestStampMs } from '../../log/record.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Retired } from '../../wire/membership-messages.js';
+import type { Retired } from '../../wire/messages/membership.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import { awaitsRoom } from '../gossip/compaction.js';
 import { lostForGood } from '../gossip/membership/counted.js';

@@ -6,7 +6,7 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
-import type { Boot, ClaimGranted, ClaimRefused } from '../../wire/membership-messages.js';
+import type { Boot, ClaimGranted, ClaimRefused } from '../../wire/messages/membership.js';
 import { isBranchLink } from '../gossip/branches/roles.js';
 import type { LinkId, ReplicaCounterpart } from '../interface/events.js';
 import { isMember } from '../gossip/membership/label.js';

@@ -1,7 +1,7 @@
 /** Detects that a majority is gone for good, which only an operator can repair (rules F). */
 
 import { compareNames } from '../../base/ids.js';
-import { recoveryCommand } from '../../base/recovery-command.js';
+import { recoveryCommand } from '../../base/text/recovery-command.js';
 import { type Member, majorityIn } from '../../log/membership.js';
 import type { MembersState } from './state.js';
 

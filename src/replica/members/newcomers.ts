@@ -6,7 +6,7 @@ import { LIMITS } from '../../base/limits.js';
 import { clusterSupports } from '../../compat/capabilities.js';
 import { DUPLICATE_NAME } from '../../compat/wording.js';
 import { replicasIn } from '../../log/membership.js';
-import type { Retired } from '../../wire/membership-messages.js';
+import type { Retired } from '../../wire/messages/membership.js';
 import type { JoinerHello, ReplicaHello } from '../../wire/messages.js';
 import { isDispensable } from './ending.js';
 import type { MembersState } from './state.js';

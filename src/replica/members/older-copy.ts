@@ -9,8 +9,8 @@ import type { ForcedLog } from '../../log/forced-log.js';
 import type { LastRecord } from '../../log/last-records.js';
 import { type Ballot, compareBallots, isSameBallot } from '../../timestamp/ballot.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Witness } from '../../wire/hello-messages.js';
-import type { Boot } from '../../wire/membership-messages.js';
+import type { Witness } from '../../wire/messages/hello.js';
+import type { Boot } from '../../wire/messages/membership.js';
 import type { Hello, ReplicaHello } from '../../wire/messages.js';
 import type { MembersState } from './state.js';
 

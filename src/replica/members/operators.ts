@@ -6,7 +6,7 @@
 import type { ErrorCode } from '../../base/errors.js';
 import { compareNames, nameOf } from '../../base/ids.js';
 import { type Member, readQuorumIn, replicasIn } from '../../log/membership.js';
-import type { ChangeMembers } from '../../wire/membership-messages.js';
+import type { ChangeMembers } from '../../wire/messages/membership.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import type { LinkId } from '../interface/events.js';
 import { describeRanges, send, wakeBy } from '../gossip/turn.js';

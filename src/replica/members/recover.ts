@@ -24,7 +24,7 @@ import {
   SESSIONS_WAIT,
 } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Recover, RecoverHalt, RecoverHalted } from '../../wire/membership-messages.js';
+import type { Recover, RecoverHalt, RecoverHalted } from '../../wire/messages/membership.js';
 import type { LinkId } from '../interface/events.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { isMember, isMemberIn } from '../gossip/membership/label.js';

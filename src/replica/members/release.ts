@@ -6,7 +6,7 @@
 import type { ErrorCode } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import type { Recover } from '../../wire/membership-messages.js';
+import type { Recover } from '../../wire/messages/membership.js';
 import type { LinkId } from '../interface/events.js';
 import { isMemberIn } from '../gossip/membership/label.js';
 import { send } from '../gossip/turn.js';

@@ -6,7 +6,7 @@
 import { trace } from '../../base/followed-requests.js';
 import type { MemberId, Name } from '../../base/ids.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Frozen } from '../../wire/membership-messages.js';
+import type { Frozen } from '../../wire/messages/membership.js';
 import { memberOf } from '../gossip/membership/label.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { primaryHeard } from '../order/follow.js';

@@ -8,7 +8,7 @@ import type {
   MembersChanged,
   RecoverHalted,
   SetCredential,
-} from '../../wire/membership-messages.js';
+} from '../../wire/messages/membership.js';
 import type { LinkId } from '../interface/events.js';
 import type { Turn } from '../gossip/turn.js';
 import type { BranchKind } from '../interface/identity.js';

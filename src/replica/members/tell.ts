@@ -6,7 +6,7 @@
 import { isReservedOrigin, type MemberId, memberOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Membership } from '../../log/membership.js';
-import type { Retired } from '../../wire/membership-messages.js';
+import type { Retired } from '../../wire/messages/membership.js';
 import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { isDispensable } from './ending.js';

@@ -9,7 +9,7 @@ import { assert } from '../../base/assert.js';
 import type { Name } from '../../base/ids.js';
 import { isLater, isSameBallot } from '../../timestamp/ballot.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Nack, PreVote, Vote, VoteAnswered } from '../../wire/forced-messages.js';
+import type { Nack, PreVote, Vote, VoteAnswered } from '../../wire/messages/forced.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { become, hearsPrimary, stepBack, suspectLater } from './follow.js';
 import { isElector, isQuorum, mayVote } from './quorum.js';

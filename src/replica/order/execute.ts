@@ -7,7 +7,7 @@ import { DIGEST_DIGITS } from '../../base/digest.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import { assert } from '../../base/assert.js';
 import type { SessionId } from '../../base/ids.js';
-import { shortened } from '../../base/phrases.js';
+import { shortened } from '../../base/text/phrases.js';
 import { type ForcedEntry, isCounted } from '../../log/forced-log.js';
 import { numberOf } from '../../log/record.js';
 import type { ForcedAnswer, ForcedResult } from '../../log/results-table.js';

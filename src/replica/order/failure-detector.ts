@@ -2,7 +2,7 @@
 
 import type { Name } from '../../base/ids.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
-import type { ForcedStanding } from '../../wire/forced-messages.js';
+import type { ForcedStanding } from '../../wire/messages/forced.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import { wakeBy } from '../gossip/turn.js';

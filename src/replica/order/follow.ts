@@ -3,7 +3,7 @@
 import { trace } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { type Ballot, isLater, isSameBallot } from '../../timestamp/ballot.js';
-import type { ForcedStanding } from '../../wire/forced-messages.js';
+import type { ForcedStanding } from '../../wire/messages/forced.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { readyAll } from './pending.js';

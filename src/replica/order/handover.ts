@@ -7,7 +7,7 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
-import type { Handover } from '../../wire/membership-messages.js';
+import type { Handover } from '../../wire/messages/membership.js';
 import type { StatusValue } from '../../wire/messages.js';
 import { isMemberIn } from '../gossip/membership/label.js';
 import { send, wakeBy } from '../gossip/turn.js';

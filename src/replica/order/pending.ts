@@ -6,7 +6,7 @@ import { orderedIn } from '../../log/forced-log.js';
 import { majorityIn } from '../../log/membership.js';
 import { keyOf, numberOf, type UpdateBody, type UpdateId } from '../../log/record.js';
 import type { ForcedAnswer } from '../../log/results-table.js';
-import type { ForcedAnswered } from '../../wire/forced-messages.js';
+import type { ForcedAnswered } from '../../wire/messages/forced.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';

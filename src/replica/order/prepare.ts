@@ -8,7 +8,7 @@ import { trace } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, type ForcedEntry } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
-import type { Prepare, PrepareOk } from '../../wire/forced-messages.js';
+import type { Prepare, PrepareOk } from '../../wire/messages/forced.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import { send } from '../gossip/turn.js';
 import { appendEarly, owe } from './backup.js';

@@ -6,7 +6,7 @@
 
 import { LIMITS } from '../../base/limits.js';
 import { keyOf, numberOf } from '../../log/record.js';
-import type { Forward, Forwarded } from '../../wire/forced-messages.js';
+import type { Forward, Forwarded } from '../../wire/messages/forced.js';
 import type { Update } from '../../wire/messages.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import type { LinkId, Offer } from '../interface/events.js';

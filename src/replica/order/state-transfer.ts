@@ -4,7 +4,7 @@ import { trace } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, type ForcedEntry, orderedIn } from '../../log/forced-log.js';
 import { isLater, isSameBallot, laterBallot } from '../../timestamp/ballot.js';
-import type { GetState, State } from '../../wire/forced-messages.js';
+import type { GetState, State } from '../../wire/messages/forced.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { offer, prefersOffers } from '../gossip/links/offers.js';
 import { isDistant } from '../gossip/state.js';

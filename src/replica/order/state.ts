@@ -18,7 +18,7 @@ import type { ResultsTable } from '../../log/results-table.js';
 import { WaitIndex } from '../../log/wait-index.js';
 import { type Ballot, ZERO_BALLOT } from '../../timestamp/ballot.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { ForcedStanding } from '../../wire/forced-messages.js';
+import type { ForcedStanding } from '../../wire/messages/forced.js';
 import type { ReplicaStatus, StatusValue } from '../../wire/messages.js';
 import type { LinkId, Objection } from '../interface/events.js';
 import { type GossipState, Peer } from '../gossip/state.js';

@@ -4,7 +4,7 @@ import type { Claims } from '../../base/claims.js';
 import type { HttpRequest } from '../../platform/ports/transport.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Service } from '../../engine/contract/define.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 
 const REQUIRE_TOKENS = 'run "hearsay serve" or "hearsay frontend" with --token-key FILE';

@@ -6,11 +6,11 @@
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
-import { ROWS } from '../../base/rows-query.js';
+import { ROWS } from '../../base/rows/rows-query.js';
 import { SQL } from '../../base/sql-query.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/contract/define.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type {
   Answered,

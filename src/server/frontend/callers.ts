@@ -1,6 +1,6 @@
 /** The callers that wait for a front end's answers. The core knows each caller by its id, and treats all alike. */
 
-import { TransientMap } from '../../base/transient-map.js';
+import { TransientMap } from '../../base/collections/transient-map.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { ClientAnswer } from './admission.js';
 

@@ -10,7 +10,7 @@ import { decodeBatch } from '../../wire/history/batch.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { BatchQuestions, type BatchReply } from '../../platform/runtime/batch-questions.js';
-import { type GetChanges, splitReply } from '../../wire/history-messages.js';
+import { type GetChanges, splitReply } from '../../wire/messages/history.js';
 import type { Declined } from '../../wire/messages.js';
 import { refusalOf } from './admission.js';
 

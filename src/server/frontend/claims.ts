@@ -3,7 +3,7 @@
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import { ROWS } from '../../base/rows-query.js';
+import { ROWS } from '../../base/rows/rows-query.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/contract/define.js';
 import { selectClaims } from '../../engine/contract/permissions.js';

@@ -8,9 +8,9 @@ import type { ControlProcess } from '../../platform/ports/disturbance.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { ABOVE_CORE_IDS, Questions } from '../../platform/runtime/questions.js';
-import type { UnsettledRequest } from '../../wire/membership-messages.js';
+import type { UnsettledRequest } from '../../wire/messages/membership.js';
 import type { GetFailedUpdates } from '../../wire/failed-updates.js';
-import type { Rebuild, SetCredential } from '../../wire/membership-messages.js';
+import type { Rebuild, SetCredential } from '../../wire/messages/membership.js';
 import type {
   BackupPart,
   ChangeMembers,

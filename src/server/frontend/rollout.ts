@@ -8,7 +8,7 @@ import { updatesOf } from '../../frontend/turn.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import type {
   Answer,
   ClientUpdate,

@@ -21,7 +21,7 @@ import { atTime } from '../../engine/environment/update-time.js';
 import { learn, needsTrimming } from '../../timestamp/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
 import { durabilityOf, learnFrom, updateMessage } from '../../wire/client-update.js';
-import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
+import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
 import type { Answered, Arguments, ClientQuery, Failed } from '../../wire/messages.js';
 import type { LocalClients } from '../frontend/local-clients.js';
 import type { ClientAnswer, ClientRequest } from '../frontend/admission.js';

@@ -1,10 +1,10 @@
 /** Reads an HTTP request: its options, its user and its arguments. The transport has already checked the token. */
 
 import { HearsayError } from '../../base/errors.js';
-import { indexOrEnd } from '../../base/index-or-end.js';
+import { indexOrEnd } from '../../base/text/index-or-end.js';
 import { LIMITS } from '../../base/limits.js';
 import type { HttpRequest } from '../../platform/ports/transport.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { readJson } from '../../platform/runtime/read-json.js';
 import { checkArguments } from '../../wire/arguments.js';
 import type { Arguments, Consistency } from '../../wire/messages.js';

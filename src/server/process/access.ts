@@ -2,14 +2,14 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
-import type { BranchCredential } from '../../platform/access/branch-credential.js';
-import { BranchDoor, type BranchDoorInit } from '../../platform/access/branch-door.js';
-import { BranchTransport } from '../../platform/access/branch-transport.js';
-import { IdentityProvider } from '../../platform/access/identity-provider.js';
+import type { BranchCredential } from '../../platform/access/branch/credential.js';
+import { BranchDoor, type BranchDoorInit } from '../../platform/access/branch/door.js';
+import { BranchTransport } from '../../platform/access/branch/transport.js';
+import { IdentityProvider } from '../../platform/access/provider/identity-provider.js';
 import { openClusterKey, openTokenKeys, tokenKeyOf } from '../../platform/access/key-files.js';
-import type { Authorities } from '../../platform/access/key-set-download.js';
+import type { Authorities } from '../../platform/access/provider/key-set-download.js';
 import { KeyedTransport } from '../../platform/access/keyed-transport.js';
-import { announcing, KnownOffice } from '../../platform/access/office-keys.js';
+import { announcing, KnownOffice } from '../../platform/access/branch/office-keys.js';
 import { TokenGate } from '../../platform/access/token-gate.js';
 import type { TokenKeys } from '../../platform/access/tokens.js';
 import { KeptFile } from '../../platform/files/kept-file.js';

@@ -8,7 +8,7 @@ import { placeToListen } from '../../platform/access/key-files.js';
 import { openTls } from '../../platform/access/tls-files.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import { type Undo, undoAll } from '../../engine/environment/replace-global.js';
 import { shieldProcess } from '../../engine/limits/process-state.js';
 import { shielded } from '../../engine/limits/signals.js';

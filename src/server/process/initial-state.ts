@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { wholeOf } from '../../base/byte-source.js';
 import { digestOf } from '../../base/digest.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import { orElse } from '../../base/or-else.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';

@@ -12,7 +12,7 @@ import type { UpdateBody } from '../../log/record.js';
 import type { Objection, Offer } from '../../replica/interface/events.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
-import type { Forward } from '../../wire/forced-messages.js';
+import type { Forward } from '../../wire/messages/forced.js';
 import type { Update } from '../../wire/messages.js';
 import { Probation, schemaOverrun } from '../shared/probation.js';
 import type { ReplicaContext } from './components.js';

@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { frontendName, type Name } from '../../base/ids.js';
-import { notEnrolled } from '../../base/not-enrolled.js';
+import { notEnrolled } from '../../base/text/not-enrolled.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { Hello, Message } from '../../wire/messages.js';
 import { otherSiteRefusal } from '../shared/operator-guard.js';

@@ -31,7 +31,7 @@ import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { Links } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
 import type { KeptUpdate } from '../../wire/kept-updates.js';
-import type { Boot } from '../../wire/membership-messages.js';
+import type { Boot } from '../../wire/messages/membership.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
 import type { ReplicaFlags } from '../flags.js';
 import type { StateLoading } from './disk/recovery.js';

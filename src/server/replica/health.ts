@@ -1,6 +1,6 @@
 /** Tracks the health of a replica: its load, which decides its status, and its clock (rules H). */
 
-import { doubtedClockNote } from '../../base/doubted-clock.js';
+import { doubtedClockNote } from '../../base/text/doubted-clock.js';
 import type { Random } from '../../base/random.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';

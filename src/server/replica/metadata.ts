@@ -1,7 +1,7 @@
 /** The keys of the journal's metadata, and the forms of their values. Keys and field names are a stored format. */
 
 import * as z from 'zod';
-import { REJOIN_CLUSTER } from '../../base/damage-remedies.js';
+import { REJOIN_CLUSTER } from '../../base/text/damage-remedies.js';
 import { damaged } from '../../base/errors.js';
 import type { MemberId, Origin } from '../../base/ids.js';
 import { orElse } from '../../base/or-else.js';

@@ -10,7 +10,7 @@ import { hearsayVersionOf, supports, isAtLeast } from '../../compat/capabilities
 import { branchesIn, type Member, replicasIn } from '../../log/membership.js';
 import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
-import { knownSignatures } from '../../wire/hello-messages.js';
+import { knownSignatures } from '../../wire/messages/hello.js';
 import type { FrontendHello, Hello, ReplicaHello } from '../../wire/messages.js';
 import { pack, unpack } from '../../wire/msgpack.js';
 import { MemberSignatures, type Sighting } from '../shared/signatures/member-signatures.js';

@@ -5,8 +5,8 @@
 
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
-import { ROWS } from '../../base/rows-query.js';
-import { listed } from '../../base/phrases.js';
+import { ROWS } from '../../base/rows/rows-query.js';
+import { listed } from '../../base/text/phrases.js';
 import { bodiesIn, type ForcedEntry } from '../../log/forced-log.js';
 import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
 import { isBranch } from '../../replica/questions.js';
@@ -14,7 +14,7 @@ import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects
 import type { LinkId, Objection } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Service } from '../../engine/contract/define.js';
-import { failureText } from '../../base/failure-text.js';
+import { failureText } from '../../base/text/failure-text.js';
 import type { Message, Query, QueryCall } from '../../wire/messages.js';
 import {
   type OperationUse,

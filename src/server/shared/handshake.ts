@@ -3,7 +3,7 @@
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Service } from '../../engine/contract/define.js';
-import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
+import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
 import type { ClusterIdentity, ReplicaHello } from '../../wire/messages.js';
 import { pack } from '../../wire/msgpack.js';
 

@@ -9,7 +9,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { assert } from '../../base/assert.js';
 import type { Spool } from '../../base/byte-source.js';
-import { REPLACE_REPLICA } from '../../base/damage-remedies.js';
+import { REPLACE_REPLICA } from '../../base/text/damage-remedies.js';
 import { FatalError } from '../../base/errors.js';
 import { jsonIn } from '../../base/or-else.js';
 import { keyOf, type UpdateBody } from '../../log/record.js';

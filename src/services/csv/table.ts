@@ -5,7 +5,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { doubtAbout, lossIn, numbersIn } from './numbers.js';
 import { textOfFormula, tidied, withoutMisreading, writtenText } from './text.js';
 

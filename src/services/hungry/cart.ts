@@ -2,7 +2,7 @@
 
 import type { Database } from '../../platform/ports/database.js';
 import { type Refusal, refuse } from '../../base/refusal.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 
 /** The arguments of `cost` and `order`. */
 export interface Cart {

@@ -2,7 +2,7 @@
 
 import { fix, isValid, toNormalised, validOutcode } from 'postcode';
 import { z } from 'zod';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { DELIVERY_NAMES } from './cart.js';
 
 /** Control characters and lone surrogates. */

@@ -8,7 +8,7 @@ import type { Database } from '../../platform/ports/database.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
 import { lossIn } from '../csv/numbers.js';
 import { CsvTable } from '../csv/table.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { isPrintable, isTag, isUserId, USER_FORM } from './forms.js';
 import {
   COLUMNS,

@@ -1,6 +1,6 @@
 /** Counts what a restore replayed and left out, and describes it. Memory does not grow with the archive. */
 
-import { shortened } from '../../base/phrases.js';
+import { shortened } from '../../base/text/phrases.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { Choice } from './restore-cut.js';
 import { describeTime, isoTime } from './point-in-time.js';

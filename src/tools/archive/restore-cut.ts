@@ -3,7 +3,7 @@
  * limit, and all that it may depend on is kept.
  */
 
-import { countBelow } from '../../base/count-below.js';
+import { countBelow } from '../../base/collections/count-below.js';
 import { isReservedOrigin, type Origin } from '../../base/ids.js';
 import type { FeedRecord, FeedUpdate } from '../../wire/history/batch.js';
 

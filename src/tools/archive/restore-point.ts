@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import type { Spool } from '../../base/byte-source.js';
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
-import { printable, printableJson } from '../../base/printable.js';
+import { printable, printableJson } from '../../base/text/printable.js';
 import { flag, type Values } from '../../platform/flags/options.js';
 import { numberOf } from '../../log/record.js';
 import { packSnapshot } from '../../server/replica/disk/snapshot.js';

@@ -7,7 +7,7 @@
 import type { ByteSource, OnProgress } from '../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
-import { printable, printableJson } from '../../base/printable.js';
+import { printable, printableJson } from '../../base/text/printable.js';
 import type {
   BackupClient,
   ClusterStatus,
@@ -18,7 +18,7 @@ import type {
 import { cursorOfSnapshot } from '../../wire/history/cursor.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
-import { replicasOf } from '../../client/member-notes.js';
+import { replicasOf } from '../../client/status/member-notes.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import { SnapshotDownload } from '../../server/replica/lifecycle/snapshot-download.js';

@@ -16,7 +16,7 @@ import {
 import { splitWords } from '../../platform/flags/split.js';
 import { SERVICE, settingFlag } from '../../server/flags.js';
 import type { Service } from '../../engine/contract/define.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { type Command, type Commands, tableOf } from './command.js';
 import { commandHelp, overview, serviceHelp } from './help.js';
 import { loadService } from '../service-file/own-service.js';

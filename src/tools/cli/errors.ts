@@ -1,7 +1,7 @@
 /** Maps an error to its message and exit status. */
 
 import { ERROR_CODES, FatalError, HearsayError } from '../../base/errors.js';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import { StartError } from '../cluster/runner.js';
 import { LoadError } from '../service-file/load-error.js';
 

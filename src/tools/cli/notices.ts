@@ -4,7 +4,7 @@
  */
 
 import { basename } from 'node:path';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Surroundings, Terminal } from './surroundings.js';
 

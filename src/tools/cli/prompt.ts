@@ -6,7 +6,7 @@ import type { Client } from '../../client/api.js';
 import { completeLine } from '../lines/complete.js';
 import { DegradedResults } from '../lines/degraded-results.js';
 import { runLines } from '../lines/line-mode.js';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import type { Notices } from './notices.js';
 import type { Surroundings } from './surroundings.js';
 

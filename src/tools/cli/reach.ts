@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
-import { printable, printableJson } from '../../base/printable.js';
+import { printable, printableJson } from '../../base/text/printable.js';
 import type { BackupClient, ClientOptions, MembersChange } from '../../client/api.js';
 import { readPlace } from '../../platform/discovery/place.js';
 import { flag, forbid, group, type Option, type Values } from '../../platform/flags/options.js';

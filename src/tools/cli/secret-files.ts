@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { secretText } from '../../platform/access/secret-text.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import { withoutSecretPaths } from '../../base/secrets.js';
+import { withoutSecretPaths } from '../../base/text/secrets.js';
 import type { ClientOptions } from '../../client/api.js';
 import { isPipeOrDevice, isStdin, readStdin } from './streams.js';
 import type { Credentials, Surroundings } from './surroundings.js';

@@ -5,7 +5,7 @@ import { createToken } from '../../platform/access/create-token.js';
 import { parseUserClaims } from '../../platform/access/user-claims.js';
 import type { Claims } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import { connectForCommand } from '../../client/connect.js';
 import { withDefaults } from '../../platform/flags/options.js';
 import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';

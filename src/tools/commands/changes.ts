@@ -1,4 +1,4 @@
-import { printableJson } from '../../base/printable.js';
+import { printableJson } from '../../base/text/printable.js';
 import { flag, toggle } from '../../platform/flags/options.js';
 import { changesIn } from '../../wire/history/batch.js';
 import { command } from '../cli/command.js';

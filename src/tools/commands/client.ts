@@ -4,7 +4,7 @@ import type { Client, InspectingClient } from '../../client/api.js';
 import { DegradedResults } from '../lines/degraded-results.js';
 import { runLines } from '../lines/line-mode.js';
 import { argument, flag, toggle, usageError, type Values } from '../../platform/flags/options.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { command } from '../cli/command.js';
 import { Notices } from '../cli/notices.js';
 import { servePrompt } from '../cli/prompt.js';

@@ -1,12 +1,12 @@
 import { HearsayError } from '../../base/errors.js';
-import { shortened } from '../../base/phrases.js';
+import { shortened } from '../../base/text/phrases.js';
 import {
   type FailedListing,
   type ListedUpdate,
   listFailed,
   resolveFailed,
-} from '../../client/failed-updates.js';
-import { printable, printableJson } from '../../base/printable.js';
+} from '../../client/admin/failed-updates.js';
+import { printable, printableJson } from '../../base/text/printable.js';
 import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { oneOf } from '../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';

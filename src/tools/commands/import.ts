@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import { argument, flag } from '../../platform/flags/options.js';
 import { DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';

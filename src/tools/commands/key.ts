@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { isSuccessionLine, successionLine } from '../../platform/access/key-succession.js';
+import { isSuccessionLine, successionLine } from '../../platform/access/branch/key-succession.js';
 import { secretText } from '../../platform/access/secret-text.js';
 import { drawSecret, keyOf, readKeys, signingKey } from '../../platform/access/shared-keys.js';
 import { FatalError, thrownText } from '../../base/errors.js';
-import { withoutSecretPaths } from '../../base/secrets.js';
-import { printable } from '../../base/printable.js';
+import { withoutSecretPaths } from '../../base/text/secrets.js';
+import { printable } from '../../base/text/printable.js';
 import { argument } from '../../platform/flags/options.js';
 import { oneOf } from '../../platform/flags/values.js';
 import { command } from '../cli/command.js';

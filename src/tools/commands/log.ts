@@ -1,4 +1,4 @@
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import type { Client } from '../../client/api.js';
 import { flag } from '../../platform/flags/options.js';
 import { duration, listOf, oneOf, onOrOff, processName } from '../../platform/flags/values.js';

@@ -3,9 +3,9 @@
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import { argument, toggle } from '../../platform/flags/options.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { services } from '../../services/registry.js';
 import { command } from '../cli/command.js';
 import { manifest, ownScriptsPolicy, PACKAGE, sourceOf } from '../cli/package.js';

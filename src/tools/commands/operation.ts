@@ -6,7 +6,7 @@ import { answerWords } from '../lines/line-mode.js';
 import { argument, flag, rest, toggle } from '../../platform/flags/options.js';
 import { oneOf, text, wholeNumber } from '../../platform/flags/values.js';
 import { named } from '../lines/arguments.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import { services } from '../../services/registry.js';
 import { command, type Command } from '../cli/command.js';
 import { CLUSTER, printAnswer } from '../cli/reach.js';

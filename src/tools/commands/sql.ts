@@ -1,9 +1,9 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import { printable, printableJson } from '../../base/printable.js';
+import { printable, printableJson } from '../../base/text/printable.js';
 import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
 import { sqlTable } from '../lines/sql-table.js';
-import { runSql } from '../../client/sql.js';
+import { runSql } from '../../client/admin/sql.js';
 import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { csvLine } from '../../services/csv/text.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';

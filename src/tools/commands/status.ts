@@ -1,5 +1,5 @@
-import { printableJson } from '../../base/printable.js';
-import { STATUS_MEANINGS } from '../../client/member-notes.js';
+import { printableJson } from '../../base/text/printable.js';
+import { STATUS_MEANINGS } from '../../client/status/member-notes.js';
 import { statusTable } from '../lines/status-table.js';
 import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { either, processName, valueType } from '../../platform/flags/values.js';

@@ -11,7 +11,7 @@ import {
 } from '../../platform/access/tokens.js';
 import { assert } from '../../base/assert.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import { argument, flag, forbid, usageError, type Values } from '../../platform/flags/options.js';
 import { claimsObject, oneOf, type ValueType, wholeNumber } from '../../platform/flags/values.js';
 import { command } from '../cli/command.js';

@@ -1,5 +1,5 @@
 import { HearsayError } from '../../base/errors.js';
-import { printable, printableJson } from '../../base/printable.js';
+import { printable, printableJson } from '../../base/text/printable.js';
 import { argument } from '../../platform/flags/options.js';
 import { isCalled } from '../../platform/observe/event-filter.js';
 import { type Way, wayLines, Ways } from '../../platform/observe/ways.js';

@@ -1,7 +1,11 @@
 import { HearsayError } from '../../base/errors.js';
-import { shortened } from '../../base/phrases.js';
-import { printable, printableJson } from '../../base/printable.js';
-import { type HeldUpdate, listUnsettled, settleUpdates } from '../../client/unsettled-updates.js';
+import { shortened } from '../../base/text/phrases.js';
+import { printable, printableJson } from '../../base/text/printable.js';
+import {
+  type HeldUpdate,
+  listUnsettled,
+  settleUpdates,
+} from '../../client/admin/unsettled-updates.js';
 import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { oneOf } from '../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';

@@ -1,7 +1,7 @@
 /** Runs a service's local queries as a device does, to find those that read outside their scopes (rules A43, A45). */
 
 import { type HearsayError, thrownText } from '../../base/errors.js';
-import { rowListOf } from '../../base/row-list.js';
+import { rowListOf } from '../../base/rows/row-list.js';
 import { Copy } from '../../device/copy.js';
 import { LocalService } from '../../device/local-service.js';
 import { ScopeGuard } from '../../device/scope-guard.js';

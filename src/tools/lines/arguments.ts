@@ -5,7 +5,7 @@ import type {
   ArgumentDescription,
   OperationDescription,
 } from '../../base/operation-description.js';
-import { show, unknownArgument } from '../../base/phrases.js';
+import { show, unknownArgument } from '../../base/text/phrases.js';
 import { readJson } from '../../platform/runtime/read-json.js';
 
 /** Characters of a text up to which a message shows how to write it in quotes. */

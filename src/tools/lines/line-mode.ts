@@ -9,7 +9,7 @@ import type { OperationDescription } from '../../wire/messages.js';
 import type { Client, QueryResult } from '../../client/api.js';
 import type { DegradedResults } from './degraded-results.js';
 import { usageOf } from './pairs.js';
-import { printable, printableJson } from '../../base/printable.js';
+import { printable, printableJson } from '../../base/text/printable.js';
 import { splitLine, type Word } from './split.js';
 import { statusTable } from './status-table.js';
 import { type Command, parseCommand, quoteWord } from './words.js';

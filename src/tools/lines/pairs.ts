@@ -5,7 +5,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { named } from './arguments.js';
-import { show } from '../../base/phrases.js';
+import { show } from '../../base/text/phrases.js';
 import { readJson } from '../../platform/runtime/read-json.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import type { Word } from './split.js';

@@ -1,8 +1,8 @@
 /** Lays out the answer of `hearsay sql` as a table of text. */
 
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 import type { SqlAnswer } from '../../base/sql-query.js';
-import { cellText, isNumeric } from '../../client/sql.js';
+import { cellText, isNumeric } from '../../client/admin/sql.js';
 import { cells, widthOf } from '../terminal/line.js';
 
 const GAP = '  ';

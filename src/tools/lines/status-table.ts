@@ -14,17 +14,17 @@ import {
   branchSummary,
   concernsOf,
   isUnlinked,
-} from '../../client/branch-notes.js';
-import { timeOf } from '../../client/lag-notes.js';
-import { replicasOf, roleOf, statusOf } from '../../client/member-notes.js';
+} from '../../client/status/branch-notes.js';
+import { timeOf } from '../../client/status/lag-notes.js';
+import { replicasOf, roleOf, statusOf } from '../../client/status/member-notes.js';
 import {
   BRANCHES_NAMED,
   type Warning,
   type WarningKind,
   warningsOf,
-} from '../../client/warnings.js';
+} from '../../client/status/warnings.js';
 import { hearsayVersionOf } from '../../compat/capabilities.js';
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 
 /** Digits of a state hash that tell equal states from different ones on a screen. */
 const HASH_SHOWN = 8;

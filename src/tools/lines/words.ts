@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { named } from './arguments.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { alternatives, show } from '../../base/text/phrases.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import { type Pair, readPairs } from './pairs.js';
 import { splitLine, type Word } from './split.js';

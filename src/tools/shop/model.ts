@@ -6,7 +6,7 @@
  * leaves the cart unchanged.
  */
 
-import { NOT_SENT } from '../../base/phrases.js';
+import { NOT_SENT } from '../../base/text/phrases.js';
 import type { Arguments, OperationDescription } from '../../wire/messages.js';
 import {
   type Answers,

@@ -10,7 +10,7 @@ import {
   labelOf,
   omissionNote,
   sectionsOf,
-} from '../../client/inspection-notes.js';
+} from '../../client/status/inspection-notes.js';
 import { type Line, lineWidth, pad, type Role, span, wrap } from './line.js';
 import { only, type Step } from './request.js';
 import { clamp, type Move, scrolled } from './scroll.js';

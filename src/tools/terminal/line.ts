@@ -3,7 +3,7 @@
  * width characters. So `widthOf` matches the terminal, and a user's text cannot draw outside its panel.
  */
 
-import { printable } from '../../base/printable.js';
+import { printable } from '../../base/text/printable.js';
 
 /** The meaning of a text. looks.ts maps each role to a style. */
 export type Role =

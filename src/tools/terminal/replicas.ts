@@ -4,9 +4,9 @@
  */
 
 import type { ClusterStatus, MemberStatus } from '../../client/api.js';
-import { branchSummary, isUnlinked } from '../../client/branch-notes.js';
-import { roleOf, STATUS_MEANINGS, statusOf } from '../../client/member-notes.js';
-import { faultsFirst, warningsOf } from '../../client/warnings.js';
+import { branchSummary, isUnlinked } from '../../client/status/branch-notes.js';
+import { roleOf, STATUS_MEANINGS, statusOf } from '../../client/status/member-notes.js';
+import { faultsFirst, warningsOf } from '../../client/status/warnings.js';
 import { openInside } from './inside.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
 import { andThen, only, type Step } from './request.js';

@@ -4,7 +4,7 @@ import { isReservedOrigin, type Origin } from '../../base/ids.js';
 import { isAlias, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { fields, flag } from '../fields.js';
-import { cursor } from '../history-messages.js';
+import { cursor } from '../messages/history.js';
 import type { Change } from './change.js';
 import { type Cursor, cursorEnding, readCursor } from './cursor.js';
 import { decodeAs, encodeAs, entries, type Execution, type HistoryEntry } from './entry.js';

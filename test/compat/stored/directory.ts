@@ -6,7 +6,7 @@ import { noteStart } from '../../../src/server/replica/lifecycle/identity.js';
 import { storedHistory } from '../../../src/server/replica/rejoin/inherited-records.js';
 import { readNote } from '../../../src/server/replica/rejoin/rejoin-note.js';
 import { ReplicaDirectory } from '../../../src/server/storage/replica-directory.js';
-import type { Boot } from '../../../src/wire/membership-messages.js';
+import type { Boot } from '../../../src/wire/messages/membership.js';
 
 export interface Directory {
   readonly data: string;

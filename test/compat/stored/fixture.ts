@@ -1,8 +1,8 @@
 /** The format of `releases/RELEASE/NAME.json`: files that a release wrote, and what they must answer. */
 
 import type { PreparedUpdate } from '../../../src/client/api.js';
-import type { ProviderOptions } from '../../../src/platform/access/identity-provider.js';
-import type { Boot } from '../../../src/wire/membership-messages.js';
+import type { ProviderOptions } from '../../../src/platform/access/provider/identity-provider.js';
+import type { Boot } from '../../../src/wire/messages/membership.js';
 import type { Identity } from '../answers.js';
 import type { ServiceChoice } from '../installation.js';
 

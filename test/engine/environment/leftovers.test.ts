@@ -7,7 +7,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { NO_CLAIMS } from '../../../src/base/claims.js';
-import { faultWords } from '../../../src/base/failure-text.js';
+import { faultWords } from '../../../src/base/text/failure-text.js';
 import type { Outside } from '../../../src/engine/contract/contract.js';
 import type { Service } from '../../../src/engine/contract/define.js';
 import { withLoggedLeftovers } from '../../../src/engine/environment/leftover-log.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { tableOf } from '../../../src/base/range-names.js';
+import { tableOf } from '../../../src/base/rows/range-names.js';
 import type { StateDatabase, TableTracking } from '../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

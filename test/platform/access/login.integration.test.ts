@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { decodeJwt, exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose';
-import { IdentityProvider } from '../../../src/platform/access/identity-provider.js';
+import { IdentityProvider } from '../../../src/platform/access/provider/identity-provider.js';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { TokenGate } from '../../../src/platform/access/token-gate.js';
 import { readValues } from '../../../src/platform/flags/options.js';

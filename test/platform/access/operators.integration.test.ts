@@ -22,7 +22,7 @@ import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 import { startInProcess } from '../../../src/tools/cluster/in-process.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../../src/wire/codec.js';
 import { RESOLUTIONS } from '../../../src/wire/failed-updates.js';
-import { UNKNOWN_CLUSTER } from '../../../src/wire/hello-messages.js';
+import { UNKNOWN_CLUSTER } from '../../../src/wire/messages/hello.js';
 import { kindsSent, type Message, type MessageKind } from '../../../src/wire/messages.js';
 import { MESSAGES } from '../../wire/arbitraries.js';
 

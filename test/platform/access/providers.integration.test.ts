@@ -14,7 +14,7 @@ import { makeAuthority, makeCertificate } from '../../../lab/processes/certifica
 import {
   IdentityProvider,
   type ProviderOptions,
-} from '../../../src/platform/access/identity-provider.js';
+} from '../../../src/platform/access/provider/identity-provider.js';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { readToken } from '../../../src/platform/access/tokens.js';
 import { KeptFile } from '../../../src/platform/files/kept-file.js';

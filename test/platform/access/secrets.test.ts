@@ -2,9 +2,9 @@ import { inspect } from 'node:util';
 import { expect } from 'chai';
 import { openKeys } from '../../../src/platform/access/key-files.js';
 import { openTls } from '../../../src/platform/access/tls-files.js';
-import { withoutSecrets } from '../../../src/base/secrets.js';
+import { withoutSecrets } from '../../../src/base/text/secrets.js';
 import { readPlace } from '../../../src/platform/discovery/place.js';
-import { show } from '../../../src/base/phrases.js';
+import { show } from '../../../src/base/text/phrases.js';
 
 describe('secrets in messages', () => {
   const expectHidden = (fail: () => unknown): void => {

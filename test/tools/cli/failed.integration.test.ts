@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { FailedListing } from '../../../src/client/failed-updates.js';
+import type { FailedListing } from '../../../src/client/admin/failed-updates.js';
 import { optionsOf, refusalOf } from './command-line.js';
 import { hearsay, HearsayProcess } from './hearsay-process.js';
 import { runCommand } from './run-command.js';

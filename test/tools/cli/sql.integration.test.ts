@@ -10,7 +10,7 @@ import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import type { Client } from '../../../src/client/api.js';
 import { connect } from '../../../src/client/connect.js';
-import { runSql } from '../../../src/client/sql.js';
+import { runSql } from '../../../src/client/admin/sql.js';
 import { closePages, executablePath, sharedBrowser } from '../page/browser.js';
 import { hearsay, HearsayProcess } from './hearsay-process.js';
 import { runCommand } from './run-command.js';

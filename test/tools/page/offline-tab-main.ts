@@ -1,13 +1,13 @@
 /** Runs offline stores in a tab. It counts the tab's storage and send steps, and can stop at one of them. */
 
 import { countUnsent, openStore, type StoreOf } from '../../../src/offline-browser.js';
-import { openIndexedDb } from '../../../src/offline/indexed-db.js';
+import { openIndexedDb } from '../../../src/offline/storage/indexed-db.js';
 import type {
   IdbDatabase,
   IdbObjectStore,
   IdbRequest,
   IdbTransaction,
-} from '../../../src/offline/indexed-db-types.js';
+} from '../../../src/offline/storage/indexed-db-types.js';
 import type { kv } from '../../../src/services/kv/kv.js';
 import { playHistory, type Step, TABS } from '../../offline/storage-history.js';
 import type { Access } from './tab-rig.js';

@@ -8,7 +8,7 @@ import fc from 'fast-check';
 import type { Page } from 'playwright-core';
 import { MemoryDevice } from '../../../lab/sim/memory-log.js';
 import { LIMITS } from '../../../src/base/limits.js';
-import { openFolder } from '../../../src/offline/folder.js';
+import { openFolder } from '../../../src/offline/storage/folder.js';
 import type { SharedLog } from '../../../src/platform/ports/shared-log.js';
 import { playHistory, type Step, TABS, type Text } from '../../offline/storage-history.js';
 import { executablePath } from './browser.js';

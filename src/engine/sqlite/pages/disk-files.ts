@@ -8,7 +8,7 @@ import { closeSync, constants, fdatasyncSync, ftruncateSync, openSync } from 'no
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { wholeOf } from '../../../base/byte-source.js';
-import { REJOIN_CLUSTER, REPLACE_REPLICA } from '../../../base/damage-remedies.js';
+import { REJOIN_CLUSTER, REPLACE_REPLICA } from '../../../base/text/damage-remedies.js';
 import { damaged } from '../../../base/errors.js';
 import { readCheckedFile, writeCheckedFile } from '../../../platform/files/atomic-file.js';
 import { readAt, writeAt } from '../../../platform/files/file-bytes.js';

@@ -2,7 +2,7 @@
 
 import { writeSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
-import { printable } from '../../../base/printable.js';
+import { printable } from '../../../base/text/printable.js';
 import { describeFailure } from './postgres-connection.js';
 import {
   type ReadAnswer,

@@ -3,9 +3,9 @@
  * write. Triggers would be simpler, but they change the order in which SQLite visits rows, so replicas could diverge.
  */
 
-import { intervalName, isOrdered } from '../../../base/intervals.js';
+import { intervalName, isOrdered } from '../../../base/rows/intervals.js';
 import { LIMITS } from '../../../base/limits.js';
-import { groupedColumnsOf, rangeName, tableOf } from '../../../base/range-names.js';
+import { groupedColumnsOf, rangeName, tableOf } from '../../../base/rows/range-names.js';
 import type { SqlValue } from '../../../platform/ports/database.js';
 import type { TableWrites } from './footprint.js';
 import { isExact } from './key-values.js';

@@ -1,6 +1,6 @@
 /** Describes how SQLite stores tables and indexes, so that a program's cursors and fields get the names of columns. */
 
-import { canNameRange } from '../../../base/range-names.js';
+import { canNameRange } from '../../../base/rows/range-names.js';
 import { piecesOf } from '../../sql/syntax.js';
 import type { SideReader } from './side-reader.js';
 

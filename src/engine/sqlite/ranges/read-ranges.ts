@@ -1,8 +1,8 @@
 /** Collects the ranges that one run of a query reads. If they are too many, wider ranges replace them. */
 
-import { intervalName, orderedGroupingName } from '../../../base/intervals.js';
+import { intervalName, orderedGroupingName } from '../../../base/rows/intervals.js';
 import { LIMITS } from '../../../base/limits.js';
-import { groupingName, rangeName } from '../../../base/range-names.js';
+import { groupingName, rangeName } from '../../../base/rows/range-names.js';
 import type { SqlValue, WholeTableRead } from '../../../platform/ports/database.js';
 import type { Footprint } from './footprint.js';
 import type { Table } from './layouts.js';

@@ -7,7 +7,7 @@ import { IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { HearsayError } from '../../../base/errors.js';
-import { indexOrEnd } from '../../../base/index-or-end.js';
+import { indexOrEnd } from '../../../base/text/index-or-end.js';
 import { LIMITS } from '../../../base/limits.js';
 import { RequestEnd } from '../../../base/request-signal.js';
 import type { HttpAnswer, HttpRequest, HttpService, ListenInit } from '../../ports/transport.js';

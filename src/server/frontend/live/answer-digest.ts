@@ -1,7 +1,7 @@
 /** Names the value of a watched query. All watchers of one run share the value, and so the work. */
 
 import { digestOf } from '../../../base/digest.js';
-import { isContainer } from '../../../base/same-values.js';
+import { isContainer } from '../../../base/json/same-values.js';
 
 interface AnswerDigest {
   readonly digest: string;

@@ -1,8 +1,8 @@
 /** Replaces a watch's answer with its difference from the answer that the watch holds (rule A23). */
 
 import { bytesOf, UTF8_BYTES_MAX } from '../../../base/bytes.js';
-import { UNCHANGED } from '../../../base/difference.js';
-import { findDifference } from '../../../base/find-difference.js';
+import { UNCHANGED } from '../../../base/json/difference.js';
+import { findDifference } from '../../../base/json/find-difference.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import type { Answered, ClientQuery } from '../../../wire/messages.js';

@@ -1,7 +1,7 @@
 /** Follows at every replica the ranges that watched queries have read, and keeps the latest notices of changes. */
 
 import { LIMITS } from '../../../base/limits.js';
-import { groupingOf, inBatches, tableOf } from '../../../base/range-names.js';
+import { groupingOf, inBatches, tableOf } from '../../../base/rows/range-names.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { MessageOf } from '../../../wire/messages.js';

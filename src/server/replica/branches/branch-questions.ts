@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
-import { shortened } from '../../../base/phrases.js';
+import { shortened } from '../../../base/text/phrases.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { Questions } from '../../../platform/runtime/questions.js';
 import { isBranchPeer } from '../../../replica/questions.js';

@@ -1,7 +1,7 @@
 /** Sends a branch's health to each member when their link opens, and when the health changes (rule K11). */
 
 import type { BranchHealth } from '../../../base/peer-lag.js';
-import { isSame } from '../../../base/same-values.js';
+import { isSame } from '../../../base/json/same-values.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { CLOCK_WRONG_MS, clockAheadMs } from '../../../replica/questions.js';
 import type { ReplicaContext } from '../components.js';

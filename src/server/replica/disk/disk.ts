@@ -20,7 +20,7 @@ import {
   reflectedBytes,
   snapshotOf,
 } from '../../../replica/snapshots.js';
-import type { GetBackup, GetSnapshot } from '../../../wire/membership-messages.js';
+import type { GetBackup, GetSnapshot } from '../../../wire/messages/membership.js';
 import type { Message } from '../../../wire/messages.js';
 import { declined } from '../state/service-state.js';
 import type { ReplicaContext } from '../components.js';

@@ -7,7 +7,7 @@ import { isError } from '../../../base/any-realm.js';
 import { InvariantError } from '../../../base/assert.js';
 import { type OnProgress, wholeOf, withProgress } from '../../../base/byte-source.js';
 import { describeBytes } from '../../../base/bytes.js';
-import { REJOIN_CLUSTER, RESTORE_BACKUP } from '../../../base/damage-remedies.js';
+import { REJOIN_CLUSTER, RESTORE_BACKUP } from '../../../base/text/damage-remedies.js';
 import { damaged, FatalError, HearsayError } from '../../../base/errors.js';
 import { ForcedLog, type ForcedTransition, NO_FORCED, orderedIn } from '../../../log/forced-log.js';
 import type { TravellingRecord } from '../../../log/record.js';

@@ -15,7 +15,7 @@ import type {
   GetBackup,
   GetSnapshot,
   SnapshotPart,
-} from '../../../wire/membership-messages.js';
+} from '../../../wire/messages/membership.js';
 import type { Declined } from '../../../wire/messages.js';
 import { LARGE_DATABASE_BYTES } from './snapshot.js';
 

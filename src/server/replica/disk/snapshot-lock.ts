@@ -6,7 +6,7 @@
 import type { Name } from '../../../base/ids.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId } from '../../../replica/interface/events.js';
-import type { SnapshotTurn } from '../../../wire/membership-messages.js';
+import type { SnapshotTurn } from '../../../wire/messages/membership.js';
 
 /** A peer with a hanging disk must not hold up the others for longer. */
 const PATIENCE_MS = 60_000;

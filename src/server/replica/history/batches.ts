@@ -6,7 +6,7 @@ import type { SentBatch } from '../../../wire/history/batch.js';
 import type { Position } from '../../../wire/history/position.js';
 import { selectEntries } from './reader.js';
 import { TimestampBuilder, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import type { GetChanges } from '../../../wire/history-messages.js';
+import type { GetChanges } from '../../../wire/messages/history.js';
 import type { ReplicaContext } from '../components.js';
 import type { History } from './history.js';
 import { isShared } from '../../../replica/questions.js';

@@ -8,7 +8,7 @@ import type { MemberId } from '../../../base/ids.js';
 import { readCursor } from '../../../wire/history/cursor.js';
 import { decodeSegment } from '../../../wire/history/segment.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import { type GetSegment, joinReply, type SegmentPiece } from '../../../wire/history-messages.js';
+import { type GetSegment, joinReply, type SegmentPiece } from '../../../wire/messages/history.js';
 import type { ReplicaContext } from '../components.js';
 import type { History } from './history.js';
 import { textOf } from './batches.js';

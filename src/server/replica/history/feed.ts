@@ -11,7 +11,7 @@ import { Positions } from '../../../wire/history/position.js';
 import type { Segment } from '../../../wire/history/segment.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import { type GetChanges, type GetSegment, splitReply } from '../../../wire/history-messages.js';
+import { type GetChanges, type GetSegment, splitReply } from '../../../wire/messages/history.js';
 import type { MessageOf } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaContext, ReplicaInit } from '../components.js';
 import type { DriverPart } from '../parts.js';

@@ -14,7 +14,7 @@ import type {
 } from '../../../platform/ports/replica-storage.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../replica/state.js';
 import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
-import type { Boot } from '../../../wire/membership-messages.js';
+import type { Boot } from '../../../wire/messages/membership.js';
 import { foundersHash } from '../../shared/initial-hash.js';
 import { withPast } from '../disk/restored-past.js';
 import { packSnapshot } from '../disk/snapshot.js';

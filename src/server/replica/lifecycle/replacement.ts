@@ -4,7 +4,7 @@
  */
 
 import { memberIdOf } from '../../../base/ids.js';
-import { span } from '../../../base/phrases.js';
+import { span } from '../../../base/text/phrases.js';
 import type { Identity } from '../../../platform/ports/replica-storage.js';
 import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import { meteredPauseMs } from '../../../platform/runtime/retry.js';

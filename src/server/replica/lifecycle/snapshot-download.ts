@@ -6,7 +6,7 @@
 import { type ByteSource, describeProgress, type Spool } from '../../../base/byte-source.js';
 import { RunningHash } from '../../../base/digest.js';
 import { HearsayError } from '../../../base/errors.js';
-import type { GetSnapshot, SnapshotPart } from '../../../wire/membership-messages.js';
+import type { GetSnapshot, SnapshotPart } from '../../../wire/messages/membership.js';
 
 interface Underway {
   readonly hash: string;

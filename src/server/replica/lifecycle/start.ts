@@ -3,7 +3,7 @@
 import { damaged } from '../../../base/errors.js';
 import { type MemberId, type Origin, originOf } from '../../../base/ids.js';
 import type { OpenStorage } from '../../../platform/ports/replica-storage.js';
-import type { Boot } from '../../../wire/membership-messages.js';
+import type { Boot } from '../../../wire/messages/membership.js';
 import { describeDamage } from '../disk/recovery.js';
 import { readMetadata } from '../metadata.js';
 import type { LossNote } from '../rejoin/loss-note.js';

@@ -5,11 +5,11 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
-import { RENEW_BRANCH } from '../../../base/recovery-command.js';
+import { RENEW_BRANCH } from '../../../base/text/recovery-command.js';
 import { clusterSupports } from '../../../compat/capabilities.js';
 import { describeForming, isBranch, isMember, silentIn } from '../../../replica/questions.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import type { Rebuild } from '../../../wire/membership-messages.js';
+import type { Rebuild } from '../../../wire/messages/membership.js';
 import type { ReplicaContext } from '../components.js';
 import { declined } from '../state/service-state.js';
 import type { DriverPart } from '../parts.js';

@@ -4,7 +4,7 @@
  */
 
 import { isReservedOrigin, type MemberId, memberOf, type Origin } from '../../../base/ids.js';
-import { span } from '../../../base/phrases.js';
+import { span } from '../../../base/text/phrases.js';
 import { keyOf, type LogRecord, type UpdateBody, updatesIn } from '../../../log/record.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { pause } from '../../../platform/runtime/retry.js';

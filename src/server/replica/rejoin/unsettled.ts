@@ -17,7 +17,7 @@ import type {
   UnsettledPage,
   UnsettledRequest,
   UnsettledUpdate,
-} from '../../../wire/membership-messages.js';
+} from '../../../wire/messages/membership.js';
 import type { ReplicaContext } from '../components.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import type { DriverPart } from '../parts.js';

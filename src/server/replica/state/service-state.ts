@@ -4,14 +4,14 @@ import type { HeldBytes } from '../../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { freeBytes } from '../../../base/free-bytes.js';
 import { LIMITS } from '../../../base/limits.js';
-import { tableOf } from '../../../base/range-names.js';
+import { tableOf } from '../../../base/rows/range-names.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase, WholeTableRead } from '../../../platform/ports/database.js';
 import type { AnswerBasis } from '../../../replica/interface/effects.js';
 import { mergesForcedWrites, type Service } from '../../../engine/contract/define.js';
-import { failureText } from '../../../base/failure-text.js';
+import { failureText } from '../../../base/text/failure-text.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
 import type {
   Answer,

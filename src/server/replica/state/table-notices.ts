@@ -1,8 +1,8 @@
 /** Notifies front ends when a range that they follow has changed (rule A23). Without a follower, no write is tracked. */
 
-import { Intervals, withoutBounds } from '../../../base/intervals.js';
+import { Intervals, withoutBounds } from '../../../base/rows/intervals.js';
 import { LIMITS } from '../../../base/limits.js';
-import { groupingOf, inBatches } from '../../../base/range-names.js';
+import { groupingOf, inBatches } from '../../../base/rows/range-names.js';
 import type { TableTracking } from '../../../platform/ports/database.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';

@@ -6,7 +6,7 @@ import { LIMITS } from '../../../base/limits.js';
 import { SQL } from '../../../base/sql-query.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
-import { failureText } from '../../../base/failure-text.js';
+import { failureText } from '../../../base/text/failure-text.js';
 import { queryMsWithin } from '../../../base/service-limits.js';
 import type {
   Answer,

@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../../base/limits.js';
 import type { Journal } from '../../../platform/ports/journal.js';
-import type { UpdateMark } from '../../../wire/overrun-messages.js';
+import type { UpdateMark } from '../../../wire/messages/overrun.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
 import { OTHER_KEYS } from '../metadata.js';
 

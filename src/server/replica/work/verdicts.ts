@@ -9,7 +9,7 @@ import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import { isMember, isMemberIn } from '../../../replica/questions.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
-import type { OverrunMessage, UpdateMark } from '../../../wire/overrun-messages.js';
+import type { OverrunMessage, UpdateMark } from '../../../wire/messages/overrun.js';
 import { keyOf, type Standing, type Standings } from './standings.js';
 import type { DriverPart } from '../parts.js';
 

@@ -13,7 +13,7 @@ import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';
-import type { UpdateMark } from '../../../wire/overrun-messages.js';
+import type { UpdateMark } from '../../../wire/messages/overrun.js';
 import type { PeerVersions } from '../peer-versions.js';
 import type { ServiceState } from '../state/service-state.js';
 import type { QueryRunner } from './query-runner.js';

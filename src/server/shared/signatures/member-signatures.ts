@@ -6,7 +6,7 @@
 import { type MemberId, nameOf } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Member } from '../../../log/membership.js';
-import type { KnownSignatures, ReplicaHello } from '../../../wire/hello-messages.js';
+import type { KnownSignatures, ReplicaHello } from '../../../wire/messages/hello.js';
 import { decodeSignature, type Signature } from './signature.js';
 
 /** What one start of a replica ran. */

@@ -1,7 +1,7 @@
 /** Finds a table's header and separator in its first lines, and reports each guess that those lines do not prove. */
 
 import { orElse } from '../../../base/or-else.js';
-import { show } from '../../../base/phrases.js';
+import { show } from '../../../base/text/phrases.js';
 import type { IsHeader } from '../../../platform/ports/source.js';
 import { RowSplitter } from './quotes.js';
 import type { TablePlace } from './table-text.js';

@@ -1,7 +1,7 @@
 /** Finds the row on which a `seed` fails. Tracing is slow, so it belongs to a second run after the failure. */
 
 import { orElse } from '../../../base/or-else.js';
-import { show } from '../../../base/phrases.js';
+import { show } from '../../../base/text/phrases.js';
 import type { SqlRow } from '../../../platform/ports/database.js';
 import type { Source, SourceRow } from '../../../platform/ports/source.js';
 

@@ -3,7 +3,7 @@
  * line.
  */
 
-import { show } from '../../../base/phrases.js';
+import { show } from '../../../base/text/phrases.js';
 import type { IsHeader, RowOptions, SourceRow } from '../../../platform/ports/source.js';
 import { exportedText } from '../../../services/csv/text.js';
 import { findLayout, isBlank, reportTitle, withColumnOfNames } from './layout.js';

@@ -1,8 +1,12 @@
 /** Shows all branches as small buttons, and the chosen branches with their controls. */
 
 import type { BranchStatus } from '../../../browser.js';
-import { branchesOfConcern, branchSummary, concernsOf } from '../../../client/branch-notes.js';
-import { describeLag } from '../../../client/lag-notes.js';
+import {
+  branchesOfConcern,
+  branchSummary,
+  concernsOf,
+} from '../../../client/status/branch-notes.js';
+import { describeLag } from '../../../client/status/lag-notes.js';
 import { Buttons } from './buttons.js';
 import type { Cluster } from './cluster.js';
 

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { thrownText } from '../../../base/errors.js';
 import type { Inspection } from '../../../base/inspection.js';
 import type { ClusterStatus, PageClient } from '../../../browser.js';
-import { inspectableIn } from '../../../client/inspection-notes.js';
+import { inspectableIn } from '../../../client/status/inspection-notes.js';
 import { InspectionView } from './inspection-view.js';
 
 /** The pause between an answer and the next request, so that requests never pile up. */

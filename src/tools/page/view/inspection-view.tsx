@@ -6,7 +6,7 @@ import {
   labelOf,
   omissionNote,
   sectionsOf,
-} from '../../../client/inspection-notes.js';
+} from '../../../client/status/inspection-notes.js';
 
 export function InspectionView({ inspection }: { inspection: Inspection }) {
   const { name, origins } = inspection;

@@ -2,8 +2,8 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../../browser.js';
-import { STATUS_MEANINGS, statusOf } from '../../../client/member-notes.js';
-import { warningsOf } from '../../../client/warnings.js';
+import { STATUS_MEANINGS, statusOf } from '../../../client/status/member-notes.js';
+import { warningsOf } from '../../../client/status/warnings.js';
 import { BranchesView } from './branches-view.js';
 import { Buttons } from './buttons.js';
 import type { Cluster } from './cluster.js';

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { thrownText } from '../../../base/errors.js';
 import type { SqlAnswer, SqlCell } from '../../../base/sql-query.js';
 import type { PageClient } from '../../../browser.js';
-import { cellText, isNumeric, runSql } from '../../../client/sql.js';
+import { cellText, isNumeric, runSql } from '../../../client/admin/sql.js';
 import type { Cluster } from './cluster.js';
 
 const PAGE_ROWS = 25;

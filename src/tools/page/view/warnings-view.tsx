@@ -1,7 +1,7 @@
 /** Shows the warnings about the cluster, with their remedies. */
 
 import type { Disturbed } from '../../../browser.js';
-import { faultsFirst, type Warning } from '../../../client/warnings.js';
+import { faultsFirst, type Warning } from '../../../client/status/warnings.js';
 
 export function WarningsView({
   warnings,

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai';
 import { MemoryStore } from '../../../../lab/sim/memory-store.js';
-import { Intervals } from '../../../../src/base/intervals.js';
+import { Intervals } from '../../../../src/base/rows/intervals.js';
 import { SeededRandom } from '../../../../src/base/random.js';
-import { groupingOf } from '../../../../src/base/range-names.js';
+import { groupingOf } from '../../../../src/base/rows/range-names.js';
 import { openPagedDatabase } from '../../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../../src/engine/sqlite/sql-database.js';
 import type { StateDatabase, TableTracking } from '../../../../src/platform/ports/database.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { NOT_SENT } from '../../../../src/base/phrases.js';
+import { NOT_SENT } from '../../../../src/base/text/phrases.js';
 import { cartValue } from '../../../../src/tools/shop/model.js';
 import { initialShop } from '../../../../src/tools/terminal/shop/shop.js';
 import { hungry } from '../../../../src/services/hungry/hungry.js';

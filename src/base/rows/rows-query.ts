@@ -1,0 +1,119 @@
+/** The built-in query by which a device follows the rows of scopes (rules A40, A41, A44, A45). */
+
+import type { OperationDescription } from '../operation-description.js';
+
+export const ROWS: OperationDescription = {
+  name: '!rows',
+  kind: 'query',
+  about: 'Returns the rows of a scope that a device lacks',
+  arguments: [],
+  anonymous: true,
+  hasCheck: false,
+  ordering: null,
+  hasLookup: false,
+  administrator: false,
+};
+
+/** The values of a scope's leading key columns, as SQLite stores them. */
+export type ScopePrefix = readonly (string | number)[];
+
+/**
+ * A request has these fields and perhaps `Holdings`, or `scopes` with a list of such objects. Its field `layouts` has the
+ * digest of the page's layout of each scope. Release 0.3.0 knows one scope and, in place of `layouts`, its `shape`.
+ */
+export type ScopeName = {
+  readonly scope: string;
+  readonly prefix: ScopePrefix;
+};
+
+/** The ids that a device holds in a range. The range excludes `after`, and includes `through`. */
+export type HeldIds = {
+  readonly after: string;
+  readonly through: string;
+  /** The ids in one text, without separators. */
+  readonly ids: string;
+};
+
+/** Describes the rows that a device holds. Without either field, the answer has the scope's latest changes. */
+export type Holdings = {
+  readonly sketch?: readonly number[];
+  readonly held?: HeldIds;
+};
+
+export type RowValue = string | number | null;
+
+/** A row: its id, its table, its key after the prefix, and the other values that differ from their defaults. */
+export type SentRow = readonly [
+  id: string,
+  table: string,
+  key: readonly RowValue[],
+  values: Readonly<Record<string, RowValue>>,
+];
+
+/** A row of release 0.3.0: its id, the index of its table in the scope, and all values after the prefix. */
+export type PositionalRow = readonly [id: string, table: number, ...values: RowValue[]];
+
+export const ROW_FORMS = ['named', 'positional'] as const;
+export type RowForm = (typeof ROW_FORMS)[number];
+
+export type TableLayout = {
+  /** The SQL type of each key column, in the order of the key. */
+  readonly key: Readonly<Record<string, string>>;
+  /** The other columns and the counters, sorted by name. */
+  readonly columns: Readonly<Record<string, readonly [type: string, omitted: RowValue]>>;
+};
+
+/** The tables of a scope in one version of a service. */
+export type ScopeLayout = {
+  readonly version: number;
+  readonly tables: Readonly<Record<string, TableLayout>>;
+  /** A short digest of the name of each merged table, also outside the scope. */
+  readonly merged: readonly string[];
+  /** Release 0.4.0 omits this. It follows from the version, so the layout's digest omits it too. */
+  readonly history?: NameHistory;
+};
+
+/** The migrations that a version knows. */
+export type NameHistory = {
+  /** The oldest version that they start from. */
+  readonly knownAfter: number;
+  /** By a short digest of a table's or column's name, the last version that has dropped, renamed or given that name. */
+  readonly moved: Readonly<Record<string, number>>;
+};
+
+/** By the name of each scope. */
+export type ScopeLayouts = Readonly<Record<string, ScopeLayout>>;
+
+export type RowChanges = {
+  /** A `RowList` as JSON, or in 0.3.0 a list of `PositionalRow`. Each row replaces the row with the same key. */
+  readonly put: string;
+  /** The ids of rows that the scope no longer has. */
+  readonly removed: readonly string[];
+};
+
+export type ScopeRows = {
+  readonly kind: 'rows';
+  /** Names all rows of the scope in the answer's state. */
+  readonly digest: string;
+  readonly count: number;
+  /** Absent if the sketch was too small, or the latest changes are too large. */
+  readonly changes?: RowChanges;
+  /** For `held`: the last id that `changes` covers. */
+  readonly through?: string;
+  /** The answer has no room for changes of this scope, or the request has asked only for those of other scopes. */
+  readonly isDeferred?: true;
+};
+
+/** Has the replica's layouts that differ from the page's. */
+type WithLayouts = { readonly layouts?: ScopeLayouts };
+
+export type RowsAnswer =
+  | (ScopeRows & WithLayouts)
+  /** For `scopes`: the rows of each scope in one state. */
+  | ({ readonly kind: 'group'; readonly scopes: readonly ScopeRows[] } & WithLayouts)
+  /** For `scopes`: the indexes of the scopes that the caller may not hold, and the first reason. */
+  | { readonly kind: 'refused'; readonly refused: readonly number[]; readonly message: string }
+  /** The replica is still reading the scope. Each request continues that work. After `pauseMs`, it may be this scope's turn. */
+  | { readonly kind: 'preparing'; readonly pauseMs?: number }
+  /** The replica's service lacks a scope, or no version of the scope has had the request's `shape`. Or `tooLarge` says which scope no device may hold. */
+  | { readonly kind: 'foreign'; readonly tooLarge?: string };

@@ -1,0 +1,262 @@
+/**
+ * Keeps an edit from ending as done while its row is missing (rule A47). A row is new if only an update of this store
+ * creates it. That update may be refused, or may write another key than the page has shown.
+ */
+
+import { isContainer, isSame } from '../../base/json/same-values.js';
+import type { RowKey } from '../../engine/merged/table.js';
+import type { QueuedUpdate } from '../../offline/api.js';
+import type { Drafts } from '../../offline/drafts.js';
+import type { NewKey, Pending, Reason, StoreState } from '../../offline/log/state.js';
+import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
+import type { Arguments } from '../../wire/arguments.js';
+import { isDistinctive } from './distinctive.js';
+import type { LocalService } from '../local-service.js';
+import type { Prediction, Write } from './prediction.js';
+
+/** A page may hold the key of a row that so many done updates ago was still pending. */
+const DONE_SEARCHED = 256;
+
+/** Two calls within this time may read the same second from the clock. */
+const SAME_READING_MS = 1000;
+
+/** Whether the device's rows from the cluster have this row; undefined if no open scope covers the row. */
+export type IsStored = (table: string, key: RowKey) => boolean | undefined;
+
+/** An update is `open` while it is pending or listed, and `gone` after its withdrawal or dismissal. */
+type Fate = 'done' | 'open' | 'gone';
+
+type Value = string | number;
+type Row = Pick<Write, 'table' | 'key'>;
+
+const creates = ({ method }: Write): boolean => method === 'put' || method === 'ensure';
+
+const isOn = (write: Write, { table, key }: Row): boolean =>
+  write.table === table &&
+  (write.method === 'removeAll' || write.key.length === key.length) &&
+  write.key.every((value, at) => value === key[at]);
+
+const isTime = (value: Value): boolean =>
+  typeof value === 'number' || /^\d{4}-\d\d-\d\d[T ][\d:.]+Z?$/.test(value);
+
+const valuesIn = (value: unknown): unknown[] =>
+  isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
+
+/** Returns the writes that need a row which the update itself does not create. */
+const editsIn = (writes: Prediction): Write[] =>
+  writes.filter(
+    (write, at) =>
+      !creates(write) &&
+      write.method !== 'removeAll' &&
+      !writes.slice(0, at).some((earlier) => creates(earlier) && isOn(earlier, write)),
+  );
+
+export class NewRows {
+  readonly #service: LocalService;
+  readonly #user: string;
+  readonly #isStored: IsStored;
+  readonly #provisional = new WeakMap<QueuedUpdate, readonly Value[]>();
+
+  constructor(service: LocalService, user: string, isStored: IsStored) {
+    this.#service = service;
+    this.#user = user;
+    this.#isStored = isStored;
+  }
+
+  /** Returns the new rows that a call edits, and the provisional keys that its arguments mention. */
+  keysNeededBy(call: QueuedUpdate, state: StoreState, drafts: Drafts): NewKey[] {
+    const earlier = [
+      ...state.done.slice(-DONE_SEARCHED).map(({ update }) => update),
+      ...state.failed,
+      ...[...state.pending, ...drafts.after(0, state)].map(({ update }) => update),
+    ];
+    const edited = editsIn(this.#asCalled(call)).flatMap((edit) => {
+      const creator = this.#creatorOf(edit, earlier);
+      return creator === undefined ? [] : { key: edit.key as Value[], creator: creator.id };
+    });
+    const mentioned = new Set<Value>();
+    let text: string | undefined;
+    for (const update of earlier)
+      for (const value of this.#provisionalValuesOf(update)) {
+        // The page may pass its own reading of the clock.
+        if (call.timeMs - update.timeMs < SAME_READING_MS && isTime(value)) continue;
+        if ((text ??= JSON.stringify(call.args)).includes(String(value))) mentioned.add(value);
+      }
+    return [...edited, ...Array.from(mentioned, (value) => ({ key: [value] }))];
+  }
+
+  /** Returns the last key value of each row that an update may write, apart from the counters that it adds to. */
+  rowsOf({ update }: Pending): readonly unknown[] {
+    const writes = this.#asCalled(update);
+    if (writes.length === 0) return [update.id, ...valuesIn(update.args)];
+    return writes.flatMap(({ method, key }) => (method === 'add' ? [] : key.slice(-1)));
+  }
+
+  creates({ update }: Pending, { key }: NewKey): boolean {
+    const writes = this.#asCalled(update);
+    if (writes.length === 0) return names(update, { key });
+    return writes.some(
+      (write) => creates(write) && key.every((value) => write.key.includes(value)),
+    );
+  }
+
+  /**
+   * Returns the arguments with which an update reaches its new rows, or why it cannot. `earlier` has the updates that take
+   * effect before it, oldest first. `fateOf` also knows the even earlier updates.
+   */
+  judge(
+    { update, newKeys = [], calledAfter }: Pending,
+    { args = update.args, stamp }: KnownBody,
+    earlier: readonly Sent[],
+    fateOf: (id: string) => Fate,
+  ): { readonly args: Arguments } | Reason {
+    const moves = new Map<unknown, unknown>();
+    for (const newKey of newKeys) {
+      const rows = this.#rowsWith(newKey, update, earlier);
+      const found = rows.flatMap((row) => {
+        const final = this.#finalKeyOf(row, earlier);
+        return final === null ? [] : [[row.key, final] as const];
+      });
+      if (found[0] === undefined && !this.#onlyRemoves(update, newKey)) {
+        const fate = newKey.creator === undefined ? undefined : fateOf(newKey.creator);
+        // Outside the open scopes, only the user can know that the cluster had the row already.
+        const isInsisted =
+          fate === 'gone' &&
+          calledAfter !== undefined &&
+          rows.every(({ table, key }) => this.#isStored(table, key) === undefined);
+        if (fate !== 'done' && !isInsisted) return MISSING;
+      }
+      const [key, final] = found[0] ?? [[], []];
+      for (const [at, value] of key.entries()) if (value !== final[at]) moves.set(value, final[at]);
+    }
+    if (moves.size === 0) return { args };
+    const moved = withMoves(args, moves) as Arguments;
+    // Only the user can say whether an edit of one day is meant for another day.
+    const isDoubtful = ![...moves.keys()].every(isDistinctive) && !isSame(moved, args);
+    if (isDoubtful && calledAfter === undefined) return MOVED;
+    // The edit may derive the key from its own time.
+    const { writes } = this.#service.predict(update, this.#user, { args: moved, stamp });
+    const isLeftBehind = editsIn(writes).some(({ key }) => key.some((value) => moves.has(value)));
+    return isLeftBehind || (newKeys.some(({ creator }) => creator) && writes.length === 0)
+      ? MOVED
+      : { args: moved };
+  }
+
+  #asCalled(update: QueuedUpdate): Prediction {
+    return this.#service.predict(update, this.#user).writes;
+  }
+
+  /** A removal has its effect also if the row is missing. */
+  #onlyRemoves(update: QueuedUpdate, { key }: NewKey): boolean {
+    const edits = editsIn(this.#asCalled(update)).filter((edit) => isSame(edit.key, key));
+    return edits.length > 0 && edits.every(({ method }) => method === 'remove');
+  }
+
+  /** Returns the update that creates a row, if the row is new. */
+  #creatorOf(row: Row, earlier: readonly QueuedUpdate[]): QueuedUpdate | undefined {
+    if (!this.#service.heldTables.includes(row.table)) return undefined;
+    const isStored = this.#isStored(row.table, row.key);
+    let creator: QueuedUpdate | undefined;
+    for (const update of earlier.toReversed()) {
+      const writes = this.#asCalled(update);
+      const last = lastCreationOrRemoval(writes, row);
+      if (last !== undefined && !creates(last)) return creator;
+      const mayCreate =
+        writes.length === 0 &&
+        names(update, row) &&
+        (isStored === false || this.#service.objectionTo(update, this.#user) != null);
+      if (last !== undefined || mayCreate) creator ??= update;
+      // A stored row is new only if an even earlier update removes it.
+      if (creator !== undefined && isStored !== true) return creator;
+    }
+    return undefined;
+  }
+
+  /** Returns the distinctive key values that follow from the update's stamp. */
+  #provisionalValuesOf(update: QueuedUpdate): readonly Value[] {
+    const known = this.#provisional.get(update);
+    if (known !== undefined) return known;
+    const valuesOf = (all: Prediction): Value[] =>
+      all.flatMap((write) => (creates(write) ? write.key.filter(isDistinctive) : []));
+    let values = valuesOf(this.#asCalled(update));
+    if (values.length > 0) {
+      const stamp = { physicalMs: Math.floor(update.timeMs) + 1000, logical: 0 };
+      const other = valuesOf(this.#service.predict(update, this.#user, { stamp }).writes);
+      values = values.filter((value) => !other.includes(value));
+    }
+    this.#provisional.set(update, values);
+    return values;
+  }
+
+  /** Returns the rows that an update's new key may mean. The page that has queued the update may have had other tables. */
+  #rowsWith(
+    { key, creator }: NewKey,
+    update: QueuedUpdate,
+    earlier: readonly Sent[],
+  ): readonly Row[] {
+    if (creator !== undefined) {
+      const edit = editsIn(this.#asCalled(update)).find((each) => isSame(each.key, key));
+      return edit ? [edit] : this.#service.heldTables.map((table) => ({ table, key }));
+    }
+    const [value = ''] = key;
+    const sent = earlier.findLast((each) => this.#provisionalValuesOf(each.update).includes(value));
+    const writes = sent === undefined ? [] : this.#asCalled(sent.update);
+    return writes.filter((write) => creates(write) && write.key.includes(value));
+  }
+
+  /** Returns the key that the cluster has given a row, or null if the cluster lacks the row. */
+  #finalKeyOf(row: Row, earlier: readonly Sent[]): RowKey | null {
+    let isNamed = false;
+    for (const { update, ...body } of earlier.toReversed()) {
+      const { writes, rejection } = this.#service.predict(update, this.#user);
+      const last = lastCreationOrRemoval(writes, row);
+      if (last === undefined) {
+        isNamed ||= writes.length === 0 && rejection === null && names(update, row);
+        continue;
+      }
+      if (!creates(last)) return isNamed ? row.key : null;
+      const isLike = (write: Write): boolean => creates(write) && write.table === row.table;
+      const final = this.#service.predict(update, this.#user, body).writes.filter(isLike);
+      if (final.some((write) => isOn(write, row))) return row.key;
+      const called = writes.filter(isLike);
+      if (final.length === called.length) return final[called.indexOf(last)]?.key ?? null;
+    }
+    return isNamed || this.#isStored(row.table, row.key) === true ? row.key : null;
+  }
+}
+
+const lastCreationOrRemoval = (writes: Prediction, row: Row): Write | undefined =>
+  writes.findLast(
+    (write) => write.method !== 'patch' && write.method !== 'add' && isOn(write, row),
+  );
+
+/** The device cannot run some updates, such as forced ones. Such an update may create each row that it names. */
+function names({ id, args }: QueuedUpdate, { key }: Pick<Write, 'key'>): boolean {
+  const last = key.at(-1);
+  return last === id || valuesIn(args).includes(last);
+}
+
+function withMoves(value: unknown, moves: ReadonlyMap<unknown, unknown>): unknown {
+  if (Array.isArray(value)) return value.map((item) => withMoves(item, moves));
+  if (isContainer(value))
+    return Object.fromEntries(
+      Object.entries(value).map(([key, item]) => [key, withMoves(item, moves)]),
+    );
+  if (moves.has(value) || typeof value !== 'string') return moves.get(value) ?? value;
+  let text = value;
+  for (const [from, to] of moves)
+    if (isDistinctive(from)) text = text.replaceAll(String(from), () => String(to));
+  return text;
+}
+
+const MISSING: Reason = {
+  code: 'REFUSED',
+  message:
+    'the update was not sent, because the update that creates its row has not taken effect: retry that update first',
+};
+
+const MOVED: Reason = {
+  code: 'REFUSED',
+  message:
+    'the update was not sent, because its row got another key when the cluster created that row: retry the update to send it to that row',
+};

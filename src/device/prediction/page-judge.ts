@@ -1,0 +1,75 @@
+/** Judges a tab's updates by the page's own service (rule A47). */
+
+import { HearsayError } from '../../base/errors.js';
+import type { QueuedUpdate } from '../../offline/api.js';
+import type { TabContext } from '../../offline/context.js';
+import { isInRun } from '../../offline/log/done.js';
+import type { UpdateJudge } from '../../offline/sending/update-judge.js';
+import type { LocalService } from '../local-service.js';
+import { type IsStored, NewRows } from './new-rows.js';
+
+export class PageJudge implements UpdateJudge {
+  readonly #service: LocalService;
+  readonly #context: TabContext;
+  readonly #rows: NewRows;
+  #invalid = { changes: 0, error: null as HearsayError | null };
+
+  constructor(service: LocalService, context: TabContext, isStored: IsStored) {
+    this.#service = service;
+    this.#context = context;
+    this.#rows = new NewRows(service, context.options.user, isStored);
+  }
+
+  readonly rowsOf: UpdateJudge['rowsOf'] = (pending) => this.#rows.rowsOf(pending);
+
+  readonly creates: UpdateJudge['creates'] = (...given) => this.#rows.creates(...given);
+
+  readonly judge: UpdateJudge['judge'] = (...given) =>
+    this.#rows.judge(...given, (id) => {
+      const { doneRuns, failed, pending } = this.#context.journal.state;
+      if (doneRuns.some((run) => isInRun(run, id))) return 'done';
+      const open = [...failed, ...pending.map(({ update }) => update)];
+      return open.some((update) => update.id === id) ? 'open' : 'gone';
+    });
+
+  readonly keysNeededBy: UpdateJudge['keysNeededBy'] = (call) => {
+    const { state, drafts } = this.#context.journal;
+    const id = `${state.session}:${state.n + drafts.length + 1}`;
+    return this.#rows.keysNeededBy({ ...call, id }, state, drafts);
+  };
+
+  isAhead(update: QueuedUpdate): boolean {
+    const { link, options } = this.#context;
+    if (link.frontend === null || this.#service.objectionTo(update, options.user) !== null)
+      return false;
+    const { cluster, operations } = link.frontend;
+    const [, version] = cluster.serviceVersion;
+    if (version !== this.#service.version) return version < this.#service.version;
+    // Within one version, a service only gains operations and arguments.
+    const known = operations.find(({ name }) => name === update.operation)?.arguments;
+    return (
+      known === undefined ||
+      Object.keys(update.args).some((given) => known.every(({ name }) => name !== given))
+    );
+  }
+
+  /** Reports the oldest pending update that the page's service rejects. It stays queued, because only the cluster can refuse it. */
+  get error(): HearsayError | null {
+    const { changes, pending } = this.#context.journal.state;
+    if (changes === this.#invalid.changes) return this.#invalid.error;
+    const { user } = this.#context.options;
+    const invalid = pending.find(({ update }) => this.#service.objectionTo(update, user))?.update;
+    const message =
+      invalid &&
+      `the pending update ${invalid.operation} (${invalid.id}) is invalid: ${this.#service.objectionTo(invalid, user)}; withdraw it, and enter it again`;
+    const { error } = this.#invalid;
+    const current =
+      message === error?.message
+        ? error
+        : message === undefined
+          ? null
+          : new HearsayError('INVALID', message);
+    this.#invalid = { changes, error: current };
+    return current;
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * The predicted writes of a tab's queue, by the first value of their keys (rule A43). All groups share them, so that an
+ * edit does not cost each group a pass over the queue.
+ */
+
+import type { Drafts } from '../../offline/drafts.js';
+import type { StoreState } from '../../offline/log/state.js';
+import type { Group } from '../group.js';
+import type { LocalService } from '../local-service.js';
+import type { Prediction } from './prediction.js';
+
+export interface Queued {
+  /** The position in the queue. */
+  readonly at: number;
+  /** The update's number, unless the update is still being stored. */
+  readonly n: number | null;
+  readonly prediction: Prediction;
+}
+
+export class QueuedWrites {
+  readonly #all: readonly Queued[];
+  /** A `removeAll` without a key is under `undefined`. */
+  readonly #byFirstValue = new Map<unknown, Queued[]>();
+
+  /** Returns the same object while the queue stays the same. */
+  static of(service: LocalService, user: string, state: StoreState, drafts: Drafts): QueuedWrites {
+    const mark = `${state.changes} ${state.claims} ${drafts.assumption(state)} ${drafts.length}`;
+    const known = latest.get(state);
+    if (known?.mark === mark) return known.writes;
+    // A pending row keeps the key of its call, because each attempt may have another stamp. So do its edits.
+    const stored = state.pending.map(({ n, update, body, completed, newKeys }) => {
+      const args = (newKeys === undefined ? body?.args : undefined) ?? completed;
+      return { n, prediction: service.predict(update, user, { args }).writes };
+    });
+    const drafted = drafts
+      .after(0, state)
+      .map(({ update }) => ({ n: null, prediction: service.predict(update, user).writes }));
+    const writes = new QueuedWrites(
+      [...stored, ...drafted].map(({ n, prediction }, at) => ({ at, n, prediction })),
+    );
+    latest.set(state, { mark, writes });
+    return writes;
+  }
+
+  private constructor(all: readonly Queued[]) {
+    this.#all = all;
+    for (const queued of all)
+      for (const { key } of queued.prediction) {
+        const list = this.#byFirstValue.get(key[0]);
+        if (list === undefined) this.#byFirstValue.set(key[0], [queued]);
+        else if (list.at(-1) !== queued) list.push(queued);
+      }
+  }
+
+  /** Returns the updates that may write to a group, in their order. */
+  near({ parts }: Group): readonly Queued[] {
+    if (parts.some(({ prefix }) => prefix.length === 0)) return this.#all;
+    const values = [undefined, ...parts.map(({ prefix }) => prefix[0])];
+    const found = new Set(values.flatMap((value) => this.#byFirstValue.get(value) ?? []));
+    return [...found].sort((one, other) => one.at - other.at);
+  }
+}
+
+const latest = new WeakMap<StoreState, { readonly mark: string; readonly writes: QueuedWrites }>();

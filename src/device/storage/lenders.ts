@@ -1,0 +1,148 @@
+/**
+ * Finds a group's scopes among the device's other stored rows: those of other groups, and those of release 0.3.0. They
+ * shorten the first download, and can answer until it ends (rule A45).
+ */
+
+import { NO_ROWS } from '../../base/rows/row-set.js';
+import { ROWS, type ScopeLayouts } from '../../base/rows/rows-query.js';
+import type { Scope } from '../../engine/merged/scope.js';
+import type { SqlJs } from '../../engine/sqlite/sql-js.js';
+import { ownAnswer, type TabContext } from '../../offline/context.js';
+import type { CachedAnswer } from '../../offline/log/state.js';
+import { digestAt, type Group, groupNameIn, joinDigests, partNamesIn } from '../group.js';
+import { canRead, changesInImage, type Moves } from './image-rows.js';
+import { namedImage, namedStep } from './positional-rows.js';
+import { changesIn, type PartChanges } from './row-changes.js';
+import type { RowLog } from './row-log.js';
+
+/** The value that a store caches for a group. Release 0.3.0 has no layouts, and may have cached no digest. */
+export interface CachedRows {
+  readonly digest: string;
+  readonly layouts: ScopeLayouts;
+}
+
+/** Another group's answer, reduced to the scopes of this group. */
+export interface Loan {
+  readonly key: string;
+  readonly answer: CachedAnswer;
+}
+
+interface Lender extends Loan, CachedRows {
+  readonly name: string;
+  readonly moves: Moves;
+  /** For rows of release 0.3.0, the scope as that page has declared it. */
+  readonly positional: Scope | undefined;
+}
+
+/** Opens the log of a stored group. With `isReleased`, opens the log that release 0.3.0 has written. */
+export type OpenRowLog = (name: string, isReleased: boolean) => RowLog;
+
+export class Lenders {
+  readonly #context: TabContext;
+  readonly #group: Group;
+  readonly #openLog: OpenRowLog;
+
+  constructor(context: TabContext, group: Group, openLog: OpenRowLog) {
+    this.#context = context;
+    this.#group = group;
+    this.#openLog = openLog;
+  }
+
+  /** Returns the latest answer that has all the group's scopes. Two answers could show an update only in part. */
+  loan(): Loan | undefined {
+    const { parts } = this.#group;
+    const lender = this.#all().find(({ moves }) => moves.size === parts.length);
+    if (lender === undefined) return undefined;
+    const { key, answer, moves, layouts } = lender;
+    const digest = joinDigests([...moves.keys()].map((from) => digestAt(lender.digest, from)));
+    return { key, answer: { ...answer, value: { digest, layouts } satisfies CachedRows } };
+  }
+
+  lends(digest: string): boolean {
+    return (this.loan()?.answer.value as CachedRows | undefined)?.digest === digest;
+  }
+
+  /** Yields the stored rows of each scope that a lender has, if possible those of the digest `wanted`. */
+  async *changes(sqlite: SqlJs, wanted: string | null): AsyncGenerator<PartChanges> {
+    const matches = ({ moves, digest }: Lender): number =>
+      [...moves].filter(([from, at]) => digestAt(digest, from) === digestAt(wanted ?? '', at))
+        .length;
+    const lent = new Set<number>();
+    for (const lender of this.#all().sort((one, other) => matches(other) - matches(one))) {
+      const moves = new Map([...lender.moves].filter(([, at]) => !lent.has(at)));
+      const changes = moves.size === 0 ? null : await this.#read(sqlite, lender, moves);
+      if (changes === null) continue;
+      for (const at of moves.values()) lent.add(at);
+      yield* changes;
+    }
+  }
+
+  /** Resolves with null if the storage lacks the lender's rows. */
+  async #read(sqlite: SqlJs, lender: Lender, moves: Moves): Promise<Iterable<PartChanges> | null> {
+    const [group, { name, digest, positional }] = [this.#group, lender];
+    const log = this.#openLog(name, positional !== undefined);
+    const stored = await log.readImage();
+    const image = stored && positional ? namedImage(stored, positional) : stored;
+    const path = log.path(image?.digest ?? NO_ROWS, digest);
+    if (path === null || (image !== null && !canRead(group, image))) return null;
+    return (function* () {
+      if (image !== null) yield* changesInImage(sqlite, image, group, moves);
+      for (const step of path)
+        for (const changes of changesIn(positional ? namedStep(step, positional) : step)) {
+          const at = moves.get(changes.at);
+          if (at !== undefined) yield { ...changes, at };
+        }
+    })();
+  }
+
+  /** The latest answer comes first. */
+  #all(): Lender[] {
+    const hasOnePart = this.#group.parts.length === 1;
+    const lenders: Lender[] = [];
+    this.#context.journal.state.answers.forEach((answer, key) => {
+      const { operation, args } = answer;
+      // A page may open thousands of single scopes, which have nothing for each other.
+      if (operation !== ROWS.name || (hasOnePart && args['scope'] && args['layouts'])) return;
+      const lender = ownAnswer(this.#context, key) && this.#lenderOf(key, answer);
+      if (lender) lenders.unshift(lender);
+    });
+    return lenders;
+  }
+
+  #lenderOf(key: string, answer: CachedAnswer): Lender | null {
+    const group = this.#group;
+    const { name, partNames } = namesOf(answer);
+    const moves = new Map(
+      partNames.flatMap((part, from) =>
+        group.partNames.includes(part) ? [[from, group.partNames.indexOf(part)] as const] : [],
+      ),
+    );
+    const { digest, layouts } = answer.value as Partial<CachedRows>;
+    const [at] = moves.values();
+    if (at === undefined || digest === undefined) return null;
+    const lender = { key, answer, name, digest, moves };
+    if (layouts !== undefined)
+      return name === group.name ? null : { ...lender, layouts, positional: undefined };
+    const positional = group.parts[at]?.scope.withShape(answer.args['shape']);
+    if (positional === undefined) return null;
+    return { ...lender, layouts: { [positional.name]: positional.layout }, positional };
+  }
+}
+
+interface Names {
+  readonly name: string;
+  readonly partNames: readonly string[];
+}
+
+/** Each new group looks at all cached answers. */
+const names = new WeakMap<object, Names>();
+
+/** Returns the names of the group and the parts that a cached answer of `!rows` is about. */
+export function namesOf({ args }: CachedAnswer): Names {
+  const known = names.get(args);
+  if (known !== undefined) return known;
+  const name = groupNameIn(args);
+  const found = { name, partNames: partNamesIn(name) };
+  names.set(args, found);
+  return found;
+}

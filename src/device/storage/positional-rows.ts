@@ -1,0 +1,43 @@
+/** Converts the rows that release 0.3.0 sends and stores. The scope must have the shape of those rows (rule A44). */
+
+import { headingOf, rowListOf, type RowTexts } from '../../base/rows/row-list.js';
+import { ID_DIGITS } from '../../base/rows/row-set.js';
+import type { PositionalRow, RowValue } from '../../base/rows/rows-query.js';
+import { valueNamer } from '../../engine/merged/layout.js';
+import type { Scope, ScopeTable } from '../../engine/merged/scope.js';
+import type { ImageSchema } from '../group-schema.js';
+import { type Image, keyInGroup, type Step } from './row-changes.js';
+
+const POSITIONAL = /^\[\["[\da-f]+",\d/;
+
+/** Returns a `RowList` as JSON, from a list in either form. The rows keep their ids. */
+export function namedPut(put: string, { tables }: Scope): string {
+  if (!POSITIONAL.test(put)) return put;
+  const namers = tables.map(({ layout, columns }) => valueNamer(layout, columns));
+  const rows = (JSON.parse(put) as PositionalRow[]).map(([id, at, ...values]): RowTexts => {
+    const { table, keys } = tables[at] as ScopeTable;
+    const named = namers[at]?.(values) ?? {};
+    const text = JSON.stringify([id, ...values.slice(0, keys.length), ...Object.values(named)]);
+    return { heading: headingOf(table.name, named), text };
+  });
+  return rowListOf(rows);
+}
+
+export const namedStep = (step: Step, scope: Scope): Step => ({
+  ...step,
+  put: `[${namedPut(step.put, scope)}]`,
+  removedKeys: step.removedKeys.map((key) => namedKey(key, scope)),
+});
+
+export function namedImage(image: Image, scope: Scope): Image {
+  const schema: ImageSchema = { sqlDigest: '', scopes: { [scope.name]: scope.layout.tables } };
+  const lines = image.ids
+    .split('\n')
+    .map((line) => line && line.slice(0, ID_DIGITS) + namedKey(line.slice(ID_DIGITS), scope));
+  return { ...image, ids: lines.join('\n'), schema: JSON.stringify(schema) };
+}
+
+function namedKey(key: string, { tables }: Scope): string {
+  const [at, ...values] = JSON.parse(key) as [number, ...RowValue[]];
+  return keyInGroup(0, JSON.stringify([tables[at]?.table.name, ...values]));
+}

@@ -1,0 +1,233 @@
+/**
+ * The stored rows of one group: an image, and steps from digest to digest (rule A42). The log is only a cache. The
+ * store's own log decides which digest the device shows, so the entries need no order, and any tab may add one.
+ */
+
+import { digestOf } from '../../base/digest.js';
+import { orElse } from '../../base/or-else.js';
+import { NO_ROWS } from '../../base/rows/row-set.js';
+import type { TextChange } from '../../platform/ports/text-store.js';
+import type { Copy } from '../copy.js';
+import type { Image, Step } from './row-changes.js';
+import { imageIn, imageText, readEntry, type RowEntry, stepText } from './row-entries.js';
+import { entriesPrefix, entryKey } from './row-keys.js';
+import type { RowStorage } from './row-storage.js';
+
+/** Part of each entry's owner, so that a release reads only the entries of its own form. */
+const FORMAT = '2';
+
+/** The ids of entries begin with these letters. */
+const [IMAGE, STEP] = ['i', 's'];
+
+/** A new image is due once the steps have this share of its length. A start replays those steps. */
+const STEPS_SHARE = 1 / 16;
+const STEPS_LENGTH_MIN = 256 * 1024;
+
+/** The cost of an entry, as if it had so many more characters. */
+const ENTRY_LENGTH = 1024;
+
+export const lengthOf = (steps: readonly Step[]): number =>
+  steps.reduce((sum, { put, removedKeys }) => sum + put.length + 32 * removedKeys.length, 0);
+
+/** What a tab remembers of an entry. An entry of another owner has neither a step nor a digest. */
+interface Known {
+  readonly length: number;
+  readonly step?: Step;
+  readonly imageDigest?: string;
+}
+
+export class RowLog {
+  readonly #storage: RowStorage;
+  readonly #name: string;
+  readonly #owner: string;
+  readonly #isReleased: boolean;
+  /** By key. The other fields follow from these entries. */
+  readonly #known = new Map<string, Known>();
+  #image = { digest: NO_ROWS, length: 0 };
+  /** By the digest from which they lead. */
+  readonly #steps = new Map<string, Step[]>();
+  #stepsLength = 0;
+  /** The log has entries of another format or schema, which an image removes. */
+  #hasOthers = false;
+  /** The digest that `has` has found last. */
+  #reached = NO_ROWS;
+
+  /** With `isReleased`, the log has the entries of release 0.3.0, and only `readImage` may read it. */
+  constructor(storage: RowStorage, name: string, isReleased = false) {
+    this.#storage = storage;
+    this.#name = name;
+    this.#owner = digestOf(`${FORMAT} ${name}`);
+    this.#isReleased = isReleased;
+  }
+
+  /** Whether the storage has entries, as far as this tab has read. */
+  get isStored(): boolean {
+    return this.#known.size > 0;
+  }
+
+  /** Whether a start could rebuild the rows with this digest, as far as this tab has read. */
+  has(digest: string): boolean {
+    if (digest !== this.#reached && this.path(this.#image.digest, digest) === null) return false;
+    this.#reached = digest;
+    return true;
+  }
+
+  /** Returns the fewest known steps between two digests, or null. */
+  path(from: string, to: string): Step[] | null {
+    const arrivals = this.#search(from, to);
+    return arrivals.has(to) ? pathTo(arrivals, to) : null;
+  }
+
+  /** Returns the steps to the most distant digest, where an interrupted download has stopped. */
+  longestPath(from: string): Step[] {
+    const arrivals = this.#search(from, null);
+    return pathTo(arrivals, [...arrivals.keys()].at(-1) ?? from);
+  }
+
+  async read(): Promise<void> {
+    const [stored] = (await this.#storage.read([{ prefix: entriesPrefix(this.#name) }])) ?? [];
+    if (stored !== undefined) await this.#follow(new Set(stored.keys()));
+  }
+
+  /** Reads the whole log again, and resolves with its image. */
+  async readImage(): Promise<Image | null> {
+    const texts = await this.#readAll();
+    this.forget();
+    let image: RowEntry | null = null;
+    for (const [key, text] of texts) {
+      const entry = this.#add(key, text);
+      if (this.#known.get(key)?.imageDigest !== undefined) image = entry;
+    }
+    return image && imageIn(image);
+  }
+
+  async append(step: Step): Promise<void> {
+    if (step.from === step.to || this.#steps.get(step.from)?.some(({ to }) => to === step.to))
+      return;
+    const text = stepText(this.#owner, step);
+    await this.#write(STEP + digestOf(`${step.from}>${step.to}`), text, { step }, []);
+  }
+
+  /** Makes a new image due, because each start would convert the present one. */
+  noteOutdatedImage(): void {
+    this.#hasOthers = true;
+  }
+
+  /** Whether `summarize` would write an image of the rows with this digest. */
+  isImageDue(digest: string): boolean {
+    const isLong = this.#stepsLength > Math.max(STEPS_LENGTH_MIN, this.#image.length * STEPS_SHARE);
+    // Another tab may be about to show a step from this digest, which the image would delete.
+    const isDue = ((isLong || this.#hasOthers) && !this.#steps.has(digest)) || !this.has(digest);
+    return isDue && this.#storage.mayWrite;
+  }
+
+  /** Replaces the known entries with an image of the copy. The copy must not change meanwhile. */
+  async summarize(copy: Copy): Promise<void> {
+    await this.read();
+    const { digest } = copy;
+    if (!this.isImageDue(digest)) return;
+    const image = copy.image();
+    const replaced = [entriesPrefix(this.#name) + IMAGE, ...this.#known.keys()];
+    const id = IMAGE + digestOf(`${digest} ${image.schema}`);
+    const deletions = replaced.map((deleted) => ({ deleted }));
+    await this.#write(id, imageText(this.#owner, image), { imageDigest: digest }, deletions);
+  }
+
+  /** Deletes the stored rows. Resolves with false if the storage fails. */
+  drop(): Promise<boolean> {
+    this.forget();
+    return this.#storage.drop([this.#name]);
+  }
+
+  /** Assumes that the storage has no entries, until the next read. */
+  forget(): void {
+    this.#known.clear();
+    this.#steps.clear();
+    this.#image = { digest: NO_ROWS, length: 0 };
+    this.#stepsLength = 0;
+    this.#hasOthers = false;
+    this.#reached = NO_ROWS;
+  }
+
+  async #readAll(): Promise<Iterable<readonly [key: string, text: string]>> {
+    if (this.#isReleased) {
+      const texts = await this.#storage.releasedTexts(this.#name);
+      return (texts ?? []).map((text, at) => [String(at), text]);
+    }
+    const found = await this.#storage.read([{ prefix: entriesPrefix(this.#name), hasTexts: true }]);
+    return found?.[0] ?? [];
+  }
+
+  async #write(
+    id: string,
+    text: string,
+    known: Omit<Known, 'length'>,
+    deletions: readonly TextChange[],
+  ): Promise<void> {
+    const key = entryKey(this.#name, id, text);
+    const stored = await this.#storage.write(this.#name, [...deletions, { key, text }]);
+    if (stored === null) return;
+    if (deletions.length > 0) this.forget();
+    this.#note(key, { ...known, length: text.length });
+    await this.#follow(stored);
+  }
+
+  /** Makes the known entries equal to those with these keys. */
+  async #follow(stored: ReadonlySet<string>): Promise<void> {
+    const staying = [...this.#known].filter(([key]) => stored.has(key));
+    if (staying.length < this.#known.size) {
+      this.forget();
+      for (const [key, known] of staying) this.#note(key, known);
+    }
+    const added = [...stored].filter((key) => !this.#known.has(key));
+    if (added.length === 0) return;
+    const found = await this.#storage.read(added.map((prefix) => ({ prefix, hasTexts: true })));
+    for (const texts of found ?? []) for (const [key, text] of texts) this.#add(key, text);
+  }
+
+  #add(key: string, text: string): RowEntry | null {
+    // An image replaces a damaged entry.
+    const entry = orElse(() => readEntry(text), null);
+    const { length } = text;
+    // Release 0.3.0 has named the owner after its page's indexes, which a later page cannot know.
+    const header = this.#isReleased || entry?.header.owner === this.#owner ? entry?.header : null;
+    if (header?.kind === 'image') this.#note(key, { length, imageDigest: header.digest });
+    else if (header?.kind === 'step') {
+      const { from, to, removedKeys } = header;
+      this.#note(key, { length, step: { from, to, removedKeys, put: (entry as RowEntry).bulk } });
+    } else this.#note(key, { length });
+    return entry;
+  }
+
+  #note(key: string, known: Known): void {
+    const { length, step, imageDigest } = known;
+    this.#known.set(key, known);
+    if (imageDigest !== undefined) {
+      this.#image = { digest: imageDigest, length };
+      this.#reached = imageDigest;
+    } else if (step === undefined) this.#hasOthers = true;
+    else {
+      this.#steps.set(step.from, [...(this.#steps.get(step.from) ?? []), step]);
+      this.#stepsLength += length + ENTRY_LENGTH;
+    }
+  }
+
+  /** Returns the last step to each digest that can be reached, nearest first. Stops once it has reached `to`. */
+  #search(from: string, to: string | null): Arrivals {
+    const arrivals: Arrivals = new Map([[from, null]]);
+    for (const digest of arrivals.keys()) {
+      if (digest === to) break;
+      for (const step of this.#steps.get(digest) ?? [])
+        if (!arrivals.has(step.to)) arrivals.set(step.to, step);
+    }
+    return arrivals;
+  }
+}
+
+type Arrivals = Map<string, Step | null>;
+
+function pathTo(arrivals: Arrivals, to: string): Step[] {
+  const path: Step[] = [];
+  for (let step = arrivals.get(to); step; step = arrivals.get(step.from)) path.push(step);
+  return path.reverse();
+}

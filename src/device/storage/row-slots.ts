@@ -1,0 +1,118 @@
+/**
+ * Reads and deletes the rows that release 0.3.0 stores: each scope has one of 16 logs, its slot, and the log `slots` lists
+ * their owners. Only pages of that release write to a log, so they keep working beside newer pages (rule A42).
+ */
+
+import {
+  closing,
+  type RowFiles,
+  type RowLogName,
+  SLOTS,
+  TEXTS_SLOT,
+} from '../../offline/stored-rows.js';
+import type { LogEntry, SharedLog } from '../../platform/ports/shared-log.js';
+import { LOG_ENTRIES, type TextStore } from '../../platform/ports/text-store.js';
+
+/** The scope that was opened last comes last. */
+type Slots = readonly (readonly [owner: string, slot: number])[];
+
+type Entry = { readonly open: string } | { readonly drop: string } | { readonly slots: Slots };
+
+/** Release 0.3.0 drops an unknown scope by its name as compact JSON. So the blank keeps this owner listed. */
+const LATER_RELEASES = '[ "later releases"';
+
+/** Returns the owner of the text store's slot. It names the scope whose entries are still in that slot, if there is one. */
+const laterOwner = (scope?: string): string =>
+  `${LATER_RELEASES}${scope === undefined ? '' : `, ${JSON.stringify(scope)}`} ]`;
+
+const scopeOf = (owner: string): string | undefined =>
+  owner.startsWith(LATER_RELEASES) ? (JSON.parse(owner) as string[])[1] : owner;
+
+/** The caller runs one method at a time. Each rejects if the storage fails. */
+export class RowSlots {
+  readonly #files: RowFiles;
+  readonly #exchangeTexts: TextStore['exchange'];
+
+  constructor(files: RowFiles, exchangeTexts: TextStore['exchange']) {
+    this.#files = files;
+    this.#exchangeTexts = exchangeTexts;
+  }
+
+  async names(): Promise<string[]> {
+    return [...new Set((await this.#slots()).flatMap(([owner]) => scopeOf(owner) ?? []))];
+  }
+
+  /** Lists the text store as the latest owner of its slot. Release 0.3.0 could not read a scope from among the texts. */
+  async reserveTextsSlot(): Promise<void> {
+    const slots = await this.#slots();
+    if (slots.at(-1)?.[0].startsWith(LATER_RELEASES) === true) return;
+    const [owner = laterOwner()] = slots.find(([, slot]) => slot === TEXTS_SLOT) ?? [];
+    const others = slots.filter(([, slot]) => slot !== TEXTS_SLOT);
+    const listed = [...others, [laterOwner(scopeOf(owner)), TEXTS_SLOT]];
+    await this.#use('slots', (log) => log.exchange(0, [JSON.stringify({ slots: listed })]));
+  }
+
+  async texts(name: string): Promise<string[]> {
+    const slots = await this.#slots();
+    const slot = slotOf(slots, name) ?? slotOf(slots, laterOwner(name));
+    if (slot === undefined) return [];
+    if (slot !== TEXTS_SLOT)
+      return (await this.#use(slot, (log) => log.exchange(0, []))).map(({ text }) => text);
+    const [found] = await this.#exchangeTexts({ reads: [{ prefix: LOG_ENTRIES, hasTexts: true }] });
+    return [...(found?.values() ?? [])];
+  }
+
+  async drop(names: readonly string[]): Promise<void> {
+    const isDropped = (scope?: string): boolean => scope !== undefined && names.includes(scope);
+    const slots = await this.#slots();
+    const dropped = slots.filter(([owner]) => isDropped(scopeOf(owner)));
+    if (dropped.length === 0) return;
+    // The rows go first, so that none stay without an entry that lists them.
+    for (const [, slot] of dropped) await this.#clear(slot);
+    const changes: Entry[] = dropped.map(([drop]) => ({ drop }));
+    // The text store's slot must never look free, not even after a crash.
+    if (dropped.some(([, slot]) => slot === TEXTS_SLOT))
+      changes.push({
+        slots: [...slots.filter((each) => !dropped.includes(each)), [laterOwner(), TEXTS_SLOT]],
+      });
+    await this.#use('slots', async (log) => {
+      const entries = await log.exchange(
+        0,
+        changes.map((entry) => JSON.stringify(entry)),
+      );
+      // The name of a dropped scope must leave the device too.
+      const text = JSON.stringify({ slots: entries.reduce<Slots>(withEntry, []) });
+      await log.replace({ position: (entries.at(-1) as LogEntry).position, text });
+    });
+  }
+
+  #clear(slot: number): Promise<unknown> {
+    return slot === TEXTS_SLOT
+      ? this.#exchangeTexts({ changes: [{ deleted: LOG_ENTRIES }], erases: true })
+      : this.#use(slot, (log) => log.clear());
+  }
+
+  async #slots(): Promise<Slots> {
+    if (!(await this.#files.has('slots'))) return [];
+    return (await this.#use('slots', (log) => log.exchange(0, []))).reduce<Slots>(withEntry, []);
+  }
+
+  async #use<Result>(name: RowLogName, work: (log: SharedLog) => Promise<Result>): Promise<Result> {
+    const log = await this.#files.openLog(name);
+    return closing(log, work(log));
+  }
+}
+
+const slotOf = (slots: Slots, name: string): number | undefined =>
+  slots.find(([owner]) => owner === name)?.[1];
+
+function withEntry(slots: Slots, { text }: LogEntry): Slots {
+  const entry = JSON.parse(text || '{"slots":[]}') as Entry;
+  if ('slots' in entry) return entry.slots;
+  if ('drop' in entry) return slots.filter(([name]) => name !== entry.drop);
+  let slot = slotOf(slots, entry.open);
+  for (let free = 0; slot === undefined && free < SLOTS; free++)
+    if (slots.every(([, taken]) => taken !== free)) slot = free;
+  const own = slot ?? slots[0]?.[1] ?? 0;
+  return [...slots.filter(([, taken]) => taken !== own), [entry.open, own]];
+}

@@ -1,0 +1,203 @@
+/** Remembers acknowledged updates: for their results, for answers that lack them, and for a restore (rule A29). */
+
+import { bytesOf } from '../../base/bytes.js';
+import { countBelow } from '../../base/collections/count-below.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Failure } from '../api.js';
+import { rankAfterRestore } from '../sending/call-order.js';
+import { list, removeWithDependants } from './failures.js';
+import {
+  type Done,
+  type DoneRun,
+  type EntryOf,
+  frozen,
+  MEMORY_MS,
+  type Pending,
+  numberIn,
+  pendingWithId,
+  sessionIn,
+  settledOf,
+  sizeOf,
+  type StoreState,
+} from './state.js';
+import type { Sent } from '../sending/update-judge.js';
+
+/** So many updates stay however old they are, for `outcome` and `dependsOn`. */
+const LATEST_UPDATES = 256;
+
+export const serialOf = ({ serial, n }: Done): number => serial ?? n;
+
+export const asSent = ({ update, completed, stampMs, logical = 0 }: Done): Sent => ({
+  update,
+  args: completed,
+  stamp: stampMs === undefined ? undefined : { physicalMs: stampMs, logical },
+});
+
+/** Returns the updates that were acknowledged after `settledOf` had this value. */
+export const doneAfter = ({ done }: StoreState, settled: number): Done[] =>
+  done.slice(countBelow(done, settled + 1, serialOf));
+
+/** Moves an acknowledged update from the queue to `done`. */
+export function remember(
+  state: StoreState,
+  pending: Pending,
+  { result, copies }: Pick<Done, 'result' | 'copies'>,
+): Done {
+  const { update, n, dependsOn, edits, body, isOvertaken } = pending;
+  const serial = Math.max(settledOf(state) + 1, n);
+  const stampMs = body?.stamp.physicalMs ?? 0;
+  const done: Done = frozen({
+    ...{ update, n, result, copies, stampMs, logical: body?.stamp.logical ?? 0 },
+    ...(edits === undefined ? {} : { edits }),
+    ...(serial === n ? {} : { serial }),
+    ...(dependsOn === null ? {} : { dependsOn }),
+    ...(body?.args === undefined ? {} : { completed: body.args }),
+    ...(isOvertaken === true ? { isOvertaken } : {}),
+  });
+  const at = state.pending.indexOf(pending);
+  // Live queries have applied the updates in the order of the queue.
+  if (at > 0) state.rollbacks++;
+  state.pending.splice(at, 1);
+  state.waiting.delete(n);
+  state.settled = serial;
+  state.bytes -= sizeOf(update);
+  state.changes++;
+  state.done.push(done);
+  state.doneBytes += bytesOf(done);
+  while (isOverfull(state, stampMs)) {
+    const oldest = state.done.shift() as Done;
+    state.doneBytes -= bytesOf(oldest);
+    state.forgotten = serialOf(oldest);
+    keepId(state, oldest);
+  }
+  return done;
+}
+
+const isOverfull = ({ done, doneBytes }: StoreState, nowMs: number): boolean =>
+  done.length > LIMITS.doneUpdates ||
+  doneBytes > LIMITS.doneBytes ||
+  (done.length > LATEST_UPDATES && (done[0]?.stampMs ?? 0) < nowMs - MEMORY_MS);
+
+/** Keeps enough of a done update to notice its loss, and nothing of its contents. */
+function keepId({ doneRuns }: StoreState, { update, n, stampMs = 0 }: Done): void {
+  const session = sessionIn(update.id);
+  const run = doneRuns.at(-1);
+  const isNext = run?.session === session && run.last === n - 1;
+  if (isNext && run.stampMs <= stampMs && stampMs < run.stampMs + MEMORY_MS) run.last = n;
+  else if (doneRuns.push({ session, first: n, last: n, stampMs }) > LIMITS.doneRuns)
+    doneRuns.shift();
+}
+
+export const isInRun = ({ session, first, last }: DoneRun, id: string): boolean =>
+  session === sessionIn(id) && first <= numberIn(id) && numberIn(id) <= last;
+
+/** Whether an update has failed, although later updates are done and forgotten. Only complete runs can show that. */
+export function isOldFailure(state: StoreState, id: string): boolean {
+  const { doneRuns, forgotten, done, failed } = state;
+  if (numberIn(id) > forgotten) return false;
+  if (failed.some((each) => each.id === id)) return true;
+  const [oldest] = doneRuns;
+  if (oldest === undefined || doneRuns.length >= LIMITS.doneRuns || numberIn(id) < oldest.first)
+    return false;
+  const isKnown =
+    pendingWithId(state, id) !== undefined || done.some(({ update }) => update.id === id);
+  return !isKnown && !doneRuns.some((run) => isInRun(run, id));
+}
+
+export function forgetDone(state: StoreState): void {
+  for (const done of state.done) keepId(state, done);
+  const last = state.done.at(-1);
+  if (last !== undefined) state.forgotten = serialOf(last);
+  state.done = [];
+  state.doneBytes = 0;
+}
+
+const LOST: Failure = {
+  outcome: 'refused',
+  code: 'UNAVAILABLE',
+  message: 'the cluster was restored from a backup that lacks this update: retry the update',
+  isLost: true,
+};
+
+const PERHAPS_LOST: Failure = {
+  outcome: 'unknown',
+  code: 'EXPIRED',
+  message:
+    'the cluster was restored from a backup, and cannot report whether that has this update: check the data before you retry',
+  isLost: true,
+};
+
+/** Lists the updates that a restored cluster lacks as failed. Only the first entry after a restore counts. */
+export function listLost(
+  state: StoreState,
+  { era, lost, doubtful, runs = [] }: EntryOf<'lost'>,
+): void {
+  if (era !== state.era || !state.isRestored) return;
+  state.isRestored = false;
+  const [certain, all] = [new Set(lost), new Set([...lost, ...doubtful])];
+  const removed = undo(state, all, runs);
+  const rankOf = rankAfterRestore(state);
+  for (const done of removed) {
+    const { update, n, dependsOn = null, completed, edits } = done;
+    const rank = rankOf(done);
+    const keepsId = certain.has(n);
+    list(state, update, keepsId ? LOST : PERHAPS_LOST, {
+      dependsOn,
+      completed,
+      edits,
+      rank,
+      keepsId,
+    });
+  }
+  removeWithDependants(state, [...removed.map(({ update }) => update), ...basesIn(state, runs)]);
+}
+
+/** Returns the updates that a branch has lost to the queue. They keep their bodies, so each takes effect once (rule K13). */
+export function requeueLost(state: StoreState, { lost, runs }: EntryOf<'resend'>): void {
+  state.settled = settledOf(state);
+  const removed = undo(state, new Set(lost), runs);
+  const rankOf = rankAfterRestore(state);
+  const neverDone = state.pending.find(({ wasDone }) => wasDone !== true)?.n ?? Infinity;
+  for (const done of removed) {
+    const { update, n, dependsOn = null, completed, edits, stampMs = 0, logical = 0 } = done;
+    const body = { stamp: { physicalMs: stampMs, logical }, ...(completed && { args: completed }) };
+    state.pending.push({
+      ...{ update, session: sessionIn(update.id), n, dependsOn, completed, edits, body },
+      ...{ rank: rankOf(done), renewedAt: state.claims, attempts: 1, doubts: 0 },
+      // An update that has overtaken a waiting update does so again.
+      ...(n > neverDone && { mayOvertake: true }),
+      isOvertaken: true,
+      wasDone: true,
+    });
+  }
+  state.pending.sort((one, other) => one.n - other.n);
+  removeWithDependants(state, basesIn(state, runs));
+}
+
+/** Reports the lost runs, and takes the lost updates out of `done`. The caller lists or queues those updates. */
+function undo(state: StoreState, lost: ReadonlySet<number>, runs: readonly DoneRun[]): Done[] {
+  const removed = state.done.filter(({ n }) => lost.has(n));
+  state.done = state.done.filter(({ n }) => !lost.has(n));
+  for (const done of removed) {
+    state.doneBytes -= bytesOf(done);
+    state.bytes += sizeOf(done.update);
+  }
+  for (const run of runs) reportRun(state, run);
+  return removed;
+}
+
+/** Returns the updates of these runs on which pending updates depend. */
+const basesIn = ({ pending }: StoreState, runs: readonly DoneRun[]) =>
+  pending.flatMap(({ dependsOn: id }) =>
+    id !== null && runs.some((run) => isInRun(run, id))
+      ? [{ id, operation: 'of an earlier visit' }]
+      : [],
+  );
+
+function reportRun(state: StoreState, { session, first, last, stampMs }: DoneRun): void {
+  const lost = { id: `${session}:${first}`, count: last - first + 1, timeMs: stampMs };
+  state.lost = [...state.lost, lost].slice(-LIMITS.doneRuns);
+  for (const run of state.doneRuns)
+    if (run.session === session && run.last === last) run.last = first - 1;
+  state.doneRuns = state.doneRuns.filter((run) => run.first <= run.last);
+}

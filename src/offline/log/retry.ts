@@ -1,0 +1,96 @@
+/** Returns a failed update to the queue. The first entry takes the update off the list, so further entries do nothing. */
+
+import { countBelow } from '../../base/collections/count-below.js';
+import { LIMITS } from '../../base/limits.js';
+import { storeOf } from '../../base/session-owner.js';
+import { isInRun } from './done.js';
+import { describeIfFailed, dismiss } from './failures.js';
+import { queue, UNSENT } from './outbox.js';
+import {
+  type EntryOf,
+  frozen,
+  numberIn,
+  pendingWithId,
+  type Repeat,
+  sessionIn,
+  settledOf,
+  sizeOf,
+  type StoreState,
+} from './state.js';
+import type { UpdateJudge } from '../sending/update-judge.js';
+
+/** An earlier release has listed the update, and has not recorded whether its id is unused. */
+const UNRECORDED: Repeat = { dependsOn: null, keepsId: false };
+
+/**
+ * Whether a listed update depends on an update that is gone without success. After an erasure, the log takes such an
+ * update as done, and must do so like the tabs of earlier releases.
+ */
+export function hasLostItsBasis(state: StoreState, id: string): boolean {
+  const { repeats, done, doneRuns } = state;
+  const basis = repeats.get(id)?.dependsOn ?? null;
+  if (basis === null || repeats.has(basis) || pendingWithId(state, basis) !== undefined)
+    return false;
+  if (storeOf(sessionIn(basis)) === null || doneRuns.length >= LIMITS.doneRuns) return false;
+  return (
+    !done.some(({ update }) => update.id === basis) && !doneRuns.some((run) => isInRun(run, basis))
+  );
+}
+
+/** Whether a listed update needs a new row that a later update of the queue creates (rule A47). */
+export function followsLaterUpdate(
+  { repeats, pending }: StoreState,
+  id: string,
+  creates: UpdateJudge['creates'],
+): boolean {
+  const { newKeys = [] } = repeats.get(id) ?? {};
+  return newKeys.some((key) => (pending.find((each) => creates(each, key))?.n ?? 0) > numberIn(id));
+}
+
+/** Returns the update's id, or false if no retry can queue the update. The dependant of a listed update stays listed. */
+export function retry(
+  state: StoreState,
+  { id, mayOvertake, goesLast }: EntryOf<'retry'>,
+): string | false {
+  const failed = state.failed.find((update) => update.id === id);
+  if (failed === undefined) return false;
+  const { dependsOn, completed, edits, newKeys, rank, keepsId } =
+    state.repeats.get(id) ?? UNRECORDED;
+  if (describeIfFailed(state, dependsOn) !== null)
+    return state.failed.some((update) => update.id === dependsOn) && id;
+  const { operation, args, timeMs } = failed;
+  const n = numberIn(id);
+  dismiss(state, id);
+  // The queue is ordered by numbers, and an update must stay behind the update that it depends on.
+  if (
+    keepsId &&
+    goesLast !== true &&
+    (dependsOn === null || (pendingWithId(state, dependsOn)?.n ?? 0) < n)
+  ) {
+    const update = frozen({ id, operation, args, timeMs });
+    const pending = { update, session: sessionIn(id), n, dependsOn, mayOvertake, completed };
+    state.settled = settledOf(state);
+    const at = countBelow(state.pending, n, (each) => each.n);
+    state.pending.splice(at, 0, {
+      ...pending,
+      ...UNSENT,
+      edits,
+      newKeys,
+      rank,
+      ...(rank === undefined && { calledAfter: state.n }),
+      renewedAt: state.claims,
+      isOvertaken: true,
+    });
+    state.bytes += sizeOf(update);
+    state.rollbacks++;
+    return id;
+  }
+  const call = { operation, args, timeMs, dependsOn, mayOvertake, edits, newKeys };
+  const newId = queue(state, { kind: 'queue', reads: state.format, ...call });
+  const queued = pendingWithId(state, newId);
+  if (queued !== undefined && rank?.most !== undefined)
+    Object.assign(queued, { rank, isOvertaken: true });
+  for (const [dependant, repeat] of state.repeats)
+    if (repeat.dependsOn === id) state.repeats.set(dependant, { ...repeat, dependsOn: newId });
+  return newId;
+}

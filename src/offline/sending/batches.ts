@@ -1,0 +1,95 @@
+/** Chooses the updates that a tab sends together (rules A27, A29). */
+
+import { isLackOfRoom } from '../../compat/wording.js';
+import { type Pending, sizeOf, type StoreState } from '../log/state.js';
+import type { UpdateJudge } from './update-judge.js';
+
+/** A batch ends once its arguments are this large. */
+const BATCH_BYTES = 256 * 1024;
+
+interface Choice {
+  /** Whether the batch may have this update. */
+  readonly accepts: (pending: Pending) => boolean;
+  /** Whether the update may have followers, and be one. */
+  readonly mayFollow: (pending: Pending) => boolean;
+  readonly size: number;
+  /** The queue is stalled, so every update may overtake. */
+  readonly passes: boolean;
+  /** Absent without the option `device`. */
+  readonly rowsOf: UpdateJudge['rowsOf'] | undefined;
+}
+
+/** A stamped forced update may still be ordered, and would then undo a later edit (rule B4). */
+export const blocksEdits = ({ body, edits }: Pending): boolean =>
+  edits !== undefined && body?.isForced === true;
+
+/** Returns the oldest accepted update that no earlier update holds back, with its followers. */
+export function nextBatch(
+  { pending, waiting }: StoreState,
+  { accepts, mayFollow, size, passes, rowsOf }: Choice,
+): Pending[] {
+  const batch: Pending[] = [];
+  const passed = new Set<string | null>();
+  const edited = new Set<string | undefined>();
+  const rows = rowsOf && new PassedRows(rowsOf);
+  let bytes = 0;
+  for (const next of pending) {
+    const mayPass = passes || next.mayOvertake === true;
+    const awaitsRow = mayPass && rows?.holdsBack(next) === true;
+    const isHeldBack = mayPass
+      ? passed.has(next.dependsOn) || (next.body === null && edited.has(next.edits)) || awaitsRow
+      : passed.size > 0;
+    if (isHeldBack || !accepts(next)) {
+      passed.add(next.update.id);
+      const reason = waiting.get(next.n);
+      rows?.add(next, awaitsRow || reason?.code === 'VERSION');
+      // A later edit may be the removal that makes room.
+      const isStalled = passes || (reason !== undefined && isLackOfRoom(reason));
+      if (next.edits !== undefined && (!isStalled || blocksEdits(next))) edited.add(next.edits);
+      continue;
+    }
+    bytes += sizeOf(next.update);
+    if (batch.length > 0 && (bytes > BATCH_BYTES || !fits(batch, next) || !mayFollow(next))) break;
+    if (batch.push(next) >= size || !mayFollow(next)) break;
+  }
+  return batch;
+}
+
+/** The rows of the updates that a batch leaves behind (rule A47). */
+class PassedRows {
+  readonly #rowsOf: UpdateJudge['rowsOf'];
+  /** Few later updates need a new row, so these updates' rows are looked up only then. */
+  readonly #unread: Pending[] = [];
+  readonly #written = new Set<unknown>();
+  /** Every later update of these rows waits too. */
+  readonly #held = new Set<unknown>();
+
+  constructor(rowsOf: UpdateJudge['rowsOf']) {
+    this.#rowsOf = rowsOf;
+  }
+
+  add(pending: Pending, holdsItsRows: boolean): void {
+    this.#unread.push(pending);
+    if (holdsItsRows) for (const row of this.#rowsOf(pending)) this.#held.add(row);
+  }
+
+  holdsBack(next: Pending): boolean {
+    if (this.#held.size > 0 && this.#rowsOf(next).some((row) => this.#held.has(row))) return true;
+    if (next.newKeys === undefined) return false;
+    for (const row of this.#unread.splice(0).flatMap(this.#rowsOf)) this.#written.add(row);
+    return next.newKeys.some(({ key }) => this.#written.has(key.at(-1)));
+  }
+}
+
+function fits(batch: readonly Pending[], next: Pending): boolean {
+  const { session, body, claim } = batch[0] as Pending;
+  // A stamp starts an update's last day, so a retry stamps no further update.
+  const isLike = next.session === session && (next.body === null) === (body === null);
+  const isFree = next.claim === undefined || next.claim === claim;
+  return (
+    isLike &&
+    isFree &&
+    next.isOrphan !== true &&
+    !batch.some(({ update }) => update.id === next.dependsOn)
+  );
+}

@@ -1,0 +1,31 @@
+/** What a store's sender asks of the page's own service, with the option `device` (rule A47). */
+
+import type { Stamp } from '../../timestamp/stamp.js';
+import type { Arguments } from '../../wire/arguments.js';
+import type { QueuedUpdate } from '../api.js';
+import type { NewKey, Pending, Reason } from '../log/state.js';
+
+/** What is known of the body with which an update is sent. */
+export interface KnownBody {
+  readonly stamp?: Stamp | undefined;
+  readonly args?: Arguments | undefined;
+}
+
+export type Sent = KnownBody & { readonly update: QueuedUpdate };
+
+export interface UpdateJudge {
+  /** Returns the keys of the new rows that a call needs. */
+  keysNeededBy(call: Omit<QueuedUpdate, 'id'>): readonly NewKey[];
+  /** Names each row that an update may write, by the last value of its key. */
+  readonly rowsOf: (pending: Pending) => readonly unknown[];
+  /** Whether an update may create the row with this key. */
+  readonly creates: (pending: Pending, key: NewKey) => boolean;
+  /** Returns the arguments with which an update reaches its new rows after the `earlier` updates, or why it cannot. */
+  judge(
+    pending: Pending,
+    body: KnownBody,
+    earlier: readonly Sent[],
+  ): { readonly args: Arguments } | Reason;
+  /** Whether the page's service accepts the update, and the front end in use runs an older service. */
+  isAhead(update: QueuedUpdate): boolean;
+}

@@ -1,0 +1,44 @@
+import { printableJson } from '../../../base/text/printable.js';
+import { argument } from '../../../platform/flags/options.js';
+import { isFolder } from '../../archive/archive-folder.js';
+import { countUpdates, openArchive } from '../../archive/archive.js';
+import { describeTime, isoTime } from '../../archive/point-in-time.js';
+import { contentOf, inputName, loadBackup, shown } from '../../cli/backups.js';
+import { command, JSON_OUTPUT } from '../../cli/command.js';
+import { type Transfer, transferring } from '../../cli/transfer.js';
+
+export const verifyCommand = command({
+  about: 'checks that a backup or an archive is intact and shows what it contains',
+  notes: ['Exit status: 0 if the backup can be restored, 2 if not.'],
+  options: {
+    file: argument(
+      'FILE',
+      'the file to verify, the folder of an archive, or - for standard input',
+    ).required(),
+    json: JSON_OUTPUT,
+  },
+
+  async run({ file, json }, surroundings) {
+    const text = await transferring(null, surroundings, async (transfer) => {
+      if (file !== '-' && isFolder(file)) return verifyArchive(file, json, transfer);
+      const content = await contentOf(await loadBackup(file, surroundings, transfer), transfer);
+      return shown(`${inputName(file)} is whole`, content, json);
+    });
+    surroundings.stdout.write(`${text}\n`);
+    return 0;
+  },
+});
+
+async function verifyArchive(folder: string, json: boolean, transfer: Transfer): Promise<string> {
+  const archive = await openArchive(folder, transfer);
+  const content = await contentOf(archive.backup, transfer);
+  const updates = await countUpdates(archive, transfer);
+  const [fromMs, untilMs] = [archive.earliestMs, archive.index.completeMs];
+  if (json)
+    return printableJson({ ...content, updates, from: isoTime(fromMs), until: isoTime(untilMs) });
+  return [
+    shown(`the archive in ${folder} is whole, and begins with this backup`, content, false),
+    `  updates  ${updates} after the backup`,
+    `  restores any time from ${describeTime(fromMs)} to ${describeTime(untilMs)}`,
+  ].join('\n');
+}
