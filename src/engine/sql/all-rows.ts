@@ -1,9 +1,9 @@
 /** The default visible state: all rows of the hand-written tables, each table in a total order. */
 
 import type { Schema } from '../contract/contract.js';
-import { meaningOf, quoted, statementsIn, tokensOf } from './schema.js';
-
-export const TABLE_CONSTRAINT = /^(?:constraint|primary|unique|check|foreign)$/;
+import { type CreatedTable, createdTablesOf, splitAtCommas } from './created-tables.js';
+import { quoted } from './schema.js';
+import { hasWord, type Piece } from './syntax.js';
 
 interface Table {
   readonly name: string;
@@ -16,14 +16,14 @@ interface Table {
 
 /** Orders each table by all its columns. Stored hashes of initial states depend on this order. */
 export const allRowsOf = (schema: Schema): string[] =>
-  tablesOf(schema).map(({ name, columns }) => select(name, columns));
+  createdTablesOf(schema).map(tableOf).map(({ name, columns }) => select(name, columns));
 
 /**
  * Orders each table by its key, so that SQLite need not sort it in memory. If the key comes first, the statement is
  * that of `allRowsOf`, and replicas of earlier releases can still compare their hashes with it.
  */
 export const allRowsByKeyOf = (schema: Schema): string[] =>
-  tablesOf(schema).map(({ name, columns, key, hasRowIds }) => {
+  createdTablesOf(schema).map(tableOf).map(({ name, columns, key, hasRowIds }) => {
     if (key.every((term, at) => term === columns[at])) return select(name, columns);
     if (!hasRowIds) return select(name, key);
     // In a table with row ids, many rows can have NULL as their key.
@@ -33,44 +33,29 @@ export const allRowsByKeyOf = (schema: Schema): string[] =>
 const select = (table: string, terms: readonly string[]): string =>
   `SELECT * FROM ${table} ORDER BY ${terms.join(', ')}`;
 
-function tablesOf({ causal = '', forced = '' }: Schema): Table[] {
-  return statementsIn(`${causal}\n;${forced}`).flatMap((statement) => {
-    const [, kind, plain = ''] = meaningOf(statement).split(' ');
-    if (kind !== 'table') return [];
-    const words = tokensOf(statement).map((token) => token.toLowerCase());
+function tableOf({ name, writtenName, columns, constraints, options }: CreatedTable): Table {
+  const positionOf = (column: string | undefined): string =>
+    String(columns.findIndex(([first]) => unquoted(first?.word) === unquoted(column)) + 1);
+  const keyColumn = columns.find((column) => hasWord(column, 'primary'));
+  const terms = keyColumn === undefined ? keyTermsIn(constraints.flat()) : [keyColumn.slice(0, 1)];
+  return {
     // A quoted name may be a keyword. Replicas of earlier releases compare the statements of unquoted names.
-    const name = words[words.indexOf('(') - 1] === plain ? plain : quoted(plain);
-    const parts = listIn(words);
-    const columns = parts.filter(([first = '']) => !TABLE_CONSTRAINT.test(first));
-    const positionOf = (column: string | undefined): string =>
-      String(columns.findIndex(([first]) => unquoted(first) === unquoted(column)) + 1);
-    const keyed = parts.find((part) => part.includes('primary')) ?? [];
-    const terms = columns.includes(keyed)
-      ? [keyed.slice(0, 1)]
-      : listIn(keyed.slice(keyed.indexOf('primary')));
-    const key = terms.map((term) => {
-      const [column, ...order] = term.filter((word) => !ORDER_FREE.has(word));
+    name: writtenName.toLowerCase() === name ? name : quoted(name),
+    columns: columns.map((_, at) => String(at + 1)),
+    key: terms.map((term) => {
+      const [column, ...order] = ungrouped(term).filter((word) => word !== 'autoincrement');
       return [positionOf(column), ...order].join(' ');
-    });
-    const hasRowIds = !words.slice(words.lastIndexOf(')')).includes('rowid');
-    return [{ name, columns: columns.map((_, at) => String(at + 1)), key, hasRowIds }];
-  });
+    }),
+    hasRowIds: !hasWord(options, 'rowid'),
+  };
 }
 
-/** Words in a key's term that do not affect its order. */
-const ORDER_FREE: ReadonlySet<string> = new Set(['(', ')', 'autoincrement']);
+function keyTermsIn(constraints: readonly Piece[]): Piece[][] {
+  const list = constraints.find((_, at) => constraints[at - 2]?.word === 'primary');
+  return list === undefined ? [] : splitAtCommas(list.inside);
+}
+
+const ungrouped = (pieces: readonly Piece[]): string[] =>
+  pieces.flatMap(({ word, inside }) => (word === '(' ? ungrouped(inside) : [word]));
 
 const unquoted = (name = ''): string => name.replace(/['"`[\]]/g, '');
-
-/** Splits the first list in parentheses at its commas. */
-export function listIn(words: readonly string[]): string[][] {
-  const items: string[][] = [];
-  let depth = 0;
-  for (const word of words) {
-    if (word === ')' && --depth === 0) break;
-    if ((word === '(' && depth === 0) || (word === ',' && depth === 1)) items.push([]);
-    else items.at(-1)?.push(word);
-    if (word === '(') depth++;
-  }
-  return items;
-}

@@ -4,8 +4,8 @@ import { z } from 'zod';
 import type { Schema } from '../contract/contract.js';
 import type { TableDefinition, TableDefinitions } from '../merged/definition.js';
 import { mergedTablesOf } from '../merged/tables.js';
-import { listIn, TABLE_CONSTRAINT } from '../sql/all-rows.js';
-import { meaningOf, statementsIn, tokensOf, wordsOf } from '../sql/schema.js';
+import { type CreatedTable, createdTablesOf, textOf } from '../sql/created-tables.js';
+import { wordsOf } from '../sql/schema.js';
 import {
   BOOLEAN,
   type Columns,
@@ -32,10 +32,7 @@ export function declaredTables(merged: TableDefinitions, schema: Schema): TableC
   const tables = new Map<string, Columns>();
   for (const [name, table] of Object.entries(merged))
     tables.set(name.toLowerCase(), mergedColumnsOf(table));
-  for (const statement of statementsIn(`${schema.causal ?? ''}\n;${schema.forced ?? ''}`)) {
-    const [, kind, name = ''] = meaningOf(statement).split(' ');
-    if (kind === 'table') tables.set(name, createdColumnsOf(statement));
-  }
+  for (const table of createdTablesOf(schema)) tables.set(table.name, createdColumnsOf(table));
   return tables;
 }
 
@@ -55,10 +52,11 @@ const mergedColumnsOf = ({ key, columns, counters = [] }: TableDefinition): Colu
   ...counters.map((name) => [name, NUMBER] as const),
 ];
 
-const createdColumnsOf = (statement: string): Columns =>
-  listIn(tokensOf(statement))
-    .filter(([first = '']) => !TABLE_CONSTRAINT.test(first.toLowerCase()))
-    .map(([name = '', type = '']) => [
-      wordsOf(name).join(''),
-      ENCODED_TYPES.get(type.toLowerCase()) ?? withSource(encodingOfType(type), 'sql-column'),
-    ]);
+const createdColumnsOf = ({ statement, columns }: CreatedTable): Columns =>
+  columns.map((column) => {
+    const type = column[1]?.word ?? '';
+    return [
+      wordsOf(textOf(statement, column.slice(0, 1))).join(''),
+      ENCODED_TYPES.get(type) ?? withSource(encodingOfType(type), 'sql-column'),
+    ];
+  });

@@ -1,8 +1,8 @@
 /** Reads the columns' defaults from CREATE TABLE. SQLite has no DEFAULT in VALUES, so a statement must repeat them. */
 
 import type { Schema } from '../contract/contract.js';
-import { meaningOf, statementsIn } from '../sql/schema.js';
-import { nameOf, type Piece, piecesOf } from '../sql/syntax.js';
+import { createdTablesOf } from '../sql/created-tables.js';
+import { nameOf, type Piece } from '../sql/syntax.js';
 
 /** The SQL of each default, by `table.column` in lower case. */
 export type Defaults = ReadonlyMap<string, string>;
@@ -12,17 +12,14 @@ const LITERAL =
 
 export function declaredDefaults(schema: Schema): Defaults {
   const defaults = new Map<string, string>();
-  for (const statement of statementsIn(`${schema.causal ?? ''}\n;${schema.forced ?? ''}`)) {
-    const [, kind, table] = meaningOf(statement).split(' ');
-    if (kind !== 'table') continue;
-    const pieces = piecesOf(statement).find(({ word }) => word === '(')?.inside ?? [];
-    let column = pieces[0];
-    for (const [at, { word }] of pieces.entries()) {
-      const next = pieces[at + 1];
-      if (word === ',') column = next;
+  for (const { name, statement, columns } of createdTablesOf(schema)) {
+    for (const column of columns) {
       // A foreign key may say SET DEFAULT.
-      if (word === 'default' && pieces[at - 1]?.word !== 'set' && next !== undefined)
-        defaults.set(`${table}.${nameOf(column)}`, valueAt(statement, next));
+      const value = column.findLast(
+        (_, at) => column[at - 1]?.word === 'default' && column[at - 2]?.word !== 'set',
+      );
+      if (value !== undefined)
+        defaults.set(`${name}.${nameOf(column[0])}`, valueAt(statement, value));
     }
   }
   return defaults;

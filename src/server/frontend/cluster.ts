@@ -6,10 +6,10 @@
 
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
-import { compareNames, type MemberId, type Name, nameOf } from '../../base/ids.js';
-import { LIMITS } from '../../base/limits.js';
+import { type MemberId, type Name, nameOf } from '../../base/ids.js';
 import { isAtBranch, isOwnBranch } from '../../frontend/branch.js';
 import type { FrontendEvent } from '../../frontend/events.js';
+import { isGivenUpFor, isRefounded } from '../../frontend/other-cluster.js';
 import { type FrontendState, isMember } from '../../frontend/state.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
@@ -37,6 +37,7 @@ import {
 import { ClusterChoice, listsAmongOthers } from '../shared/which-cluster.js';
 import type { ClusterKnown } from './cluster-status.js';
 import { Confinement } from './confinement.js';
+import { KnownFrontends } from './known-frontends.js';
 import { RelayChoice } from './relay-choice.js';
 import { ReplicaFinder } from './replica-finder.js';
 
@@ -301,20 +302,15 @@ export class FrontendCluster {
     if (timestamp?.leq(VectorTimestamp.zero) === false) this.#isSeen = true;
   }
 
-  /**
-   * True if the only member of this cluster has moved to the sender's cluster. Also true if the sender's cluster
-   * lists that member, unless a session has already seen data of this cluster.
-   */
   #isSupersededBy(hello: ReplicaHello): boolean {
     const { name, cluster } = hello;
     const { discovery, clusterId, state, service } = this.#init;
     const own = this.#identity.clusterId;
     if (discovery === null || clusterId !== null || this.#replicas.size > 0) return false;
     if (own === UNKNOWN_CLUSTER || own === cluster.clusterId) return false;
-    const [only, ...others] = state.known?.configuration.members ?? [];
-    if (cluster.service !== service.name || others.length > 0) return false;
-    if (only === undefined || only.name === name) return true;
-    return listsAmongOthers(hello, only.name) && !this.#isSeen;
+    if (cluster.service !== service.name) return false;
+    const lists = (member: Name): boolean => listsAmongOthers(hello, member);
+    return isGivenUpFor(state, { name, lists }, this.#isSeen);
   }
 
   /** A branch moves to a restored cluster that it has refilled (rule L6). */
@@ -403,19 +399,10 @@ export class FrontendCluster {
     }));
   }
 
-  /**
-   * Returns to epoch 1 if all founders have restarted without data, as with `--ephemeral`. Their new cluster has the
-   * same id. Another identity of the old cluster would be a learner, or have a later epoch.
-   */
+  /** Returns to epoch 1 with the founders' new cluster. */
   #followRefounding(): void {
     const { members: listed, state, handle, sink } = this.#init;
-    const { epoch } = this.identity;
-    const namesakes = [...this.#replicas.values()].filter(
-      (hello) => hello.joins === null && hello.cluster.epoch <= epoch && !isMember(state, hello),
-    );
-    const isGone = ({ name }: MemberAddress): boolean =>
-      namesakes.some((each) => each.name === name);
-    if (listed.length === 0 || !this.#members.every(isGone)) return;
+    if (listed.length === 0 || !isRefounded(state, this.#replicas.values())) return;
     sink.say('warn', 'all members have restarted without their data; serves their new cluster');
     handle({ kind: 'cluster-left', nowMs: this.#nowMs() });
     this.#finder.follow(listed);
@@ -467,50 +454,5 @@ export class FrontendCluster {
 
   #nowMs(): number {
     return this.#init.scheduler.monotonicMs();
-  }
-}
-
-/**
- * The union of the front ends that the replicas report. The last replica's list is kept after it disconnects,
- * because an old list is better than none.
- */
-export class KnownFrontends {
-  readonly #self: () => MemberAddress;
-  readonly #byReplica = new Map<LinkId, readonly MemberAddress[]>();
-  /** The last replica's list, while no connected replica has reported one. */
-  #leftOver: readonly MemberAddress[] = [];
-
-  constructor(self: () => MemberAddress) {
-    this.#self = self;
-  }
-
-  /** The front ends that each connected replica reaches. */
-  get byReplica(): ReadonlyMap<LinkId, readonly MemberAddress[]> {
-    return this.#byReplica;
-  }
-
-  tell(link: LinkId, frontends: readonly MemberAddress[]): void {
-    this.#byReplica.set(link, frontends);
-    this.#leftOver = [];
-  }
-
-  /** A replica went away. */
-  forget(link: LinkId): void {
-    const told = this.#byReplica.get(link);
-    this.#byReplica.delete(link);
-    if (told !== undefined && this.#byReplica.size === 0) this.#leftOver = told;
-  }
-
-  /** Lists all front ends by name, including this process. */
-  list(): MemberAddress[] {
-    const { name, address } = this.#self();
-    const byName = new Map<Name, MemberAddress>([[name, { name, address }]]);
-    for (const frontends of [...this.#byReplica.values(), this.#leftOver]) {
-      for (const frontend of frontends) {
-        if (byName.size === LIMITS.frontendsTold) break;
-        if (frontend.name !== name) byName.set(frontend.name, frontend);
-      }
-    }
-    return [...byName.values()].sort((one, other) => compareNames(one.name, other.name));
   }
 }

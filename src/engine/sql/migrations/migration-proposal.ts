@@ -2,16 +2,9 @@
 
 import type { Database } from '../../../platform/ports/database.js';
 import { MERGED_MARK } from '../../merged/table.js';
+import { createdTable, textOf } from '../created-tables.js';
 import { meaningOf, statementsIn } from '../schema.js';
-
-const QUOTED = String.raw`'(?:[^']|'')*'|"(?:[^"]|"")*"|\x60[^\x60]*\x60|\[[^\]]*\]`;
-const QUOTED_OR_SPACE = new RegExp(String.raw`(${QUOTED})|(?:\s|--[^\n]*|/\*[^]*?\*/)+`, 'g');
-const PUNCTUATION = new RegExp(`${QUOTED}|[(),]`, 'g');
-const NAME = String.raw`${QUOTED}|[^\s(]+`;
-const FIRST_NAME = new RegExp(`^(?:${NAME})`);
-const TABLE = new RegExp(`^CREATE TABLE (?:IF NOT EXISTS )?(${NAME}) ?(\\(.*)`, 'is');
-const INDEX = new RegExp(`^CREATE UNIQUE INDEX (?:IF NOT EXISTS )?(${NAME}) ON (${NAME})`, 'i');
-const CONSTRAINT = /^(?:constraint|primary|unique|check|foreign)\b/i;
+import { COMMENT, piecesOf, TOKENS } from '../syntax.js';
 
 interface Column {
   readonly name: string;
@@ -147,41 +140,34 @@ const hasKeyOf = (one: Keyed) => (other: Keyed) => one.key === other.key;
 const without = <Item extends Keyed>(items: readonly Item[], others: readonly Keyed[]): Item[] =>
   items.filter((item) => !others.some(hasKeyOf(item)));
 
-const onOneLine = (sql: string): string =>
-  sql.replace(QUOTED_OR_SPACE, (_, quoted?: string) => quoted ?? ' ').trim();
+/** Replaces comments and white space by single spaces, except within quotes. */
+function onOneLine(sql: string): string {
+  const tokens = [...sql.matchAll(TOKENS)].filter(([token]) => !COMMENT.test(token));
+  const ends = new Set(tokens.map(({ 0: token, index }) => index + token.length));
+  return tokens
+    .map(({ 0: token, index }) => (ends.has(index) ? token : ` ${token}`))
+    .join('')
+    .trim();
+}
 
 function indexOf(text: string): { name: string; key: string; table: string; text: string }[] {
-  const [, name, table = ''] = INDEX.exec(text) ?? [];
-  return name === undefined ? [] : [{ name, key: meaningOf(text), table: meaningOf(table), text }];
+  const pieces = piecesOf(text);
+  if (pieces[1]?.word !== 'unique') return [];
+  const on = pieces.findIndex(({ word }) => word === 'on');
+  const textAt = (at: number): string => textOf(text, pieces.slice(at, at + 1));
+  return [{ name: textAt(on - 1), key: meaningOf(text), table: meaningOf(textAt(on + 1)), text }];
 }
 
 function tableOf(text: string): Table[] {
-  const [, name, layout = ''] = TABLE.exec(text) ?? [];
-  if (name === undefined) return [];
-  const { items, options } = split(layout);
-  const columns = items
-    .filter((item) => !CONSTRAINT.test(item))
-    .map((item): Column => {
-      const [column = ''] = FIRST_NAME.exec(item) ?? [];
-      const type = meaningOf(item.slice(column.length));
-      return { name: column, key: meaningOf(column), text: item, type };
-    });
-  const rest = meaningOf([...items.slice(columns.length), options].join(','));
+  const table = createdTable(text);
+  if (table === null) return [];
+  const { name: key, writtenName, layout, constraints, options } = table;
+  const columns = table.columns.map((column): Column => {
+    const name = textOf(text, column.slice(0, 1));
+    const type = meaningOf(textOf(text, column.slice(1)));
+    return { name, key: meaningOf(name), text: textOf(text, column), type };
+  });
+  const rest = meaningOf([...constraints, options].map((each) => textOf(text, each)).join(','));
   const isMerged = layout.includes(MERGED_MARK);
-  return [{ name, key: meaningOf(name), layout, columns, rest, isMerged }];
-}
-
-/** Splits `(a, b (c, d)) options` at the outer commas. */
-function split(layout: string): { readonly items: string[]; readonly options: string } {
-  const items: string[] = [];
-  let [depth, begin] = [0, 1];
-  for (const { 0: token, index } of layout.matchAll(PUNCTUATION)) {
-    if (token === '(') depth++;
-    else if (token === ')') depth--;
-    if (depth > 0 && !(depth === 1 && token === ',')) continue;
-    items.push(layout.slice(begin, index).trim());
-    begin = index + 1;
-    if (depth === 0) break;
-  }
-  return { items, options: layout.slice(begin) };
+  return [{ name: writtenName, key, layout, columns, rest, isMerged }];
 }
