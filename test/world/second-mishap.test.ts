@@ -6,7 +6,7 @@ import type { ReplicaHost } from '../../lab/sim/replica-host.js';
 import { backUp } from '../../lab/sim/restore.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { decodeSnapshot, encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
-import type { StoredIdentity } from '../../src/server/storage/memory-storage.js';
+import { MemoryStorage, type StoredIdentity } from '../../src/server/storage/memory-storage.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { BranchScene, VISIT } from './branch-scene.js';
 import type { World } from './world.js';
@@ -200,6 +200,25 @@ describe('a second mishap', function () {
     await operator.type('retire', shop.name);
     await scene.await('the exit', 10_000, () => !shop.isUp);
     await scene.expectVisits(3);
+  });
+
+  it('retires no branch whose list of unsettled sales is unreadable', async () => {
+    await start();
+    const { prototype } = MemoryStorage;
+    const read = Object.getOwnPropertyDescriptor(prototype, 'unsettled') ?? {};
+    try {
+      await world.until(shop.shutDown());
+      prototype.unsettled = () => Promise.reject(new Error('cannot read unsettled.json'));
+      await world.until(shop.start());
+      await world.run(10_000);
+      const refusal = await operator.type('retire', shop.name).catch(String);
+      expect(refusal).to.include('at br-1: cannot read unsettled.json; repair the file');
+      const old = shop.memberId;
+      await world.until((await scene.clientAt('rm-1')).retire(shop.name));
+      await scene.await('the next identity', 60_000, () => shop.memberId !== old && shop.isMember);
+    } finally {
+      Object.defineProperty(prototype, 'unsettled', read);
+    }
   });
 
   it('adds to the note of a loss, which outlives rejoins and a refill, and ends after 30 days', async () => {

@@ -128,7 +128,7 @@ export interface ReplicaInit extends ReplicaSettings {
   /** The donor of a rebuild that an earlier start accepted (rule C6). @default null */
   readonly rebuildsFrom?: MemberId | null;
   /** The stored updates that were too old to resubmit (rule D13). */
-  readonly unsettled?: readonly KeptUpdate[];
+  readonly unsettled?: readonly KeptUpdate[] | { readonly unreadable: string };
   readonly saveUnsettled?: (updates: readonly KeptUpdate[]) => Promise<void>;
   /** The previous identity still accepts updates, which this identity logs before it takes over (rule D12). */
   readonly hasStandIn?: boolean;

@@ -56,8 +56,9 @@ export async function startIdentity(
   const start = await beginStart(openStorage, { memberId, isBranch, isSuccessor }, components);
   const resubmits = !isSuccessor && (await hasUpdates(journal, RESUBMIT));
   const unsettled = await storage.unsettled().catch((error: unknown) => {
-    sink.say('error', `${thrownText(error)}; repair the file, and restart`);
-    return [];
+    const unreadable = `${thrownText(error)}; repair the file, and restart`;
+    sink.say('error', unreadable);
+    return { unreadable };
   });
   const rebuildsFrom = await readMetadata(journal, 'rebuild-from');
   const [ending, end] = deferred<Ending>();

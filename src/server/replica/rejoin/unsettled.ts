@@ -36,19 +36,24 @@ export class UnsettledUpdates implements DriverPart {
   readonly #writer: JournalWriter;
   /** Oldest first. */
   #updates: readonly KeptUpdate[];
+  /** Why the stored list cannot be read, or null. */
+  readonly #unreadable: string | null;
   #saving: Promise<void> = Promise.resolve();
   #reviewAtMs = 0;
 
   constructor(context: ReplicaContext, writer: JournalWriter) {
     this.#context = context;
     this.#writer = writer;
-    this.#updates = inOrder(context.init.unsettled ?? []);
+    const { unsettled = [] } = context.init;
+    this.#unreadable = 'unreadable' in unsettled ? unsettled.unreadable : null;
+    this.#updates = 'unreadable' in unsettled ? [] : inOrder(unsettled);
     // A crash may have interrupted a resubmission, and the first reading of the clock may forget its ids.
     this.#dropExecuted();
   }
 
+  /** An unreadable list has at least one update, so it stops a retirement too. */
   get count(): number {
-    return this.#updates.length;
+    return this.#unreadable === null ? this.#updates.length : 1;
   }
 
   /** Resolves once the list is durable. */
@@ -67,6 +72,8 @@ export class UnsettledUpdates implements DriverPart {
 
   onMessage(link: LinkId, { requestId, action, ids, from }: UnsettledRequest): void {
     const { links } = this.#context;
+    if (this.#unreadable !== null)
+      return links.send(link, declined(requestId, new HearsayError('REFUSED', this.#unreadable)));
     const answer = (report: UnsettledPage): void =>
       links.send(link, { kind: 'status-report', requestId, report });
     if (action === 'list' && from === 0) this.#dropExecuted();
@@ -142,7 +149,7 @@ export class UnsettledUpdates implements DriverPart {
 
   #dropExecuted(): void {
     const left = this.#updates.filter((update) => !hasExecuted(this.#context.state, update));
-    if (left.length < this.count) this.#save(left);
+    if (left.length < this.#updates.length) this.#save(left);
   }
 
   /** An update leaves the stored list only after its new record is durable. */

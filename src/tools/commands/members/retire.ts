@@ -100,7 +100,11 @@ async function checkHeldUpdates(
   // A branch's report may be some seconds old.
   const page = await client
     .unsettledAt(name, { action: 'list', ids: [], from: 0 })
-    .catch(() => null);
+    .catch((error: unknown) => {
+      // The replica cannot read its list.
+      if (error instanceof HearsayError && error.code === 'REFUSED') throw error;
+      return null;
+    });
   if (page === null) stderr.write(`warning: ${holds}, which stay on its disk until it returns\n`);
   else if (page.updates.length > 0)
     throw new HearsayError(
