@@ -128,7 +128,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   }
 
   /** Runs `work`, which may read and apply causal updates, and then undoes all writes. Throws what an update throws. */
-  rehearse(work: (apply: (update: UnjudgedUpdate) => void) => void): void {
+  dryRun(work: (apply: (update: UnjudgedUpdate) => void) => void): void {
     assert(this.database.inTrial !== undefined, 'the database cannot undo a trial');
     this.database.inTrial(() =>
       work((update) =>

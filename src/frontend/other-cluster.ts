@@ -18,7 +18,9 @@ interface Stranger {
 export function isGivenUpFor(state: FrontendState, stranger: Stranger, isSeen: boolean): boolean {
   const [only, ...others] = state.known?.configuration.members ?? [];
   if (others.length > 0) return false;
-  return only === undefined || only.name === stranger.name || (stranger.lists(only.name) && !isSeen);
+  return (
+    only === undefined || only.name === stranger.name || (stranger.lists(only.name) && !isSeen)
+  );
 }
 
 /**

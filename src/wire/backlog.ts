@@ -90,20 +90,20 @@ export function decodeContents(bytes: Uint8Array): BacklogContents {
 }
 
 /** A member's last report, and its last report that the local state covered. */
-export interface Sighting {
+export interface LastSeen {
   readonly id: MemberId;
   readonly atMs: number;
   readonly held: VectorTimestamp;
   readonly covered: VectorTimestamp;
 }
 
-const sightings = list(
-  fields<Sighting>({ id: memberId, atMs: whole(), held: timestamp, covered: timestamp }),
+const lastSeen = list(
+  fields<LastSeen>({ id: memberId, atMs: whole(), held: timestamp, covered: timestamp }),
 );
 
-export const encodeSightings = (all: readonly Sighting[]): Uint8Array => encode(sightings, all);
+export const encodeLastSeen = (all: readonly LastSeen[]): Uint8Array => encode(lastSeen, all);
 
-export const decodeSightings = (bytes: Uint8Array): readonly Sighting[] => decode(sightings, bytes);
+export const decodeLastSeen = (bytes: Uint8Array): readonly LastSeen[] => decode(lastSeen, bytes);
 
 function encode<Value>(field: Field<Value>, value: Value): Uint8Array {
   const to = new FrameWriter();

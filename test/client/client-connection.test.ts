@@ -36,7 +36,7 @@ describe('the connection of a client', () => {
   async function listen(address: string): Promise<void> {
     await network.transport(address.slice(0, 3)).listen({
       address,
-      onNuisance: () => {},
+      onRejected: () => {},
       onConnection(connection) {
         connection.onFrame = (frame) => {
           for (const message of decodeFrame(frame)) {

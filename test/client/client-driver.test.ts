@@ -69,7 +69,7 @@ describe('the client library', () => {
     answersAfterMs = 0;
     await network.transport('fe').listen({
       address: 'fe:1',
-      onNuisance: () => {},
+      onRejected: () => {},
       onConnection: (connection) => {
         const say = (message: Message): void => {
           for (const frame of encodeFrames([message])) connection.send(frame);

@@ -50,7 +50,7 @@ class Places {
     const connections = new Set<Connection>();
     const listener = await this.#network.transport(`fe-${number}`).listen({
       address: `fe-${number}:1`,
-      onNuisance: () => {},
+      onRejected: () => {},
       onConnection: (connection) => {
         connections.add(connection);
         connection.onFrame = (frame) => {

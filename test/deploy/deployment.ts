@@ -9,7 +9,7 @@ import { until } from '../../lab/processes/until.js';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { Machines } from '../../lab/processes/machines.js';
 import type { Workload } from './recipes.js';
-import { confine } from './sandbox.js';
+import { pin } from './sandbox.js';
 
 const RESTART_MS = 300;
 
@@ -86,7 +86,7 @@ export class Deployment {
 
   /** Runs a command under the restrictions of `workload`, and returns its output. */
   exec(workload: Workload, command = workload.command): Promise<string> {
-    return this.#machines.ask(workload.machine, confine({ ...workload, command }, this.#folder));
+    return this.#machines.ask(workload.machine, pin({ ...workload, command }, this.#folder));
   }
 
   start(workload: Workload): Supervised {
@@ -95,7 +95,7 @@ export class Deployment {
     let lengthAtExit = 0;
     let isStopped = false;
     const launch = () => {
-      const command = confine(workload, this.#folder);
+      const command = pin(workload, this.#folder);
       const started = this.#machines.start(workload.machine, command, ['ignore', 'ignore', 'pipe']);
       started.stderr?.setEncoding('utf8').on('data', (text: string) => {
         stderr += text;

@@ -25,7 +25,7 @@ const SYSTEM = ['/usr', '/bin', '/lib', '/lib64'];
 const PACKAGE = ['package.json', 'dist', 'db', 'node_modules'];
 
 /** Creates the volumes in `folder`, and returns the command line. As in a container, the command is process 1. */
-export function confine(sandbox: Sandbox, folder: string): string[] {
+export function pin(sandbox: Sandbox, folder: string): string[] {
   const { uid, secrets, volumes, addressFamilies } = sandbox;
   for (const volume of Object.values(volumes)) {
     mkdirSync(join(folder, volume), { recursive: true });

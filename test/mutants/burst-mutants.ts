@@ -29,18 +29,18 @@ export const BURST_MUTANTS: readonly Mutant[] = [
     test: { file: 'test/client/session-bursts.test.ts', title: 'keeps its stamps in order' },
   },
   {
-    id: 'rehearsal-applies-nothing',
+    id: 'dry-run-applies-nothing',
     rule: 'A27',
     about: 'a replica checks the followers of a burst without their predecessors',
     wrappers: [
       wrap<typeof engine>('src/engine/engine.ts', {
         Engine: (Engine) => {
-          Engine.prototype.rehearse = (work) => work(() => {});
+          Engine.prototype.dryRun = (work) => work(() => {});
           return Engine;
         },
       }),
     ],
-    test: { file: 'test/world/rehearsals.test.ts', title: 'at the exact update' },
+    test: { file: 'test/world/dry-runs.test.ts', title: 'at the exact update' },
   },
   {
     id: 'check-overtakes-predecessor',

@@ -69,7 +69,7 @@ export class FakeReplica {
   async start(address = this.address): Promise<void> {
     const listener = await this.#init.transport.listen({
       address,
-      onNuisance: () => {},
+      onRejected: () => {},
       onConnection: (connection) => this.#onConnection(connection),
     });
     this.#listeners.push(listener);

@@ -121,7 +121,7 @@ describe('a front end and its cluster', () => {
     const door = await SharedListener.open({
       transport: world.network.transport('rm-1'),
       address: 'rm-1:7200',
-      onNuisance: () => {},
+      onRejected: () => {},
       reason: () => 'rm-1 does not serve yet: it waits for its data',
     });
     world.running.push(door);

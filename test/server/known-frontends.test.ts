@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { KnownFrontends } from '../../src/server/frontend/known-frontends.js';
+import { KnownFrontends } from '../../src/server/frontend/cluster/known-frontends.js';
 import type { MemberAddress } from '../../src/wire/messages.js';
 
 const named = (...names: readonly string[]): MemberAddress[] =>

@@ -18,7 +18,7 @@ describe("a replica's port without an identity", () => {
       await SharedListener.open({
         transport: { listen } as unknown as Transport,
         address: '',
-        onNuisance() {},
+        onRejected() {},
         reason: () => 'it looks for its cluster',
         onCaller: (hello) => void callers.push(hello),
       });

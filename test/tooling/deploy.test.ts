@@ -53,7 +53,7 @@ describe('deploy/kubernetes.yaml', () => {
     for (const field of [
       /podManagementPolicy: (OrderedReady|Parallel)\n/,
       /fsGroupChangePolicy: (Always|OnRootMismatch)\n/,
-      /seccompProfile: { type: (Localhost|RuntimeDefault|Unconfined) }/,
+      /seccompProfile: { type: (Localhost|RuntimeDefault|Unpinned) }/,
       /whenUnsatisfiable: (DoNotSchedule|ScheduleAnyway)\n/,
       /accessModes: \[ReadWriteOnce(Pod)?\]/,
     ])

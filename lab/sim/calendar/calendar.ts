@@ -175,7 +175,7 @@ export class Calendar {
     await world.run(nights * DAY_MS - (world.scheduler.monotonicMs() % DAY_MS));
     for (const till of this.#tills.values()) till.thaw();
     world.network.mendAll();
-    for (const [site, till] of this.#tills) this.#confine(till, site);
+    for (const [site, till] of this.#tills) this.#pin(till, site);
     this.#day += nights;
   }
 
@@ -215,11 +215,11 @@ export class Calendar {
     if (known !== undefined) return known;
     const till = this.#world.newClient([site.name], { user: 'till', timeoutMs: 15_000 });
     this.#tills.set(site, till);
-    this.#confine(till, site);
+    this.#pin(till, site);
     return till;
   }
 
-  #confine(till: ClientHost, site: ReplicaHost): void {
+  #pin(till: ClientHost, site: ReplicaHost): void {
     const { sites, network } = this.#world;
     for (const other of sites) {
       if (other !== site) network.cut(till.name, other.name, { breakAfterMs: 0 });

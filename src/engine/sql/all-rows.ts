@@ -16,19 +16,23 @@ interface Table {
 
 /** Orders each table by all its columns. Stored hashes of initial states depend on this order. */
 export const allRowsOf = (schema: Schema): string[] =>
-  createdTablesOf(schema).map(tableOf).map(({ name, columns }) => select(name, columns));
+  createdTablesOf(schema)
+    .map(tableOf)
+    .map(({ name, columns }) => select(name, columns));
 
 /**
  * Orders each table by its key, so that SQLite need not sort it in memory. If the key comes first, the statement is
  * that of `allRowsOf`, and replicas of earlier releases can still compare their hashes with it.
  */
 export const allRowsByKeyOf = (schema: Schema): string[] =>
-  createdTablesOf(schema).map(tableOf).map(({ name, columns, key, hasRowIds }) => {
-    if (key.every((term, at) => term === columns[at])) return select(name, columns);
-    if (!hasRowIds) return select(name, key);
-    // In a table with row ids, many rows can have NULL as their key.
-    return select(name, [...key, ...columns.map((column) => `${column} collate binary`)]);
-  });
+  createdTablesOf(schema)
+    .map(tableOf)
+    .map(({ name, columns, key, hasRowIds }) => {
+      if (key.every((term, at) => term === columns[at])) return select(name, columns);
+      if (!hasRowIds) return select(name, key);
+      // In a table with row ids, many rows can have NULL as their key.
+      return select(name, [...key, ...columns.map((column) => `${column} collate binary`)]);
+    });
 
 const select = (table: string, terms: readonly string[]): string =>
   `SELECT * FROM ${table} ORDER BY ${terms.join(', ')}`;

@@ -7,7 +7,7 @@ import type { Outcome, RunDetails } from '../../wire/messages.js';
 import type { TrackedFailure } from '../events.js';
 import { startForced } from '../updates/on-forced.js';
 import { startUpdate } from '../updates/start-update.js';
-import { clearFollowers } from '../updates/rehearsed-followers.js';
+import { clearFollowers } from '../updates/dry-run-followers.js';
 import { nameOfRead } from './send-query.js';
 import type { Given } from './sharing.js';
 import { type PendingQuery, type ReadCall, readQuorum } from '../state.js';

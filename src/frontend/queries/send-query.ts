@@ -12,7 +12,7 @@ import { type Cast, castOf } from './executor.js';
 import { mayBlockExecutors, mayBlockReplicas } from './long-queries.js';
 import { primaryOf } from '../updates/on-forced.js';
 import { callOf, soughtBy } from './query-groups.js';
-import { burstOf } from '../updates/rehearsed-followers.js';
+import { burstOf } from '../updates/dry-run-followers.js';
 import { candidates } from '../routing.js';
 import { replicaTimeoutMs } from '../updates/send-update.js';
 import { EMPTY_CALL } from './sharing.js';

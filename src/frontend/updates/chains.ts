@@ -1,7 +1,7 @@
 /**
  * Keeps the order of checks and updates in a burst (rule A27). A check must see the earlier updates of its session.
  * So a checked follower waits here until its predecessor has succeeded, and then starts with that update's timestamp.
- * If a replica has rehearsed the follower with its predecessor, both leave together.
+ * If a replica has passed the follower in a dry run with its predecessor, both leave together.
  */
 
 import { LIMITS } from '../../base/limits.js';
@@ -12,7 +12,7 @@ import { returnFollower } from './bursts.js';
 import { startForced } from './on-forced.js';
 import { startCheck } from '../queries/on-query.js';
 import { startUpdate } from './start-update.js';
-import { followersToRehearse, NO_FOLLOWERS } from './rehearsed-followers.js';
+import { followersForDryRun, NO_FOLLOWERS } from './dry-run-followers.js';
 import { hasCandidate, UNTRIED } from '../routing.js';
 import { isStampRefused } from './stamps.js';
 import type { Chain, ClientUpdateEvent, LinkId, WaitingFollower } from '../state.js';
@@ -133,7 +133,7 @@ function advance(turn: Turn, chain: Chain): void {
     waiting.shift();
     closeCall(turn, next.call);
     noteStart(chain, event);
-    start(turn, event, event.hasPrecondition ? followersToRehearse(chain, event) : NO_FOLLOWERS);
+    start(turn, event, event.hasPrecondition ? followersForDryRun(chain, event) : NO_FOLLOWERS);
   }
 }
 

@@ -11,7 +11,7 @@ const FEWEST = 2;
 export const NO_FOLLOWERS: readonly WaitingFollower[] = [];
 
 /** Returns the followers that can share the check of the update that their chain is starting. */
-export function followersToRehearse(
+export function followersForDryRun(
   { waiting }: Chain,
   first: ClientUpdateEvent,
 ): readonly WaitingFollower[] {

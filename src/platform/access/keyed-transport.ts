@@ -61,7 +61,7 @@ export class KeyedTransport implements Transport {
     const { inner, scheduler, guards } = this.#init;
     if (!guards) return inner.listen(init);
     const troubles = new TroubleLog(scheduler, {
-      say: (_, words) => init.onNuisance?.(words),
+      say: (_, words) => init.onRejected?.(words),
     });
     return inner.listen({
       ...init,

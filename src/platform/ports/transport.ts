@@ -121,7 +121,7 @@ export interface ListenInit {
   readonly httpService?: HttpService;
   readonly web?: WebPolicy;
   /** Reports a peer's misbehaviour: text frames, oversized frames, silence. */
-  readonly onNuisance?: (what: string) => void;
+  readonly onRejected?: (what: string) => void;
 }
 
 export interface Listener {

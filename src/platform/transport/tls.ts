@@ -16,7 +16,7 @@ import { certificateCodeIn } from '../../compat/wording.js';
 import { formatAddress } from './address.js';
 import { HandshakeFailures } from './listener/handshake-failures.js';
 import type { TransportLimits } from './limits.js';
-import type { Nuisance } from './listener/nuisances.js';
+import type { RejectedConnection } from './listener/rejected-connections.js';
 import { errorCodeOf } from '../runtime/network-errors.js';
 
 /** How often a listener checks its TLS files while no connection arrives. */
@@ -48,7 +48,7 @@ interface TlsServerInit {
   readonly tls: TlsAccess;
   readonly limits: TransportLimits;
   /** Runs when a handshake fails. */
-  readonly report: (kind: Nuisance, what: string) => void;
+  readonly report: (kind: RejectedConnection, what: string) => void;
 }
 
 /** Returns the TLS server that listens instead of the HTTP server. */

@@ -6,7 +6,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { WebSocket } from 'ws';
 import { LIMITS } from '../../base/limits.js';
 import type { CloseReason, Connection } from '../ports/transport.js';
-import type { Nuisance } from './listener/nuisances.js';
+import type { RejectedConnection } from './listener/rejected-connections.js';
 import type { Pulse } from './heartbeat.js';
 import { expectFits, type TransportLimits } from './limits.js';
 import {
@@ -34,7 +34,7 @@ export interface WebSocketConnectionComponents {
   readonly admit: () => boolean;
   /** Runs after `onClose`. */
   readonly onEnded: () => void;
-  readonly onNuisance: (kind: Nuisance, what: string) => void;
+  readonly onRejected: (kind: RejectedConnection, what: string) => void;
 }
 
 export class WebSocketConnection implements Connection, Pulse {
@@ -98,7 +98,7 @@ export class WebSocketConnection implements Connection, Pulse {
     else this.#webSocket.send(frame);
     if (this.#webSocket.bufferedAmount > bufferedBytes) {
       const what = `it has left more than ${bufferedBytes} bytes unread`;
-      this.#parts.onNuisance('slow-reader', `${this.remote} reads too slowly: ${what}`);
+      this.#parts.onRejected('slow-reader', `${this.remote} reads too slowly: ${what}`);
       this.#cut(`the peer reads too slowly: ${what}`);
     }
   }
@@ -136,7 +136,7 @@ export class WebSocketConnection implements Connection, Pulse {
       this.onFrame(data);
       return;
     }
-    this.#parts.onNuisance('text', `${this.remote} sent a text frame; only binary ones are read`);
+    this.#parts.onRejected('text', `${this.remote} sent a text frame; only binary ones are read`);
     const words = 'text frames are not read here: send binary ones';
     this.#say(UNSUPPORTED_DATA, words, `the peer sent a text frame: ${words}`);
   }
@@ -150,7 +150,7 @@ export class WebSocketConnection implements Connection, Pulse {
         ? `sent a frame larger than ${this.#parts.limits.frameBytes} bytes`
         : `broke the WebSocket protocol: ${error.message}`;
     this.#verdict = `the peer ${what}`;
-    this.#parts.onNuisance('bad-frame', `${this.remote} ${what}`);
+    this.#parts.onRejected('bad-frame', `${this.remote} ${what}`);
   }
 
   #onEnd(code: number, message: string): void {

@@ -163,7 +163,7 @@ export class WebSocketTransport implements Transport {
       limits: this.limits,
       admit: () => true,
       onEnded: () => this.#heartbeat.remove(connection),
-      onNuisance: () => {},
+      onRejected: () => {},
     });
     this.#heartbeat.add(connection);
     // Hold frames that arrived with the handshake until the caller has set its handlers.

@@ -72,7 +72,7 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
   });
 }
 
-/** A rehearsal must not apply an update that the state already has (rule A27). */
+/** A dry run must not apply an update that the state already has (rule A27). */
 function executedFollowers({ state }: Turn, { precondition, burst }: Query): boolean[] | undefined {
   if (precondition === null) return undefined;
   const { session } = precondition;

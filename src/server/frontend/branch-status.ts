@@ -11,25 +11,25 @@ export interface BranchReporter {
 /** A branch dials its members one by one, so a member that has missed it for a shorter time is not reported. */
 const UNREACHED_MS = 60_000;
 
-type Sighting = BranchReport & { readonly member: string };
+type LastSeen = BranchReport & { readonly member: string };
 
 export function mergeBranches(members: readonly BranchReporter[], wallMs: number): BranchStatus[] {
-  const sightings = members.flatMap(({ name: member, branches = [] }) =>
+  const lastSeen = members.flatMap(({ name: member, branches = [] }) =>
     branches.map((branch) => ({ ...branch, member })),
   );
-  const latest = new Map<string, Sighting>();
-  for (const sighting of sightings.toSorted(byRecency)) latest.set(sighting.name, sighting);
-  const absenceOf = ({ absentSinceMs }: Sighting): number =>
+  const latest = new Map<string, LastSeen>();
+  for (const seen of lastSeen.toSorted(byRecency)) latest.set(seen.name, seen);
+  const absenceOf = ({ absentSinceMs }: LastSeen): number =>
     Math.max(0, Math.round(wallMs - (absentSinceMs ?? wallMs)));
   return [...latest.values()]
     .toSorted((one, other) => compareNames(one.name, other.name))
-    .map((sighting) => {
-      const { member, isRelayed, ...report } = sighting;
-      const all = sightings.filter(({ name }) => name === report.name);
+    .map((seen) => {
+      const { member, isRelayed, ...report } = seen;
+      const all = lastSeen.filter(({ name }) => name === report.name);
       const missing = all.filter((each) => absenceOf(each) >= UNREACHED_MS);
       return {
         ...report,
-        absentMs: absenceOf(sighting),
+        absentMs: absenceOf(seen),
         relay: isRelayed ? member : null,
         unreached: report.absentSinceMs === null ? missing.map((each) => each.member) : [],
         isOutdated: all.some(({ isOutdated }) => isOutdated),
@@ -46,6 +46,6 @@ export function mergeBranches(members: readonly BranchReporter[], wallMs: number
 }
 
 /** The relay has the newest report, then any connected member, then the member that has lost the branch last. */
-const byRecency = (one: Sighting, other: Sighting): number =>
+const byRecency = (one: LastSeen, other: LastSeen): number =>
   Number(one.isRelayed) - Number(other.isRelayed) ||
   (one.absentSinceMs ?? Number.MAX_SAFE_INTEGER) - (other.absentSinceMs ?? Number.MAX_SAFE_INTEGER);

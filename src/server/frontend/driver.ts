@@ -22,7 +22,7 @@ import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
 import { Pacer } from '../shared/pacing/pacer.js';
 import { figuresOf, type FrontendFigures } from './metrics.js';
 import { LocalClients } from './local-clients.js';
-import { FrontendCluster } from './cluster.js';
+import { FrontendCluster } from './cluster/cluster.js';
 import { FrontendRollout } from './rollout.js';
 import type { FrontendComponents, FrontendInit, FrontendParts } from './parts.js';
 import { partsOf } from './parts.js';
@@ -165,7 +165,7 @@ export class FrontendDriver {
       },
       ...(onHttp === undefined ? {} : { onHttp }),
       ...(httpService === undefined ? {} : { httpService }),
-      onNuisance: (what) => sink.say('warn', what),
+      onRejected: (what) => sink.say('warn', what),
     });
     this.#cluster.start();
   }

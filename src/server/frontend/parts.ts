@@ -34,7 +34,7 @@ import { Callers } from './callers.js';
 import type { AccessWarnings } from './access-warnings.js';
 import { RequestClaims } from './claims.js';
 import { Crowd } from './crowd.js';
-import type { FrontendCluster } from './cluster.js';
+import type { FrontendCluster } from './cluster/cluster.js';
 import { FrontendLookups, type FrontendLookupsInit } from './lookups.js';
 import { Differences } from './live/differences.js';
 import { LiveQueries } from './live/live-queries.js';

@@ -170,12 +170,12 @@ export class FrontendRollout {
       };
     }
     const member = known?.configuration.members.find((each) => each.name === name);
-    const sighting = member && this.#replicas.of(member);
-    if (sighting === undefined) return null;
+    const seen = member && this.#replicas.of(member);
+    if (seen === undefined) return null;
     return {
       hearsayVersion: this.#greeted.get(name)?.hearsayVersion ?? null,
-      serviceVersion: sighting.version,
-      serviceDigest: sighting.signature?.digest ?? null,
+      serviceVersion: seen.version,
+      serviceDigest: seen.signature?.digest ?? null,
       protocol: this.#greeted.get(name)?.protocol ?? null,
     };
   }

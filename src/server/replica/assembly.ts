@@ -101,7 +101,7 @@ export function assemble(
     operations,
     standings,
     peers: rollout.peers,
-    mayRehearse: () => !rollout.peers.areMixed && !quota.isReached,
+    mayDryRun: () => !rollout.peers.areMixed && !quota.isReached,
     // An acknowledgement also reports if an update's `apply` failed (rule A19).
     acknowledge: ({ link, message, offers }) => {
       if (offers === undefined || message.kind !== 'acknowledged') return links.send(link, message);

@@ -96,7 +96,7 @@ export class ReplicaDriver {
       backlog: backlog.segments.extent,
       willResubmit: init.hasStandIn === true || init.resubmits === true,
       mayStandIn: init.onStandIn !== undefined,
-      reports: new Map(backlog.sightings.map(({ id, covered }) => [id, covered])),
+      reports: new Map(backlog.lastSeen.map(({ id, covered }) => [id, covered])),
     };
     const keepsHistory = components.history !== undefined && historyMsOf(init) !== undefined;
     const tuning = keepsHistory ? { ...init.tuning, keepsHistory } : init.tuning;
@@ -369,7 +369,7 @@ export class ReplicaDriver {
         if (this.#loop.isStopped) links.closeAll('this replica is stopping');
       },
       ...(onHttp === undefined ? {} : { onHttp }),
-      onNuisance: (what) => sink.say('warn', what),
+      onRejected: (what) => sink.say('warn', what),
     });
     this.#replica.peerConnections.follow();
     this.#eachSecond();

@@ -13,7 +13,7 @@ import type { ReplicaState } from '../../replica/state.js';
 import { knownSignatures } from '../../wire/messages/hello.js';
 import type { FrontendHello, Hello, ReplicaHello } from '../../wire/messages.js';
 import { pack, unpack } from '../../wire/msgpack.js';
-import { MemberSignatures, type Sighting } from '../shared/signatures/member-signatures.js';
+import { MemberSignatures, type LastSeen } from '../shared/signatures/member-signatures.js';
 import {
   decodeSignature,
   missingPart,
@@ -239,12 +239,12 @@ export class PeerVersions {
   /** Returns the replicas that would reject an obsolete update, and with it all later gossip (rule K9). */
   rejecting(operation: string): Name[] {
     const { membership, self } = this.#state;
-    const accepts = ({ protocol, version, signature }: Sighting): boolean =>
+    const accepts = ({ protocol, version, signature }: LastSeen): boolean =>
       supports(protocol, 'obsoleteUpdates') ||
       (version < this.own.version && signature?.operations.get(operation)?.kind === 'causal');
     return replicasIn(membership.configuration).flatMap((replica) => {
-      const sighting = this.#replicas.of(replica);
-      const isFine = replica.name === self.name || (sighting !== undefined && accepts(sighting));
+      const seen = this.#replicas.of(replica);
+      const isFine = replica.name === self.name || (seen !== undefined && accepts(seen));
       return isFine ? [] : [replica.name];
     });
   }
@@ -260,9 +260,9 @@ export class PeerVersions {
 
   /** A member that was never heard of may run the oldest version. */
   #signatureOf(member: Member): Signature | undefined {
-    const sighting = this.#replicas.of(member);
-    const version = sighting?.version ?? Math.min(...this.#assumed.keys());
-    return sighting?.signature ?? this.#assumed.get(version);
+    const seen = this.#replicas.of(member);
+    const version = seen?.version ?? Math.min(...this.#assumed.keys());
+    return seen?.signature ?? this.#assumed.get(version);
   }
 
   /**
@@ -314,8 +314,8 @@ export class PeerVersions {
   get membersOfOtherEdition(): Name[] {
     if (!this.#areMixed) return [];
     const editionOf = (member: Member): number | undefined => {
-      const sighting = this.#replicas.of(member);
-      if (sighting !== undefined) return sighting.signature?.edition ?? 1;
+      const seen = this.#replicas.of(member);
+      if (seen !== undefined) return seen.signature?.edition ?? 1;
       return this.#followsEarlierRelease ? 1 : this.#signatureOf(member)?.edition;
     };
     const branches = branchesIn(this.#state.membership.configuration).filter(

@@ -18,7 +18,7 @@ import { type Fixture, keyFileOf, type Logins } from './fixture.js';
 const TEN_YEARS_MS = 3650 * 86_400_000;
 
 /** Data remember their old addresses, at which another cluster may run. This sends those dials to a closed port. */
-export function confineDials(ports: readonly number[], closedPort: number): () => void {
+export function pinDials(ports: readonly number[], closedPort: number): () => void {
   const connect = Reflect.get(Socket.prototype, 'connect');
   Socket.prototype.connect = function (this: Socket, ...given: unknown[]): Socket {
     const [target] = given.flat() as [{ port?: unknown }];
@@ -82,7 +82,7 @@ export async function clusterOf(
 
   return {
     async whole(use, beforeBranches) {
-      const release = confineDials(ports, closedPort);
+      const release = pinDials(ports, closedPort);
       const replicas: Running[] = [];
       let door: Running | undefined;
       try {
@@ -103,7 +103,7 @@ export async function clusterOf(
     },
 
     async branchAlone({ branch, identityProvider }, use) {
-      const release = confineDials(ports, closedPort);
+      const release = pinDials(ports, closedPort);
       const replica = replicaOptions(branch);
       let both: Running | undefined;
       try {

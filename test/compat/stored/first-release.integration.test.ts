@@ -13,7 +13,7 @@ import { ROOT } from '../../docs/pages.js';
 import { HearsayProcess } from '../../tools/cli/hearsay-process.js';
 import { postcodesIo } from '../../services/hungry/small-data.js';
 import { PostcodeSite } from '../../integration/support/postcode-site.js';
-import { confineDials } from './cluster.js';
+import { pinDials } from './cluster.js';
 
 const RELEASED = join(ROOT, 'test/compat/releases/12d5f3d1');
 
@@ -47,7 +47,7 @@ describe('the data of 12d5f3d1', () => {
     site.reply = postcodesIo.found({ latitude: 51.50354, longitude: -0.127695 });
     const first = firstPortsOf(process.env).frontend;
     const ownPorts = Array.from({ length: 200 }, (_, index) => first + index);
-    releaseDials = confineDials([...ownPorts, Number(new URL(site.url).port)], await reservePort());
+    releaseDials = pinDials([...ownPorts, Number(new URL(site.url).port)], await reservePort());
   });
 
   afterEach(async () => {

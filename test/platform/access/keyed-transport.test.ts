@@ -81,7 +81,7 @@ describe('a replica with a cluster key', () => {
   const ADDRESS = 'rm-1:7200';
   let world: MemoryWorld;
   let served: Heard[];
-  let nuisances: string[];
+  let rejections: string[];
 
   beforeEach(async () => {
     world = new MemoryWorld();
@@ -90,11 +90,11 @@ describe('a replica with a cluster key', () => {
 
   async function serve(transport: Transport): Promise<void> {
     served = [];
-    nuisances = [];
+    rejections = [];
     await transport.listen({
       address: ADDRESS,
       onConnection: (connection) => served.push(hear(connection)),
-      onNuisance: (what) => nuisances.push(what),
+      onRejected: (what) => rejections.push(what),
     });
   }
 
@@ -157,7 +157,7 @@ describe('a replica with a cluster key', () => {
     const heard = await come(world.network.transport('fe-1'));
     expect(refusalIn(heard)).to.match(/^rm-1 asks for a cluster key.*--cluster-key FILE/);
     expect(served).to.deep.equal([]);
-    expect(nuisances[0]).to.match(/asks for a cluster key/);
+    expect(rejections[0]).to.match(/asks for a cluster key/);
   });
 
   it('rejects another key, and names both keys', async () => {

@@ -68,7 +68,7 @@ describe('Lanes', () => {
   let listener: Listener;
   let served: Connection[];
   let ends: (string | null)[];
-  let nuisances: string[];
+  let rejections: string[];
   let transport: SharedTransport;
 
   /** Answers each frame with itself, and accepts whoever sends one. */
@@ -85,12 +85,12 @@ describe('Lanes', () => {
     limits: Partial<TransportLimits> = {},
     onConnection: ListenInit['onConnection'] = echo,
   ): Promise<void> {
-    [served, ends, nuisances] = [[], [], []];
+    [served, ends, rejections] = [[], [], []];
     transport = sharing(limits);
     listener = await new WebSocketTransport(limits).listen({
       address: '127.0.0.1:0',
       onConnection,
-      onNuisance: (what) => nuisances.push(what),
+      onRejected: (what) => rejections.push(what),
     });
   }
 
@@ -198,7 +198,7 @@ describe('Lanes', () => {
     long.send(new Uint8Array(2000));
     await eventually(() => ends.length === 1, 'the second one is closed');
     expect(ends[0]).to.equal('more than 1000 bytes came before an accepted hello');
-    expect(nuisances[0]).to.contain('sent more than 1000 bytes');
+    expect(rejections[0]).to.contain('sent more than 1000 bytes');
   });
 
   it('may all say hello before the first one is accepted', async () => {
@@ -217,7 +217,7 @@ describe('Lanes', () => {
     await eventually(() => served.length === 20, 'all have come');
     for (const connection of dialled) connection.close({ kind: 'normal', message: '' });
     await eventually(() => ends.length === 20, 'all have gone');
-    expect([new Set(ends), nuisances]).to.deep.equal([new Set([null]), []]);
+    expect([new Set(ends), rejections]).to.deep.equal([new Set([null]), []]);
   });
 
   const open = (lane: number): Piece => ({ lane, kind: PIECE.open, bytes: bytes('') });

@@ -22,13 +22,13 @@ const withTls = (identity: () => SecureContextOptions, limits = {}) =>
 describe('a port with TLS', () => {
   let listener: Listener;
   let identity: SecureContextOptions;
-  let nuisances: string[];
+  let rejections: string[];
   let served: number;
   let reads = 0;
 
   beforeEach(async () => {
     identity = own;
-    nuisances = [];
+    rejections = [];
     served = 0;
     const read = (): SecureContextOptions => {
       reads++;
@@ -42,7 +42,7 @@ describe('a port with TLS', () => {
         connection.onFrame = (frame) => connection.send(frame);
       },
       onHttp: async () => ({ status: 200, contentType: 'text/plain', body: 'here' }),
-      onNuisance: (what) => nuisances.push(what),
+      onRejected: (what) => rejections.push(what),
     });
   });
 
@@ -73,7 +73,7 @@ describe('a port with TLS', () => {
     expect(await refusalOf({ ca: ca.cert })).to.match(
       /asks for a certificate: give --tls-cert and/,
     );
-    expect(nuisances.join()).to.match(/a certificate of the same authority is needed here/);
+    expect(rejections.join()).to.match(/a certificate of the same authority is needed here/);
   });
 
   it('lets nobody in with a certificate of somebody else', async () => {
@@ -130,8 +130,8 @@ describe('a port with TLS', () => {
   /** Returns the log after a request in plain text, which the listener handles after all earlier connections. */
   async function logAfterPlainText(): Promise<string[]> {
     await refusalOf(null);
-    await eventually(() => nuisances.length > 0, 'a log line');
-    return nuisances;
+    await eventually(() => rejections.length > 0, 'a log line');
+    return rejections;
   }
 
   const PLAIN_TEXT = /^127\.0\.0\.1:\d+ connected without proper TLS .*sent plain text/;
@@ -157,8 +157,8 @@ describe('a port with TLS', () => {
 
   it('logs the address of a client that keeps rejecting the certificate', async () => {
     await Promise.all([refusalOf({}), refusalOf({})]);
-    await eventually(() => nuisances.length > 0, 'a log line');
-    expect(nuisances[0]).to.match(/^127\.0\.0\.1:\d+ .* probably rejects the certificate/);
+    await eventually(() => rejections.length > 0, 'a log line');
+    expect(rejections[0]).to.match(/^127\.0\.0\.1:\d+ .* probably rejects the certificate/);
   });
 
   it('lets a crowd be in its handshakes together, and closes the oldest beyond the limit', async () => {
@@ -166,13 +166,13 @@ describe('a port with TLS', () => {
     listener = await withTls(() => own, { handshakes: 100, helloMs: 60_000 }).listen({
       address: '127.0.0.1:0',
       onConnection: () => {},
-      onNuisance: (what) => nuisances.push(what),
+      onRejected: (what) => rejections.push(what),
     });
     const crowd: RawPeer[] = [];
     for (let n = 0; n <= 100; n++) crowd.push(await RawPeer.connect(listener.address));
     await eventually(() => crowd[0]?.isClosed === true, 'the end of the oldest');
     expect(crowd.filter(({ isClosed }) => isClosed)).to.have.length(1);
-    expect(nuisances[0]).to.contain('100 TLS handshakes are open');
+    expect(rejections[0]).to.contain('100 TLS handshakes are open');
   });
 
   it('checks its files while no connection arrives', async () => {
@@ -186,7 +186,7 @@ describe('a port with TLS', () => {
     const late = await RawPeer.connect(listener.address);
     await listener.close();
     await eventually(() => late.isClosed, 'the end of the last one');
-    expect(nuisances).to.have.length(1);
-    expect(nuisances[0]).to.match(/made no request within 300 ms/);
+    expect(rejections).to.have.length(1);
+    expect(rejections[0]).to.match(/made no request within 300 ms/);
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { formatAddress, parseAddress } from '../../../src/platform/transport/address.js';
-import { NuisanceReporter } from '../../../src/platform/transport/listener/nuisances.js';
+import { RejectionReporter } from '../../../src/platform/transport/listener/rejected-connections.js';
 import {
   closeMessage,
   describeDialError,
@@ -105,10 +105,10 @@ describe('words', () => {
   });
 });
 
-describe('NuisanceReporter', () => {
+describe('RejectionReporter', () => {
   it('tells the first of a kind in full and counts the others until the period ends', () => {
     const told: string[] = [];
-    const reporter = new NuisanceReporter((what) => told.push(what));
+    const reporter = new RejectionReporter((what) => told.push(what));
     for (let i = 0; i < 1000; i++) reporter.report('text', `peer ${i} sent text`);
     reporter.report('silent', 'peer x was silent');
     reporter.endPeriod();

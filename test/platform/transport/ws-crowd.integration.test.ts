@@ -21,13 +21,13 @@ describe('1,000 connections that say nothing', () => {
   let reports: CrowdReport[];
   let listener: Listener;
   let transport: WebSocketTransport;
-  let nuisances: string[];
+  let rejections: string[];
   let client: Connection;
   let clientEnds: (string | null)[];
   let echoes: number;
 
   beforeEach(() => {
-    [children, reports, nuisances, clientEnds, echoes] = [[], [], [], [], 0];
+    [children, reports, rejections, clientEnds, echoes] = [[], [], [], [], 0];
   });
 
   afterEach(async () => {
@@ -51,7 +51,7 @@ describe('1,000 connections that say nothing', () => {
         };
       },
       onHttp: async () => ({ status: 200, contentType: 'text/plain', body: 'alive' }),
-      onNuisance: (what) => nuisances.push(what),
+      onRejected: (what) => rejections.push(what),
     });
     client = await transport.dial(listener.address);
     client.onFrame = () => {
@@ -103,8 +103,8 @@ describe('1,000 connections that say nothing', () => {
       await newcomersAreServed();
       expect(sum('ended')).to.be.within(CROWD_SIZE - held, CROWD_SIZE - held + 2);
       expect(clientEnds).to.deep.equal([]);
-      expect(nuisances.length).to.be.within(1, 200);
-      expect(nuisances[0]).to.contain('the oldest without hello, was closed');
+      expect(rejections.length).to.be.within(1, 200);
+      expect(rejections[0]).to.contain('the oldest without hello, was closed');
     });
   }
 
@@ -119,6 +119,6 @@ describe('1,000 connections that say nothing', () => {
     await eventually(() => sum('ended') === total, 'every silent connection is ended', 60_000);
     expect(clientEnds).to.deep.equal([]);
     await isServed();
-    expect(nuisances.some((what) => what.includes(`within ${LIMITS.helloMs} ms`))).to.equal(true);
+    expect(rejections.some((what) => what.includes(`within ${LIMITS.helloMs} ms`))).to.equal(true);
   });
 });

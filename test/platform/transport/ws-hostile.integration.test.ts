@@ -23,7 +23,7 @@ describe('WebSocketTransport under attack', () => {
   let transport: WebSocketTransport;
   let acceptsAll: boolean;
   let ends: (string | null)[];
-  let nuisances: string[];
+  let rejections: string[];
   let answer: (path: string) => Promise<HttpAnswer | null>;
   /** Dialled at the start of each test; must work at its end. */
   let witness: Connection;
@@ -41,7 +41,7 @@ describe('WebSocketTransport under attack', () => {
   });
 
   async function start(limits: Partial<TransportLimits> = {}): Promise<void> {
-    [ends, nuisances, witnessed, acceptsAll] = [[], [], [], true];
+    [ends, rejections, witnessed, acceptsAll] = [[], [], [], true];
     answer = async (path) =>
       path === '/livez' ? { status: 200, contentType: 'text/plain', body: 'alive' } : null;
     transport = new WebSocketTransport({ httpIdleMs: 1, ...limits });
@@ -53,7 +53,7 @@ describe('WebSocketTransport under attack', () => {
         connection.onClose = (error) => ends.push(error);
       },
       onHttp: (path) => answer(path),
-      onNuisance: (what) => nuisances.push(what),
+      onRejected: (what) => rejections.push(what),
     });
     witness = await transport.dial(listener.address);
     witness.onFrame = (frame) => witnessed.push(Buffer.from(frame).toString());
@@ -93,8 +93,8 @@ describe('WebSocketTransport under attack', () => {
       expect(ends).to.deep.equal([
         'the peer sent a text frame: text frames are not read here: send binary ones',
       ]);
-      expect(nuisances).to.have.length(1);
-      expect(nuisances[0]).to.match(
+      expect(rejections).to.have.length(1);
+      expect(rejections[0]).to.match(
         /^127\.0\.0\.1:\d+ sent a text frame; only binary ones are read$/,
       );
     });
@@ -105,7 +105,7 @@ describe('WebSocketTransport under attack', () => {
         message: 'the message exceeds the size limit',
       });
       expect(ends).to.deep.equal([`the peer sent a frame larger than ${LIMITS.frameBytes} bytes`]);
-      expect(nuisances[0]).to.contain(`sent a frame larger than ${LIMITS.frameBytes} bytes`);
+      expect(rejections[0]).to.contain(`sent a frame larger than ${LIMITS.frameBytes} bytes`);
     });
 
     it('does not keep the body of a 100 MB frame', async () => {
@@ -165,7 +165,7 @@ describe('WebSocketTransport under attack', () => {
           message: 'broken WebSocket frame (RFC 6455)',
         });
         expect(ends[0]).to.match(/^the peer broke the WebSocket protocol: /);
-        expect(nuisances[0]).to.contain('broke the WebSocket protocol');
+        expect(rejections[0]).to.contain('broke the WebSocket protocol');
       });
     }
 
@@ -192,7 +192,9 @@ describe('WebSocketTransport under attack', () => {
       expect(ends).to.deep.equal([
         `more than ${LIMITS.helloBytes} bytes came before an accepted hello`,
       ]);
-      expect(nuisances[0]).to.contain(`sent more than ${LIMITS.helloBytes} bytes before its hello`);
+      expect(rejections[0]).to.contain(
+        `sent more than ${LIMITS.helloBytes} bytes before its hello`,
+      );
       acceptsAll = true;
     });
 
@@ -252,7 +254,7 @@ describe('WebSocketTransport under attack', () => {
     it('answers 500 and logs the error if the handler fails', async () => {
       answer = () => Promise.reject(new Error('no metrics today'));
       expect((await fetch(`http://${listener.address}/metrics`)).status).to.equal(500);
-      expect(nuisances).to.deep.equal(['cannot answer GET /metrics: no metrics today']);
+      expect(rejections).to.deep.equal(['cannot answer GET /metrics: no metrics today']);
     });
 
     it('closes a connection with too many pipelined requests', async () => {
@@ -269,8 +271,10 @@ describe('WebSocketTransport under attack', () => {
     it('answers 400 to bytes that are not HTTP, and logs them', async () => {
       const text = await answerTo(Buffer.from([0x83, 0xa1, 0x61, 0x01, 0xff, 0x00]));
       expect(text).to.match(/^HTTP\/1\.1 400 [^]*\r\n\r\nthis is neither HTTP nor WebSocket\n$/);
-      expect(nuisances).to.have.length(1);
-      expect(nuisances[0]).to.match(/^127\.0\.0\.1:\d+: this is neither HTTP nor WebSocket \(HPE_/);
+      expect(rejections).to.have.length(1);
+      expect(rejections[0]).to.match(
+        /^127\.0\.0\.1:\d+: this is neither HTTP nor WebSocket \(HPE_/,
+      );
     });
 
     it('rejects an oversized header', async () => {
@@ -281,7 +285,7 @@ describe('WebSocketTransport under attack', () => {
     it('rejects a malformed WebSocket request with the reason', async () => {
       const text = await answerTo(upgradeRequest().replace('Version: 13', 'Version: 99'));
       expect(text).to.match(/^HTTP\/1\.1 400 [^]*Sec-WebSocket-Version header\n$/);
-      expect(nuisances[0]).to.contain('Sec-WebSocket-Version');
+      expect(rejections[0]).to.contain('Sec-WebSocket-Version');
     });
 
     it('ignores an upgrade to another protocol, and answers the request', async () => {
@@ -324,7 +328,7 @@ describe('WebSocketTransport under attack', () => {
       expect(noHello.closeFrame).to.deep.equal({ code: 1013, message: 'no hello within 400 ms' });
       await eventually(() => ends.length > 0, 'the owner is told');
       expect(ends).to.deep.equal(['no hello within 400 ms']);
-      expect(nuisances[0]).to.match(/^127\.0\.0\.1:\d+ made no request within 400 ms: closed$/);
+      expect(rejections[0]).to.match(/^127\.0\.0\.1:\d+ made no request within 400 ms: closed$/);
       acceptsAll = true;
     });
 
@@ -355,7 +359,7 @@ describe('WebSocketTransport under attack', () => {
       const peer = await RawPeer.connect(listener.address);
       peer.socket.pause();
       peer.socket.write('GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n');
-      await eventually(() => nuisances.length > 0, 'it is noticed');
+      await eventually(() => rejections.length > 0, 'it is noticed');
       peer.socket.resume();
       await peer.closed();
       expect(peer.received.length).to.be.lessThan(body.length);
@@ -387,7 +391,7 @@ describe('WebSocketTransport under attack', () => {
       expect([fourth, fifth, sixth, seventh].map((peer) => peer.isClosed)).to.deep.equal(
         Array(4).fill(false),
       );
-      expect(nuisances[0]).to.match(/^5 connections: .*, the oldest without hello, was closed$/);
+      expect(rejections[0]).to.match(/^5 connections: .*, the oldest without hello, was closed$/);
       for (const peer of [fourth, fifth, sixth, seventh]) peer.socket.destroy();
       acceptsAll = true;
     });

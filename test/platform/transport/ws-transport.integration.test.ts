@@ -61,12 +61,12 @@ describe('WebSocketTransport', () => {
   let transport: Tracked;
   let served: Connection[];
   let ends: (string | null)[];
-  let nuisances: string[];
+  let rejections: string[];
   /** Servers that are none of ours, ended after each test. */
   let strangers: { server: Server; sockets: Set<Socket> }[];
 
   beforeEach(() => {
-    [served, ends, nuisances, strangers] = [[], [], [], []];
+    [served, ends, rejections, strangers] = [[], [], [], []];
   });
 
   afterEach(async () => {
@@ -90,7 +90,7 @@ describe('WebSocketTransport', () => {
         connection.onFrame = (frame) => connection.send(frame);
         connection.onClose = (error) => ends.push(error);
       },
-      onNuisance: (what) => nuisances.push(what),
+      onRejected: (what) => rejections.push(what),
       ...init,
     });
   }
@@ -172,8 +172,8 @@ describe('WebSocketTransport', () => {
     }, 'the connection is ended');
     const words = 'reads too slowly: it has left more than 1048576 bytes unread';
     expect(ends).to.deep.equal([`the peer ${words}`]);
-    expect(nuisances).to.have.length(1);
-    expect(nuisances[0]).to.match(new RegExp(`^127\\.0\\.0\\.1:\\d+ ${words}$`));
+    expect(rejections).to.have.length(1);
+    expect(rejections[0]).to.match(new RegExp(`^127\\.0\\.0\\.1:\\d+ ${words}$`));
     expect(connection.bufferedBytes).to.equal(0);
     peer.socket.destroy();
     await echoes(listener.address);
@@ -267,8 +267,8 @@ describe('WebSocketTransport', () => {
     );
     const health = await fetch(`http://${listener.address}/livez`);
     expect([health.status, await health.text()]).to.deep.equal([200, 'alive']);
-    expect(nuisances).to.have.length(1);
-    expect(nuisances[0]).to.match(
+    expect(rejections).to.have.length(1);
+    expect(rejections[0]).to.match(
       /^no room for 127\.0\.0\.1:\d+: the connection limit is reached$/,
     );
     held[0]?.close({ kind: 'normal', message: '' });
@@ -283,7 +283,7 @@ describe('WebSocketTransport', () => {
     expect((await failureOf(transport.dial(listener.address))).message).to.equal(
       `${listener.address} has no room for another connection`,
     );
-    expect(nuisances[0]).to.match(
+    expect(rejections[0]).to.match(
       /^no room for 127\.0\.0\.1:\d+: the limit for that address is reached$/,
     );
     held[0]?.close({ kind: 'normal', message: '' });

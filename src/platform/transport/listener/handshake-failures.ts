@@ -1,7 +1,7 @@
 /** Decides which unfinished TLS handshakes a listener logs. Healthy clients leave handshakes unfinished too. */
 
 import type { TransportLimits } from '../limits.js';
-import type { Nuisance } from './nuisances.js';
+import type { RejectedConnection } from './rejected-connections.js';
 
 /** hearsay's clients and servers retry a failed dial sooner than this, and health checks repeat later. */
 const RETRY_MS = 1000;
@@ -26,7 +26,7 @@ export interface UnfinishedHandshake {
   readonly hasSent: boolean;
 }
 
-type Report = (kind: Nuisance, what: string) => void;
+type Report = (kind: RejectedConnection, what: string) => void;
 
 export class HandshakeFailures {
   readonly #limits: TransportLimits;

@@ -1,7 +1,7 @@
 /** Logs the connections that a listener turns away, without letting them flood the log. */
 
 /** The kinds, and how many of them are called when they are counted. */
-const NUISANCES = {
+const REJECTIONS = {
   silent: 'connections that sent no hello in time',
   evicted: 'connections without hello that had to make room',
   'foreign-page': 'connections of pages of other hosts',
@@ -18,19 +18,19 @@ const NUISANCES = {
   'accept-failed': 'connections that could not be accepted',
 } as const;
 
-export type Nuisance = keyof typeof NUISANCES;
+export type RejectedConnection = keyof typeof REJECTIONS;
 
 /** Logs the first bad connection of each kind in a period and counts the rest, so that peers cannot flood the log. */
-export class NuisanceReporter {
+export class RejectionReporter {
   readonly #log: (what: string) => void;
-  readonly #counts = new Map<Nuisance, number>();
+  readonly #counts = new Map<RejectedConnection, number>();
 
   constructor(log: (what: string) => void) {
     this.#log = log;
   }
 
   /** `what` describes the incident and names the peer. */
-  report(kind: Nuisance, what: string): void {
+  report(kind: RejectedConnection, what: string): void {
     const before = this.#counts.get(kind) ?? 0;
     this.#counts.set(kind, before + 1);
     if (before === 0) this.#log(what);
@@ -39,7 +39,7 @@ export class NuisanceReporter {
   /** Logs how many incidents of each kind were left out. */
   endPeriod(): void {
     for (const [kind, count] of this.#counts) {
-      if (count > 1) this.#log(`${count - 1} more ${NUISANCES[kind]}`);
+      if (count > 1) this.#log(`${count - 1} more ${REJECTIONS[kind]}`);
     }
     this.#counts.clear();
   }

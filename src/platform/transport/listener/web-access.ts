@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 import type { WebPolicy } from '../../ports/transport.js';
 import { isLoopbackHost, parseUrl } from '../address.js';
-import type { Nuisance } from './nuisances.js';
+import type { RejectedConnection } from './rejected-connections.js';
 import { closeMessage } from '../../runtime/network-errors.js';
 
 const PROXY_HEADERS = [
@@ -25,11 +25,11 @@ const UNPROTECTED =
 
 export class WebAccess {
   readonly #policy: WebPolicy;
-  readonly #report: (kind: Nuisance, what: string) => void;
+  readonly #report: (kind: RejectedConnection, what: string) => void;
   readonly #proxies: BlockList | null;
   #hasWarned = false;
 
-  constructor(policy: WebPolicy, report: (kind: Nuisance, what: string) => void) {
+  constructor(policy: WebPolicy, report: (kind: RejectedConnection, what: string) => void) {
     const { trustedProxies = [] } = policy;
     this.#policy = policy;
     this.#report = report;

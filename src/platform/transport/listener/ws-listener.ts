@@ -24,7 +24,7 @@ import {
 } from './http.js';
 import { hasLanes, type Lane, Lanes, LANES_HEADER, LANES_VERSION } from '../lanes.js';
 import type { TransportLimits } from '../limits.js';
-import { type Nuisance, NuisanceReporter } from './nuisances.js';
+import { type RejectedConnection, RejectionReporter } from './rejected-connections.js';
 import { certificateTrouble, createTlsServer, type TlsAccess } from '../tls.js';
 import { isCrossOrigin, proxyHostOf, WebAccess } from './web-access.js';
 import {
@@ -58,7 +58,7 @@ export class WebSocketListener implements Listener {
   readonly #init: ListenInit;
   readonly #limits: TransportLimits;
   readonly #heartbeat: Heartbeat;
-  readonly #nuisances: NuisanceReporter;
+  readonly #rejections: RejectionReporter;
   readonly #admission: Admission<Guest>;
   readonly #guests = new Map<Duplex, Guest>();
   readonly #server: Server;
@@ -96,7 +96,7 @@ export class WebSocketListener implements Listener {
       await retryWhileDnsFails(() => listener.#bind(parsed.host, parsed.port), {
         ...NAME_PATIENCE,
         onWait: (code) =>
-          init.onNuisance?.(`${describeListenError(init.address, code)}; retrying for 10 s`),
+          init.onRejected?.(`${describeListenError(init.address, code)}; retrying for 10 s`),
       });
     } catch (cause) {
       listener.#stopSweeping();
@@ -116,7 +116,7 @@ export class WebSocketListener implements Listener {
     this.#limits = limits;
     this.#heartbeat = heartbeat;
     this.#address = init.address;
-    this.#nuisances = new NuisanceReporter((what) => init.onNuisance?.(what));
+    this.#rejections = new RejectionReporter((what) => init.onRejected?.(what));
     this.#web = new WebAccess(init.web ?? {}, (kind, what) => this.#report(kind, what));
     this.#admission = new Admission({
       capacity: limits.connections,
@@ -158,7 +158,7 @@ export class WebSocketListener implements Listener {
       objectionTo: (request) =>
         this.#web.objectionTo(request) ?? certificateTrouble(request.socket, tls),
       allowedOriginOf: (request) => this.#web.allowedOriginOf(request),
-      onFailure: (what, error) => init.onNuisance?.(`cannot answer ${what}: ${errorCodeOf(error)}`),
+      onFailure: (what, error) => init.onRejected?.(`cannot answer ${what}: ${errorCodeOf(error)}`),
     };
     this.#server.on('request', ({ socket }, response) => {
       const guest = this.#guests.get(socket);
@@ -214,7 +214,7 @@ export class WebSocketListener implements Listener {
     await Promise.all([isUnbound, isEmpty]);
     clearTimeout(deadline);
     this.#stopSweeping();
-    this.#nuisances.endPeriod();
+    this.#rejections.endPeriod();
   }
 
   #bind(host: string, port: number): Promise<void> {
@@ -331,7 +331,7 @@ export class WebSocketListener implements Listener {
           this.#heartbeat.remove(connection);
           this.#onGone(guest);
         },
-        onNuisance: (kind, what) => this.#report(kind, what),
+        onRejected: (kind, what) => this.#report(kind, what),
       });
       guest.connection = connection;
       this.#heartbeat.add(connection);
@@ -423,8 +423,8 @@ export class WebSocketListener implements Listener {
     socket.pause();
   }
 
-  #report(kind: Nuisance, what: string): void {
-    this.#nuisances.report(kind, what);
+  #report(kind: RejectedConnection, what: string): void {
+    this.#rejections.report(kind, what);
     this.#sweepSoon();
   }
 
@@ -438,7 +438,7 @@ export class WebSocketListener implements Listener {
     if (this.#sweepTimer !== null) clearTimeout(this.#sweepTimer);
   }
 
-  /** Closes overdue connections, and ends a period of nuisances. */
+  /** Closes overdue connections, and ends a period of rejected connections. */
   #sweep(): void {
     this.#sweepTimer = null;
     const { helloMs, httpIdleMs } = this.#limits;
@@ -452,7 +452,7 @@ export class WebSocketListener implements Listener {
       this.#report('silent', `${guest.remote} ${what} within ${helloMs} ms: closed`);
       refuse(guest, `no hello within ${helloMs} ms`);
     }
-    this.#nuisances.endPeriod();
+    this.#rejections.endPeriod();
     if (this.#admission.hasDeadlines) this.#sweepSoon();
   }
 

@@ -4,20 +4,20 @@
  * gave that cluster up (rule C1), or with its own branch.
  */
 
-import { assert } from '../../base/assert.js';
-import { HearsayError } from '../../base/errors.js';
-import { type MemberId, type Name, nameOf } from '../../base/ids.js';
-import { isAtBranch, isOwnBranch } from '../../frontend/branch.js';
-import type { FrontendEvent } from '../../frontend/events.js';
-import { isGivenUpFor, isRefounded } from '../../frontend/other-cluster.js';
-import { type FrontendState, isMember } from '../../frontend/state.js';
-import type { Discovery } from '../../platform/ports/discovery.js';
-import type { EventSink } from '../../platform/ports/event-sink.js';
-import type { Scheduler } from '../../platform/ports/scheduler.js';
-import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
-import type { LinkId, Links } from '../../platform/runtime/links.js';
-import type { Service } from '../../engine/contract/define.js';
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { assert } from '../../../base/assert.js';
+import { HearsayError } from '../../../base/errors.js';
+import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
+import { isAtBranch, isOwnBranch } from '../../../frontend/branch.js';
+import type { FrontendEvent } from '../../../frontend/events.js';
+import { isGivenUpFor, isRefounded } from '../../../frontend/other-cluster.js';
+import { type FrontendState, isMember } from '../../../frontend/state.js';
+import type { Discovery } from '../../../platform/ports/discovery.js';
+import type { EventSink } from '../../../platform/ports/event-sink.js';
+import type { Scheduler } from '../../../platform/ports/scheduler.js';
+import type { KeepConnected, Transport } from '../../../platform/ports/transport.js';
+import type { LinkId, Links } from '../../../platform/runtime/links.js';
+import type { Service } from '../../../engine/contract/define.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type {
   Answered,
   ClusterIdentity,
@@ -27,16 +27,16 @@ import type {
   MemberAddress,
   ReplicaHello,
   Updated,
-} from '../../wire/messages.js';
+} from '../../../wire/messages.js';
 import {
   clusterMismatch,
   clusterOf,
   foundedCluster,
   UNKNOWN_CLUSTER,
-} from '../shared/handshake.js';
-import { ClusterChoice, listsAmongOthers } from '../shared/which-cluster.js';
-import type { ClusterKnown } from './cluster-status.js';
-import { Confinement } from './confinement.js';
+} from '../../shared/handshake.js';
+import { ClusterChoice, listsAmongOthers } from '../../shared/which-cluster.js';
+import type { ClusterKnown } from '../cluster-status.js';
+import { Pinning } from './pinning.js';
 import { KnownFrontends } from './known-frontends.js';
 import { RelayChoice } from './relay-choice.js';
 import { ReplicaFinder } from './replica-finder.js';
@@ -73,7 +73,7 @@ export class FrontendCluster {
   readonly #finder: ReplicaFinder;
   readonly #frontends: KnownFrontends;
   readonly #relays: RelayChoice;
-  readonly #confinement: Confinement;
+  readonly #pinning: Pinning;
   /** Null once the cluster is known. */
   #choice: ClusterChoice | null = null;
   /** A replica sent a hello while the choice was open. */
@@ -112,11 +112,11 @@ export class FrontendCluster {
     if (init.ownReplicaAddress !== undefined) this.#finder.book.remember(init.ownReplicaAddress);
     this.#frontends = new KnownFrontends(self);
     this.#relays = new RelayChoice(init);
-    this.#confinement = new Confinement({
+    this.#pinning = new Pinning({
       scheduler: init.scheduler,
       ownReplica: init.state.self.ownReplica,
       replicas: this.#replicas,
-      onChange: (link) => this.#finder.confine(link),
+      onChange: (link) => this.#finder.pin(link),
     });
     // A branch has chosen its cluster, and must serve without a link.
     if (!isGiven && init.clusterId === null && discovery !== null && !isAtBranch(init.state))
@@ -213,7 +213,7 @@ export class FrontendCluster {
 
   stop(): void {
     this.#choice?.stop();
-    this.#confinement.stop();
+    this.#pinning.stop();
     this.#finder.stop();
   }
 
@@ -282,7 +282,7 @@ export class FrontendCluster {
       this.#finder.book.remember(each);
     }
     this.#replicas.set(link, hello);
-    this.#confinement.onReplicasChanged();
+    this.#pinning.onReplicasChanged();
     this.#followRefounding();
     this.#handToCore(link, name, memberId);
     this.#finder.up(link, name);
@@ -351,8 +351,8 @@ export class FrontendCluster {
   onConfiguration(link: LinkId, told: ConfigurationTold): void {
     const { configuration, cut, frontends } = told;
     const { epoch } = this.identity;
-    this.#confinement.onConfiguration(link, told, epoch);
-    const only = this.#confinement.link;
+    this.#pinning.onConfiguration(link, told, epoch);
+    const only = this.#pinning.link;
     if (only !== null && only !== link) return;
     // A stand-in is a member only of its own, older configuration.
     if (only === link && configuration.epoch < epoch)
@@ -371,7 +371,7 @@ export class FrontendCluster {
     this.#unsure.delete(link);
     if (!this.#replicas.delete(link)) return false;
     this.#finder.forget(link);
-    this.#confinement.onReplicasChanged();
+    this.#pinning.onReplicasChanged();
     this.#init.handle({ kind: 'replica-down', link, nowMs: this.#nowMs() });
     this.#promoteStandbys();
     this.#frontends.forget(link);

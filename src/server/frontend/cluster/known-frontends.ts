@@ -1,7 +1,7 @@
-import { compareNames, type Name } from '../../base/ids.js';
-import { LIMITS } from '../../base/limits.js';
-import type { LinkId } from '../../platform/runtime/links.js';
-import type { MemberAddress } from '../../wire/messages.js';
+import { compareNames, type Name } from '../../../base/ids.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
+import type { MemberAddress } from '../../../wire/messages.js';
 
 /**
  * The union of the front ends that the replicas report. The last replica's list is kept after it disconnects,

@@ -3,9 +3,9 @@
  * that replica holds the site's updates. Sessions that had used the other sites would block if the link failed again.
  */
 
-import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
-import type { LinkId } from '../../platform/runtime/links.js';
-import type { ConfigurationTold, ReplicaHello } from '../../wire/messages.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
+import type { ConfigurationTold, ReplicaHello } from '../../../wire/messages.js';
 
 /** A front end that reaches only one replica for this long is at that replica's site. */
 const ALONE_MS = 3000;
@@ -13,7 +13,7 @@ const ALONE_MS = 3000;
 /** The replica and its front ends notice the return of the link within this time of each other. */
 const NOTICE_MS = 10_000;
 
-interface ConfinementInit {
+interface PinningInit {
   readonly scheduler: Scheduler;
   readonly ownReplica: string | undefined;
   readonly replicas: ReadonlyMap<LinkId, ReplicaHello>;
@@ -21,8 +21,8 @@ interface ConfinementInit {
   readonly onChange: (link: LinkId | null) => void;
 }
 
-export class Confinement {
-  readonly #init: ConfinementInit;
+export class Pinning {
+  readonly #init: PinningInit;
   #link: LinkId | null = null;
   /** Runs until the replica confirms that it stands in. */
   #trial: TimerHandle | null = null;
@@ -30,7 +30,7 @@ export class Confinement {
   /** The latest period with a single replica. */
   #alone: { readonly link: LinkId; readonly fromMs: number; toMs: number } | null = null;
 
-  constructor(init: ConfinementInit) {
+  constructor(init: PinningInit) {
     this.#init = init;
   }
 
@@ -46,7 +46,7 @@ export class Confinement {
     if (link !== undefined && replicas.size === 1)
       this.#alone = { link, fromMs: nowMs, toMs: Number.POSITIVE_INFINITY };
     else if (this.#alone !== null) this.#alone.toMs = Math.min(this.#alone.toMs, nowMs);
-    if (this.#link !== null && !replicas.has(this.#link)) this.#confine(null);
+    if (this.#link !== null && !replicas.has(this.#link)) this.#pin(null);
   }
 
   /** `knownEpoch` is the epoch that the front end has used so far. */
@@ -56,15 +56,15 @@ export class Confinement {
     const site = this.#link ?? this.#siteLink;
     if (standsIn !== undefined) {
       const isOwn = standsIn === 'needed' && replicas.get(link)?.name === ownReplica;
-      if (isOwn || link === site) this.#confine(link);
+      if (isOwn || link === site) this.#pin(link);
       return;
     }
     if (this.#link !== null || site === null || site === link || site === this.#triedLink) return;
     const isRetired = configuration.absent?.some(({ id }) => id === replicas.get(site)?.memberId);
     if (isRetired !== true || configuration.epoch <= knownEpoch) return;
     this.#triedLink = site;
-    this.#confine(site);
-    this.#trial = scheduler.after(NOTICE_MS, () => this.#confine(null));
+    this.#pin(site);
+    this.#trial = scheduler.after(NOTICE_MS, () => this.#pin(null));
   }
 
   stop(): void {
@@ -79,7 +79,7 @@ export class Confinement {
     return Math.min(toMs, nowMs) - fromMs >= ALONE_MS && nowMs - toMs < ALONE_MS ? link : null;
   }
 
-  #confine(link: LinkId | null): void {
+  #pin(link: LinkId | null): void {
     this.#trial?.cancel();
     if (link === this.#link) return;
     this.#link = link;

@@ -3,11 +3,11 @@
  * events come again, which closes the gap.
  */
 
-import type { Name } from '../../base/ids.js';
-import { isSilent } from '../../frontend/routing.js';
-import type { FrontendState } from '../../frontend/state.js';
-import type { LinkId, Links } from '../../platform/runtime/links.js';
-import type { MemberAddress } from '../../wire/messages.js';
+import type { Name } from '../../../base/ids.js';
+import { isSilent } from '../../../frontend/routing.js';
+import type { FrontendState } from '../../../frontend/state.js';
+import type { LinkId, Links } from '../../../platform/runtime/links.js';
+import type { MemberAddress } from '../../../wire/messages.js';
 
 export interface RelayChoiceInit {
   readonly state: FrontendState;

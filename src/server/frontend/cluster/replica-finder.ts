@@ -3,13 +3,13 @@
  * the whole address book, because all members may have been replaced in the meantime.
  */
 
-import type { Name } from '../../base/ids.js';
-import type { Discovery } from '../../platform/ports/discovery.js';
-import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
-import { AddressBook } from '../../platform/runtime/address-book.js';
-import type { LinkId } from '../../platform/runtime/links.js';
-import type { MemberAddress } from '../../wire/messages.js';
-import { Dialled, type DialledInit } from '../shared/dialled.js';
+import type { Name } from '../../../base/ids.js';
+import type { Discovery } from '../../../platform/ports/discovery.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
+import { AddressBook } from '../../../platform/runtime/address-book.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
+import type { MemberAddress } from '../../../wire/messages.js';
+import { Dialled, type DialledInit } from '../../shared/dialled.js';
 
 /** How long the members may be unreachable before other addresses are tried. */
 const PATIENCE_MS = 3000;
@@ -86,7 +86,7 @@ export class ReplicaFinder {
   }
 
   /** Keeps only this link, or dials all members again. */
-  confine(link: LinkId | null): void {
+  pin(link: LinkId | null): void {
     this.#only = link === null ? null : this.#dialled.keyOf(link);
     this.#dial();
   }

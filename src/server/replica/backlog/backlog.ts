@@ -10,11 +10,11 @@ import { fullness, keepsBacklog } from '../../../replica/questions.js';
 import type { LinkId } from '../../../replica/interface/events.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
 import type { MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import type { Sighting } from '../../../wire/backlog.js';
+import type { LastSeen } from '../../../wire/backlog.js';
 import type { Fetch } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaContext } from '../components.js';
 import type { DiskReading } from '../disk/disk-reserve.js';
-import { MemberProgress, readSightings } from './member-progress.js';
+import { MemberProgress, readLastSeen } from './member-progress.js';
 import { nextSegment } from './next-segment.js';
 import { searchBacklog } from './search.js';
 import { BacklogSegments, listedAs, type Segment } from './segments.js';
@@ -29,7 +29,7 @@ const CACHED_MS = 30_000;
 
 export interface StoredBacklog {
   readonly segments: BacklogSegments;
-  readonly sightings: readonly Sighting[];
+  readonly lastSeen: readonly LastSeen[];
 }
 
 /** Reads what a start needs of the backlog. Rejects with FatalError. */
@@ -40,7 +40,7 @@ export async function recoverBacklog(
   const segments = await BacklogSegments.open(backlog, snapshot).catch((cause: unknown) => {
     throw unreadableBacklog(cause);
   });
-  return { segments, sightings: await readSightings(journal) };
+  return { segments, lastSeen: await readLastSeen(journal) };
 }
 
 interface BacklogInit {
@@ -62,11 +62,11 @@ export class Backlog {
   #obsolete = 0;
   #hasLoggedDamage = false;
 
-  constructor(context: ReplicaContext, { segments, sightings }: StoredBacklog, init: BacklogInit) {
+  constructor(context: ReplicaContext, { segments, lastSeen }: StoredBacklog, init: BacklogInit) {
     this.#context = context;
     this.#init = init;
     this.segments = segments;
-    this.progress = new MemberProgress(context, segments, sightings);
+    this.progress = new MemberProgress(context, segments, lastSeen);
   }
 
   get report(): { readonly bytes: number; readonly isDamaged: boolean } {

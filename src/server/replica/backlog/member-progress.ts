@@ -10,7 +10,7 @@ import { oldestStampMs } from '../../../log/record.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import { lackingOfDropped } from '../../../replica/questions.js';
 import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import { decodeSightings, encodeSightings, type Sighting } from '../../../wire/backlog.js';
+import { decodeLastSeen, encodeLastSeen, type LastSeen } from '../../../wire/backlog.js';
 import type { ReplicaContext } from '../components.js';
 import type { BacklogSegments } from './segments.js';
 import { OTHER_KEYS } from '../metadata.js';
@@ -23,10 +23,10 @@ const OLDEST_DROPPED = 8;
 /** The reports of connected members are stored this often, for the case of a crash. */
 const SAVE_EVERY_MS = 10 * 60_000;
 
-export async function readSightings(journal: Journal): Promise<readonly Sighting[]> {
+export async function readLastSeen(journal: Journal): Promise<readonly LastSeen[]> {
   // Without these reports, a replica only keeps its backlog longer.
   const bytes = await journal.readMeta(OTHER_KEYS.membersSeen).catch(() => null);
-  return bytes === null ? [] : decodeSightings(bytes);
+  return bytes === null ? [] : decodeLastSeen(bytes);
 }
 
 /** A connected member's way to `target`, which this replica held at `targetAtMs`. */
@@ -41,15 +41,15 @@ interface Pursuit {
 export class MemberProgress {
   readonly #context: ReplicaContext;
   readonly #segments: BacklogSegments;
-  #sightings: Map<MemberId | null, Sighting>;
+  #lastSeen: Map<MemberId | null, LastSeen>;
   #pursuits = new Map<Name, Pursuit>();
   readonly #startedAtMs: number;
   #saved: { readonly atMs: number; readonly absent: string };
 
-  constructor(context: ReplicaContext, segments: BacklogSegments, stored: readonly Sighting[]) {
+  constructor(context: ReplicaContext, segments: BacklogSegments, stored: readonly LastSeen[]) {
     this.#context = context;
     this.#segments = segments;
-    this.#sightings = new Map(stored.map((sighting) => [sighting.id, sighting]));
+    this.#lastSeen = new Map(stored.map((seen) => [seen.id, seen]));
     this.#startedAtMs = context.scheduler.wallMs();
     this.#saved = { atMs: context.scheduler.monotonicMs(), absent: '' };
   }
@@ -58,8 +58,8 @@ export class MemberProgress {
     const { scheduler, onWriteFailure } = this.#context;
     this.#look();
     const [atMs, wallMs] = [scheduler.monotonicMs(), scheduler.wallMs()];
-    const absent = [...this.#sightings.values()]
-      .flatMap((sighting) => (wallMs - sighting.atMs >= NOTABLE_MS ? [sighting.id] : []))
+    const absent = [...this.#lastSeen.values()]
+      .flatMap((seen) => (wallMs - seen.atMs >= NOTABLE_MS ? [seen.id] : []))
       .join();
     if (absent === this.#saved.absent && atMs - this.#saved.atMs < SAVE_EVERY_MS) return;
     this.#saved = { atMs, absent };
@@ -67,8 +67,8 @@ export class MemberProgress {
   }
 
   async save(): Promise<void> {
-    if (this.#sightings.size === 0) return;
-    const bytes = encodeSightings([...this.#sightings.values()]);
+    if (this.#lastSeen.size === 0) return;
+    const bytes = encodeLastSeen([...this.#lastSeen.values()]);
     await this.#context.journal.writeMeta(OTHER_KEYS.membersSeen, bytes);
   }
 
@@ -78,7 +78,7 @@ export class MemberProgress {
     const members = membership.electorates.flatMap((each) => this.#peersIn(each));
     const reports = members.flatMap((member) => {
       if (member.id === self.memberId) return [];
-      const stored = this.#sightings.get(member.id)?.covered ?? VectorTimestamp.zero;
+      const stored = this.#lastSeen.get(member.id)?.covered ?? VectorTimestamp.zero;
       return [this.#peerOf(member)?.covered ?? (stored.leq(value) ? stored : VectorTimestamp.zero)];
     });
     return [...reports, ...[...peerByLink.values()].map(({ covered }) => covered)];
@@ -87,15 +87,15 @@ export class MemberProgress {
   /** Returns when a replica was last connected; null while it is, and before the first look. */
   absentSinceMs(id: MemberId): number | null {
     const isConnected = this.#peerOf({ name: nameOf(id), id, address: '' })?.link != null;
-    return isConnected ? null : (this.#sightings.get(id)?.atMs ?? null);
+    return isConnected ? null : (this.#lastSeen.get(id)?.atMs ?? null);
   }
 
   /** Adopts the longer absence that a peer reports, if this replica has never met the absent replica (rule K11). */
   hearAbsence(id: MemberId, sinceMs: number): void {
     const { zero } = VectorTimestamp;
-    const seen = this.#sightings.get(id) ?? { id, atMs: sinceMs, held: zero, covered: zero };
+    const seen = this.#lastSeen.get(id) ?? { id, atMs: sinceMs, held: zero, covered: zero };
     if (seen.held.size === 0)
-      this.#sightings.set(id, { ...seen, atMs: Math.min(seen.atMs, sinceMs) });
+      this.#lastSeen.set(id, { ...seen, atMs: Math.min(seen.atMs, sinceMs) });
   }
 
   /** How far each other member is behind this replica, by its latest report. */
@@ -103,7 +103,7 @@ export class MemberProgress {
     const durable = this.#context.state.durable.value();
     return this.#others.map((member) => {
       const peer = this.#peerOf(member);
-      const seen = this.#sightings.get(member.id);
+      const seen = this.#lastSeen.get(member.id);
       const held = peer?.timestamp ?? seen?.held ?? VectorTimestamp.zero;
       const missing = this.#missingFrom(held);
       const oldest = missing.slice(0, durable.size + OLDEST_DROPPED);
@@ -151,20 +151,20 @@ export class MemberProgress {
 
   #look(): void {
     const wallMs = Math.max(0, Math.floor(this.#context.scheduler.wallMs()));
-    const [sightings, pursuits] = [new Map<MemberId, Sighting>(), new Map<Name, Pursuit>()];
+    const [lastSeen, pursuits] = [new Map<MemberId, LastSeen>(), new Map<Name, Pursuit>()];
     for (const member of this.#others) {
       const { id, name } = member;
-      const [peer, seen] = [this.#peerOf(member), this.#sightings.get(id)];
+      const [peer, seen] = [this.#peerOf(member), this.#lastSeen.get(id)];
       if (peer?.link != null) pursuits.set(name, this.#pursuitOf(name, peer.timestamp, wallMs));
       if (id === null) continue;
-      sightings.set(id, {
+      lastSeen.set(id, {
         id,
         atMs: peer?.link == null ? (seen?.atMs ?? wallMs) : wallMs,
         held: peer?.timestamp ?? seen?.held ?? VectorTimestamp.zero,
         covered: peer?.covered ?? seen?.covered ?? VectorTimestamp.zero,
       });
     }
-    this.#sightings = sightings;
+    this.#lastSeen = lastSeen;
     this.#pursuits = pursuits;
   }
 

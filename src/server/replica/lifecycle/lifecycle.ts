@@ -58,7 +58,7 @@ export class ReplicaLifecycle {
         ...(init.onHttp === undefined ? {} : { onHttp: init.onHttp }),
         reason: () =>
           `${init.name} does not serve yet: it waits for ${lifecycle?.waitsFor ?? 'its start'}`,
-        onNuisance: (what) => sink.say('warn', what),
+        onRejected: (what) => sink.say('warn', what),
         onCaller: (hello) => {
           if (lifecycle !== null && lifecycle.#phase.kind === 'probing')
             lifecycle.#phase.probe.onCaller(hello);

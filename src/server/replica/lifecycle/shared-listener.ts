@@ -20,7 +20,7 @@ export interface SharedListenerInit {
   /** `HOST:PORT`; port 0 takes any free one. */
   readonly address: string;
   readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
-  readonly onNuisance: (what: string) => void;
+  readonly onRejected: (what: string) => void;
   /** Explains why no driver serves. */
   readonly reason: () => string;
   /** Receives the hello of each rejected peer. */
@@ -38,7 +38,7 @@ export class SharedListener {
   /** Rejects with FatalError when the address cannot be bound. */
   static async open(init: SharedListenerInit): Promise<SharedListener> {
     let door: SharedListener | null = null;
-    const { transport, address, onHttp, onNuisance } = init;
+    const { transport, address, onHttp, onRejected } = init;
     const listener = await transport.listen({
       address,
       onConnection: (connection) => {
@@ -46,7 +46,7 @@ export class SharedListener {
         else door.#onConnection(connection);
       },
       ...(onHttp === undefined ? {} : { onHttp }),
-      onNuisance,
+      onRejected,
     });
     door = new SharedListener(init, listener);
     return door;

@@ -182,11 +182,11 @@ export class ServiceState {
     return this.#engine.growthBy(body);
   }
 
-  /** See `Engine.rehearse`. */
-  rehearse(work: Parameters<Engine['rehearse']>[0]): void {
+  /** See `Engine.dryRun`. */
+  dryRun(work: Parameters<Engine['dryRun']>[0]): void {
     this.#forgetKeys();
     this.#stopHashing();
-    this.#engine.rehearse(work);
+    this.#engine.dryRun(work);
   }
 
   /** Tries an update, and returns its first statement that the other edition would run differently. */

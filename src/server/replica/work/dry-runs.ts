@@ -1,6 +1,6 @@
 /**
  * Checks the followers of a burst together with their first update (rule A27). The replica applies each update in a
- * trial, so that the next check sees it. Any trouble ends the rehearsal, and the remaining followers are checked singly.
+ * trial, so that the next check sees it. Any trouble ends the dry run, and the remaining followers are checked singly.
  */
 
 import { FatalError } from '../../../base/errors.js';
@@ -12,39 +12,39 @@ import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { Query } from '../../../wire/messages.js';
 import type { ServiceState } from '../state/service-state.js';
 
-/** An operation stays out of rehearsals for this long after it was slow or stopped. */
+/** An operation stays out of dry runs for this long after it was slow or stopped. */
 const PAUSE_MS = 60_000;
 
-export interface RehearsalsInit {
-  readonly service: Pick<ServiceState, 'rehearse' | 'read'>;
+export interface DryRunsInit {
+  readonly service: Pick<ServiceState, 'dryRun' | 'read'>;
   readonly limitsOf: Service['limitsOf'];
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly supervisor: Pick<Supervisor, 'allowQuery'>;
   readonly operations: SlowOperations;
   /** False while the replica may decline updates whose checks hold. The errors of lone updates are more exact. */
-  readonly mayRehearse: () => boolean;
+  readonly mayDryRun: () => boolean;
 }
 
-export class Rehearsals {
-  /** How many followers have passed in the latest rehearsal, even if it was stopped. */
+export class DryRuns {
+  /** How many followers have passed in the latest dry run, even if it was stopped. */
   cleared = 0;
-  readonly #init: RehearsalsInit;
+  readonly #init: DryRunsInit;
   readonly #pauses = new Map<string, { readonly troubles: number; readonly untilMs: number }>();
   #running = '';
 
-  constructor(init: RehearsalsInit) {
+  constructor(init: DryRunsInit) {
     this.#init = init;
   }
 
-  /** Rehearses up to `count` followers of a check that holds. */
+  /** Tries up to `count` followers of a check that holds. */
   run({ precondition, burst, operation, args, user }: Query, count: number): void {
-    const { service, scheduler, mayRehearse } = this.#init;
+    const { service, scheduler, mayDryRun } = this.#init;
     this.cleared = 0;
-    if (precondition === null || burst === undefined || !mayRehearse()) return;
+    if (precondition === null || burst === undefined || !mayDryRun()) return;
     const { session } = precondition;
     let previous = { n: precondition.n, stamp: burst.stamp, operation, args, user };
     try {
-      service.rehearse((apply) => {
+      service.dryRun((apply) => {
         const untilMs = scheduler.monotonicMs() + LIMITS.rehearsalMs;
         for (const follower of burst.followers.slice(0, count)) {
           if (this.#isPaused(previous.operation) || this.#isPaused(follower.operation)) return;

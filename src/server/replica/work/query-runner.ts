@@ -17,7 +17,7 @@ import type {
 } from '../../../wire/messages.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';
-import { Rehearsals, type RehearsalsInit } from './rehearsals.js';
+import { DryRuns, type DryRunsInit } from './dry-runs.js';
 import { WatchBudget } from './watch-budget.js';
 
 type Read = Extract<ReplicaEffect, { kind: 'read' }>;
@@ -68,9 +68,9 @@ function addWatched(group: RunningGroup, outcome: Outcome, details: RunDetails):
   addResult(group, outcome, details);
 }
 
-export interface QueryRunnerInit extends RehearsalsInit {
+export interface QueryRunnerInit extends DryRunsInit {
   readonly name: string;
-  readonly service: Pick<ServiceState, 'answer' | 'watched' | 'read' | 'rehearse' | 'engine'>;
+  readonly service: Pick<ServiceState, 'answer' | 'watched' | 'read' | 'dryRun' | 'engine'>;
   readonly links: Pick<Links, 'send' | 'isCongested' | 'supports'>;
 }
 
@@ -88,13 +88,13 @@ export class QueryRunner {
   #slow: QueryCall[] = [];
   #beganMs = 0;
   #group: RunningGroup | null = null;
-  readonly #rehearsals: Rehearsals;
-  /** The answer to the check whose followers are being rehearsed. */
+  readonly #dryRuns: DryRuns;
+  /** The answer to the check whose followers are in a dry run. */
   #held: Answer | null = null;
 
   constructor(init: QueryRunnerInit) {
     this.#init = init;
-    this.#rehearsals = new Rehearsals(init);
+    this.#dryRuns = new DryRuns(init);
   }
 
   get #probation(): Probation {
@@ -130,13 +130,13 @@ export class QueryRunner {
     if (answer.kind !== 'answer' || answer.outcome.kind !== 'holds')
       return links.send(link, answer);
     this.#held = answer;
-    this.#rehearsals.run(query, [...areExecuted, true].indexOf(true));
+    this.#dryRuns.run(query, [...areExecuted, true].indexOf(true));
     this.#sendHeld(link, answer);
   }
 
   #sendHeld(link: LinkId, answer: Answer): void {
     this.#held = null;
-    this.#init.links.send(link, { cleared: this.#rehearsals.cleared, ...answer });
+    this.#init.links.send(link, { cleared: this.#dryRuns.cleared, ...answer });
   }
 
   /** Runs each query of a group within its own limits. After an overrun, continues with the next query. */
@@ -231,7 +231,7 @@ export class QueryRunner {
   /** Fails a query with an error that no front end retries. Returns false if the rest of its group has yet to run. */
   onOverrun(read: Read, what: string): boolean {
     if (this.#held !== null) {
-      this.#rehearsals.onOverrun(what);
+      this.#dryRuns.onOverrun(what);
       this.#sendHeld(read.link, this.#held);
       return true;
     }

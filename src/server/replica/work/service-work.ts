@@ -12,7 +12,7 @@ export interface ServiceWorkInit
   extends Pick<WorkQueueInit, 'acknowledge' | 'forget' | 'onExecuted' | 'peers'> {
   readonly operations: SlowOperations;
   readonly standings: Standings;
-  readonly mayRehearse: () => boolean;
+  readonly mayDryRun: () => boolean;
 }
 
 export interface ServiceWork {
@@ -41,7 +41,7 @@ export function serviceWork(context: ReplicaContext, init: ServiceWorkInit): Ser
     limitsOf: (operation) => service.engine.service.limitsOf(operation),
     supervisor,
     operations,
-    mayRehearse: init.mayRehearse,
+    mayDryRun: init.mayDryRun,
   });
   const queue: WorkQueue = new WorkQueue({
     ...{ ...context, ...init },

@@ -10,12 +10,12 @@ import type { KnownSignatures, ReplicaHello } from '../../../wire/messages/hello
 import { decodeSignature, type Signature } from './signature.js';
 
 /** What one start of a replica ran. */
-export interface Sighting {
+export interface LastSeen {
   readonly boot: number;
   readonly version: number;
-  /** The newest cluster version that the replica can run; 0 if an earlier release has passed the sighting on. */
+  /** The newest cluster version that the replica can run; 0 if an earlier release has passed this entry on. */
   readonly clusterVersion: number;
-  /** The newest protocol that the replica speaks; 0 if an earlier release has passed the sighting on. */
+  /** The newest protocol that the replica speaks; 0 if an earlier release has passed this entry on. */
   readonly protocol: number;
   readonly hearsayVersion: string | undefined;
   /** Null for an earlier release, which sends none. */
@@ -28,7 +28,7 @@ const asVersion = (text: string | undefined): string | undefined =>
 
 export class MemberSignatures {
   readonly #own: Signature;
-  readonly #sightings = new Map<MemberId, Sighting>();
+  readonly #lastSeen = new Map<MemberId, LastSeen>();
 
   constructor(own: Signature) {
     this.#own = own;
@@ -40,14 +40,14 @@ export class MemberSignatures {
   }
 
   areEqualBesides(isExempt: (id: MemberId, signature: Signature | null) => boolean): boolean {
-    return [...this.#sightings].every(
+    return [...this.#lastSeen].every(
       ([id, { signature }]) => signature === this.#own || isExempt(id, signature),
     );
   }
 
   /** Changes with what the replicas run, and not with a mere restart. */
   get summary(): string[] {
-    return [...this.#sightings]
+    return [...this.#lastSeen]
       .map(
         ([id, { version, clusterVersion, protocol, hearsayVersion, signature }]) =>
           `${id} ${version} ${clusterVersion} ${protocol} ${hearsayVersion} ${signature?.digest}`,
@@ -56,9 +56,9 @@ export class MemberSignatures {
   }
 
   /** A forming cluster knows its members by name alone. */
-  of({ name, id }: Pick<Member, 'name' | 'id'>): Sighting | undefined {
-    if (id !== null) return this.#sightings.get(id);
-    return [...this.#sightings].findLast(([known]) => nameOf(known) === name)?.[1];
+  of({ name, id }: Pick<Member, 'name' | 'id'>): LastSeen | undefined {
+    if (id !== null) return this.#lastSeen.get(id);
+    return [...this.#lastSeen].findLast(([known]) => nameOf(known) === name)?.[1];
   }
 
   /** Learns from a replica's hello, and returns that replica's own signature. */
@@ -88,32 +88,32 @@ export class MemberSignatures {
   merge({ signatures, replicas }: KnownSignatures): void {
     const decoded = signatures.map((bytes) => decodeSignature(bytes, this.#own));
     for (const { id, boot, version, clusterVersion = 0, protocol = 0, ...rest } of replicas) {
-      if (boot <= (this.#sightings.get(id)?.boot ?? 0)) continue;
+      if (boot <= (this.#lastSeen.get(id)?.boot ?? 0)) continue;
       const hearsayVersion = asVersion(rest.hearsayVersion);
       const signature = decoded[rest.signature ?? -1] ?? null;
       this.#note(id, { boot, version, clusterVersion, protocol, hearsayVersion, signature });
     }
   }
 
-  #note(id: MemberId, sighting: Sighting): void {
-    const sightings = this.#sightings;
-    if (sighting.boot < (sightings.get(id)?.boot ?? 0)) return;
-    sightings.delete(id);
-    sightings.set(id, sighting);
-    const [oldest = id] = sightings.keys();
-    if (sightings.size > LIMITS.signedReplicas) sightings.delete(oldest);
+  #note(id: MemberId, seen: LastSeen): void {
+    const lastSeen = this.#lastSeen;
+    if (seen.boot < (lastSeen.get(id)?.boot ?? 0)) return;
+    lastSeen.delete(id);
+    lastSeen.set(id, seen);
+    const [oldest = id] = lastSeen.keys();
+    if (lastSeen.size > LIMITS.signedReplicas) lastSeen.delete(oldest);
   }
 
   forget(isGone: (id: MemberId) => boolean): void {
-    for (const id of this.#sightings.keys()) if (isGone(id)) this.#sightings.delete(id);
+    for (const id of this.#lastSeen.keys()) if (isGone(id)) this.#lastSeen.delete(id);
   }
 
-  /** Lists the sightings with at most `most` distinct signatures. The oldest versions matter most. */
+  /** Lists the entries with at most `most` distinct signatures. The oldest versions matter most. */
   list(most = Number.POSITIVE_INFINITY): KnownSignatures {
     const indexes = new Map<string, number>();
     const signatures: Uint8Array[] = [];
     const replicas: KnownSignatures['replicas'][number][] = [];
-    const sorted = [...this.#sightings].sort(([, one], [, other]) => one.version - other.version);
+    const sorted = [...this.#lastSeen].sort(([, one], [, other]) => one.version - other.version);
     for (const [id, { signature, hearsayVersion, ...numbers }] of sorted) {
       if (signature !== null && !indexes.has(signature.digest)) {
         if (signatures.length === most) continue;
