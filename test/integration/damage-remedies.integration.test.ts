@@ -23,8 +23,20 @@ import {
   REPLACE_REPLICA,
   RESTORE_BACKUP,
 } from '../../src/base/text/damage-remedies.js';
+import { openLevelJournal } from '../../src/platform/journal/level-journal.js';
+import { decodeGroup, encodeGroup } from '../../src/wire/journal-group.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
+
+/** Acts as a disk that damages each database that replaces the log's. */
+const SPOILS_EACH_REPAIR = `
+  const { promises, writeFileSync } = require('node:fs');
+  const { rename } = promises;
+  promises.rename = async (from, to) => {
+    await rename(from, to);
+    if (to.endsWith('groups')) writeFileSync(to + '/CURRENT', 'spoiled');
+  };
+  require('node:module').syncBuiltinESMExports();`;
 
 describe('a replica that exits because of damage', () => {
   const scratch = mkdtempSync(join(tmpdir(), 'hearsay-remedies-'));
@@ -95,7 +107,7 @@ describe('a replica that exits because of damage', () => {
     'a missing identity': () => remove(...identities),
     'a damaged identity': () => identities.forEach((path) => flip(path)),
   };
-  const REJOINABLE: Record<string, () => void> = {
+  const REJOINABLE: Record<string, () => void | Promise<void>> = {
     'a damaged checkpoint': () => flip('state/checkpoint'),
     'a damaged page': () => flip('state/pages', 'SQLite format'),
     'damaged snapshots': () => {
@@ -103,7 +115,23 @@ describe('a replica that exits because of damage', () => {
       for (const path of inFolder('journal/snapshots', '.snapshot')) flip(path);
     },
     'damaged metadata': () => flip('journal/metadata/boot'),
+    'a contradiction in the log': logLastRecordAgain,
   };
+
+  /** Appends an intact group that no replica would write. */
+  async function logLastRecordAgain(): Promise<void> {
+    const journal = await openLevelJournal({ folder: join(directory, 'journal'), create: false });
+    const groups = [];
+    for await (const { bytes } of journal.groups()) groups.push(decodeGroup(bytes));
+    const { place, records, transitions } = groups.at(-1) ?? expect.fail('no group');
+    const end = {
+      records: (place?.records ?? 0) + records.length,
+      transitions: (place?.transitions ?? 0) + transitions.length,
+    };
+    const last = groups.flatMap((group) => group.records).slice(-1);
+    await journal.append(encodeGroup({ records: last, transitions: [], place: end }));
+    await journal.close();
+  }
 
   before(async () => {
     product = new Product(CHECKOUT, scratch, null);
@@ -136,7 +164,7 @@ describe('a replica that exits because of damage', () => {
 
     for (const [name, damage] of Object.entries({ ...UNOPENABLE, ...REJOINABLE })) {
       it(`names the restore after ${name}`, async () => {
-        damage();
+        await damage();
         await expectExit(RESTORE_BACKUP, ...FOUNDS);
       });
     }
@@ -148,6 +176,22 @@ describe('a replica that exits because of damage', () => {
       const words = [product.command, 'restore', backup, '--data', join(root, SUBJECT)];
       expect(spawnSync(process.execPath, words).status).to.equal(0);
       start('--init');
+      await expectServing();
+    });
+
+    it('serves on another disk, if its own disk spoils the repair', async () => {
+      flip('journal/groups/CURRENT');
+      const spoiler = join(scratch, 'spoiler.cjs');
+      writeFileSync(spoiler, SPOILS_EACH_REPAIR);
+      const { NODE_OPTIONS = '' } = process.env;
+      process.env['NODE_OPTIONS'] = `${NODE_OPTIONS} --require ${JSON.stringify(spoiler)}`;
+      await expectExit('copy the data directory to another disk', ...FOUNDS).finally(() => {
+        process.env['NODE_OPTIONS'] = NODE_OPTIONS;
+      });
+      const worn = join(root, 'worn');
+      renameSync(join(root, SUBJECT), worn);
+      cpSync(worn, join(root, SUBJECT), { recursive: true });
+      start(...FOUNDS);
       await expectServing();
     });
 
@@ -180,7 +224,7 @@ describe('a replica that exits because of damage', () => {
 
     for (const [name, damage] of Object.entries(REJOINABLE)) {
       it(`rejoins beside another member after ${name}`, async () => {
-        damage();
+        await damage();
         await expectExit(REJOIN_CLUSTER, ...joins());
         startPeers();
         await stage.says('first', 'first-fe: is ready');
@@ -188,6 +232,24 @@ describe('a replica that exits because of damage', () => {
         await expectServing();
       });
     }
+
+    it('is replaced if its state is that of another identity', async () => {
+      const moved = `${directory}-moved`;
+      const replace = async (): Promise<void> => {
+        rmSync(moved, { recursive: true, force: true });
+        renameSync(directory, moved);
+        startPeers();
+        start('--replace', ...joins());
+        await expectServing();
+      };
+      await replace();
+      await stage.stop('SIGKILL');
+      newStage();
+      remove('state');
+      cpSync(join(moved, 'state'), join(directory, 'state'), { recursive: true });
+      await expectExit(REPLACE_REPLICA, ...joins());
+      await replace();
+    });
 
     it('is replaced after the loss of its log', async () => {
       remove('journal/groups');

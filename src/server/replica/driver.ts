@@ -31,7 +31,7 @@ import { assemble, type Assembly, type Recovery } from './assembly.js';
 import { recoverBacklog, unreadableBacklog } from './backlog/backlog.js';
 import { readBranchReports } from './branches/branch-reports.js';
 import { type EndEffect, followMembers, perform, reviewRollout } from './effects.js';
-import { recoverReplica } from './disk/recovery.js';
+import { recoverReplica, unlessContradicted } from './disk/recovery.js';
 import {
   inheritance,
   inheritedMetadata,
@@ -100,7 +100,9 @@ export class ReplicaDriver {
     };
     const keepsHistory = components.history !== undefined && historyMsOf(init) !== undefined;
     const tuning = keepsHistory ? { ...init.tuning, keepsHistory } : init.tuning;
-    const { state, effects } = startReplica(identity, tuning, found, nowMs, random);
+    const { state, effects } = unlessContradicted(() =>
+      startReplica(identity, tuning, found, nowMs, random),
+    );
     expectRole(state);
     const history = await recoverHistory(components, init, state, recovered.snapshot);
     const rollout = await Rollout.open(components, state, effects);

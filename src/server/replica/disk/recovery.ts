@@ -91,6 +91,15 @@ function contradiction(cause: InvariantError): FatalError {
   return new FatalError(`${what}; ${remedy}`, { cause, damage: { what } });
 }
 
+/** Runs the core's start, which is the first to see some contradictions. Throws FatalError for them. */
+export function unlessContradicted<Started>(start: () => Started): Started {
+  try {
+    return start();
+  } catch (cause) {
+    throw cause instanceof InvariantError ? contradiction(cause) : cause;
+  }
+}
+
 /** Describes the damage to a journal. */
 export function describeDamage(damage: JournalDamage, isBranch: boolean): string {
   const { firstGroup, reason, movedTo, groupsLost } = damage;
