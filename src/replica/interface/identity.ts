@@ -9,7 +9,10 @@ export interface ReplicaTuning {
   readonly gossip: 'on' | 'off';
   /** Period of anti-entropy; eager gossip does not wait for it. @default 1000 */
   readonly gossipIntervalMs: number;
-  /** The least time between two gossip messages to a peer that asks for nothing, ms; 0: none. */
+  /**
+   * The least time between two gossip messages to a peer that asks for nothing, ms; 0: none. Each message wakes its
+   * receiver, and costs a disk write there.
+   */
   readonly gossipPauseMs: number;
   /** Until the replica hears a member, it believes its clock up to this far ahead of its data (rule A31). */
   readonly maxDowntimeMs: number;

@@ -15,7 +15,10 @@ import { batchWeightFor } from './transfers.js';
 import { send, type Turn, wakeBy } from '../turn.js';
 import { timeWithholding } from '../branches/withholding.js';
 
-/** A near peer acknowledges only after this much gossip, because each acknowledgement wakes the sender. */
+/**
+ * A near peer acknowledges only after this much gossip, because each acknowledgement wakes the sender. In between,
+ * heartbeats report what the peer holds.
+ */
 const UNACKNOWLEDGED_BYTES = 16 * 1024;
 
 /** The pause between messages to a distant peer. A fresh read at that peer's site may wait this long. */
