@@ -18,6 +18,7 @@ import { FORCED_REQUEST_MUTANTS } from './forced-request-mutants.js';
 import { HISTORY_MUTANTS } from './history-mutants.js';
 import { IDENTITY_MUTANTS } from './identity-mutants.js';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.js';
+import { MODEL_MUTANTS } from './model-mutants.js';
 import type { Mutant } from './mutant.js';
 import { OFFLINE_MUTANTS } from './offline-mutants.js';
 import { PERMISSION_MUTANTS } from './permission-mutants.js';
@@ -29,6 +30,7 @@ import { TABLE_MUTANTS } from './table-mutants.js';
 export const MUTANTS: readonly Mutant[] = [
   ...REPLICA_MUTANTS,
   ...EXCHANGE_MUTANTS,
+  ...MODEL_MUTANTS,
   ...REQUEST_MUTANTS,
   ...DISTANCE_MUTANTS,
   ...THIN_LINK_MUTANTS,
