@@ -4,4 +4,5 @@ import type { Commands } from '../../src/tools/cli/command.js';
 export const LAB_COMMANDS: Commands = {
   sim: async () => (await import('./sim.js')).simCommand,
   check: async () => (await import('./check.js')).checkCommand,
+  grade: async () => (await import('./grade.js')).gradeCommand,
 };

@@ -68,7 +68,8 @@ describe('commands on the pages', () => {
     ]);
     expect(named.length).to.be.greaterThan(1);
     for (const [, file] of named) expect(examples).to.include(file);
-    for (const file of examples)
+    // The skeleton of an exercise is no program.
+    for (const file of examples.filter((each) => each !== 'examples/own-replica.js'))
       expect(read(file.replace(/\.js$/, '.ts'))).to.match(RegExp(`(node|--service) dist/${file}`));
   });
 });
