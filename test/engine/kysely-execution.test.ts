@@ -369,12 +369,16 @@ describe('the rows of typed statements', () => {
         return args.result;
       }),
       pluginOf(async (args) => {
-        Object.assign(args, { changed: true });
+        Object.assign(args.result, { rows: [] });
         return args.result;
       }),
       pluginOf(async (args) => {
-        console.debug(args.result.rows.pop());
+        log.push(args.result.rows.pop());
         return args.result;
+      }),
+      pluginOf(({ result }) => Promise.resolve(result).then(() => ({ rows: [] }))),
+      pluginOf(async ({ result }) => {
+        throw new Error(`${result.rows.length} rows are too many`);
       }),
     ];
     const logger = pluginOf(async (args) => {
@@ -388,7 +392,15 @@ describe('the rows of typed statements', () => {
       expect(rowsOf(words.where('id', '=', '').withPlugin(plugin))).to.deep.equal([]);
       expect(rowsOf(seats.select('n').withPlugin(plugin), 'apply')).to.deep.equal([{ n: 15 }]);
     }
-    expect(rowsOf(words.withPlugin(logger))).to.have.length(PEOPLE.length);
+    const measure = (rows: readonly object[]) => log.push(rows.flatMap(Object.keys).length);
+    const meter = pluginOf(async ({ result }) => {
+      const { rows } = result;
+      if (rows.length === 0) return result;
+      measure(rows);
+      return result;
+    });
+    for (const plugin of [logger, meter])
+      expect(rowsOf(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
   });
 
   const city = pathOf('card', '->', ['home', 'city']);

@@ -1,4 +1,4 @@
-/** Finds out what Kysely's plugins do to a statement. Their `transformResult` is asynchronous, so a service cannot run it. */
+/** Finds out what Kysely's plugins do to a statement. Their `transformResult` is asynchronous, so a service cannot use what it returns. */
 
 import {
   CamelCasePlugin,
@@ -11,15 +11,17 @@ import {
   type QueryCompiler,
   type QueryId,
   type RootOperationNode,
+  type UnknownRow,
 } from 'kysely';
-import { jsonIn } from '../../base/or-else.js';
-import { isContainer } from '../../base/json/same-values.js';
+import { jsonIn, orElse } from '../../base/or-else.js';
+import { isContainer, isSame } from '../../base/json/same-values.js';
 import { type Columns, nestedColumnsOf, type TableColumns } from './encodings.js';
 import { resultColumnsOf } from './result-columns.js';
 
 interface Transformation {
   readonly written: OperationNode;
   readonly plugins: readonly KyselyPlugin[];
+  readonly queryId: QueryId;
 }
 
 /** By the statement or subquery that the plugins have produced. It exists only once a plugin is in use. */
@@ -44,7 +46,7 @@ export class RecordingExecutor extends DefaultQueryExecutor {
     if (plugins.length === 0) return written;
     // A plugin may return the node itself, which statements without that plugin share.
     const node = { ...super.transformQuery(written, id) };
-    (transformations ??= new WeakMap()).set(node, { written, plugins });
+    (transformations ??= new WeakMap()).set(node, { written, plugins, queryId: id });
     return node;
   }
 
@@ -108,14 +110,36 @@ export const skipsPlugin = (statement: OperationNode): boolean =>
   skippedPluginsOf(statement).length > 0;
 
 /** Whether a plugin might have changed these decoded rows. */
-export const mayNeedPlugin = (statement: OperationNode, rows: readonly unknown[]): boolean =>
+export const mayNeedPlugin = (statement: OperationNode, rows: readonly UnknownRow[]): boolean =>
   rows.length > 0 &&
   skippedPluginsOf(statement).some((plugin) => {
     // `renamingIn` finds what this plugin would change.
     if (plugin.constructor === CamelCasePlugin) return false;
     if (plugin.constructor === ParseJSONResultsPlugin) return hasJsonText(rows);
-    return !onlyObserves(sourceOf(plugin));
+    return !onlyObserves(sourceOf(plugin)) && !returnsUnchanged(plugin, statement, rows);
   });
+
+/** Code that goes on after a promise could still change the rows. */
+const GOES_ON = /\b(?:await|yield|then)\b/;
+
+/** Runs a plugin on a copy of the rows, and returns whether it gives that copy back at once and unchanged. */
+function returnsUnchanged(
+  plugin: KyselyPlugin,
+  statement: OperationNode,
+  rows: readonly UnknownRow[],
+): boolean {
+  if (GOES_ON.test(sourceOf(plugin))) return false;
+  const { queryId } = transformations?.get(statement) as Transformation;
+  const result = { rows: structuredClone(rows) as UnknownRow[] };
+  let isReturned = false;
+  // A promise reads `then` of its value at once. Nothing else shows that value without waiting.
+  // oxlint-disable-next-line unicorn/no-thenable -- the getter returns undefined
+  Object.defineProperty(result, 'then', { get: () => void (isReturned = true) });
+  const returned: unknown = orElse(() => plugin.transformResult({ queryId, result }), null);
+  if (isReturned || returned === result) return isSame(result.rows, rows);
+  Promise.resolve(returned).catch(() => {});
+  return false;
+}
 
 const hasJsonText = (value: unknown): boolean =>
   typeof value === 'string'
@@ -126,7 +150,7 @@ const COUNTS_ROWS = /\b(?:\w+\.)?result\.rows\.length\b/g;
 /** A call that only prints. Its arguments hold no assignment and no further call. */
 const PRINTS = /\b(?:JSON\.stringify|(?:console|log|logger)\.(?:debug|info|log|table))\([^()=]*\)/g;
 
-/** Whether a function at most counts or prints the rows of its result, and then returns that result, as a logger does. */
+/** Spares an ordinary logger the trial, and its output. Returns whether a function at most counts or prints the rows of its result, and then returns that result, as a logger does. */
 function onlyObserves(source: string): boolean {
   const body = source
     .replace(/^[^)]*\)/, '')
