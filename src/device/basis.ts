@@ -7,7 +7,7 @@ import type { CachedAnswer, StoreState } from '../offline/log/state.js';
 import type { Sent } from '../offline/sending/update-judge.js';
 import type { Group } from './group.js';
 import type { LocalService } from './local-service.js';
-import { type Prediction, writesIn } from './prediction/prediction.js';
+import { type Prediction, shownIn, writesIn } from './prediction/prediction.js';
 import { type Queued, QueuedWrites } from './prediction/queued-writes.js';
 
 /** Predicts the writes to one group. */
@@ -27,8 +27,8 @@ export function predictorFor(service: LocalService, group: Group, user: string):
   let last: { readonly writes: QueuedWrites; readonly own: Omit<Queued, 'at'>[] } | null = null;
   return {
     writesOf({ update, stamp, args }) {
-      const called = service.predict(update, user, { args }).writes;
-      const final = service.predict(update, user, { args, stamp }).writes;
+      const called = shownIn(service.predict(update, user, { args }));
+      const final = shownIn(service.predict(update, user, { args, stamp }));
       // Another prediction undoes and repeats all later ones, so the real stamp counts only if it changes a key.
       const keysOf = (writes: Prediction): unknown => writes.map(({ key }) => key);
       return ownOf(isSame(keysOf(called), keysOf(final)) ? called : final);

@@ -8,6 +8,7 @@ import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.j
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
+import { ROWS } from '../base/rows/rows-query.js';
 import { Eviction } from './storage/eviction.js';
 import type { Group } from './group.js';
 import { type Device, FOREIGN, HeldScope, withoutSqlite } from './held-scope.js';
@@ -17,6 +18,7 @@ import { RowStorage } from './storage/row-storage.js';
 import { visitUnknownGroup } from './unknown-group.js';
 import { PageJudge } from './prediction/page-judge.js';
 import { type Visit, Visits } from './visits.js';
+import type { CachedRows } from './storage/lenders.js';
 
 /** A group stays in memory for this long after its last query, so that the next screen answers at once. */
 const LINGER_MS = 60_000;
@@ -103,9 +105,11 @@ class TabRows implements DeviceRows {
 
   complete(operation: string, args: Arguments): Arguments {
     const { service, context } = this.#device;
-    return service.complete(
-      { operation, args, timeMs: context.scheduler.wallMs() },
-      context.options.user,
+    const call = { operation, args, timeMs: context.scheduler.wallMs() };
+    return service.complete(call, context.options.user, () =>
+      [...context.journal.state.answers.values()].some(
+        (answer) => answer.operation === ROWS.name && (answer.value as CachedRows).acceptsMark,
+      ),
     );
   }
 

@@ -316,7 +316,10 @@ export class HeldScope {
     if (answer.kind !== 'rows' && answer.kind !== 'group')
       return failed(FOREIGN.message, 'INVALID');
     const layouts = { ...group.layouts, ...answer.layouts };
-    return { ...reply, value: { digest: digestIn(reply) as string, layouts } satisfies CachedRows };
+    const parts = answer.kind === 'group' ? answer.scopes : [answer];
+    const acceptsMark = parts.some((part) => part.acceptsMark === true);
+    const value: CachedRows = { digest: digestIn(reply) as string, layouts, acceptsMark };
+    return { ...reply, value };
   }
 
   /** The rows of a scope that is too large cannot stay current, and would hide the cluster's later answers offline. */

@@ -171,9 +171,10 @@ export class LocalService {
     return this.#objections.get(update.args);
   }
 
-  /** Returns the arguments of a new update, with the generated values that the device makes final. */
-  complete(call: Omit<QueuedUpdate, 'id'>, user: string): Arguments {
-    return this.#updateOf(call.operation)?.complete(call, user, this.heldTables) ?? call.args;
+  /** Returns the arguments of a new update, with the generated values and the mark that make its writes final. */
+  complete(call: Omit<QueuedUpdate, 'id'>, user: string, acceptsMark: () => boolean): Arguments {
+    const local = this.#updateOf(call.operation);
+    return local?.complete(call, user, this.heldTables, acceptsMark) ?? call.args;
   }
 
   #updateOf(operation: string): LocalUpdate | null {

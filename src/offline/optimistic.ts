@@ -4,6 +4,7 @@ import { isPromise } from '../base/any-realm.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { show } from '../base/text/phrases.js';
+import { withoutMark } from '../wire/random-mark.js';
 import type { Predict } from './log/answers.js';
 import type { Optimistic, StoreOptions } from './api.js';
 import type { Drafts } from './drafts.js';
@@ -21,7 +22,7 @@ export function predictorOf(
     const apply = functions.get(query.operation)?.get(operation);
     if (apply === undefined || query.version !== cacheVersion) return value;
     try {
-      const next = apply(value, args, { query: query.args, id, user, timeMs });
+      const next = apply(value, withoutMark(args), { query: query.args, id, user, timeMs });
       if (next === undefined) throw new Error('it returned nothing');
       if (isPromise(next)) throw new Error('it returned a promise');
       return next;

@@ -1,10 +1,14 @@
 /** The lists of a store's status, which keep their identity while the queue is unchanged. */
 
 import { HearsayError } from '../base/errors.js';
-import type { StoreStatus } from './api.js';
+import { isMarked, withoutMark } from '../wire/random-mark.js';
+import type { QueuedUpdate, StoreStatus } from './api.js';
 import { frozen, type StoreState } from './log/state.js';
 
 type Lists = Pick<StoreStatus, 'pending' | 'waiting' | 'failed' | 'lost'>;
+
+const asCalled = <Update extends QueuedUpdate>(update: Update): Update =>
+  isMarked(update.args) ? frozen({ ...update, args: withoutMark(update.args) }) : update;
 
 export class UpdateLists {
   #changes = 0;
@@ -21,12 +25,12 @@ export class UpdateLists {
     this.#changes = changes;
     const withReasons = (waiting.size === 0 ? [] : pending).flatMap(({ update, n }) => {
       const reason = waiting.get(n);
-      return reason === undefined ? [] : [Object.freeze({ ...update, ...reason })];
+      return reason === undefined ? [] : [Object.freeze({ ...asCalled(update), ...reason })];
     });
     this.#lists = {
-      pending: Object.freeze(pending.map(({ update }) => update)),
+      pending: Object.freeze(pending.map(({ update }) => asCalled(update))),
       waiting: Object.freeze(withReasons),
-      failed: Object.freeze([...failed]),
+      failed: Object.freeze(failed.map(asCalled)),
       lost: frozen([...lost]),
     };
     const count = lost.reduce((sum, each) => sum + each.count, 0);

@@ -65,13 +65,22 @@ const FINAL: Record<string, Way> = {
   keptClockColumn: { schema: z.number().default(Date.now), row: (_, number) => ({ number }) },
   beforeDeadline: { row: ({ timeMs }) => (timeMs > deadlineMs ? null : {}) },
   lateFlag: { row: ({ timeMs }) => ({ flag: timeMs > deadlineMs }) },
+  randomKey: { row: ({ random }) => ({ id: `${random()}` }) },
+  randomCode: { row: () => ({ code: `${Math.random()}` }) },
+  keptRandomCode: { row: () => ({ code: `${keptRandom()}` }) },
+  nestedCode: { row: ({ random }) => ({ json: [{ code: random() }] }) },
+  columnDefault: { row: () => ({ code: undefined }) },
+  coin: { row: ({ random }) => ({ flag: random() < 0.5 }) },
+  rareKey: { row: ({ random }) => ({ id: Math.floor(random() * 1e6) === 37 ? 'rare' : '' }) },
+  rareCode: { row: () => ({ code: Math.random() < 1e-6 ? 'rare' : '' }) },
+  mathCoin: { row: () => ({ flag: Math.random() < 0.5 }) },
+  randomBesideDefault: { schema: secret, row: ({ random }, id) => ({ id, code: `${random()}` }) },
 };
 
 /** These ways show with the time of the call. */
 const PROVISIONAL: Record<string, Way> = {
   keptClockDefault: { schema: z.number().default(Date.now) },
   clockDefault: { schema: z.number().default(() => Date.now()) },
-  randomKey: { row: ({ random }) => ({ id: `${random()}` }) },
   timeKey: { row: ({ timeMs }) => ({ id: `${timeMs}` }) },
   yearKey: { row: () => ({ id: `${new Date().getUTCFullYear()}` }) },
   stampKey: { row: ({ stamp }) => ({ id: stamp }) },
@@ -86,17 +95,9 @@ const PROVISIONAL: Record<string, Way> = {
     row: ({ timeMs }) =>
       Math.abs(timeMs - deadlineMs) > 60 * 86_400_000 ? null : { id: isoOf(timeMs).slice(0, 7) },
   },
-  randomCode: { row: () => ({ code: `${Math.random()}` }) },
-  keptRandomCode: { row: () => ({ code: `${keptRandom()}` }) },
   timeCode: { row: ({ timeMs }) => ({ code: timeMs.toString(36) }) },
   timeNumber: { row: ({ timeMs }) => ({ number: timeMs % 10_000 }) },
   stampCode: { row: ({ stamp }) => ({ code: stamp.slice(-6) }) },
-  nestedCode: { row: ({ random }) => ({ json: [{ code: random() }] }) },
-  columnDefault: { row: () => ({ code: undefined }) },
-  coin: { row: ({ random }) => ({ flag: random() < 0.5 }) },
-  rareKey: { row: ({ random }) => ({ id: Math.floor(random() * 1e6) === 37 ? 'rare' : '' }) },
-  rareCode: { row: () => ({ code: Math.random() < 1e-6 ? 'rare' : '' }) },
-  mathCoin: { row: () => ({ flag: Math.random() < 0.5 }) },
 };
 
 const HIDDEN: Record<string, Way> = {

@@ -2,11 +2,13 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
+import { MemoryLogs } from '../../lab/sim/memory-logs.js';
 import { refuse } from '../../src/base/refusal.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import type { Store } from '../../src/offline/api.js';
 import { DAY_MS } from '../offline/scene.js';
+import { backUp } from '../../lab/sim/restore.js';
 import { RowScene, type RowTab } from './scene.js';
 
 const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
@@ -14,8 +16,8 @@ const key = { ws: text, id: text };
 
 const KEYS: Record<string, (context: ApplyContext) => string> = {
   stamp: ({ stamp }) => stamp,
-  random: ({ random }) => `report-${random()}`,
-  short: ({ random }) => random().toString(36).slice(2),
+  random: ({ random }) => random().toString(36).slice(2, 8),
+  own: ({ id }) => id,
   time: ({ timeMs }) => new Date(timeMs).toISOString(),
   day: ({ timeMs }) => new Date(timeMs).toISOString().slice(0, 10),
 };
@@ -47,7 +49,8 @@ const reportsOf = (version: number): Service =>
         args: z.object({
           ...key,
           notes: text.optional(),
-          title: text.max(5).optional(),
+          // A default is part of the digest in a stamp.
+          title: text.max(5).default(''),
           ...(version > 1 && { urgent: z.boolean().optional() }),
         }),
         apply: (db, { ws, id, notes }, context) =>
@@ -55,7 +58,15 @@ const reportsOf = (version: number): Service =>
       },
       book: {
         ...{ about, ordering: 'forced', args: z.object(key) },
-        apply: (db, row) => check() ?? db.put('reports', row) ?? null,
+        apply(db, { ws, id }, context) {
+          if (id === 'reading') db.get('SELECT 1');
+          const isOwn = id === 'own' || id === 'reading';
+          return check() ?? db.put('reports', { ws, id: isOwn ? context.id : id }) ?? null;
+        },
+      },
+      approve: {
+        ...{ about, ordering: 'forced', args: z.object({ ...key, notes: text }) },
+        apply: (db, { notes, ...row }) => db.patch('reports', row, { notes }) ?? null,
       },
       write: {
         ...{ about, ordering, args: z.object({ ...key, notes: text }) },
@@ -110,17 +121,21 @@ function play(init: Init, ...steps: (number | ((page: Page) => Promise<void>))[]
 
 const failedOf = ({ status }: Store) => status.get().failed.map(({ operation }) => operation);
 
-async function send({ tab, rows, store }: Page): Promise<void> {
+const newIdIn = ({ shownIds }: Page): string => shownIds().find((each) => each !== 'old') ?? '';
+
+type Sender = Pick<Page, 'tab' | 'rows' | 'store'>;
+
+async function send({ tab, rows, store }: Sender): Promise<void> {
   tab.goOnline();
   await rows.drained(store);
 }
 
-async function retryAll(page: Page): Promise<void> {
+async function retryAll(page: Sender): Promise<void> {
   for (const { id } of page.store.status.get().failed) await page.store.retry(id);
   await send(page);
 }
 
-async function storedNotes({ rows }: Page): Promise<string[]> {
+async function storedNotes({ rows }: Sender): Promise<string[]> {
   return ((await rows.query('all')) as { notes: string }[])
     .map(({ notes }) => notes)
     .filter(Boolean);
@@ -149,6 +164,54 @@ describe('the edit of a row that a pending update creates', () => {
         }));
     }
   }
+
+  it('is listed also if it is forced', () =>
+    play({}, async (page) => {
+      await page.call('start', { id: 'new' });
+      await page.call('approve', { id: 'new', notes: 'tiles' });
+      isClosed = true;
+      await send(page);
+      expect(failedOf(page.store)).to.deep.equal(['start', 'approve']);
+      isClosed = false;
+      await retryAll(page);
+      expect(await storedNotes(page)).to.deep.equal(['tiles']);
+    }));
+
+  for (const id of ['own', 'reading']) {
+    it(`follows the new id of a retried forced update (${id})`, () =>
+      play({}, async (page) => {
+        await page.call('write', { id: await page.call('book', { id }), notes: 'tiles' });
+        isClosed = true;
+        await send(page);
+        expect(failedOf(page.store)).to.deep.equal(['book', 'write']);
+        isClosed = false;
+        await retryAll(page);
+        expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['tiles']]);
+      }));
+  }
+
+  it('is guarded again after a restore, which gives the row a third key', async () => {
+    const logs = new MemoryLogs();
+    let [backup, wallStartMs] = [{}, 0];
+    await play({ logs }, async (page) => {
+      const { world } = page.rows.scene;
+      backup = await backUp(world);
+      await page.call('start', { id: 'stamp' });
+      await page.call('write', { id: newIdIn(page), notes: 'tiles' });
+      await send(page);
+      wallStartMs = world.scheduler.wallMs() + 60_000;
+    });
+    await RowScene.playIn({ ...backup, service: FIRST, wallStartMs, seed: 2 }, async (rows) => {
+      const page = { ...(await rows.open({ logs })), rows };
+      await rows.scene.becomes('the lost updates', () => failedOf(page.store).length === 2);
+      isClosed = true;
+      await retryAll(page);
+      expect(failedOf(page.store)).to.deep.equal(['start', 'write']);
+      isClosed = false;
+      await retryAll(page);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['tiles']]);
+    });
+  });
 
   it('is listed after a withdrawal, until a later update creates the row', () =>
     play({}, async (page) => {
@@ -182,6 +245,7 @@ describe('the edit of a row that a pending update creates', () => {
       await send(page);
       await retryAll(page);
       expect(failedOf(page.store)).to.deep.equal(['start', 'write']);
+      expect(page.store.status.get().failed[1]?.message).to.include('dismiss that update');
       await page.store.dismiss(page.store.status.get().failed[0]?.id ?? '');
       await retryAll(page);
       expect(await page.rows.query('all', { ws: 'other' })).to.deep.equal([
@@ -196,16 +260,6 @@ describe('the edit of a row that a pending update creates', () => {
       isClosed = true;
       await send(page);
       expect(failedOf(page.store)).to.deep.equal(['start']);
-    }));
-
-  it('cannot get a short random key, because the row shows only with its final key', () =>
-    play({}, async (page) => {
-      await page.call('start', { id: 'short' });
-      expect(page.shownIds()).to.deep.equal(['old']);
-      await send(page);
-      await page.rows.scene.becomes('the row', () => page.shownIds().length === 2);
-      const stored = (await page.rows.query('all')) as { id: string }[];
-      expect(page.shownIds()).to.deep.equal(stored.map(({ id }) => id));
     }));
 
   it("follows the row's day if it derives that day from its own time", () =>
@@ -236,11 +290,11 @@ describe('the edit of a row that a pending update creates', () => {
       expect(await storedNotes(page)).to.deep.equal(['a', 'b', 'c', 'd', 'e']);
     }));
 
-  for (const id of ['stamp', 'random']) {
+  for (const id of ['stamp', 'random', 'time']) {
     it(`reaches the row although its key follows from the ${id}, and so does a link to the row`, () =>
       play({}, async (page) => {
         await page.call('start', { id });
-        const shownId = page.shownIds().find((each) => each !== 'old') ?? '';
+        const shownId = newIdIn(page);
         await page.call('write', { id: shownId, notes: 'tiles' });
         await page.call('attach', { id: 'photo', link: `/reports/${shownId}` });
         await send(page);
@@ -256,10 +310,10 @@ describe('the edit of a row that a pending update creates', () => {
       }));
   }
 
-  it("leaves the page's own reading of the clock alone, although a new key equals it", () =>
+  it("leaves the page's own reading of the clock alone, although a new key has the same time", () =>
     play({}, async (page) => {
+      const link = new Date(page.tab.scheduler.wallMs()).toISOString();
       await page.call('start', { id: 'time' });
-      const link = page.shownIds()[0];
       await page.call('attach', { id: 'photo', link });
       await page.rows.scene.world.pause(5000);
       await send(page);
@@ -280,6 +334,20 @@ describe('the edit of a row that a pending update creates', () => {
       const next = await rows.open();
       await rows.drained(next.store);
       expect(await storedNotes(page)).to.deep.equal(['tiles']);
+    }));
+
+  it('is listed if a logout has erased the update that gave the row another key', () =>
+    play({}, async (page) => {
+      const { rows, store, tab, call } = page;
+      await call('start', { id: 'stamp' });
+      const id = newIdIn(page);
+      await send(page);
+      tab.goOffline();
+      await call('write', { id, notes: 'tiles' });
+      await store.erase();
+      const next = await rows.open();
+      await rows.drained(next.store);
+      expect(failedOf(next.store)).to.deep.equal(['write']);
     }));
 
   it("is listed if the row's day has changed, and a retry sends it to the new day", () =>
@@ -306,28 +374,39 @@ describe('the edit of a row that a pending update creates', () => {
 
 describe('an update of a page that has shipped before its cluster', () => {
   for (const [order, meanwhile] of [
-    [undefined, []],
+    [undefined, ['other']],
     ['dependencies', ['other']],
+    ['queue', []],
   ] as const) {
     it(`waits for the upgrade with the later updates of its rows (order ${order})`, () =>
-      play({ service: SECOND, order }, async (page) => {
-        const { rows, store, call } = page;
-        await call('start', { id: 'new', urgent: true });
-        await call('write', { id: 'new', notes: 'tiles' });
-        await call('start', { id: 'new', notes: 'anew' });
-        await call('write', { id: 'old', notes: 'other' });
-        page.tab.goOnline();
-        await rows.scene.becomes('a reason', () => {
-          const { error, waiting, pending } = store.status.get();
-          return (
-            (waiting[0] ?? error)?.code === 'VERSION' && pending.length === 4 - meanwhile.length
-          );
-        });
-        expect(await storedNotes(page)).to.deep.equal(meanwhile);
-        await rows.release(SECOND);
-        await rows.drained(store);
-        expect([failedOf(store), await storedNotes(page)]).to.deep.equal([[], ['anew', 'other']]);
-      }));
+      play(
+        { service: SECOND, order },
+        async (page) => {
+          const { rows, store, call } = page;
+          await call('start', { id: 'new', urgent: true });
+          await call('write', { id: 'new', notes: 'tiles' });
+          await call('start', { id: 'new', notes: 'anew' });
+          await call('write', { id: 'old', notes: 'other' });
+          page.tab.goOnline();
+          await rows.scene.becomes('a reason', () => {
+            const { error, waiting, pending } = store.status.get();
+            return (
+              (waiting[0] ?? error)?.code === 'VERSION' && pending.length === 4 - meanwhile.length
+            );
+          });
+          await rows.scene.world.pause(10_000);
+          expect(await storedNotes(page)).to.deep.equal(meanwhile);
+        },
+        2 * DAY_MS,
+        async (page) => {
+          await page.rows.release(SECOND);
+          await page.rows.drained(page.store);
+          expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([
+            [],
+            ['anew', 'other'],
+          ]);
+        },
+      ));
   }
 
   it("is refused if the page's service rejects it too", () =>

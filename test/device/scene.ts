@@ -31,7 +31,7 @@ interface TabInit {
   readonly site?: string;
   readonly claims?: Claims;
   readonly cacheVersion?: number;
-  readonly order?: 'dependencies' | undefined;
+  readonly order?: 'dependencies' | 'queue' | undefined;
   /** Changes each message in both directions. */
   readonly change?: (message: Message) => Message;
   /** Loads SQLite. */

@@ -14,6 +14,7 @@ import type * as storage from '../../src/device/storage/row-storage.js';
 import type * as writer from '../../src/device/row-writer.js';
 import type * as unknownGroup from '../../src/device/unknown-group.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
+import type * as marked from '../../src/engine/execution/marked-updates.js';
 import type * as layout from '../../src/engine/merged/layout.js';
 import type * as movedNames from '../../src/engine/merged/moved-names.js';
 import type * as scope from '../../src/engine/merged/scope.js';
@@ -23,6 +24,7 @@ import type * as request from '../../src/engine/scopes/rows-request.js';
 import type * as index from '../../src/engine/scopes/scope-index.js';
 import type * as server from '../../src/engine/scopes/scope-server.js';
 import type * as stored from '../../src/offline/stored-rows.js';
+import type * as signature from '../../src/server/shared/signatures/signature.js';
 import type { DirectedTest, Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
 
@@ -364,5 +366,27 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: inFile('groups', 'takes its rows from other stored groups'),
+  },
+  {
+    id: 'mark-needs-no-support',
+    rule: 'A24',
+    about: 'a device marks its updates although a branch would draw other numbers',
+    wrappers: [
+      wrap<typeof signature>('src/server/shared/signatures/signature.ts', {
+        listsMark: () => () => true,
+      }),
+    ],
+    test: inFile('random-mark', 'while br-1 would draw others'),
+  },
+  {
+    id: 'mark-for-earlier-service',
+    rule: 'A24',
+    about: 'a replica lists the mark although its service ignores it',
+    wrappers: [
+      wrap<typeof marked>('src/engine/execution/marked-updates.ts', {
+        acceptsMark: () => () => true,
+      }),
+    ],
+    test: inFile('random-mark', 'while rm-2 would draw others'),
   },
 ];

@@ -96,6 +96,8 @@ export type ScopeRows = {
   /** Names all rows of the scope in the answer's state. */
   readonly digest: string;
   readonly count: number;
+  /** Every replica executes marked updates (rule A24). Release 0.4.0 omits this. */
+  readonly acceptsMark?: boolean;
   /** Absent if the sketch was too small, or the latest changes are too large. */
   readonly changes?: RowChanges;
   /** For `held`: the last id that `changes` covers. */

@@ -3,38 +3,48 @@
 import { HearsayError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { isContainer, isSame } from '../../base/json/same-values.js';
-import { applyContextOf } from '../../engine/contract/apply-context.js';
+import { applyContextOf, seedOf } from '../../engine/contract/apply-context.js';
 import { ArgumentCheck } from '../../engine/contract/argument-check.js';
 import type { Arguments, Update } from '../../engine/contract/contract.js';
 import { GeneratedValues } from '../../engine/contract/generated-values.js';
-import { atTime, isRealReading, presentAsText } from '../../engine/environment/update-time.js';
+import {
+  atTime,
+  hasDrawn,
+  isRealReading,
+  presentAsText,
+} from '../../engine/environment/update-time.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import { numberIn, sessionIn } from '../../offline/log/state.js';
 import { type Stamp, stampText } from '../../timestamp/stamp.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { bodyDigest } from '../../wire/digest.js';
+import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { isDistinctive } from './distinctive.js';
-import { NO_WRITES, type Prediction, type Recording, recordWrites } from './prediction.js';
+import { creates, NO_WRITES, type Prediction, type Recording, recordWrites } from './prediction.js';
 
-/** The stamp of an update that is sent. */
-const stampTextOf = ({ id, operation, args }: QueuedUpdate, user: string, stamp: Stamp): string =>
-  stampText(stamp, sessionIn(id), bodyDigest(operation, args, user, stamp, sessionIn(id)));
+/**
+ * A key that is a time shows this much before the call. No later call reads that time from the clock, so an argument with
+ * that value is a link to the row. The odd number avoids the periods of timers.
+ */
+const BEFORE_CALL_MS = 1013;
 
 /** Stands in until the update is sent. The number keeps the calls of one millisecond apart. */
-const provisionalStampOf = ({ id, timeMs }: QueuedUpdate, digest = ''): string =>
-  stampText({ physicalMs: timeMs, logical: numberIn(id) }, sessionIn(id), digest);
+const provisionalStampOf = ({ id, timeMs }: QueuedUpdate): string =>
+  stampText({ physicalMs: timeMs, logical: numberIn(id) }, sessionIn(id), '');
+
+/** The digest covers the parsed arguments, which the cluster logs. */
+function stampTextOf(update: QueuedUpdate, parsed: Arguments, user: string, sent: Stamp): string {
+  const logged = copyArguments(isMarked(update.args) ? withMark(parsed) : parsed);
+  const session = sessionIn(update.id);
+  return stampText(sent, session, bodyDigest(update.operation, logged, user, sent, session));
+}
 
 const haveSameKeys = (writes: Prediction, others: Prediction): boolean =>
   writes.every(({ key }, at) => isSame(key, others[at]?.key));
 
-/** The store could not tell such a key from other arguments, so a link to the row would keep the provisional key. */
-const putsShortRandomKey = (writes: Prediction, redrawn: Prediction): boolean =>
-  writes.some(
-    ({ method, key }, at) =>
-      method === 'put' &&
-      key.some((value, part) => !isDistinctive(value) && value !== redrawn[at]?.key[part]),
-  );
+const isTime = (value: unknown): boolean =>
+  isDistinctive(value) && (typeof value === 'number' || /^\d{4}-[\d-]+[T ][\d:.]+Z?$/.test(value));
 
 export class LocalUpdate {
   readonly hasLookup: boolean;
@@ -59,7 +69,7 @@ export class LocalUpdate {
   /** Returns why the schema rejects a call, or null. */
   objectionTo({ id, args, timeMs }: QueuedUpdate): string | null {
     try {
-      atTime(timeMs, id, () => this.#callCheck.parse(copyArguments(args)));
+      atTime(timeMs, id, () => this.#callCheck.parse(copyArguments(withoutMark(args))));
       return null;
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
@@ -70,58 +80,73 @@ export class LocalUpdate {
 
   /** Returns the writes with the stamp `sent`, or else at the time of the call. There are none if that does not determine their keys. */
   predict(update: QueuedUpdate, user: string, sent?: Stamp): Recording {
-    if (this.#definition.ordering !== 'causal') return NO_WRITES;
-    const stamp = sent ? stampTextOf(update, user, sent) : provisionalStampOf(update);
-    const recording = this.#run(update, user, stamp);
+    const recording = this.#run(update, user, sent);
     const { writes } = recording;
     if (writes.length === 0) return recording;
-    const redrawn = this.#run(update, user, sent ? stamp : provisionalStampOf(update, '0')).writes;
-    if (!haveSameKeys(writes, redrawn)) {
-      // In a page, code can keep `Math.random` and `Date.now` from before the run, which then cannot replace them.
-      const isRepeatable = haveSameKeys(writes, this.#run(update, user, stamp).writes);
-      if (!isRepeatable || putsShortRandomKey(writes, redrawn)) return NO_WRITES;
-    }
-    return this.#isKeyedByRealClock(update, user, writes) ? NO_WRITES : recording;
+    // In a page, code can keep `Math.random` and `Date.now` from before the run, which then cannot replace them.
+    const isRepeatable = haveSameKeys(writes, this.#run(update, user, sent).writes);
+    if (!isRepeatable || this.#isKeyedByRealClock(update, user, writes)) return NO_WRITES;
+    if (sent || !writes.some((write) => creates(write) && write.key.some(isTime))) return recording;
+    const earlier = this.#run({ ...update, timeMs: update.timeMs - BEFORE_CALL_MS }, user);
+    return haveSameKeys(writes, earlier.writes) ? recording : earlier;
   }
 
   /**
-   * Fills in the values that the schema generates, if the update writes to a held table. They are then final. A reading of the
+   * Makes the generated values and the random numbers of an update final, if it writes to a held table. A reading of the
    * clock is left to the front end, because the device's clock may be wrong.
    */
-  complete(call: Omit<QueuedUpdate, 'id'>, user: string, heldTables: readonly string[]): Arguments {
+  complete(
+    call: Omit<QueuedUpdate, 'id'>,
+    user: string,
+    heldTables: readonly string[],
+    acceptsMark: () => boolean,
+  ): Arguments {
     const { args } = call;
-    if (!this.#generated.areExpected || this.hasLookup) return args;
+    if (this.#definition.ordering !== 'causal' || this.hasLookup) return args;
+    const filled = this.#generated.areExpected ? this.#withGenerated(args) : args;
+    const { writes, isHidden } = this.#run({ ...call, args: filled, id: 'trial:1' }, user);
+    if (!writes.some(({ table }) => heldTables.includes(table))) return args;
+    return isHidden === true && acceptsMark() ? withMark(filled) : filled;
+  }
+
+  #withGenerated(args: Arguments): Arguments {
     // The front end generates the UUID that a page on plain HTTP cannot.
     const completed = orElse(() => this.#generated.complete(copyArguments(args)), args);
-    const filled = withReadings(completed, args, () => undefined) as Arguments;
-    const update = { ...call, args: filled, id: 'trial:1' };
-    const { writes } = this.predict(update, user);
-    return writes.some(({ table }) => heldTables.includes(table)) ? filled : args;
+    return withReadings(completed, args, () => undefined) as Arguments;
   }
 
   /** Whether a key has the present time, although the run had another time and the arguments have none. */
   #isKeyedByRealClock(update: QueuedUpdate, user: string, writes: Prediction): boolean {
-    const marks = presentAsText();
-    const hasMark = (value: unknown): boolean => {
+    const readings = presentAsText();
+    const hasReading = (value: unknown): boolean => {
       const text = JSON.stringify(value);
-      return marks.some((mark) => text.includes(mark));
+      return readings.some((reading) => text.includes(reading));
     };
-    const hasMarkedKey = (all: Prediction): boolean => hasMark(all.map(({ key }) => key));
-    if (!hasMarkedKey(writes) || hasMark([update.id, update.args])) return false;
-    return hasMarkedKey(
-      this.#run(update, user, provisionalStampOf({ ...update, timeMs: 0 })).writes,
-    );
+    const hasReadingInKey = (all: Prediction): boolean => hasReading(all.map(({ key }) => key));
+    if (!hasReadingInKey(writes) || hasReading([update.id, update.args])) return false;
+    return hasReadingInKey(this.#run({ ...update, timeMs: 0 }, user).writes);
   }
 
-  #run(update: QueuedUpdate, user: string, stamp: string): Recording {
-    const context = applyContextOf({ user, stamp, id: update.id });
-    const { id, timeMs } = context;
-    return recordWrites(this.#tables, (db) => {
-      const raw = this.#argumentsAt(timeMs, update.args);
+  #run(update: QueuedUpdate, user: string, sent?: Stamp): Recording {
+    const { id } = update;
+    const timeMs = sent?.physicalMs ?? Math.floor(update.timeMs);
+    let isRandom = false;
+    const recording = recordWrites(this.#tables, (db) => {
+      const raw = this.#argumentsAt(timeMs, withoutMark(update.args));
       // A replica seeds the schema with the id alone, so those random numbers are final.
       const args = atTime(timeMs, id, () => this.#check.parse(raw));
-      return atTime(timeMs, `${id} ${stamp}`, () => this.#definition.apply(db, args, context));
+      const stamp = sent ? stampTextOf(update, args, user, sent) : provisionalStampOf(update);
+      const run = { user, stamp, id, isMarked: isMarked(update.args) };
+      const context = applyContextOf(run);
+      const random = (): number => ((isRandom = true), context.random());
+      return atTime(timeMs, seedOf(run), () => {
+        const returned: unknown = this.#definition.apply(db, args, { ...context, random });
+        isRandom ||= hasDrawn();
+        return returned;
+      });
     });
+    const isFinal = !isRandom || sent !== undefined || isMarked(update.args);
+    return { ...recording, isHidden: this.#definition.ordering !== 'causal' || !isFinal };
   }
 
   /** Returns a copy, because a schema or `apply` may change its arguments. Throws if a front end has yet to generate a value. */

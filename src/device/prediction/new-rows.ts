@@ -12,32 +12,27 @@ import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
 import type { Arguments } from '../../wire/arguments.js';
 import { isDistinctive } from './distinctive.js';
 import type { LocalService } from '../local-service.js';
-import type { Prediction, Write } from './prediction.js';
+import { creates, type Prediction, shownIn, type Write } from './prediction.js';
 
 /** A page may hold the key of a row that so many done updates ago was still pending. */
 const DONE_SEARCHED = 256;
 
-/** Two calls within this time may read the same second from the clock. */
-const SAME_READING_MS = 1000;
+/** A stamp that is this much later differs in every unit, from the millisecond to the year. */
+const MUCH_LATER_MS = 400 * 86_400_000 + 3_661_001;
 
 /** Whether the device's rows from the cluster have this row; undefined if no open scope covers the row. */
 export type IsStored = (table: string, key: RowKey) => boolean | undefined;
 
-/** An update is `open` while it is pending or listed, and `gone` after its withdrawal or dismissal. */
-type Fate = 'done' | 'open' | 'gone';
+/** An update is `open` while it is pending or listed, and `gone` after its withdrawal or dismissal. Of a `forgotten` done update, only the id is left. */
+type Fate = 'forgotten' | 'open' | 'gone';
 
 type Value = string | number;
 type Row = Pick<Write, 'table' | 'key'>;
-
-const creates = ({ method }: Write): boolean => method === 'put' || method === 'ensure';
 
 const isOn = (write: Write, { table, key }: Row): boolean =>
   write.table === table &&
   (write.method === 'removeAll' || write.key.length === key.length) &&
   write.key.every((value, at) => value === key[at]);
-
-const isTime = (value: Value): boolean =>
-  typeof value === 'number' || /^\d{4}-\d\d-\d\d[T ][\d:.]+Z?$/.test(value);
 
 const valuesIn = (value: unknown): unknown[] =>
   isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
@@ -55,7 +50,7 @@ export class NewRows {
   readonly #service: LocalService;
   readonly #user: string;
   readonly #isStored: IsStored;
-  readonly #provisional = new WeakMap<QueuedUpdate, readonly Value[]>();
+  readonly #linkable = new WeakMap<QueuedUpdate, readonly Value[]>();
 
   constructor(service: LocalService, user: string, isStored: IsStored) {
     this.#service = service;
@@ -72,16 +67,18 @@ export class NewRows {
     ];
     const edited = editsIn(this.#asCalled(call)).flatMap((edit) => {
       const creator = this.#creatorOf(edit, earlier);
-      return creator === undefined ? [] : { key: edit.key as Value[], creator: creator.id };
+      if (creator === undefined) return [];
+      const isProvisional = this.#provisionalIn(creator, MUCH_LATER_MS).some((value) =>
+        edit.key.includes(value),
+      );
+      const key = edit.key as Value[];
+      return { key, creator: creator.id, ...(isProvisional && { isProvisional }) };
     });
     const mentioned = new Set<Value>();
     let text: string | undefined;
     for (const update of earlier)
-      for (const value of this.#provisionalValuesOf(update)) {
-        // The page may pass its own reading of the clock.
-        if (call.timeMs - update.timeMs < SAME_READING_MS && isTime(value)) continue;
+      for (const value of this.#linkableValuesOf(update))
         if ((text ??= JSON.stringify(call.args)).includes(String(value))) mentioned.add(value);
-      }
     return [...edited, ...Array.from(mentioned, (value) => ({ key: [value] }))];
   }
 
@@ -92,7 +89,8 @@ export class NewRows {
     return writes.flatMap(({ method, key }) => (method === 'add' ? [] : key.slice(-1)));
   }
 
-  creates({ update }: Pending, { key }: NewKey): boolean {
+  creates({ update }: Pending, { key, creator }: NewKey): boolean {
+    if (update.id === creator) return true;
     const writes = this.#asCalled(update);
     if (writes.length === 0) return names(update, { key });
     return writes.some(
@@ -114,19 +112,22 @@ export class NewRows {
     for (const newKey of newKeys) {
       const rows = this.#rowsWith(newKey, update, earlier);
       const found = rows.flatMap((row) => {
-        const final = this.#finalKeyOf(row, earlier);
+        const final = this.#finalKeyOf(row, newKey, earlier);
         return final === null ? [] : [[row.key, final] as const];
       });
-      if (found[0] === undefined && !this.#onlyRemoves(update, newKey)) {
+      if (found[0] === undefined) {
         const fate = newKey.creator === undefined ? undefined : fateOf(newKey.creator);
+        if (fate === 'forgotten' && newKey.isProvisional === true) return UNTRACED;
+        if (fate === 'forgotten' || this.#onlyRemoves(update, newKey)) continue;
         // Outside the open scopes, only the user can know that the cluster had the row already.
-        const isInsisted =
-          fate === 'gone' &&
-          calledAfter !== undefined &&
+        const mayExist =
+          fate !== undefined &&
           rows.every(({ table, key }) => this.#isStored(table, key) === undefined);
-        if (fate !== 'done' && !isInsisted) return MISSING;
+        if (!mayExist) return MISSING;
+        if (fate === 'gone' && calledAfter !== undefined) continue;
+        return PERHAPS_MISSING;
       }
-      const [key, final] = found[0] ?? [[], []];
+      const [key, final] = found[0];
       for (const [at, value] of key.entries()) if (value !== final[at]) moves.set(value, final[at]);
     }
     if (moves.size === 0) return { args };
@@ -172,20 +173,30 @@ export class NewRows {
     return undefined;
   }
 
-  /** Returns the distinctive key values that follow from the update's stamp. */
-  #provisionalValuesOf(update: QueuedUpdate): readonly Value[] {
-    const known = this.#provisional.get(update);
-    if (known !== undefined) return known;
-    const valuesOf = (all: Prediction): Value[] =>
-      all.flatMap((write) => (creates(write) ? write.key.filter(isDistinctive) : []));
-    let values = valuesOf(this.#asCalled(update));
-    if (values.length > 0) {
-      const stamp = { physicalMs: Math.floor(update.timeMs) + 1000, logical: 0 };
-      const other = valuesOf(this.#service.predict(update, this.#user, { stamp }).writes);
-      values = values.filter((value) => !other.includes(value));
+  /** Returns the provisional key values that the store can recognise in a later update's arguments. */
+  #linkableValuesOf(update: QueuedUpdate): readonly Value[] {
+    let values = this.#linkable.get(update);
+    if (values === undefined) {
+      // A value that lasts for longer than a second may be meant as it is.
+      values = this.#provisionalIn(update, 1000, isDistinctive);
+      this.#linkable.set(update, values);
     }
-    this.#provisional.set(update, values);
     return values;
+  }
+
+  /** Returns the shown key values of an update's new rows that a stamp of `laterMs` after the call would change. */
+  #provisionalIn(
+    update: QueuedUpdate,
+    laterMs: number,
+    isWanted: (value: unknown) => boolean = () => true,
+  ): Value[] {
+    const valuesOf = (writes: Prediction): Value[] =>
+      writes.flatMap((write) => (creates(write) ? (write.key.filter(isWanted) as Value[]) : []));
+    const shown = valuesOf(shownIn(this.#service.predict(update, this.#user)));
+    if (shown.length === 0) return shown;
+    const stamp = { physicalMs: Math.floor(update.timeMs) + laterMs, logical: 0 };
+    const later = valuesOf(this.#service.predict(update, this.#user, { stamp }).writes);
+    return shown.filter((value) => !later.includes(value));
   }
 
   /** Returns the rows that an update's new key may mean. The page that has queued the update may have had other tables. */
@@ -199,29 +210,31 @@ export class NewRows {
       return edit ? [edit] : this.#service.heldTables.map((table) => ({ table, key }));
     }
     const [value = ''] = key;
-    const sent = earlier.findLast((each) => this.#provisionalValuesOf(each.update).includes(value));
+    const sent = earlier.findLast((each) => this.#linkableValuesOf(each.update).includes(value));
     const writes = sent === undefined ? [] : this.#asCalled(sent.update);
     return writes.filter((write) => creates(write) && write.key.includes(value));
   }
 
   /** Returns the key that the cluster has given a row, or null if the cluster lacks the row. */
-  #finalKeyOf(row: Row, earlier: readonly Sent[]): RowKey | null {
-    let isNamed = false;
+  #finalKeyOf(row: Row, { creator, calledAs }: NewKey, earlier: readonly Sent[]): RowKey | null {
+    let named: RowKey | null = null;
     for (const { update, ...body } of earlier.toReversed()) {
-      const { writes, rejection } = this.#service.predict(update, this.#user);
+      const call = update.id === creator && calledAs ? { ...update, id: calledAs } : update;
+      const { writes, rejection } = this.#service.predict(call, this.#user);
       const last = lastCreationOrRemoval(writes, row);
       if (last === undefined) {
-        isNamed ||= writes.length === 0 && rejection === null && names(update, row);
+        if (writes.length === 0 && rejection === null && names(call, row))
+          named ??= row.key.map((value) => (value === call.id ? update.id : value));
         continue;
       }
-      if (!creates(last)) return isNamed ? row.key : null;
+      if (!creates(last)) return named;
       const isLike = (write: Write): boolean => creates(write) && write.table === row.table;
       const final = this.#service.predict(update, this.#user, body).writes.filter(isLike);
       if (final.some((write) => isOn(write, row))) return row.key;
       const called = writes.filter(isLike);
       if (final.length === called.length) return final[called.indexOf(last)]?.key ?? null;
     }
-    return isNamed || this.#isStored(row.table, row.key) === true ? row.key : null;
+    return named ?? (this.#isStored(row.table, row.key) === true ? row.key : null);
   }
 }
 
@@ -230,7 +243,7 @@ const lastCreationOrRemoval = (writes: Prediction, row: Row): Write | undefined 
     (write) => write.method !== 'patch' && write.method !== 'add' && isOn(write, row),
   );
 
-/** The device cannot run some updates, such as forced ones. Such an update may create each row that it names. */
+/** The device cannot run some updates, such as those that read a table. Such an update may create each row that it names. */
 function names({ id, args }: QueuedUpdate, { key }: Pick<Write, 'key'>): boolean {
   const last = key.at(-1);
   return last === id || valuesIn(args).includes(last);
@@ -253,6 +266,17 @@ const MISSING: Reason = {
   code: 'REFUSED',
   message:
     'the update was not sent, because the update that creates its row has not taken effect: retry that update first',
+};
+
+const PERHAPS_MISSING: Reason = {
+  code: 'REFUSED',
+  message: `${MISSING.message}; if the row exists already, dismiss that update and retry this one`,
+};
+
+const UNTRACED: Reason = {
+  code: 'REFUSED',
+  message:
+    'the update was not sent, because its row may have got another key, which this device no longer knows: retry the update while the row shows, or enter it again',
 };
 
 const MOVED: Reason = {

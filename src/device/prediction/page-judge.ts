@@ -5,6 +5,7 @@ import type { QueuedUpdate } from '../../offline/api.js';
 import type { TabContext } from '../../offline/context.js';
 import { isInRun } from '../../offline/log/done.js';
 import type { UpdateJudge } from '../../offline/sending/update-judge.js';
+import { withoutMark } from '../../wire/random-mark.js';
 import type { LocalService } from '../local-service.js';
 import { type IsStored, NewRows } from './new-rows.js';
 
@@ -22,12 +23,15 @@ export class PageJudge implements UpdateJudge {
 
   readonly rowsOf: UpdateJudge['rowsOf'] = (pending) => this.#rows.rowsOf(pending);
 
+  readonly hasKnownRows: UpdateJudge['hasKnownRows'] = ({ update }) =>
+    this.#service.predict(update, this.#context.options.user).writes.length > 0;
+
   readonly creates: UpdateJudge['creates'] = (...given) => this.#rows.creates(...given);
 
   readonly judge: UpdateJudge['judge'] = (...given) =>
     this.#rows.judge(...given, (id) => {
       const { doneRuns, failed, pending } = this.#context.journal.state;
-      if (doneRuns.some((run) => isInRun(run, id))) return 'done';
+      if (doneRuns.some((run) => isInRun(run, id))) return 'forgotten';
       const open = [...failed, ...pending.map(({ update }) => update)];
       return open.some((update) => update.id === id) ? 'open' : 'gone';
     });
@@ -45,11 +49,13 @@ export class PageJudge implements UpdateJudge {
     const { cluster, operations } = link.frontend;
     const [, version] = cluster.serviceVersion;
     if (version !== this.#service.version) return version < this.#service.version;
-    // Within one version, a service only gains operations and arguments.
+    // Within one version, the page cannot know whether the cluster has yet to gain a name, or has dropped it.
     const known = operations.find(({ name }) => name === update.operation)?.arguments;
     return (
       known === undefined ||
-      Object.keys(update.args).some((given) => known.every(({ name }) => name !== given))
+      Object.keys(withoutMark(update.args)).some((given) =>
+        known.every(({ name }) => name !== given),
+      )
     );
   }
 

@@ -25,7 +25,14 @@ export interface Recording {
   readonly writes: Prediction;
   /** Why a table has rejected a write, or null. At the cluster, that update would fail. */
   readonly rejection: string | null;
+  /** The update is forced, or its random numbers are not final. Its writes then only guard new rows (rule A47). */
+  readonly isHidden?: boolean;
 }
+
+export const shownIn = ({ writes, isHidden }: Recording): Prediction =>
+  isHidden === true ? NO_WRITES.writes : writes;
+
+export const creates = ({ method }: Write): boolean => method === 'put' || method === 'ensure';
 
 export const NO_WRITES: Recording = { writes: [], rejection: null };
 

@@ -7,7 +7,7 @@ import type { Drafts } from '../../offline/drafts.js';
 import type { StoreState } from '../../offline/log/state.js';
 import type { Group } from '../group.js';
 import type { LocalService } from '../local-service.js';
-import type { Prediction } from './prediction.js';
+import { type Prediction, shownIn } from './prediction.js';
 
 export interface Queued {
   /** The position in the queue. */
@@ -30,11 +30,11 @@ export class QueuedWrites {
     // A pending row keeps the key of its call, because each attempt may have another stamp. So do its edits.
     const stored = state.pending.map(({ n, update, body, completed, newKeys }) => {
       const args = (newKeys === undefined ? body?.args : undefined) ?? completed;
-      return { n, prediction: service.predict(update, user, { args }).writes };
+      return { n, prediction: shownIn(service.predict(update, user, { args })) };
     });
     const drafted = drafts
       .after(0, state)
-      .map(({ update }) => ({ n: null, prediction: service.predict(update, user).writes }));
+      .map(({ update }) => ({ n: null, prediction: shownIn(service.predict(update, user)) }));
     const writes = new QueuedWrites(
       [...stored, ...drafted].map(({ n, prediction }, at) => ({ at, n, prediction })),
     );

@@ -19,6 +19,8 @@ import type { RowLog } from './row-log.js';
 export interface CachedRows {
   readonly digest: string;
   readonly layouts: ScopeLayouts;
+  /** The cluster executes marked updates (rule A24). */
+  readonly acceptsMark?: boolean;
 }
 
 /** Another group's answer, reduced to the scopes of this group. */

@@ -86,7 +86,7 @@ import { schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { StatementGuard } from '../sql/statement-guard.js';
 import { tieWarner } from '../sql/tied-rows.js';
-import { applyContextOf } from './apply-context.js';
+import { applyContextOf, type RunContext } from './apply-context.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
 
 // A service's file imports this module before it runs its own top level.
@@ -117,6 +117,8 @@ export interface ServiceScopes {
   /** The argument of `defineService`, whose queries and updates a device runs. */
   readonly definition: object;
   readonly byName: ReadonlyMap<string, Scope>;
+  /** Absent in a service of 0.4.0 or earlier, whose `random` ignores `isMarked`. */
+  readonly followsMark?: true;
   /** Throws HearsayError INVALID for an invalid user, and UNAUTHORIZED if the caller may not hold these rows. */
   admit(db: Database, scope: Scope, prefix: ScopePrefix, user: string, claims?: Claims): void;
 }
@@ -208,7 +210,7 @@ export interface Service {
     claims: Claims,
   ): void;
   /** Executes a causal update, once, in the caller's transaction. Throws HearsayError REFUSED if it refuses. */
-  apply(db: Database, operation: string, args: Arguments, context: UpdateContext): void;
+  apply(db: Database, operation: string, args: Arguments, context: RunContext): void;
   /** Executes a forced update, once, in the caller's transaction. */
   applyForced(db: Database, operation: string, args: Arguments, context: UpdateContext): Decision;
   /** Deletes tombstones with a stamp less than `before`, in the caller's transaction (rule A32). */
@@ -377,6 +379,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const scopes: ServiceScopes = {
     definition,
     byName: scopesByName,
+    followsMark: true,
     admit(db, scope, prefix, user, claims) {
       const isAnonymous = (query: string): boolean => known(queries, query).description.anonymous;
       if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))

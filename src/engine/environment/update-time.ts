@@ -96,6 +96,9 @@ export const usesTimeOrChance = (work: () => unknown): boolean =>
     return pin?.wasRead === true;
   });
 
+/** Whether the work that is running has called `Math.random`. */
+export const hasDrawn = (): boolean => pin !== null && pin.draws + pin.keptDraws > 0;
+
 /** Ends all pins, whose `finally` was skipped. */
 export function endPins(): void {
   if (replaced !== null) install(replaced);

@@ -22,6 +22,7 @@ import { answerSql } from '../sql/read-only-sql.js';
 import { RoundedIntegers } from './rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
 import type { UpdateBodies } from './update-bodies.js';
+import { argumentsForSchema } from './marked-updates.js';
 
 /** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */
 const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
@@ -88,7 +89,8 @@ export class QueryReader {
     }
     const claims = caller && (JSON.parse(caller.claims) as Claims);
     if (claims !== undefined && caller?.isBeforeLookup === true) {
-      this.#service.authorizeLookup(this.#database, operation, args, user, claims);
+      const given = argumentsForSchema(this.#service, query);
+      this.#service.authorizeLookup(this.#database, operation, given, user, claims);
       return { kind: 'holds' };
     }
     if (precondition === null && operation === ROWS.name)

@@ -22,6 +22,8 @@ import { bodyDigest } from '../../wire/digest.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/messages/forced.js';
 import type { Arguments, QueryCall } from '../../wire/messages.js';
+import { isMarked, withMark } from '../../wire/random-mark.js';
+import { argumentsForSchema } from './marked-updates.js';
 
 export type UnjudgedUpdate = Omit<UpdateBody, 'digest'>;
 type Ordering = 'causal' | 'forced';
@@ -58,14 +60,15 @@ export class UpdateBodies {
   }
 
   /** Parses the arguments for an update's `check`, with the update's random numbers. */
-  argumentsOfCheck(
-    { operation, args, user }: QueryCall,
-    id: Pick<UpdateId, 'session' | 'n'>,
-  ): Arguments {
+  argumentsOfCheck(call: QueryCall, id: Pick<UpdateId, 'session' | 'n'>): Arguments {
+    const { operation, user } = call;
+    const args = argumentsForSchema(this.#service, call);
     return atPresent(numberOf(id), () => this.#service.parse('update', operation, args, user));
   }
 
   #judge(call: UnjudgedUpdate, hasPeers: boolean): Arguments {
+    const args = argumentsForSchema(this.#service, call);
+    if (args !== call.args) return withMark(this.#judge({ ...call, args }, hasPeers));
     const parsed = this.#parse(call, call.args);
     if (isUnchanged(parsed, call.args)) return parsed;
     if (hasPeers) this.#expectRepeatable(call);
@@ -151,6 +154,8 @@ export class UpdateBodies {
 
   /** Parses only arguments that this version of the service may not know. An upgrade ends such an objection. */
   objectionTo(call: UnjudgedUpdate, ordering: Ordering, isPeerNewer: boolean): string | null {
+    const args = argumentsForSchema(this.#service, call);
+    if (args !== call.args) return this.objectionTo({ ...call, args }, ordering, isPeerNewer);
     try {
       if (isPeerNewer || !this.#knowsNames(call)) this.#parse(call, call.args);
     } catch (error) {
@@ -172,6 +177,8 @@ export class UpdateBodies {
       throw new Error(
         `version ${this.#service.version} of the service has no causal update ${operation}`,
       );
+    if (isMarked(args) && this.#service.scopes !== undefined && !this.#service.scopes.followsMark)
+      throw new Error(`${operation} needs a later hearsay than the service imports: upgrade it`);
     if (this.#knowsNames(body)) return;
     if (known.arguments.every(({ name, required }) => !required || Object.hasOwn(args, name)))
       return;

@@ -10,7 +10,7 @@ import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../platform/ports/database.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
-import type { UpdateContext } from '../contract/contract.js';
+import type { RunContext } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { ReturnedRefusal } from '../contract/returned-values.js';
@@ -18,6 +18,7 @@ import { atWriteTime } from '../environment/timed-service.js';
 import { stampText } from '../../timestamp/stamp.js';
 import { DISCARD, RETRY } from '../../wire/failed-updates.js';
 import type { Supervisor } from '../limits/supervisor.js';
+import { isMarked, withoutMark } from '../../wire/random-mark.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
 
@@ -68,7 +69,8 @@ export class UpdateRunner {
   #apply(body: UpdateBody): void {
     this.#supervisor.limit(() => {
       this.#bodies.expectExecutable(body);
-      this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body));
+      const args = copyOf(withoutMark(body.args));
+      this.#service.apply(this.#database, body.operation, args, contextOf(body));
     });
   }
 
@@ -193,10 +195,11 @@ export class UpdateRunner {
   }
 }
 
-const contextOf = (body: UpdateBody): UpdateContext => ({
+const contextOf = (body: UpdateBody): RunContext => ({
   user: body.user,
   stamp: stampText(body.stamp, body.session, body.digest),
   id: numberOf(body),
+  isMarked: isMarked(body.args),
 });
 
 /** The log sends the same arguments to peers later. If `apply` changed them, peers would see a second update. */

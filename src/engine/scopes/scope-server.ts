@@ -39,6 +39,8 @@ const WARNED_FILLS = [1, 0.8];
 export interface ScopeHost {
   /** Returns storage for the indexes that do not fit into memory. @default in memory */
   readonly newSpool?: (() => Spool) | undefined;
+  /** Whether devices may mark their updates (rule A24). @default they may not */
+  readonly acceptsMark?: () => boolean;
   /** Logs a warning. Equal warnings about one subject may be left out. */
   readonly warn: (subject: string, line: string) => void;
 }
@@ -119,7 +121,8 @@ export class ScopeServer {
       const mustWait = holdings.held !== undefined && !request.mayWork;
       request.hasWaited ||= mustWait;
       const mayAnswer = isReady && !mustWait && request.tooLarge === null;
-      return [used, mayAnswer ? rowsIn(used, holdings) : null] as const;
+      const acceptsMark = this.#host?.acceptsMark?.() === true;
+      return [used, mayAnswer ? rowsIn(used, holdings, acceptsMark) : null] as const;
     });
     this.#warnIfDue(open);
     // A watch of a scope that is too large would make the replica count the rows after each write.
@@ -208,12 +211,13 @@ function scanForOthers(all: OpenScopes, next: OpenScope): void {
 }
 
 /** The index must equal the state. */
-function rowsIn(open: OpenScope, holdings: Holdings): ScopeRows {
-  const { index } = open;
+function rowsIn(open: OpenScope, holdings: Holdings, acceptsMark: boolean): ScopeRows {
+  const { index, head } = open;
   const { digest, size: count } = index.rows;
   const isHead = holdings.sketch === undefined && holdings.held === undefined;
-  if (isHead && open.head?.digest === digest) return open.head;
-  const answer = { kind: 'rows', digest, count, ...lackingRows(index, holdings) } as const;
+  if (isHead && head?.digest === digest && head.acceptsMark === acceptsMark) return head;
+  const lacking = lackingRows(index, holdings);
+  const answer = { kind: 'rows', digest, count, acceptsMark, ...lacking } as const;
   if (isHead) open.head = answer;
   return answer;
 }

@@ -128,8 +128,8 @@ function returnsUnchanged(
   statement: OperationNode,
   rows: readonly UnknownRow[],
 ): boolean {
-  if (GOES_ON.test(sourceOf(plugin))) return false;
-  const { queryId } = transformations?.get(statement) as Transformation;
+  const queryId = transformations?.get(statement)?.queryId;
+  if (queryId === undefined || GOES_ON.test(sourceOf(plugin))) return false;
   const result = { rows: structuredClone(rows) as UnknownRow[] };
   let isReturned = false;
   // A promise reads `then` of its value at once. Nothing else shows that value without waiting.

@@ -43,7 +43,7 @@ export function remember(
   pending: Pending,
   { result, copies }: Pick<Done, 'result' | 'copies'>,
 ): Done {
-  const { update, n, dependsOn, edits, body, isOvertaken } = pending;
+  const { update, n, dependsOn, edits, body, newKeys, isOvertaken } = pending;
   const serial = Math.max(settledOf(state) + 1, n);
   const stampMs = body?.stamp.physicalMs ?? 0;
   const done: Done = frozen({
@@ -52,6 +52,7 @@ export function remember(
     ...(serial === n ? {} : { serial }),
     ...(dependsOn === null ? {} : { dependsOn }),
     ...(body?.args === undefined ? {} : { completed: body.args }),
+    ...(newKeys === undefined ? {} : { newKeys }),
     ...(isOvertaken === true ? { isOvertaken } : {}),
   });
   const at = state.pending.indexOf(pending);
@@ -140,11 +141,13 @@ export function listLost(
   for (const done of removed) {
     const { update, n, dependsOn = null, completed, edits } = done;
     const rank = rankOf(done);
-    const keepsId = certain.has(n);
+    const [keepsId, newKeys] = [certain.has(n), keysCreatedBy(certain, done)];
     list(state, update, keepsId ? LOST : PERHAPS_LOST, {
       dependsOn,
-      completed,
+      // The creating update gets a new stamp, so the final keys in these arguments may change again.
+      completed: newKeys === undefined ? completed : undefined,
       edits,
+      newKeys,
       rank,
       keepsId,
     });
@@ -152,10 +155,17 @@ export function listLost(
   removeWithDependants(state, [...removed.map(({ update }) => update), ...basesIn(state, runs)]);
 }
 
+/** Returns the new keys of a done update whose creating updates have these numbers, or undefined if there are none. */
+function keysCreatedBy(numbers: ReadonlySet<number>, { newKeys = [] }: Done): Done['newKeys'] {
+  const keys = newKeys.filter(({ creator }) => creator && numbers.has(numberIn(creator)));
+  return keys.length > 0 ? keys : undefined;
+}
+
 /** Returns the updates that a branch has lost to the queue. They keep their bodies, so each takes effect once (rule K13). */
 export function requeueLost(state: StoreState, { lost, runs }: EntryOf<'resend'>): void {
   state.settled = settledOf(state);
-  const removed = undo(state, new Set(lost), runs);
+  const numbers = new Set(lost);
+  const removed = undo(state, numbers, runs);
   const rankOf = rankAfterRestore(state);
   const neverDone = state.pending.find(({ wasDone }) => wasDone !== true)?.n ?? Infinity;
   for (const done of removed) {
@@ -164,6 +174,7 @@ export function requeueLost(state: StoreState, { lost, runs }: EntryOf<'resend'>
     state.pending.push({
       ...{ update, session: sessionIn(update.id), n, dependsOn, completed, edits, body },
       ...{ rank: rankOf(done), renewedAt: state.claims, attempts: 1, doubts: 0 },
+      newKeys: keysCreatedBy(numbers, done),
       // An update that has overtaken a waiting update does so again.
       ...(n > neverDone && { mayOvertake: true }),
       isOvertaken: true,

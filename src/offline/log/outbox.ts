@@ -91,7 +91,7 @@ export function claim(
 /** Applies the attempts of one claim, and passes each acknowledged update to `onDone`. */
 export function report(
   state: StoreState,
-  { era, claim: serial, attempts, passes, isAtBranch }: EntryOf<'report'>,
+  { era, claim: serial, attempts, passes, areUnrelated, isAtBranch }: EntryOf<'report'>,
   onDone: (done: Done) => void,
 ): void {
   for (const pending of claimedOf(state)) if (pending.claim === serial) pending.claim = undefined;
@@ -121,7 +121,7 @@ export function report(
       onDone(remember(state, pending, attempt));
     } else refuse(state, pending, attempt);
   }
-  noteDone(state, done, passes === true);
+  noteDone(state, done, passes === true && areUnrelated !== true);
 }
 
 function refuse(

@@ -92,5 +92,10 @@ export function retry(
     Object.assign(queued, { rank, isOvertaken: true });
   for (const [dependant, repeat] of state.repeats)
     if (repeat.dependsOn === id) state.repeats.set(dependant, { ...repeat, dependsOn: newId });
+  for (const open of [...state.repeats.values(), ...state.pending])
+    if (open.newKeys !== undefined)
+      open.newKeys = open.newKeys.map((key) =>
+        key.creator === id ? { calledAs: id, ...key, creator: newId } : key,
+      );
   return newId;
 }

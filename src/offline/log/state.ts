@@ -40,6 +40,10 @@ export interface NewKey {
   readonly key: readonly (string | number)[];
   /** The id of that update. Absent if `key` has only one provisional value, which the arguments mention. */
   readonly creator?: string;
+  /** The id that the creating update had when the page showed `key`, if a retry has given it another. */
+  readonly calledAs?: string;
+  /** The stamp of the creating update may change `key`. */
+  readonly isProvisional?: true;
 }
 
 export interface Pending {
@@ -49,7 +53,7 @@ export interface Pending {
   readonly dependsOn: string | null;
   readonly edits?: string | undefined;
   /** Only the sender reads this, so tabs of earlier releases may ignore it. */
-  readonly newKeys?: readonly NewKey[] | undefined;
+  newKeys?: readonly NewKey[] | undefined;
   rank?: Rank | undefined;
   /** The retry of a refusal counts as a call after the update with this number. */
   readonly calledAfter?: number;
@@ -89,6 +93,7 @@ export interface Done {
   readonly dependsOn?: string;
   /** The arguments that a lookup has completed. */
   readonly completed?: Arguments;
+  readonly newKeys?: readonly NewKey[];
   readonly isOvertaken?: true;
 }
 
@@ -278,6 +283,8 @@ export type Entry =
       readonly era: number;
       readonly claim: number;
       readonly passes?: true;
+      /** The updates write no row of the updates that they pass. Only ranks follow from this, so earlier releases may ignore it. */
+      readonly areUnrelated?: true;
       /** The attempts went to the front end of a branch. */
       readonly isAtBranch?: true;
       readonly attempts: readonly Attempt[];

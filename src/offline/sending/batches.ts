@@ -7,14 +7,16 @@ import type { UpdateJudge } from './update-judge.js';
 /** A batch ends once its arguments are this large. */
 const BATCH_BYTES = 256 * 1024;
 
+export type Passing = 'none' | 'all' | 'other-rows';
+
 interface Choice {
   /** Whether the batch may have this update. */
   readonly accepts: (pending: Pending) => boolean;
   /** Whether the update may have followers, and be one. */
   readonly mayFollow: (pending: Pending) => boolean;
   readonly size: number;
-  /** The queue is stalled, so every update may overtake. */
-  readonly passes: boolean;
+  /** The queue is stalled, so every update may overtake, or every update of other rows. */
+  readonly passes: Passing;
   /** Absent without the option `device`. */
   readonly rowsOf: UpdateJudge['rowsOf'] | undefined;
 }
@@ -34,7 +36,7 @@ export function nextBatch(
   const rows = rowsOf && new PassedRows(rowsOf);
   let bytes = 0;
   for (const next of pending) {
-    const mayPass = passes || next.mayOvertake === true;
+    const mayPass = passes !== 'none' || next.mayOvertake === true;
     const awaitsRow = mayPass && rows?.holdsBack(next) === true;
     const isHeldBack = mayPass
       ? passed.has(next.dependsOn) || (next.body === null && edited.has(next.edits)) || awaitsRow
@@ -42,9 +44,9 @@ export function nextBatch(
     if (isHeldBack || !accepts(next)) {
       passed.add(next.update.id);
       const reason = waiting.get(next.n);
-      rows?.add(next, awaitsRow || reason?.code === 'VERSION');
+      rows?.add(next, awaitsRow || passes === 'other-rows' || reason?.code === 'VERSION');
       // A later edit may be the removal that makes room.
-      const isStalled = passes || (reason !== undefined && isLackOfRoom(reason));
+      const isStalled = passes === 'all' || (reason !== undefined && isLackOfRoom(reason));
       if (next.edits !== undefined && (!isStalled || blocksEdits(next))) edited.add(next.edits);
       continue;
     }

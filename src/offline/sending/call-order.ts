@@ -78,7 +78,7 @@ const stampedIn = (updates: readonly Pending[]): Overtaker[] =>
     body === null ? [] : [{ n, edits: doubts > 0 ? edits : undefined, stamp: body.stamp }],
   );
 
-/** Ranks the pending and lost updates after these updates are done. `hasPassed`: they left the order of the queue. */
+/** Ranks the pending and lost updates after these updates are done. `hasPassed`: they left the order of the queue, and may be rivals. */
 export function noteDone(state: StoreState, done: readonly Pending[], hasPassed: boolean): void {
   const last = done.at(-1);
   if (last === undefined) return;

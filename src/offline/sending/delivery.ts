@@ -14,7 +14,8 @@ import {
 import { ZERO_STAMP } from '../../timestamp/stamp.js';
 import { durabilityOf, updateMessage } from '../../wire/client-update.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../../wire/messages.js';
-import { blocksEdits } from './batches.js';
+import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
+import { blocksEdits, type Passing } from './batches.js';
 import { BEHIND_RIVAL, stampsFor, SUPERSEDED } from './call-order.js';
 import { asksOutside, operationOf, seenIn, type TabContext } from '../context.js';
 import { asSent } from '../log/done.js';
@@ -64,16 +65,19 @@ export class Delivery {
   readonly #connection: number;
   /** The batch passes a stalled queue. */
   readonly #passes: boolean;
+  /** The batch is known to write no row of the updates that it passes. */
+  readonly #isUnrelated: boolean;
   readonly #judge: UpdateJudge | undefined;
 
   constructor(
     context: TabContext,
     batch: readonly Pending[],
-    passes: boolean,
+    passes: Passing,
     judge: UpdateJudge | undefined,
   ) {
     this.#judge = judge;
-    this.#passes = passes;
+    this.#passes = passes !== 'none';
+    this.#isUnrelated = passes === 'other-rows' && haveKnownRows(context, batch, judge);
     this.#context = context;
     this.#batch = batch.map((pending) => ({ ...pending }));
     this.#first = this.#batch[0] as Pending;
@@ -186,9 +190,12 @@ export class Delivery {
     const { update, completed } = pending;
     if (completed !== undefined) return { kind: 'looked-up', args: completed };
     if (operationOf(this.#context, pending)?.hasLookup !== true) return null;
-    const { operation, args } = update;
+    // A front end of release 0.4.0 passes a mark on to the replicas, but rejects it in a lookup.
+    const [{ operation }, args] = [update, withoutMark(update.args)];
     const lookup = { kind: 'client-lookup', operation, args, user, timeoutMs } as const;
-    return link.ask<LookedUp>((requestId) => ({ ...lookup, requestId }));
+    const reply = await link.ask<LookedUp>((requestId) => ({ ...lookup, requestId }));
+    if (reply.kind === 'failed' || !isMarked(update.args)) return reply;
+    return { kind: 'looked-up', args: withMark(reply.args) };
   }
 
   async #onLookupFailed(failed: Failed): Promise<Setback | null> {
@@ -258,6 +265,7 @@ export class Delivery {
     const isUnchanged =
       this.isConnected && journal.state.era === era && claimed.length === batch.length;
     const site = this.#context.link.frontend?.isAtBranch ? ({ isAtBranch: true } as const) : {};
+    const unrelated = this.#isUnrelated ? ({ areUnrelated: true } as const) : {};
     const answered = answeredOf(journal.state);
     const sent = claimed.map((pending) => ({ ...pending }));
     const direct: Attempt[] = isUnchanged
@@ -278,7 +286,7 @@ export class Delivery {
     const attempts = withoutStamps(journal.state, replies, isSetAside ? obstacles : []);
     await Promise.all([
       isSetAside && this.#listAsWaiting(obstacles),
-      journal.append({ kind: 'report', era, claim, attempts, ...passing, ...site }),
+      journal.append({ kind: 'report', era, claim, attempts, ...passing, ...unrelated, ...site }),
     ]);
     const [first] = obstacles;
     if (first === undefined) return null;
@@ -348,6 +356,19 @@ export class Delivery {
     const updates = obstacles.filter(({ n, message }) => waiting.get(n)?.message !== message);
     if (updates.length > 0) await journal.append({ kind: 'wait', updates });
   }
+}
+
+/** Whether the device knows all that a batch and the updates before it write. A forced update may also write with SQL. */
+function haveKnownRows(
+  context: TabContext,
+  batch: readonly Pending[],
+  judge: UpdateJudge | undefined,
+): boolean {
+  const last = batch.at(-1)?.n ?? 0;
+  return (
+    batch.every((each) => operationOf(context, each)?.ordering === 'causal') &&
+    context.journal.state.pending.every((each) => each.n > last || judge?.hasKnownRows(each))
+  );
 }
 
 /** Replicas may free the results up to this number (rule B6). A failed update may still be sent with its number. */

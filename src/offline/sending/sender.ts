@@ -12,7 +12,7 @@ import { isLackOfRoom } from '../../compat/wording.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import { Backoff } from '../../platform/runtime/retry.js';
 import type { StoreOptions } from '../api.js';
-import { nextBatch } from './batches.js';
+import { nextBatch, type Passing } from './batches.js';
 import { BEHIND_RIVAL } from './call-order.js';
 import { asksOutside, isConnected, operationOf, type TabContext } from '../context.js';
 import { AWAITS_UPGRADE, BEHIND_FORCED, Delivery, type Setback } from './delivery.js';
@@ -95,13 +95,13 @@ export class Sender {
     if ((isForWaiting ? state.waiting.size : state.pending.length) === 0) return [];
     const isDue = (pending: Pending): boolean =>
       !isForWaiting || !this.#tried.has(this.#kindOf(pending));
-    const batch = this.#batchOf(isDue, this.#batchSize, false);
+    const batch = this.#batchOf(isDue, this.#batchSize, 'none');
     if (batch.length > 0 || this.#tried.size === 0) return batch;
     this.#tried.clear();
     return this.#nextBatch();
   }
 
-  #batchOf(isDue: (pending: Pending) => boolean, size: number, passes: boolean): Pending[] {
+  #batchOf(isDue: (pending: Pending) => boolean, size: number, passes: Passing): Pending[] {
     const { state } = this.#context.journal;
     // A query must be able to seek all updates in doubt, also if both senders stamp a batch.
     const mayStamp = inDoubt(state).length + 2 * LIMITS.outboxBatch <= LIMITS.soughtUpdates;
@@ -129,9 +129,10 @@ export class Sender {
    * and one of them may free space. Returns whether more is to be gained at once.
    */
   async #probeBehind({ error, isSetAside, triedUpTo }: Setback): Promise<boolean> {
-    const passes = this.#role === 'queue';
-    const isStalled = passes
-      ? !isSetAside && (isLackOfRoom(error) || error.code === 'EXPIRED')
+    const isForQueue = this.#role === 'queue';
+    const passes = !isForQueue ? 'none' : awaitsUpgrade(error) ? 'other-rows' : 'all';
+    const isStalled = isForQueue
+      ? !isSetAside && (isLackOfRoom(error) || error.code === 'EXPIRED' || awaitsUpgrade(error))
       : isSetAside && error.code !== 'OVERLOADED' && error.code !== 'TIMEOUT';
     if (!isStalled || this.#context.awaitsLossCheck()) return false;
     const probed = this.#probed;
@@ -152,7 +153,7 @@ export class Sender {
     if (setback === null) return true;
     if (setback.triedUpTo === 0 || setback.error.code === 'OVERLOADED') return false;
     probed[untried.length > 0 ? 'ever' : 'last'] = setback.triedUpTo;
-    return passes && untried.length > 0;
+    return isForQueue && untried.length > 0;
   }
 
   /** Returns the test of which updates a probe may send after this obstacle. */
@@ -185,7 +186,7 @@ export class Sender {
   }
 
   async #send(batch: readonly Pending[]): Promise<void> {
-    const delivery = new Delivery(this.#context, batch, false, this.#judge);
+    const delivery = new Delivery(this.#context, batch, 'none', this.#judge);
     const setback = await setbackOf(delivery);
     if (setback === null) {
       this.#error = null;
@@ -208,7 +209,7 @@ export class Sender {
     const isEverywhere =
       error === journal.error ||
       ['OVERLOADED', 'TOO_LARGE', 'EXPIRED'].includes(error.code) ||
-      error.message.startsWith(AWAITS_UPGRADE) ||
+      awaitsUpgrade(error) ||
       error.message === BEHIND_FORCED.message;
     if (isEverywhere || nowMs < this.#mayMoveAtMs) return;
     // Another front end may reach more replicas.
@@ -223,6 +224,8 @@ export class Sender {
     this.#batchSize = 1;
   }
 }
+
+const awaitsUpgrade = ({ message }: HearsayError): boolean => message.startsWith(AWAITS_UPGRADE);
 
 const setbackOf = (delivery: Delivery): Promise<Setback | null> =>
   delivery.run().catch((error: unknown) => {

@@ -18,6 +18,8 @@ export interface UpdateJudge {
   keysNeededBy(call: Omit<QueuedUpdate, 'id'>): readonly NewKey[];
   /** Names each row that an update may write, by the last value of its key. */
   readonly rowsOf: (pending: Pending) => readonly unknown[];
+  /** Whether the device can run an update, so that `rowsOf` is no guess. */
+  readonly hasKnownRows: (pending: Pending) => boolean;
   /** Whether an update may create the row with this key. */
   readonly creates: (pending: Pending, key: NewKey) => boolean;
   /** Returns the arguments with which an update reaches its new rows after the `earlier` updates, or why it cannot. */

@@ -23,6 +23,7 @@ import type {
 } from '../../wire/messages.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { refusalOf } from './admission.js';
 import type { Callers } from './callers.js';
 import type { FrontendRollout } from './rollout.js';
@@ -130,9 +131,11 @@ export class FrontendLookups {
   async #lookUp({ requestId, operation, args, user }: ClientLookup): Promise<LookedUp | Failed> {
     const { service, outside, troubles } = this.#init;
     try {
-      const complete = copyArguments(await service.lookUp(operation, args, user, outside));
+      const complete = copyArguments(
+        await service.lookUp(operation, withoutMark(args), user, outside),
+      );
       checkArguments(complete);
-      return { kind: 'looked-up', requestId, args: complete };
+      return { kind: 'looked-up', requestId, args: isMarked(args) ? withMark(complete) : complete };
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (isLookFault(error)) troubles.tellFault(operation, error.fault);

@@ -143,6 +143,7 @@ export class ReplicaDriver {
     };
     const service = new ServiceState(components.service, database, troubles, limits, {
       newSpool: components.newSpool,
+      acceptsMark: () => recovery.rollout.peers.acceptsMark,
       warn: (place, line) => troubles.tell({ level: 'warn', place, words: line, line }, 'service'),
     });
     const onEnd = (effect: EndEffect): void => void this.#end(effect);

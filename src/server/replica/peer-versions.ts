@@ -16,6 +16,7 @@ import { pack, unpack } from '../../wire/msgpack.js';
 import { MemberSignatures, type LastSeen } from '../shared/signatures/member-signatures.js';
 import {
   decodeSignature,
+  listsMark,
   missingPart,
   outlineOf,
   type ProcessVersions,
@@ -51,6 +52,8 @@ export class PeerVersions {
   readonly own: Signature;
   /** What this replica ran before this start; null if that is unknown. */
   readonly previous: Signature | null = null;
+  /** Every member and branch is known to execute marked updates (rule A24). */
+  acceptsMark = false;
   readonly #init: PeerVersionsInit;
   readonly #state: ReplicaState;
   readonly #replicas: MemberSignatures;
@@ -176,6 +179,12 @@ export class PeerVersions {
     );
     this.#areMixed =
       this.#followsEarlierRelease || !areEqual || others.some((each) => each !== own);
+    this.acceptsMark =
+      listsMark(own) &&
+      [...this.#peers, ...this.#outposts].every((each) => {
+        const signature = this.#replicas.of(each)?.signature;
+        return signature === own || (signature != null && listsMark(signature));
+      });
     const summary = this.#summary;
     if (summary === this.#storedSummary) return;
     this.#storedSummary = summary;

@@ -5,6 +5,7 @@ import { isAlias, numberOf, type UpdateBody, updatesIn } from '../../log/record.
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { fields, flag } from '../fields.js';
 import { cursor } from '../messages/history.js';
+import { withoutMark } from '../random-mark.js';
 import type { Change } from './change.js';
 import { type Cursor, cursorEnding, readCursor } from './cursor.js';
 import { decodeAs, encodeAs, entries, type Execution, type HistoryEntry } from './entry.js';
@@ -108,8 +109,8 @@ export function changesIn({ records }: ChangeBatch): Change[] {
 }
 
 function changeOf({ body, result, error, keys, cursor: text }: FeedUpdate): Change {
-  const { operation, args, user } = body;
-  const [id, timeMs] = [numberOf(body), body.stamp.physicalMs];
+  const { operation, user } = body;
+  const [id, args, timeMs] = [numberOf(body), withoutMark(body.args), body.stamp.physicalMs];
   if (error !== undefined) return { id, operation, args, user, timeMs, error, keys, cursor: text };
   if (result !== undefined)
     return { id, operation, args, user, timeMs, result, keys, cursor: text };

@@ -11,6 +11,9 @@ import { LIMITS } from '../../../base/limits.js';
 import type { OperationDescription } from '../../../base/operation-description.js';
 import type { Service } from '../../../engine/contract/define.js';
 import type { PermissionsOutline } from '../../../engine/contract/permissions.js';
+import { isContainer } from '../../../base/json/same-values.js';
+import { acceptsMark } from '../../../engine/execution/marked-updates.js';
+import { RANDOM_MARK } from '../../../wire/random-mark.js';
 import { misfit, SCHEMA, type Schema, shortfall } from './schema.js';
 
 const CONTENT = z.object({
@@ -68,13 +71,25 @@ export function signatureOf(service: Service): Signature {
     );
   const signature =
     signatures.get(service) ??
-    made((each) => service.completeSchemaOf(each.name) ?? givenSchemaOf(service, each)) ??
+    made((each) => wholeSchemaOf(service, each)) ??
     made(namesOf) ??
     made(() => ({})) ??
     fromContent({ version, edition, operations: [], permissions });
   signatures.set(service, signature);
   return signature;
 }
+
+/** Lists the mark as an argument, so that a process which cannot execute a marked update declines or rejects it. */
+function wholeSchemaOf(service: Service, operation: OperationDescription): unknown {
+  const schema = service.completeSchemaOf(operation.name);
+  if (schema === undefined) return givenSchemaOf(service, operation);
+  const { properties } = schema;
+  if (!isContainer(properties) || !acceptsMark(service, operation.name)) return schema;
+  return { ...schema, properties: { ...properties, [RANDOM_MARK]: {} } };
+}
+
+export const listsMark = ({ operations }: Signature): boolean =>
+  [...operations.values()].some(({ args }) => args.properties?.[RANDOM_MARK] !== undefined);
 
 /** A service from an older copy of the package does not describe what its lookups find. */
 function givenSchemaOf(service: Service, operation: OperationDescription): unknown {
