@@ -102,6 +102,14 @@ export class Network {
     }
   }
 
+  /** Loses one parcel, and keeps its connection. */
+  drop(id: number): void {
+    for (const { parcels } of [...this.#connections].flatMap(({ channels }) => channels)) {
+      const index = parcels.findIndex((flight) => flight.id === id);
+      if (index >= 0) for (const flight of parcels.splice(index, 1)) this.#flights.delete(flight);
+    }
+  }
+
   /** Holds the parcels of one direction until `unblock`. */
   block(from: string, to: string): void {
     this.#blocked.add(`${from}>${to}`);

@@ -22,3 +22,12 @@ export const LINKS: readonly Link[] = [
   ...linksBetween(FRONTENDS, REPLICAS),
   ...linksBetween(REPLICAS, REPLICAS).filter(([one, other]) => one < other),
 ];
+
+export const PROCESSES: readonly ProcessName[] = [...CLIENTS, ...FRONTENDS, ...REPLICAS];
+
+export const isReplica = (name: string): name is ReplicaName =>
+  REPLICAS.some((replica) => replica === name);
+
+/** Returns the position in `LINKS`, for either direction. */
+export const linkIndexOf = ({ from, to }: { readonly from: string; readonly to: string }): number =>
+  LINKS.findIndex((link) => link.some((end) => end === from) && link.some((end) => end === to));

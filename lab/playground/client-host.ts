@@ -23,6 +23,7 @@ export type Outcome = Extract<SessionEffect, { readonly kind: 'updated' | 'answe
 export interface ClientInit extends Surroundings {
   readonly name: ClientName;
   readonly frontend: FrontendName;
+  readonly keepsTimestamps: boolean;
   readonly isOpen: (frontend: FrontendName) => boolean;
   readonly onOutcome: (outcome: Outcome) => void;
 }
@@ -54,12 +55,13 @@ export class ClientHost {
   }
 
   perform(action: ClientAction): void {
-    if (action.verb === 'forget') {
-      this.session.prev = this.session.alternative = VectorTimestamp.zero;
-      return;
-    }
+    if (action.verb === 'forget') return this.#forget();
     const call = callOf(action, ++this.#calls);
     this.#step({ kind: 'call', call, wallMs: WALL_MS + this.#init.time.nowMs });
+  }
+
+  #forget(): void {
+    this.session.prev = this.session.alternative = VectorTimestamp.zero;
   }
 
   /** Returns the front end to dial, or null if the client has a connection or reaches no front end. */
@@ -104,13 +106,14 @@ export class ClientHost {
   }
 
   #step(event: WithoutTime<SessionEvent>): void {
-    const { time, network, onOutcome } = this.#init;
+    const { time, network, onOutcome, keepsTimestamps } = this.#init;
     for (const effect of stepSession(this.session, { ...event, nowMs: time.nowMs })) {
       if (effect.kind === 'wake') this.#wake(effect.atMs);
       else if (effect.kind === 'leave') this.#leave();
       else if (effect.kind !== 'send') {
         this.#outcomes++;
         this.lastOutcome = effect;
+        if (!keepsTimestamps) this.#forget();
         onOutcome(effect);
       } else if (this.#link !== null) network.send(this.name, this.#link, effect.message);
     }
@@ -124,8 +127,10 @@ function callOf(action: ClientAction, call: number): SessionCall {
     const args = { film: FILM, stars: action.stars };
     return { ...update, operation: 'rate', args, isForced: false };
   }
+  if (action.verb === 'schedule')
+    return { ...update, operation: 'schedule', args: { hour: action.hour }, isForced: false };
   if (action.verb === 'take')
     return { ...update, operation: 'take', args: { amount: 1 }, isForced: true };
-  const args = { film: FILM };
-  return { ...base, kind: 'query', operation: 'ratings', args, consistency: 'causal' };
+  const consistency = action.verb === 'fresh' ? 'fresh' : 'causal';
+  return { ...base, kind: 'query', operation: 'ratings', args: { film: FILM }, consistency };
 }

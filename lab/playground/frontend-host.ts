@@ -12,6 +12,16 @@ import type { FrontendName } from './cast.js';
 import { orderingOf } from './cinema.js';
 import { type Surroundings, timerFor } from './host.js';
 
+/** Why a front end has not replied to a request yet. */
+export type Awaited =
+  /** Fewer than two replicas have acknowledged the update. */
+  | 'copy'
+  /** Only one replica has some of the records that the reply would name (rule A16). */
+  | 'sharing'
+  /** Too few replicas have reported to a fresh read. */
+  | 'reports'
+  | 'answer';
+
 export class FrontendHost {
   readonly name: FrontendName;
   readonly #state: FrontendState;
@@ -28,9 +38,14 @@ export class FrontendHost {
     this.#wake = timerFor(surroundings.time, () => this.#handle({ kind: 'tick' }));
   }
 
-  /** Whether a request with this id at the replicas still lacks its reply to the client. */
-  isPending(requestId: number): boolean {
-    return this.#state.pending.get(requestId) !== undefined;
+  /** Takes a request's id at the replicas, and returns null if the request is over. */
+  awaitedFor(requestId: number): Awaited | null {
+    const pending = this.#state.pending.get(requestId);
+    if (pending === undefined) return null;
+    if (this.#state.heldBack.has(pending)) return 'sharing';
+    if (pending.kind === 'update') return pending.acknowledged.size < 2 ? 'copy' : 'answer';
+    const lacksReports = pending.kind === 'query' && pending.level === 'fresh' && !pending.target;
+    return lacksReports ? 'reports' : 'answer';
   }
 
   receive(flight: Flight): void {

@@ -1,10 +1,15 @@
 /** Writes timestamps, records and results as short texts. */
 
+import type { ErrorCode } from '../../src/base/errors.js';
 import type { Counts } from '../../src/base/inspection.js';
 import type { Origin } from '../../src/base/ids.js';
 import { labelOf } from '../../src/client/status/inspection-notes.js';
+import type { ForcedEntry } from '../../src/log/forced-log.js';
+import { numberOf } from '../../src/log/record.js';
+import type { Stamp } from '../../src/timestamp/stamp.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Ratings } from './cinema.js';
+import { WALL_MS } from '../cores/requests.js';
+import type { Listing } from './cinema.js';
 import type { Outcome } from './client-host.js';
 import type { Scene } from './scene.js';
 
@@ -57,18 +62,38 @@ export function recordsText(
 
 export function timestampText(columns: Columns, timestamp: VectorTimestamp): string {
   const entries = [...timestamp].map(([origin, seq]) => entryText(columns, { origin, seq }));
-  return entries.length === 0 ? 'nothing' : entries.sort().join(' ');
+  return entries.length > 1 ? `(${entries.sort().join(' ')})` : (entries[0] ?? 'nothing');
 }
 
-export function ratingsText(ratings: Ratings): string {
+export const countsText = (counts: Counts): string => `[${counts.join(', ')}]`;
+
+export const writeTimeText = ({ physicalMs }: Stamp): string =>
+  `${((physicalMs - WALL_MS) / 1000).toFixed(3)} s`;
+
+export function listingText({ ratings, show }: Listing): string {
   const texts = Object.entries(ratings).map(([user, stars]) => `${user} ${stars}★`);
+  if (show !== null) texts.push(`show at ${show.hour} pm`);
   return texts.length === 0 ? 'no ratings' : texts.join(', ');
 }
 
+/** Says what an entry of the forced log is for. In the playground, only a restart changes the members. */
+export function purposeOf(entry: ForcedEntry): string {
+  if (entry.kind === 'update') return `sale ${numberOf(entry.body)}`;
+  return entry.kind === 'no-op' ? 'new view' : 'restart';
+}
+
+const ERRORS: { readonly [Code in ErrorCode]?: string } = {
+  REFUSED: 'sold out',
+  TIMEOUT: 'no answer in time',
+  UNAVAILABLE: 'service unavailable',
+};
+
+export const errorText = (code: ErrorCode): string => ERRORS[code] ?? 'request rejected';
+
 export function outcomeText(outcome: Outcome): string {
-  if (outcome.kind === 'failed') return `${outcome.error.code}: ${outcome.error.message}`;
-  if (outcome.kind === 'answered') return ratingsText(outcome.message.value as Ratings);
+  if (outcome.kind === 'failed') return errorText(outcome.error.code);
+  if (outcome.kind === 'answered') return listingText(outcome.message.value as Listing);
   const { result, copies } = outcome.message;
   if (typeof result === 'number') return `ticket bought, ${result} left`;
-  return `rating stored on ${copies} ${copies === 1 ? 'disk' : 'disks'}`;
+  return `stored on ${copies} ${copies === 1 ? 'disk' : 'disks'}`;
 }

@@ -1,35 +1,60 @@
 /** The state of the playground's controls: which run and step are shown, and whether the run plays. */
 
 import type { Action } from './actions.js';
-import { ACTIONS_MAX, type Address, addressOf, LinkError } from './address.js';
+import {
+  ACTIONS_MAX,
+  type Address,
+  addressOf,
+  LinkError,
+  startOf,
+  startOfExercise,
+} from './address.js';
+import type { Answer, Exercise, Posed } from './exercises/exercise.js';
+import { type Verdict, verdictOf } from './exercises/verdict.js';
+import { ALL_FEATURES, calm, type Feature, featureOf, type Situation } from './script.js';
+import { SITUATIONS } from './situations.js';
 import { isRest, type Step, STEPS_MAX, Timeline } from './timeline.js';
 
 const FULL = 'This run is full. Go back a few steps, or choose a situation to start again.';
+
+/** A run may never calm down, so a skip ends after this many shown steps. */
+const SKIPPED_MAX = 100;
 
 export class Player {
   timeline: Timeline;
   /** Counts hidden steps too. */
   index: number;
+  posed: Posed | null;
+  answer: Answer | null;
   isPlaying = false;
   showsHeartbeats = false;
   trouble: string | null = null;
+  readonly #drawVariant: () => number;
 
-  constructor(fragment: string) {
-    const { plan, step } = this.#read(fragment);
+  constructor(fragment: string, drawVariant: () => number = () => 1) {
+    this.#drawVariant = drawVariant;
+    const { plan, step, posed, answer } = this.#read(fragment);
     this.timeline = new Timeline(plan, step);
     this.index = step;
+    this.posed = posed;
+    this.answer = answer;
   }
 
   get step(): Step {
     return this.timeline.steps[this.index] as Step;
   }
 
+  get situation(): Situation {
+    return this.timeline.plan.situation;
+  }
+
   get address(): Address {
-    return { plan: this.timeline.plan, step: this.index };
+    return { plan: this.timeline.plan, step: this.index, posed: this.posed, answer: this.answer };
   }
 
   /** The indexes of the steps that the controls stop at. */
   get stops(): number[] {
+    if (this.awaitsAnswer) return [0];
     const { steps } = this.timeline;
     return [...steps.keys()].filter(
       (index) => index === this.index || this.isShown(steps[index] as Step),
@@ -43,16 +68,51 @@ export class Player {
     return last?.kind === 'lesson';
   }
 
+  /** The run of a prediction stays at its first step until the student has answered. */
+  get awaitsAnswer(): boolean {
+    return this.posed?.task.kind === 'prediction' && this.answer === null;
+  }
+
+  get verdict(): Verdict | null {
+    return this.posed && verdictOf(this.posed.task, this.timeline, this.index, this.answer);
+  }
+
+  /** The situation with which the story continues, if a lesson is shown. */
+  get sequel(): Situation | null {
+    if (this.posed !== null || this.step.kind !== 'lesson') return null;
+    return SITUATIONS[SITUATIONS.indexOf(this.situation) + 1] ?? null;
+  }
+
   readonly isShown = (step: Step): boolean => this.showsHeartbeats || !step.isRoutine;
+
+  /** A link can have actions for which its situation has no controls. The page then shows everything. */
+  has(feature: Feature): boolean {
+    const { situation, actions } = this.timeline.plan;
+    const { features } = situation;
+    const isBeyond = actions.some(({ action }) => !features.includes(featureOf(action)));
+    return (isBeyond ? ALL_FEATURES : features).includes(feature);
+  }
 
   /** Shows the step that a link names. */
   follow(fragment: string): void {
     this.#show(this.#read(fragment));
   }
 
-  restart(change: Partial<Address['plan']>): void {
+  /** Keeps the seed, unless it was an exercise's variant. */
+  begin(situation: Situation, seed = this.posed === null ? this.timeline.plan.seed : 1): void {
     this.trouble = null;
-    this.#show({ plan: { ...this.timeline.plan, ...change, actions: [] }, step: 0 });
+    this.#show(startOf(situation, seed));
+  }
+
+  beginExercise(exercise: Exercise): void {
+    this.trouble = null;
+    this.#show(startOfExercise(exercise, this.#drawVariant()));
+  }
+
+  /** Discards the student's actions. An answer stays. */
+  reset(): void {
+    this.trouble = null;
+    this.#show({ ...this.address, plan: { ...this.timeline.plan, actions: [] }, step: 0 });
   }
 
   goTo(index: number): void {
@@ -66,8 +126,26 @@ export class Player {
   }
 
   forward(): void {
+    if (this.awaitsAnswer) return;
     this.goTo(this.#next());
     if (this.index === STEPS_MAX) this.trouble = FULL;
+  }
+
+  /** Takes a step, or turns from a lesson to the next situation. */
+  next(): void {
+    const { sequel } = this;
+    if (sequel === null) this.forward();
+    else this.begin(sequel);
+  }
+
+  /** Steps on until no client waits and no message travels, or until an exercise is decided. */
+  skip(): void {
+    const stateBefore = this.verdict?.state;
+    for (let count = 0; count < SKIPPED_MAX; count++) {
+      this.forward();
+      const { step, trouble, verdict } = this;
+      if (isRest(step) || calm(step) || trouble !== null || verdict?.state !== stateBefore) return;
+    }
   }
 
   toggle(): void {
@@ -75,10 +153,13 @@ export class Player {
     else this.playOn();
   }
 
-  /** Takes one step while playing, and pauses at a lesson or an idle time. */
+  /** Takes one step while playing, and pauses at a lesson, an idle time or a verdict. */
   playOn(): void {
+    if (this.awaitsAnswer) return;
+    const stateBefore = this.verdict?.state;
     this.forward();
-    this.isPlaying = !isRest(this.step) && this.trouble === null;
+    this.isPlaying =
+      !isRest(this.step) && this.trouble === null && this.verdict?.state === stateBefore;
   }
 
   act(action: Action): void {
@@ -101,7 +182,7 @@ export class Player {
   #read(fragment: string): Address {
     try {
       this.trouble = null;
-      return addressOf(fragment);
+      return addressOf(fragment, this.#drawVariant);
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
       this.trouble = `This link cannot be replayed: ${error.message}. Ask for the whole link again. The first situation is shown instead.`;
@@ -109,9 +190,12 @@ export class Player {
     }
   }
 
-  #show({ plan, step }: Address): void {
+  #show({ plan, step, posed, answer }: Address): void {
     this.timeline = new Timeline(plan, step);
     this.index = step;
+    this.posed = posed;
+    this.answer = answer;
     this.isPlaying = false;
+    this.showsHeartbeats &&= this.has('heartbeats');
   }
 }

@@ -3,12 +3,13 @@
 import { assert } from '../../src/base/assert.js';
 import { compareNames, type Origin } from '../../src/base/ids.js';
 import type { Counts, Excerpt, Inspection } from '../../src/base/inspection.js';
+import type { ForcedEntry } from '../../src/log/forced-log.js';
 import { inspect } from '../../src/replica/inspection.js';
 import type { Past } from '../../src/timestamp/past.js';
 import type { Flight } from '../cores/network.js';
 import type { Node } from '../cores/node.js';
-import { type ClientName, LINKS, type LinkState, REPLICAS, type ReplicaName } from './cast.js';
-import { Cinema, type Ratings } from './cinema.js';
+import { type ClientName, linkIndexOf, LINKS, type LinkState, type ReplicaName } from './cast.js';
+import { Cinema, type Listing } from './cinema.js';
 import type { Outcome } from './client-host.js';
 import type { Trip } from './trips.js';
 import type { World } from './world.js';
@@ -20,10 +21,22 @@ export interface ClientScene extends Readonly<Past> {
   readonly lastOutcome: Outcome | null;
 }
 
-export interface RunningReplica {
+/** A replica's forced log. */
+export interface Order {
+  /** The highest view that the replica has promised. */
+  readonly view: number;
+  /** The number of the last entry. */
+  readonly last: number;
+  readonly commit: number;
+  /** The entries that no snapshot has replaced. */
+  readonly entries: readonly ForcedEntry[];
+}
+
+export interface RunningReplica extends Listing {
   readonly inspection: Inspection;
   readonly isPrimary: boolean;
-  readonly ratings: Ratings;
+  readonly isCandidate: boolean;
+  readonly order: Order;
   readonly tickets: number;
 }
 
@@ -32,8 +45,10 @@ export interface Scene {
   /** The columns of all timestamps so far. */
   readonly origins: readonly string[];
   readonly clients: readonly ClientScene[];
-  /** Null while a replica is down. */
-  readonly replicas: Readonly<Record<ReplicaName, RunningReplica | null>>;
+  /** The replicas of the cast. Null while a replica is down. */
+  readonly replicas: { readonly [Name in ReplicaName]?: RunningReplica | null };
+  /** The replicas that have lost their disks. */
+  readonly destroyed: readonly string[];
   /** In the order of `LINKS`. */
   readonly links: readonly LinkState[];
   readonly trips: readonly Trip[];
@@ -42,8 +57,8 @@ export interface Scene {
 
 /** Looks into a replica again only if its core has `stepped` since the earlier scene. */
 export function sceneOf(world: World, earlier?: Scene, stepped?: ReadonlySet<string>): Scene {
-  const replicas = REPLICAS.map((name) => {
-    const node = world.node(name);
+  const replicas = world.nodes.map((node) => {
+    const name = node.place as ReplicaName;
     const known = node.state !== null && stepped?.has(name) === false && earlier?.replicas[name];
     return [name, known || replicaOf(node)] as const;
   });
@@ -63,6 +78,7 @@ export function sceneOf(world: World, earlier?: Scene, stepped?: ReadonlySet<str
       return { name, frontend, openCalls, lastOutcome, prev, alternative };
     }),
     replicas: Object.fromEntries(aligned) as Scene['replicas'],
+    destroyed: world.nodes.filter(({ directory }) => directory === null).map(({ place }) => place),
     links: LINKS.map((link) => world.stateOf(link)),
     trips: world.trips,
     gossip: world.gossip,
@@ -96,17 +112,22 @@ function widened(inspection: Inspection, origins: readonly string[], { state }: 
 function replicaOf({ state, service }: Node): RunningReplica | null {
   if (state === null) return null;
   assert(service instanceof Cinema, 'a replica runs another service');
-  const isPrimary = state.forced.role === 'primary';
+  const { role, log } = state.forced;
   return {
     inspection: inspect(state),
-    isPrimary,
+    isPrimary: role === 'primary',
+    isCandidate: role !== 'primary' && role !== 'backup',
+    order: {
+      view: log.view.n,
+      last: log.op,
+      commit: log.commit,
+      entries: log.slice(log.base + 1, log.op),
+    },
+    show: service.show,
     ratings: service.ratings,
     tickets: service.stock,
   };
 }
-
-export const linkIndexOf = ({ from, to }: Pick<Flight, 'from' | 'to'>): number =>
-  LINKS.findIndex((link) => link.some((end) => end === from) && link.some((end) => end === to));
 
 export const isHeld = ({ links }: Scene, flight: Flight): boolean =>
   links[linkIndexOf(flight)] === 'held';

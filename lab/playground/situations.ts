@@ -1,72 +1,54 @@
-/** The prepared situations. A script only acts as a student could, and the cores do the rest. */
+/** The story: all prepared situations, in the order in which a student meets them. */
 
-import type { Action } from './actions.js';
-import { type ClientName, type ProcessName, REPLICAS } from './cast.js';
-import type { Topic } from './rules.js';
-import { isHeld, type Scene } from './scene.js';
+import { APART, COUNTING, PROBLEM } from './opening.js';
+import {
+  about,
+  agreed,
+  ALL_FEATURES,
+  atOnce,
+  calm,
+  cue,
+  cut,
+  type Feature,
+  forget,
+  gossip,
+  hold,
+  isTravelling,
+  kill,
+  open,
+  primaryOf,
+  type Progress,
+  rate,
+  read,
+  schedule,
+  type Situation,
+  take,
+} from './script.js';
 
-/** The latest step, as far as a script needs it. */
-export interface Progress {
-  readonly scene: Scene;
-  readonly topic: Topic | null;
-}
-
-type Condition = (progress: Progress) => boolean;
-
-export interface Cue {
-  readonly when: Condition;
-  readonly action: (scene: Scene) => Action;
-}
-
-export interface Situation {
-  /** The name in a link. */
-  readonly name: string;
-  readonly title: string;
-  readonly introduction: string;
-  /** These actions have run and settled before the first step. */
-  readonly setUp: readonly Action[];
-  /** Each cue waits for the cue before it. */
-  readonly cues: readonly Cue[];
-  /** Follows the last cue. A lesson is a general rule, so it stays true if a student interferes. */
-  readonly end: { readonly when: Condition; readonly lesson: string } | null;
-}
-
-const atOnce: Condition = () => true;
-
-/** No client waits, and only heartbeats travel. */
-const calm: Condition = ({ scene }) =>
-  scene.clients.every(({ openCalls }) => openCalls === 0) &&
-  scene.trips.every((trip) => trip.isRoutine || isHeld(scene, trip));
-
-const inspectionsOf = ({ replicas }: Scene) =>
-  Object.values(replicas).flatMap((replica) => replica?.inspection ?? []);
-
-/** All running replicas have executed the same records. */
-const agreed: Condition = (progress) =>
-  calm(progress) &&
-  new Set(inspectionsOf(progress.scene).map(({ valueTimestamp }) => valueTimestamp.join())).size ===
-    1;
-
-const primaryOf = ({ replicas }: Scene) => REPLICAS.find((name) => replicas[name]?.isPrimary);
-
-const cue = (when: Condition, action: Action): Cue => ({ when, action: () => action });
-const rate = (client: ClientName, stars: number): Action => ({ verb: 'rate', client, stars });
-const read = (client: ClientName): Action => ({ verb: 'read', client });
-const cut = (...link: [ProcessName, ProcessName]): Action => ({ verb: 'cut', link });
-const hold = (...link: [ProcessName, ProcessName]): Action => ({ verb: 'hold', link });
-const open = (...link: [ProcessName, ProcessName]): Action => ({ verb: 'open', link });
+/** The panels and controls that the story has introduced when the third replica appears. */
+const KNOWN: readonly Feature[] = [
+  'timestamps',
+  'diagram',
+  'inside',
+  'discarding',
+  'messages',
+  'rate',
+  'read',
+  'cut',
+  'drop',
+];
 
 /** fe-1 reaches only rm-1, and fe-2 only rm-3. Ann changes her rating at rm-1, and moves to fe-2. */
 const LAGGING = {
   setUp: [
     ...[cut('fe-1', 'rm-2'), cut('fe-1', 'rm-3'), cut('fe-2', 'rm-1'), cut('fe-2', 'rm-2')],
     rate('Ann', 2),
-    { verb: 'gossip', value: 'off' },
+    gossip('off'),
   ],
   cues: [cue(atOnce, rate('Ann', 5)), cue(calm, cut('Ann', 'fe-1'))],
 } as const;
 
-const moved: Condition = ({ topic }) => topic === 'moves';
+const moved = about('moves');
 
 const logOfRm1 = ({ scene }: Progress) => scene.replicas['rm-1']?.inspection.log.items ?? [];
 
@@ -78,25 +60,16 @@ function onlyRm3Lacks(progress: Progress): boolean {
   return lacking.length > 1 && lacking.every((names) => names === 'rm-3');
 }
 
-export const SITUATIONS: readonly [Situation, ...Situation[]] = [
-  {
-    name: 'update',
-    title: 'One update',
-    introduction:
-      'Ann rates a film. Follow her update through a front end to two replicas, and by gossip to the third.',
-    setUp: [],
-    cues: [cue(atOnce, rate('Ann', 4))],
-    end: {
-      when: agreed,
-      lesson:
-        'Two replicas accept an update, and each writes a record. Gossip takes both records to every replica, which executes the update once.',
-    },
-  },
+const THREE_REPLICAS: readonly Situation[] = [
   {
     name: 'fetch',
     title: 'A query waits',
     introduction:
       'Ann gave 2★ earlier, and gossip has since been switched off. She changes her rating at rm-1. Then she moves to a front end that reaches only rm-3, and reads.',
+    prompt:
+      'New: a third replica, and the inside of each replica. Which two timestamps does rm-3 compare, and how does it know what to fetch?',
+    chapter: 3,
+    features: [...KNOWN, 'gossip'],
     setUp: LAGGING.setUp,
     cues: [...LAGGING.cues, cue(moved, read('Ann'))],
     end: {
@@ -110,12 +83,11 @@ export const SITUATIONS: readonly [Situation, ...Situation[]] = [
     title: 'A read without a timestamp',
     introduction:
       'This is “A query waits” with one difference: Ann forgets her timestamp before she reads.',
+    prompt: 'New: the button Forget. Why does rm-3 not wait this time?',
+    chapter: 4,
+    features: [...KNOWN, 'gossip', 'forget'],
     setUp: LAGGING.setUp,
-    cues: [
-      ...LAGGING.cues,
-      cue(moved, { verb: 'forget', client: 'Ann' }),
-      cue(atOnce, read('Ann')),
-    ],
+    cues: [...LAGGING.cues, cue(moved, forget('Ann')), cue(atOnce, read('Ann'))],
     end: {
       when: calm,
       lesson:
@@ -123,36 +95,20 @@ export const SITUATIONS: readonly [Situation, ...Situation[]] = [
     },
   },
   {
-    name: 'retry',
-    title: 'A retry',
-    introduction:
-      'Ann’s link breaks while the reply is on its way. She cannot know whether her rating was stored.',
-    setUp: [],
-    cues: [
-      cue(atOnce, rate('Ann', 4)),
-      cue(
-        ({ scene }) => scene.trips.some(({ parcel }) => parcel?.kind === 'updated'),
-        cut('Ann', 'fe-1'),
-      ),
-    ],
-    end: {
-      when: agreed,
-      lesson:
-        'A retry keeps the update’s id. A replica that knows the id writes no new record, and repeats its acknowledgement.',
-    },
-  },
-  {
     name: 'dependency',
     title: 'A dependency arrives late',
     introduction:
       'Ann reaches only rm-1, and Bob only rm-2. Bob reads Ann’s rating and then adds his own, while the link from rm-1 to rm-3 holds its messages.',
+    prompt: 'What could a reader at rm-3 see, if rm-3 executed Bob’s update at once?',
+    chapter: 3,
+    features: [...KNOWN, 'gossip'],
     setUp: [cut('fe-1', 'rm-2'), cut('fe-1', 'rm-3'), cut('fe-2', 'rm-1'), cut('fe-2', 'rm-3')],
     cues: [
       cue(atOnce, hold('rm-1', 'rm-3')),
       cue(atOnce, rate('Ann', 5)),
       cue(calm, read('Bob')),
       cue(calm, rate('Bob', 1)),
-      cue(({ topic }) => topic === 'early', open('rm-1', 'rm-3')),
+      cue(about('early'), open('rm-1', 'rm-3')),
     ],
     end: {
       when: agreed,
@@ -160,11 +116,81 @@ export const SITUATIONS: readonly [Situation, ...Situation[]] = [
         'An update depends on all that its client has seen. Every replica executes it after those updates, in whatever order the records arrive.',
     },
   },
+];
+
+const TWO_COPIES: readonly Situation[] = [
+  {
+    name: 'update',
+    title: 'One update',
+    introduction:
+      'So far, an update was on one disk when its client got the reply, so a fire could still lose it. hearsay therefore sends each update to two replicas, and waits for both.',
+    prompt:
+      'New: the button Kill. Why does one update raise two columns at every replica, but only one at Ann?',
+    chapter: 2,
+    features: [...KNOWN, 'gossip', 'kill'],
+    setUp: [],
+    cues: [cue(atOnce, rate('Ann', 4))],
+    end: {
+      when: agreed,
+      lesson:
+        'Two replicas accept an update, and each writes a record. Gossip takes both records to every replica, which executes the update once.',
+    },
+  },
+  {
+    name: 'retry',
+    title: 'A retry',
+    introduction:
+      'Ann’s link breaks while the reply is on its way. She cannot know whether her rating was stored.',
+    prompt: 'How do the replicas recognize the second attempt?',
+    chapter: 2,
+    features: [...KNOWN, 'gossip', 'kill'],
+    setUp: [],
+    cues: [cue(atOnce, rate('Ann', 4)), cue(isTravelling('updated'), cut('Ann', 'fe-1'))],
+    end: {
+      when: agreed,
+      lesson:
+        'A retry keeps the update’s id. A replica that knows the id writes no new record, and repeats its acknowledgement.',
+    },
+  },
+  {
+    name: 'discard',
+    title: 'Discarding a record',
+    introduction:
+      'rm-3 hears nothing from its peers while Ann rates the film. Watch the log and the timestamp table of rm-1: when may its records go?',
+    prompt:
+      'New: the button Snapshot. Why must rm-1 keep its records, although it has executed them?',
+    chapter: 3,
+    features: [...KNOWN, 'gossip', 'kill', 'snapshot'],
+    setUp: [],
+    cues: [
+      cue(atOnce, hold('rm-1', 'rm-3')),
+      cue(atOnce, hold('rm-2', 'rm-3')),
+      cue(atOnce, rate('Ann', 4)),
+      cue(onlyRm3Lacks, { verb: 'snapshot', replica: 'rm-1' }),
+      cue(atOnce, open('rm-1', 'rm-3')),
+      cue(atOnce, open('rm-2', 'rm-3')),
+      cue((progress) => logOfRm1(progress)[0]?.status === 'discardable', {
+        verb: 'snapshot',
+        replica: 'rm-1',
+      }),
+    ],
+    end: {
+      when: about('discards'),
+      lesson:
+        'A replica keeps a record for peers that may lack it. The record may go when it is executed, the timestamp table shows it at every peer, and a snapshot includes its effect.',
+    },
+  },
+];
+
+const CONSISTENCY: readonly Situation[] = [
   {
     name: 'partition',
     title: 'A partition',
     introduction:
       'The network is split: Bob, fe-2 and rm-3 are on one side, and all other processes on the other side. Both clients rate the film.',
+    prompt: 'Which updates are concurrent, and how do the timestamps show that?',
+    chapter: 4,
+    features: KNOWN,
     setUp: [
       ...[cut('Ann', 'fe-2'), cut('Bob', 'fe-1'), cut('fe-1', 'rm-3')],
       ...[cut('fe-2', 'rm-1'), cut('fe-2', 'rm-2'), cut('rm-1', 'rm-3'), cut('rm-2', 'rm-3')],
@@ -184,27 +210,59 @@ export const SITUATIONS: readonly [Situation, ...Situation[]] = [
     },
   },
   {
-    name: 'discard',
-    title: 'Discarding a record',
+    name: 'fresh',
+    title: 'A fresh read',
     introduction:
-      'rm-3 hears nothing from its peers while Ann rates the film. Watch the log and the timestamp table of rm-1: when may its records go?',
-    setUp: [],
+      'Ann rates the film, and phones Bob to tell him. His timestamp knows nothing of her update. Gossip is off, and his front end reaches only rm-3 at first.',
+    prompt: 'New: the button Fresh read. Bob reads twice. Why must his second read wait for rm-2?',
+    chapter: 4,
+    features: [...KNOWN, 'gossip', 'fresh'],
+    isSparse: true,
+    setUp: [
+      cut('Ann', 'fe-2'),
+      cut('Bob', 'fe-1'),
+      cut('fe-1', 'rm-3'),
+      cut('fe-2', 'rm-1'),
+      gossip('off'),
+    ],
     cues: [
-      cue(atOnce, hold('rm-1', 'rm-3')),
-      cue(atOnce, hold('rm-2', 'rm-3')),
-      cue(atOnce, rate('Ann', 4)),
-      cue(onlyRm3Lacks, { verb: 'snapshot', replica: 'rm-1' }),
-      cue(atOnce, open('rm-1', 'rm-3')),
-      cue(atOnce, open('rm-2', 'rm-3')),
-      cue((progress) => logOfRm1(progress)[0]?.status === 'discardable', {
-        verb: 'snapshot',
-        replica: 'rm-1',
-      }),
+      cue(atOnce, cut('fe-2', 'rm-2')),
+      cue(atOnce, rate('Ann', 5)),
+      cue(calm, read('Bob')),
+      cue(calm, { verb: 'fresh', client: 'Bob' }),
+      cue(
+        ({ scene, topic }) => topic === 'fresh' && scene.trips.every(({ isRoutine }) => isRoutine),
+        open('fe-2', 'rm-2'),
+      ),
     ],
     end: {
-      when: ({ topic }) => topic === 'discards',
+      when: calm,
       lesson:
-        'A replica keeps a record for peers that may lack it. The record may go when it is executed, the timestamp table shows it at every peer, and a snapshot includes its effect.',
+        'A causal read includes what its own client has seen. A fresh read also includes the updates of others, because any two replicas include one of an update’s two disks.',
+    },
+  },
+  {
+    name: 'conflict',
+    title: 'Two conflicting writes',
+    introduction:
+      'Ann sets the show to 7 pm, and Bob sets it to 9 pm a moment later. Neither knows of the other, and the two replicas get the writes in opposite orders.',
+    prompt:
+      'New: the hour of the show. If each replica kept the write that arrives last, what would the two replicas have?',
+    chapter: 4,
+    cast: { processes: ['Ann', 'Bob', 'fe-1', 'fe-2', 'rm-1', 'rm-2'], keepsTimestamps: true },
+    features: ['timestamps', 'diagram', 'inside', 'messages', 'schedule', 'read', 'cut', 'drop'],
+    isSparse: true,
+    setUp: APART,
+    cues: [
+      cue(atOnce, hold('rm-1', 'rm-2')),
+      cue(atOnce, schedule('Ann', 7)),
+      cue(calm, schedule('Bob', 9)),
+      cue(calm, open('rm-1', 'rm-2')),
+    ],
+    end: {
+      when: agreed,
+      lesson:
+        'Concurrent writes to one value have no causal order, so their write times decide. All replicas agree, but the earlier write is overwritten without a warning.',
     },
   },
   {
@@ -212,13 +270,26 @@ export const SITUATIONS: readonly [Situation, ...Situation[]] = [
     title: 'An election',
     introduction:
       'Ratings can merge, but a ticket must not be sold twice. So a primary puts all sales in one order. The primary is killed, and then Bob wants a ticket.',
+    prompt:
+      'New: the primary’s log at each replica. A view is one primary’s term of office, and the commit number counts the entries that are final.',
+    chapter: 6,
+    features: [
+      'timestamps',
+      'diagram',
+      'order',
+      'discarding',
+      'messages',
+      'rate',
+      'read',
+      'take',
+      'cut',
+      'drop',
+      'kill',
+    ],
     setUp: [],
     cues: [
-      { when: atOnce, action: (scene) => ({ verb: 'kill', replica: primaryOf(scene) ?? 'rm-1' }) },
-      cue((progress) => primaryOf(progress.scene) !== undefined && calm(progress), {
-        verb: 'take',
-        client: 'Bob',
-      }),
+      { when: atOnce, action: (scene) => kill(primaryOf(scene) ?? 'rm-1') },
+      cue((progress) => primaryOf(progress.scene) !== undefined && calm(progress), take('Bob')),
     ],
     end: {
       when: calm,
@@ -231,8 +302,26 @@ export const SITUATIONS: readonly [Situation, ...Situation[]] = [
     title: 'Free play',
     introduction:
       'Let Ann and Bob rate and read. Hold or cut a link, or kill a replica, at any step.',
+    prompt:
+      'All panels and controls are here. Can you make a client read older data than it has seen, without Forget?',
+    chapter: 5,
+    features: ALL_FEATURES,
     setUp: [],
     cues: [],
     end: null,
   },
 ];
+
+export const PARTS: readonly {
+  readonly title: string;
+  readonly situations: readonly Situation[];
+}[] = [
+  { title: 'The problem', situations: PROBLEM },
+  { title: 'Lazy replication', situations: [...COUNTING, ...THREE_REPLICAS] },
+  { title: 'Two copies of each update', situations: TWO_COPIES },
+  { title: 'Consistency and order', situations: CONSISTENCY },
+];
+
+export const SITUATIONS: readonly Situation[] = PARTS.flatMap(({ situations }) => situations);
+
+export const [FIRST_SITUATION] = PROBLEM;

@@ -3,14 +3,11 @@
  * new action replays the cores from the seed.
  */
 
-import { toTraceEvent } from '../../src/platform/observe/trace.js';
-import type { TraceEvent } from '../../src/wire/messages.js';
 import type { Action } from './actions.js';
-import type { Trip } from './trips.js';
-import { type Narration, narrate, narrateAction } from './narration.js';
+import { type Narration, narrate, narrateAction } from './narration/narration.js';
 import { type Scene, sceneOf } from './scene.js';
-import type { Situation } from './situations.js';
-import { type Happening, World } from './world.js';
+import { isPlain, type Situation } from './script.js';
+import { FULL_CAST, type Happening, nothing, World } from './world.js';
 
 /** Includes the hidden steps, of which an idle cluster takes about 15 a second. */
 export const STEPS_MAX = 3000;
@@ -38,15 +35,11 @@ export interface Plan {
   readonly actions: readonly TimedAction[];
 }
 
-export interface Step extends Narration {
+export interface Step extends Narration, Readonly<Omit<Happening, 'stepped'>> {
   /** `lesson` ends a script, and `idle` is a time with only routine steps. */
   readonly kind: 'introduction' | 'action' | 'event' | 'lesson' | 'idle';
   readonly scene: Scene;
-  /** The process that has acted, or null. */
-  readonly host: string | null;
-  readonly received: Trip | null;
-  readonly sent: readonly Trip[];
-  readonly traces: readonly TraceEvent[];
+  readonly action: Action | null;
 }
 
 export class Timeline {
@@ -63,16 +56,18 @@ export class Timeline {
   constructor(plan: Plan, steps = 0) {
     const { situation, seed, actions } = plan;
     this.plan = plan;
-    this.#world = new World(seed);
+    this.#world = new World(seed, situation.cast ?? FULL_CAST);
     this.#settle();
     for (const action of situation.setUp) {
       this.#world.perform(action);
       this.#settle();
     }
+    for (const client of this.#world.clients) client.lastOutcome = null;
     this.#scene = sceneOf(this.#world);
     this.#eventfulAtMs = this.#scene.nowMs;
     this.#remark('introduction', situation.introduction);
     this.#playBeyond(Math.max(steps, (actions.at(-1)?.after ?? 0) + 1));
+    if (actions.length === 0 && situation.end !== null) this.playScript();
   }
 
   get steps(): readonly Step[] {
@@ -82,6 +77,12 @@ export class Timeline {
   /** Plays on towards the next lesson or idle time. */
   extend(): void {
     this.#playBeyond(this.#steps.length);
+  }
+
+  /** Plays to the end of the script, and returns the steps up to its lesson. */
+  playScript(): readonly Step[] {
+    while (!this.#hasEnded && this.#steps.length <= STEPS_MAX) this.extend();
+    return this.#steps.slice(0, this.#steps.findIndex(({ kind }) => kind === 'lesson') + 1);
   }
 
   /** Returns the timeline in which `action` follows a step. The student's later actions are dropped. */
@@ -125,17 +126,17 @@ export class Timeline {
     while (!this.#runNext()) {
       if (this.#world.time.nowMs - this.#eventfulAtMs < IDLE_MS) continue;
       this.#scene = sceneOf(this.#world, this.#scene);
-      return this.#remark(
-        'idle',
-        `${IDLE_MS / 1000} s pass with only routine messages, such as heartbeats.`,
-      );
+      const rest = isPlain(situation)
+        ? 'without news'
+        : 'with only routine messages, such as heartbeats';
+      return this.#remark('idle', `${IDLE_MS / 1000} s pass ${rest}.`);
     }
   }
 
   #perform(action: Action): void {
     const moment = this.#momentOf(this.#world.perform(action));
     const host = 'client' in action ? action.client : 'replica' in action ? action.replica : null;
-    this.#add('action', narrateAction(action, moment), { ...moment, host });
+    this.#add('action', narrateAction(action, moment), { ...moment, host }, action);
   }
 
   /** Runs one timer, and returns whether that made a step. */
@@ -153,25 +154,25 @@ export class Timeline {
     this.#scene = sceneOf(this.#world, before, happening.stepped);
     const parcel = happening.received?.parcel ?? null;
     const frontend = this.#world.frontends.find(({ name }) => name === happening.host);
-    const isPending =
-      parcel !== null && 'requestId' in parcel && frontend?.isPending(parcel.requestId) === true;
-    return { ...happening, before, after: this.#scene, isPending };
+    const awaited =
+      parcel !== null && 'requestId' in parcel ? frontend?.awaitedFor(parcel.requestId) : null;
+    const scenes = { before, after: this.#scene };
+    return { ...happening, ...scenes, awaited: awaited ?? null, situation: this.plan.situation };
   }
 
   #remark(kind: Step['kind'], sentence: string): void {
     const narration = { sentence, topic: null, vectors: [], isRoutine: false };
-    this.#add(kind, narration, { host: null, received: null, sent: [], traces: [] });
+    this.#add(kind, narration, nothing());
   }
 
   #add(
     kind: Step['kind'],
     narration: Narration,
-    happening: Omit<Happening, 'outcomes' | 'stepped'>,
+    { host, received, sent, traces, outcomes }: Happening,
+    action: Action | null = null,
   ): void {
-    const { host, received, sent } = happening;
     const scene = this.#scene;
-    const traces = happening.traces.map((trace) => toTraceEvent(trace, host ?? '', scene.nowMs));
-    this.#steps.push({ kind, ...narration, scene, host, received, sent, traces });
+    this.#steps.push({ kind, ...narration, scene, action, host, received, sent, traces, outcomes });
     if (!narration.isRoutine) this.#eventfulAtMs = scene.nowMs;
   }
 }

@@ -1,8 +1,10 @@
 /** Names the kinds of messages, and decides which of them a student sees by default. */
 
-import type { ArrowKind } from '../../src/tools/page/diagram.js';
+import { NOW } from '../../src/base/operation-description.js';
 import type { MessageKind } from '../../src/wire/messages.js';
 import type { Flight, Parcel } from '../cores/network.js';
+
+export type ArrowKind = 'request' | 'gossip' | 'fetch' | 'order';
 
 /** The messages that a student follows. All other messages are routine, and hidden with the heartbeats. */
 const FOLLOWED: { readonly [Kind in MessageKind]?: readonly [label: string, arrow: ArrowKind] } = {
@@ -10,14 +12,15 @@ const FOLLOWED: { readonly [Kind in MessageKind]?: readonly [label: string, arro
   update: ['update', 'request'],
   'client-query': ['query', 'request'],
   query: ['query', 'request'],
-  acknowledged: ['ack', 'answer'],
-  updated: ['done', 'answer'],
-  answer: ['answer', 'answer'],
-  answered: ['answer', 'answer'],
-  'forced-answered': ['result', 'answer'],
-  restamp: ['restamp', 'answer'],
-  declined: ['declined', 'answer'],
-  failed: ['error', 'answer'],
+  acknowledged: ['ack', 'request'],
+  updated: ['done', 'request'],
+  answer: ['answer', 'request'],
+  answered: ['answer', 'request'],
+  collected: ['report', 'request'],
+  'forced-answered': ['result', 'request'],
+  restamp: ['too old', 'request'],
+  declined: ['declined', 'request'],
+  failed: ['error', 'request'],
   gossip: ['gossip', 'gossip'],
   fetch: ['fetch', 'fetch'],
   fetched: ['records', 'fetch'],
@@ -32,28 +35,61 @@ const FOLLOWED: { readonly [Kind in MessageKind]?: readonly [label: string, arro
   state: ['log', 'order'],
 };
 
+/** The routine messages, with their label on the map and their words in a sentence. */
+const ROUTINE: Readonly<Record<string, readonly [label: string, words: string]>> = {
+  heartbeat: ['heartbeat', 'a heartbeat'],
+  hello: ['hello', 'a greeting'],
+  greeting: ['hello', 'a greeting'],
+  cancel: ['cancel', 'the cancellation of a request'],
+  configuration: ['members', 'the list of members'],
+  'gossip-acknowledged': ['receipt', 'a receipt for gossip'],
+  'claim-granted': ['welcome', 'the approval of a start'],
+  frozen: ['last count', 'the last count of an earlier start'],
+  nack: ['new view', 'the news of a later view'],
+};
+const UPKEEP = ['upkeep', 'a routine message'] as const;
+
 const followed = (parcel: Parcel) =>
   parcel === null || parcel.kind === 'greeting' ? undefined : FOLLOWED[parcel.kind];
 
-/** A parcel on its way, and whether it is hidden with the heartbeats. */
+/** A parcel on its way. */
 export interface Trip extends Flight {
+  /** The trip is hidden with the heartbeats. */
   readonly isRoutine: boolean;
+  /** The parcel is a front end's request for a second copy (rule A16), or a reply to that request. */
+  readonly isAboutCopy: boolean;
 }
 
-/** `cause` is the message that the sender has just received. A new fetch is added to `fetches`, and its repeats are routine. */
-export function tripOf(flight: Flight, cause: Trip | null, fetches: Set<string>): Trip {
-  const { from, to, parcel } = flight;
-  if (parcel?.kind === 'fetch') {
-    const key = JSON.stringify([from, to, parcel.ranges]);
-    const isRoutine = fetches.has(key);
-    fetches.add(key);
-    return { ...flight, isRoutine };
+/** Classifies the parcels of one run, in the order in which they are sent. */
+export class TripBook {
+  readonly #fetches = new Set<string>();
+  readonly #copyRequests = new Set<number>();
+
+  /** The repeats of a fetch are routine, until the student changes something. */
+  forgetFetches(): void {
+    this.#fetches.clear();
   }
-  // A backup answers each heartbeat with `prepare-ok`.
-  const isEcho =
-    (parcel?.kind === 'prepare-ok' && cause?.parcel?.kind === 'heartbeat') ||
-    (isFruitless(parcel) && cause?.isRoutine === true);
-  return { ...flight, isRoutine: isEcho || followed(parcel) === undefined };
+
+  /** `cause` is the message that the sender has just received. */
+  tripOf(flight: Flight, cause: Trip | null): Trip {
+    const { from, to, parcel } = flight;
+    if (parcel?.kind === 'fetch') {
+      const key = JSON.stringify([from, to, parcel.ranges]);
+      const isRoutine = this.#fetches.has(key);
+      this.#fetches.add(key);
+      return { ...flight, isRoutine, isAboutCopy: false };
+    }
+    if (parcel?.kind === 'query' && parcel.operation === NOW.name)
+      this.#copyRequests.add(parcel.requestId);
+    const isAboutCopy =
+      (parcel?.kind === 'query' || parcel?.kind === 'answer' || parcel?.kind === 'declined') &&
+      this.#copyRequests.has(parcel.requestId);
+    // A backup answers each heartbeat with `prepare-ok`.
+    const isEcho =
+      (parcel?.kind === 'prepare-ok' && cause?.parcel?.kind === 'heartbeat') ||
+      (isFruitless(parcel) && cause?.isRoutine === true);
+    return { ...flight, isRoutine: isEcho || followed(parcel) === undefined, isAboutCopy };
+  }
 }
 
 export const isFruitless = (parcel: Parcel): boolean =>
@@ -61,7 +97,11 @@ export const isFruitless = (parcel: Parcel): boolean =>
 
 export const arrowOf = (parcel: Parcel): ArrowKind => followed(parcel)?.[1] ?? 'request';
 
-export function labelOfParcel(parcel: Parcel): string {
+export function labelOfTrip({ parcel, isAboutCopy }: Trip): string {
   if (parcel === null) return 'close';
-  return followed(parcel)?.[0] ?? (parcel.kind === 'greeting' ? 'hello' : parcel.kind);
+  if (isAboutCopy && parcel.kind !== 'declined')
+    return parcel.kind === 'query' ? 'copy?' : 'copied';
+  return (followed(parcel) ?? ROUTINE[parcel.kind] ?? UPKEEP)[0];
 }
+
+export const routineText = (parcel: Parcel): string => (ROUTINE[parcel?.kind ?? ''] ?? UPKEEP)[1];

@@ -1,5 +1,5 @@
 /**
- * Runs the production cores of two clients, two front ends and three replicas, one event at a time. The seed and the
+ * Runs the production cores of a situation's clients, front ends and replicas, one event at a time. The seed and the
  * actions determine everything that happens.
  */
 
@@ -15,11 +15,19 @@ import type { Flight, Parcel } from '../cores/network.js';
 import type { Node } from '../cores/node.js';
 import { bodyOf } from '../cores/requests.js';
 import type { Action } from './actions.js';
-import { CLIENTS, FRONTENDS, type Link, type LinkState, REPLICAS } from './cast.js';
+import {
+  CLIENTS,
+  FRONTENDS,
+  isReplica,
+  type Link,
+  type LinkState,
+  PROCESSES,
+  type ProcessName,
+} from './cast.js';
 import { Cinema, orderingOf } from './cinema.js';
 import { ClientHost, type Outcome } from './client-host.js';
 import { FrontendHost } from './frontend-host.js';
-import { type Trip, tripOf } from './trips.js';
+import { type Trip, TripBook } from './trips.js';
 
 /** Both ways of a fetch fit into the time for which a replica waits for a missing body (rule A4). */
 const NETWORK_MS = { least: 8, spread: 4 };
@@ -50,7 +58,7 @@ export interface Happening {
   readonly outcomes: Outcome[];
 }
 
-const nothing = (): Happening => ({
+export const nothing = (): Happening => ({
   host: null,
   received: null,
   stepped: new Set(),
@@ -59,31 +67,43 @@ const nothing = (): Happening => ({
   outcomes: [],
 });
 
+export interface Cast {
+  /** The replicas must be the first of `REPLICAS`. */
+  readonly processes: readonly ProcessName[];
+  /** If false, the clients discard the timestamp of each reply. */
+  readonly keepsTimestamps: boolean;
+}
+
+export const FULL_CAST: Cast = { processes: PROCESSES, keepsTimestamps: true };
+
 export class World extends Cluster {
+  readonly cast: Cast;
   readonly clients: readonly ClientHost[];
   readonly frontends: readonly FrontendHost[];
   gossip: 'on' | 'off' = 'on';
   /** The parcels on their way, oldest first. */
   trips: readonly Trip[] = [];
   readonly #tripOf = new WeakMap<Flight, Trip>();
-  /** The fetches that were sent since the last action. */
-  readonly #fetches = new Set<string>();
+  readonly #book = new TripBook();
   #happening = nothing();
 
-  constructor(seed: number) {
+  constructor(seed: number, cast: Cast) {
     super({
       seed,
       networkMs: (random) => NETWORK_MS.least + random.below(NETWORK_MS.spread),
       diskMs: () => DISK_MS,
     });
+    this.cast = cast;
+    const { processes, keepsTimestamps } = cast;
+    const isInCast = (name: ProcessName): boolean => processes.includes(name);
     const surroundings = { time: this.time, network: this.network };
-    this.frontends = FRONTENDS.map(
+    this.frontends = FRONTENDS.filter(isInCast).map(
       (name, index) => new FrontendHost(name, 1 + index * REQUEST_IDS, surroundings),
     );
-    this.clients = CLIENTS.map(
+    this.clients = CLIENTS.filter(isInCast).map(
       (name, index) =>
         new ClientHost({
-          ...{ ...surroundings, name, frontend: FRONTENDS[index] ?? 'fe-1' },
+          ...{ ...surroundings, name, keepsTimestamps, frontend: FRONTENDS[index] ?? 'fe-1' },
           isOpen: (frontend) => this.stateOf([name, frontend]) === 'open',
           onOutcome: (outcome) => {
             this.#happening.host = name;
@@ -91,12 +111,14 @@ export class World extends Cluster {
           },
         }),
     );
-    this.form(REPLICAS.length, new Cinema());
+    this.form(processes.filter(isReplica).length, new Cinema());
     this.#keepDialling();
     while (this.readyLeader === null) this.runNext();
   }
 
   stateOf([one, other]: Link): LinkState {
+    const { processes } = this.cast;
+    if (!processes.includes(one) || !processes.includes(other)) return 'cut';
     if (this.links.isSevered(one, other)) return 'cut';
     return this.network.isBlocked(one, other) ? 'held' : 'open';
   }
@@ -107,7 +129,7 @@ export class World extends Cluster {
   }
 
   perform(action: Action): Happening {
-    this.#fetches.clear();
+    this.#book.forgetFetches();
     return this.#observe(() => this.#perform(action));
   }
 
@@ -120,7 +142,7 @@ export class World extends Cluster {
     for (const flight of this.network.flights) {
       let trip = this.#tripOf.get(flight);
       if (trip === undefined) {
-        trip = tripOf(flight, happening.received, this.#fetches);
+        trip = this.#book.tripOf(flight, happening.received);
         this.#tripOf.set(flight, trip);
         happening.sent.push(trip);
       }
@@ -138,9 +160,17 @@ export class World extends Cluster {
     if (action.verb === 'gossip') {
       this.gossip = action.value;
       for (const node of this.running) this.#applyGossipSwitch(node);
-    } else if (action.verb === 'kill') this.crash(action.replica);
-    else if (action.verb === 'snapshot') this.save(action.replica);
-    else if (this.node(action.replica).state === null) this.start(action.replica);
+    } else if (action.verb === 'drop') {
+      if (this.trips.some(({ id, isRoutine }) => id === action.message && !isRoutine))
+        this.network.drop(action.message);
+    } else this.#disturb(this.node(action.replica), action.verb);
+  }
+
+  #disturb(node: Node, verb: 'kill' | 'start' | 'snapshot' | 'destroy'): void {
+    if (verb === 'snapshot') this.save(node.place);
+    else if (verb !== 'start') this.crash(node.place);
+    else if (node.state === null && node.directory !== null) this.start(node.place);
+    if (verb === 'destroy') node.directory = null;
   }
 
   #changeLink([one, other]: Link, verb: 'hold' | 'cut' | 'open'): void {
@@ -160,7 +190,7 @@ export class World extends Cluster {
     const { network, links } = this;
     const endOf = (place: string) =>
       ({ place, greeting: { kind: 'greeting', counterpart: frontendNamed(place) } }) as const;
-    for (const frontend of FRONTENDS) {
+    for (const { name: frontend } of this.frontends) {
       for (const { place, state } of this.nodes) {
         if (state === null || links.isSevered(frontend, place)) continue;
         if (!network.areConnected(frontend, place))

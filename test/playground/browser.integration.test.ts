@@ -5,12 +5,14 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 import { addressOf } from '../../lab/playground/address.js';
+import { Player } from '../../lab/playground/player.js';
 import { SITUATIONS } from '../../lab/playground/situations.js';
 import { STEPS_MAX, Timeline } from '../../lab/playground/timeline.js';
 import { ROOT } from '../docs/pages.js';
 import { closePages, executablePath, sharedBrowser } from '../tools/page/browser.js';
+import { PREDICTIONS, sheetOf } from './solutions.js';
 
 const FILE = join(ROOT, 'dist/src/page/files/playground.html');
 const ADDRESS = pathToFileURL(FILE).href;
@@ -70,6 +72,12 @@ describe('the playground', () => {
     expect(gzipSync(readFileSync(FILE)).length).to.be.below(400_000);
   });
 
+  it('begins with one server and six controls', async () => {
+    expect(await sentence()).to.include('on one server');
+    const controls = page.locator(':is(button, input, select, a, summary, [tabindex]):visible');
+    expect(await controls.count()).to.be.within(1, 6);
+  });
+
   for (const { name, title } of SITUATIONS) {
     it(`steps through “${title}” as in Node, and back through the same states`, async () => {
       const { steps } = new Timeline(addressOf(`situation=${name}&end`).plan);
@@ -97,7 +105,7 @@ describe('the playground', () => {
     });
     await tabTo('Message update from fe-1 to rm-1');
     await page.keyboard.press('Enter');
-    expect(await page.textContent('.details')).to.include('"stars": 4');
+    expect(await page.textContent('.details')).to.include('rate 4★');
     await page.keyboard.press('Space');
     await page.waitForSelector('[data-topic=accepts]');
     await page.keyboard.press('Space');
@@ -112,6 +120,51 @@ describe('the playground', () => {
       'rm-1 is killed.',
       processes,
     ]);
+  });
+
+  it('drops a message by keyboard', async () => {
+    await follow('situation=update&event=2&end');
+    await tabTo('Message update from fe-1 to rm-1');
+    await page.keyboard.press('Enter');
+    await tabTo('Drop this message');
+    await page.keyboard.press('Enter');
+    expect(await sentence()).to.equal('The message “update” from fe-1 to rm-1 is lost.');
+    expect(await page.locator('.diagram .arrow.lost').count()).to.equal(1);
+  });
+
+  it('judges a prediction that is typed, and then offers another variant', async () => {
+    const link = 'exercise=merge&variant=3&end';
+    await follow(link);
+    await page.locator('.task input').first().focus();
+    const right = PREDICTIONS['merge']?.(sheetOf(new Player(link))) ?? [];
+    for (const count of right)
+      await page.keyboard.type(`${count}`).then(() => page.keyboard.press('Tab'));
+    await page.keyboard.press('Enter');
+    expect(await page.textContent('.verdict')).to.match(/^Right/);
+    await page.waitForURL(new RegExp(`answer=${right.join('.')}&`));
+    await tabTo('Another variant');
+    await page.keyboard.press('Enter');
+    expect(await page.locator('.task input:enabled').first().inputValue()).to.equal('');
+    await page.waitForURL(/variant=\d+&event/);
+    await page.goBack();
+    await page.waitForSelector('.task[data-state=solved]');
+  });
+
+  it('judges a goal that is reached by keyboard', async () => {
+    await follow('exercise=wait&variant=3&end');
+    const use = async (target: Locator, key = 'Enter'): Promise<void> => {
+      await target.press(key);
+      await page.getByRole('button', { name: 'Skip' }).press('Enter');
+    };
+    const bob = page.getByRole('region', { name: 'Bob' });
+    await use(page.getByLabel('Gossip is on'), 'Space');
+    await use(bob.getByText('3★'));
+    await page.getByLabel('Link Bob to fe-2').press('Enter');
+    await use(page.getByRole('button', { name: 'Cut', exact: true }));
+    expect(await page.textContent('.verdict')).to.include('used 3 of 6 actions');
+    await use(bob.getByRole('button', { name: 'Read' }));
+    expect(await page.textContent('.verdict')).to.include('Solved');
+    expect(await sentence()).to.include('waits: the query needs');
   });
 
   it('takes a step back after 200 steps within 0.3 s', async () => {
@@ -130,7 +183,7 @@ describe('the playground', () => {
       }
       return times;
     })()`);
-    expect(await page.textContent('.count')).to.include(`Step ${Number(position) - 3} `);
+    expect(await page.textContent('.count')).to.equal(`Step ${Number(position) - 3}`);
     expect(Math.min(...timesMs)).to.be.below(300);
   });
 
@@ -147,5 +200,15 @@ describe('the playground', () => {
       'there is no situation "<b>gone</b>"',
     );
     expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(360);
+  });
+
+  it('keeps the sentence and Next in view on a phone, down to the last button', async () => {
+    await follow('situation=free&end');
+    await page.getByRole('button', { name: 'Kill' }).last().click();
+    expect(await page.evaluate('scrollY')).to.be.above(740);
+    for (const selector of ['.sentence', '.transport .main']) {
+      const { y = -1, height = 0 } = (await page.locator(selector).boundingBox()) ?? {};
+      expect(y, selector).to.be.within(0, 740 - height);
+    }
   });
 });

@@ -3,11 +3,13 @@
 import { expect } from 'chai';
 import { ALL_ACTIONS, nameOfAction } from '../../lab/playground/actions.js';
 import { ACTIONS_MAX, addressOf, fragmentOf, SEED_MAX } from '../../lab/playground/address.js';
+import { EXERCISES } from '../../lab/playground/exercises/index.js';
 import { Player } from '../../lab/playground/player.js';
+import { SITUATIONS } from '../../lab/playground/situations.js';
 import { STEPS_MAX } from '../../lab/playground/timeline.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { labelOf } from '../../src/client/status/inspection-notes.js';
-import { blocks } from '../docs/pages.js';
+import { blocks, read } from '../docs/pages.js';
 
 const stateOf = ({ step }: Player): string => JSON.stringify(step);
 
@@ -97,7 +99,7 @@ describe("the playground's player", () => {
   });
 
   it('hides heartbeats until they are asked for, and pauses at a lesson', () => {
-    const player = new Player('');
+    const player = new Player('#situation=update&end');
     player.toggle();
     while (player.isPlaying) player.playOn();
     expect(player.step.kind).to.equal('lesson');
@@ -112,6 +114,31 @@ describe("the playground's player", () => {
     player.goTo(0);
     player.forward();
     expect(player.step.sentence).to.include('sends a heartbeat');
+  });
+
+  it('turns from a lesson to the next situation, from the first screen to free play', () => {
+    const player = new Player('');
+    const names = new Set<string>();
+    for (let count = 0; player.situation.end !== null && count < 1000; count++) {
+      names.add(player.situation.name);
+      player.next();
+    }
+    expect([...names, 'free']).to.deep.equal(SITUATIONS.map(({ name }) => name));
+  });
+
+  it('skips to the step at which no client waits and no message travels', () => {
+    const player = new Player('#situation=free&actions=0.rate.Ann.4&event=1&end');
+    player.skip();
+    expect(player.step.sentence).to.include('Ann gets the reply');
+  });
+
+  it('loses only the dropped message, and replays that from the link', () => {
+    const player = new Player('#situation=free&actions=0.rate.Ann.4&event=2&end');
+    const [dropped, kept] = player.step.sent;
+    player.act({ verb: 'drop', message: dropped?.id ?? 0 });
+    const { step } = new Player(fragmentOf(player.address));
+    expect(step.sentence).to.equal('The message “update” from fe-1 to rm-1 is lost.');
+    expect(step.scene.trips.map(({ id }) => id)).to.deep.equal([kept?.id]);
   });
 
   it('plays only a little in advance of a run that never rests', () => {
@@ -141,7 +168,12 @@ describe("the playground's links", () => {
       action: longest as (typeof ALL_ACTIONS)[number],
     }));
     const { situation } = addressOf('situation=dependency&end').plan;
-    const address = { plan: { situation, seed: SEED_MAX, actions }, step: STEPS_MAX };
+    const address = {
+      plan: { situation, seed: SEED_MAX, actions },
+      step: STEPS_MAX,
+      posed: null,
+      answer: null,
+    };
     expect(addressOf(fragmentOf(address))).to.deep.equal(address);
   });
 
@@ -149,6 +181,29 @@ describe("the playground's links", () => {
     const [link = ''] = blocks('docs/course/playground.md', 'text');
     const { step, trouble } = new Player(link.trim().slice(link.indexOf('#')));
     expect([trouble, step.kind, step.host]).to.deep.equal([null, 'action', 'Ann']);
+  });
+
+  it('are all in the manual, with their titles', () => {
+    const page = read('docs/course/playground.md');
+    const rows = [...page.matchAll(/^\| E?\d+\. (.*?) \| `(.*?)` \|/gm)].map(([, title, link]) => [
+      title,
+      link,
+    ]);
+    expect(rows).to.deep.equal([
+      ...SITUATIONS.map(({ name, title }) => [title, `#situation=${name}&end`]),
+      ...EXERCISES.map(({ name, title }) => [title, `#exercise=${name}&end`]),
+    ]);
+  });
+
+  it('of 0.4.0 show the step that they showed then', () => {
+    const shown = JSON.parse(read('test/playground/links-0.4.0.json')) as Record<string, string>;
+    for (const [link, then] of Object.entries(shown)) {
+      const { kind, host, scene } = new Player(link).step;
+      const values = Object.values(scene.replicas).map(
+        (replica) => replica?.inspection.valueTimestamp.join() ?? 'down',
+      );
+      expect([kind, host, scene.nowMs, ...values].join(' '), link).to.equal(then);
+    }
   });
 
   it('are refused wherever they are cut short', () => {
@@ -164,6 +219,7 @@ describe("the playground's links", () => {
     'event=1&event=2': 'it has the part "event" twice',
     'actions=0.rate.Ann.6&event=1': 'there is no action "0.rate.Ann.6"',
     'actions=0.cut.Ann.rm-1&event=1': 'there is no action',
+    'situation=server&actions=0.rate.Bob.4&event=1': 'there is no action',
     'actions=2.read.Ann_2.read.Bob&event=1': 'the action "2.read.Bob" is out of order',
     [`actions=${STEPS_MAX}.read.Ann&event=1`]:
       'the event of an action must be a whole number up to 2999',

@@ -1,8 +1,9 @@
-/** Shows the choice of situations, and the controls that move through time. */
+/** Shows the choice of situations and exercises, and the controls that move through time. */
 
+import { EXERCISES } from '../exercises/index.js';
 import type { Player } from '../player.js';
-import { SITUATIONS } from '../situations.js';
-import { TermsButton } from './terms-button.js';
+import { PARTS, SITUATIONS } from '../situations.js';
+import { openGuide } from './guide-view.js';
 
 export interface Controlled {
   readonly player: Player;
@@ -10,77 +11,109 @@ export interface Controlled {
   readonly change: (how: (player: Player) => void) => void;
 }
 
-export function ControlsView({ player, change }: Controlled) {
-  const { stops, index, isPlaying, showsHeartbeats, timeline } = player;
+/** The names of the exercises that the student has solved since the page was loaded. */
+type Props = Controlled & { readonly solved: ReadonlySet<string> };
+
+export function ControlsView({ player, change, solved }: Props) {
+  const { stops, index, isPlaying, showsHeartbeats, posed, awaitsAnswer, situation } = player;
   const position = stops.indexOf(index);
   const count = `Step ${position} of ${stops.length - 1}`;
-  const elapsedMs = player.step.scene.nowMs - (timeline.steps[0]?.scene.nowMs ?? 0);
+  const isInteractive = player.has('diagram');
+  const button = (label: string, title: string, how: () => void, name = '') => (
+    <button
+      type="button"
+      class={name}
+      title={title}
+      disabled={awaitsAnswer}
+      onClick={() => change(how)}
+    >
+      {label}
+    </button>
+  );
+  const firstExercise =
+    EXERCISES.find(({ chapter }) => chapter === situation.chapter) ?? EXERCISES[0];
   return (
     <header class="controls">
       <h1>
         hearsay <small>playground</small>
       </h1>
-      <select
-        aria-label="Situation"
-        value={timeline.plan.situation.name}
-        onChange={({ currentTarget }) => {
-          const situation = SITUATIONS[currentTarget.selectedIndex] ?? SITUATIONS[0];
-          change(() => player.restart({ situation }));
-        }}
-      >
-        {SITUATIONS.map(({ name, title }, place) => (
-          <option value={name}>{`${place + 1}. ${title}`}</option>
-        ))}
-      </select>
-      <div class="buttons">
-        <button type="button" title="Left arrow" onClick={() => change(() => player.back())}>
-          Back
-        </button>
-        <button
-          type="button"
-          class="play"
-          title="Space"
-          onClick={() => change(() => player.toggle())}
-        >
-          {isPlaying ? 'Pause' : 'Play'}
-        </button>
-        <button
-          type="button"
-          class="main"
-          title="Right arrow"
-          onClick={() => change(() => player.forward())}
-        >
-          Next
-        </button>
+      <Choice {...{ player, change, solved }} />
+      <div class="buttons transport">
+        {button('Back', 'Left arrow', () => player.back())}
+        {button(isPlaying ? 'Pause' : 'Play', 'Space', () => player.toggle(), 'play')}
+        {button('Next', 'Right arrow', () => player.next(), 'main')}
+        {isInteractive && button('Skip', 'Step on until no message travels', () => player.skip())}
       </div>
-      <input
-        type="range"
-        aria-label="Step"
-        aria-valuetext={count}
-        max={stops.length - 1}
-        value={position}
-        onInput={({ currentTarget }) =>
-          change(() => player.goTo(stops[currentTarget.valueAsNumber] ?? 0))
-        }
-      />
-      <span class="count">
-        {count}
-        <small title="The address names the event, which counts hidden steps too">
-          event {index}, {elapsedMs} ms
-        </small>
-      </span>
-      <label>
+      {isInteractive && (
         <input
-          type="checkbox"
-          checked={showsHeartbeats}
-          onChange={() => change(() => (player.showsHeartbeats = !showsHeartbeats))}
-        />{' '}
-        Heartbeats
-      </label>
-      <button type="button" onClick={() => change(() => player.restart({}))}>
-        Reset
+          type="range"
+          aria-label="Step"
+          aria-valuetext={count}
+          disabled={awaitsAnswer}
+          max={stops.length - 1}
+          value={position}
+          onInput={({ currentTarget }) =>
+            change(() => player.goTo(stops[currentTarget.valueAsNumber] ?? 0))
+          }
+        />
+      )}
+      <span class="count">
+        {situation.end === null || awaitsAnswer ? `Step ${position}` : count}
+      </span>
+      {player.has('heartbeats') && (
+        <label>
+          <input
+            type="checkbox"
+            checked={showsHeartbeats}
+            onChange={() => change(() => (player.showsHeartbeats = !showsHeartbeats))}
+          />{' '}
+          Heartbeats
+        </label>
+      )}
+      {isInteractive && button('Reset', 'Undo your actions', () => player.reset())}
+      {posed === null && firstExercise !== undefined && (
+        <button type="button" onClick={() => change(() => player.beginExercise(firstExercise))}>
+          Exercises
+        </button>
+      )}
+      <button type="button" onClick={openGuide}>
+        Help
       </button>
-      <TermsButton label="Terms" />
     </header>
+  );
+}
+
+const CHAPTERS = [...new Set(EXERCISES.map(({ chapter }) => chapter))];
+
+function Choice({ player, change, solved }: Props) {
+  const choose = (name: string): void => {
+    const situation = SITUATIONS.find((each) => each.name === name);
+    const exercise = EXERCISES.find((each) => `exercise ${each.name}` === name);
+    if (situation !== undefined) player.begin(situation);
+    if (exercise !== undefined) player.beginExercise(exercise);
+  };
+  return (
+    <select
+      aria-label="Situation"
+      value={`${player.posed === null ? '' : 'exercise '}${player.situation.name}`}
+      onChange={({ currentTarget }) => change(() => choose(currentTarget.value))}
+    >
+      {PARTS.map(({ title, situations }) => (
+        <optgroup label={title}>
+          {situations.map((each) => (
+            <option value={each.name}>{`${SITUATIONS.indexOf(each) + 1}. ${each.title}`}</option>
+          ))}
+        </optgroup>
+      ))}
+      {CHAPTERS.map((chapter) => (
+        <optgroup label={`Exercises for chapter ${chapter} of the course`}>
+          {EXERCISES.filter((each) => each.chapter === chapter).map((each) => (
+            <option value={`exercise ${each.name}`}>
+              {`E${EXERCISES.indexOf(each) + 1}. ${each.title}${solved.has(each.name) ? ' ✓' : ''}`}
+            </option>
+          ))}
+        </optgroup>
+      ))}
+    </select>
   );
 }

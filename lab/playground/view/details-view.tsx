@@ -2,11 +2,10 @@
 
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Action } from '../actions.js';
-import { type Link, LINKS } from '../cast.js';
+import { type Link, linkIndexOf, LINKS } from '../cast.js';
 import { contentsOf } from '../message-contents.js';
 import type { Player } from '../player.js';
-import { linkIndexOf, type Scene } from '../scene.js';
-import { labelOfParcel, type Trip } from '../trips.js';
+import { labelOfTrip, type Trip } from '../trips.js';
 import { shownTrips } from './map-view.js';
 import { Prose } from './prose.js';
 import { VectorsView } from './vectors-view.js';
@@ -21,8 +20,7 @@ interface Props {
   readonly act: (action: Action) => void;
 }
 
-const titleOf = ({ parcel, from, to }: Trip): string =>
-  `${labelOfParcel(parcel)} from ${from} to ${to}`;
+const titleOf = (trip: Trip): string => `${labelOfTrip(trip)} from ${trip.from} to ${trip.to}`;
 
 export function DetailsView({ player, selection, select, act }: Props) {
   const section = useRef<HTMLElement>(null);
@@ -50,7 +48,7 @@ export function DetailsView({ player, selection, select, act }: Props) {
       {'link' in selection ? (
         <LinkDetails {...{ player, select, act }} link={selection.link} />
       ) : (
-        <MessageDetails scene={player.step.scene} trip={selection.trip} />
+        <MessageDetails {...{ player, select, act }} trip={selection.trip} />
       )}
       <button type="button" class="close" title="Escape" onClick={() => select(null)}>
         Close
@@ -68,7 +66,9 @@ const CHANGES = [
 function LinkDetails({ player, link, select, act }: Omit<Props, 'selection'> & { link: Link }) {
   const index = LINKS.indexOf(link);
   const now = player.step.scene.links[index];
-  const trips = shownTrips(player).filter((trip) => linkIndexOf(trip) === index);
+  const trips = shownTrips(player).filter(
+    (trip) => player.has('messages') && linkIndexOf(trip) === index,
+  );
   return (
     <>
       <div class="buttons">
@@ -95,18 +95,34 @@ function LinkDetails({ player, link, select, act }: Omit<Props, 'selection'> & {
   );
 }
 
-function MessageDetails({ scene, trip }: { scene: Scene; trip: Trip }) {
+function MessageDetails({ player, trip, select, act }: Omit<Props, 'selection'> & { trip: Trip }) {
+  const { scene } = player.step;
+  const mayDrop =
+    player.has('drop') && !trip.isRoutine && scene.trips.some(({ id }) => id === trip.id);
+  const drop = (): void => {
+    act({ verb: 'drop', message: trip.id });
+    select(null);
+  };
   const { vectors, fields } = contentsOf(scene, trip.parcel);
   return (
-    <div class="contents" tabIndex={0}>
-      <VectorsView scene={scene} vectors={vectors} />
-      <dl>
-        {fields.map(([name, text]) => (
-          <div>
-            <dt>{name}</dt> <dd>{text}</dd>
-          </div>
-        ))}
-      </dl>
-    </div>
+    <>
+      {mayDrop && (
+        <div class="buttons">
+          <button type="button" onClick={drop}>
+            Drop this message
+          </button>
+        </div>
+      )}
+      <div class="contents" tabIndex={0}>
+        <VectorsView scene={scene} vectors={vectors} />
+        <dl>
+          {fields.map(([name, text]) => (
+            <div>
+              <dt>{name}</dt> <dd>{text}</dd>
+            </div>
+          ))}
+        </dl>
+      </div>
+    </>
   );
 }

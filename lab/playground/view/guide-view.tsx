@@ -1,4 +1,4 @@
-/** Explains the playground's terms, and holds its rarely used controls. */
+/** Explains the playground's terms in a dialog, which also holds the rarely used controls. */
 
 import { SEED_MAX } from '../address.js';
 import type { Controlled } from './controls-view.js';
@@ -35,18 +35,38 @@ const TERMS = [
   ],
   [
     'Primary and order',
-    'The sale of a ticket is a forced (totally ordered) update. The column “order” counts the primary’s entries. A view is one primary’s term of office, and begins with an empty entry. Ratings need none of this.',
+    'The sale of a ticket is a forced (totally ordered) update. The primary gives it an entry in a log, and the column “order” counts these entries. A view is one primary’s term of office. A filled entry is committed: a majority has it on disk.',
+  ],
+  [
+    'Causal and fresh reads',
+    'A causal read includes all that its client has seen. A fresh read asks two replicas, and so also includes every update that is on two disks.',
   ],
   [
     'Diagram',
-    'Time runs to the right. A hollow dot accepts an update, a full dot sends or executes it, and an orange ring waits. Click a dot to return to its step.',
+    'Time runs to the right. [1,0,0] is the new timestamp of a client, or the new value timestamp of a replica. A red line is a cut, and an orange line a held link. Click a dot to return to its step.',
   ],
 ] as const;
 
+export const openGuide = (): void => document.querySelector('dialog')?.showModal();
+
 export function GuideView({ player, change }: Controlled) {
+  const { seed } = player.timeline.plan;
   return (
-    <footer class="card guide" id="terms" tabIndex={-1}>
-      <h2>Terms</h2>
+    <dialog class="card guide" aria-label="Help">
+      <header>
+        <h2>Help</h2>
+        <button
+          type="button"
+          onClick={({ currentTarget }) => currentTarget.closest('dialog')?.close()}
+        >
+          Close
+        </button>
+      </header>
+      <p>
+        The arrow keys step, and the space bar plays. If you act at an earlier step, the run takes a
+        new course from there. The address replays what you see, so you can share a run or hand in a
+        solution.
+      </p>
       <dl>
         {TERMS.map(([term, meaning]) => (
           <div>
@@ -58,21 +78,23 @@ export function GuideView({ player, change }: Controlled) {
         ))}
       </dl>
       <div class="buttons">
-        <label title="Determines the delays of messages and the timeouts of elections">
-          Seed{' '}
-          <input
-            type="number"
-            required
-            min={0}
-            max={SEED_MAX}
-            key={player.timeline.plan.seed}
-            defaultValue={player.timeline.plan.seed}
-            onChange={({ currentTarget: input }) => {
-              if (input.reportValidity())
-                change(() => player.restart({ seed: input.valueAsNumber }));
-            }}
-          />
-        </label>
+        {player.posed === null && (
+          <label title="Determines the delays of messages and the timeouts of elections">
+            Seed{' '}
+            <input
+              type="number"
+              required
+              min={0}
+              max={SEED_MAX}
+              key={seed}
+              defaultValue={seed}
+              onChange={({ currentTarget: input }) => {
+                if (input.reportValidity())
+                  change(() => player.begin(player.situation, input.valueAsNumber));
+              }}
+            />
+          </label>
+        )}
         {location.protocol === 'file:' ? null : (
           <a href={location.pathname} download="hearsay-playground.html">
             Save the playground as one file
@@ -80,10 +102,10 @@ export function GuideView({ player, change }: Controlled) {
         )}
       </div>
       <p class="hint">
-        The arrow keys step, and the space bar plays. The address replays what you see, so you can
-        share it. This page runs hearsay’s real protocol code, with a simulated network, disks and
-        clock.
+        This page runs hearsay’s real protocol code, with a simulated network, disks and clock. The
+        course is the folder docs/course of hearsay. The paper is “Providing High Availability Using
+        Lazy Replication” by Ladin, Liskov, Shrira and Ghemawat (1992).
       </p>
-    </footer>
+    </dialog>
   );
 }

@@ -1,7 +1,7 @@
 /** Renders the playground, and connects its player to the keyboard, the clock and the address. */
 
 import { render } from 'preact';
-import { useEffect, useReducer, useState } from 'preact/hooks';
+import { useEffect, useReducer, useRef, useState } from 'preact/hooks';
 import type { Action } from '../actions.js';
 import { fragmentOf } from '../address.js';
 import { REPLICAS } from '../cast.js';
@@ -9,11 +9,12 @@ import { Player } from '../player.js';
 import { ClientsView } from './clients-view.js';
 import { ControlsView } from './controls-view.js';
 import { DetailsView, type Selection } from './details-view.js';
+import { DiagramView } from './diagram-view.js';
 import { GuideView } from './guide-view.js';
 import { MapView } from './map-view.js';
 import { ReplicaView } from './replica-view.js';
 import { StepView } from './step-view.js';
-import { StoryView } from './story-view.js';
+import { TaskView } from './task-view.js';
 
 /** A step stays for about as long as it takes to read its sentence. */
 const readingMs = (sentence: string): number => 600 + 25 * sentence.length;
@@ -21,23 +22,28 @@ const readingMs = (sentence: string): number => 600 + 25 * sentence.length;
 /** Safari limits how often a page may change its address. */
 const ADDRESS_DELAY_MS = 300;
 
+const VARIANTS = 9999;
+
 function Playground({ player }: { player: Player }) {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [selection, select] = useState<Selection | null>(null);
+  const [solved] = useState(() => new Set<string>());
   const change = (how: (player: Player) => void): void => {
+    const { situation } = player;
     try {
       how(player);
     } catch (error) {
       player.isPlaying = false;
       player.trouble = `The run has stopped at a bug in hearsay (${String(error)}). Please report it with this page’s address and your last action.`;
     }
-    // At the first step, the selection may belong to another situation.
-    if (player.index === 0) select(null);
+    if (player.index === 0 || player.situation !== situation) select(null);
+    if (player.situation !== situation) scrollTo(0, 0);
     redraw(null);
   };
   const act = (action: Action): void => change(() => player.act(action));
-  const { step, isPlaying, trouble } = player;
-  const fragment = fragmentOf(player.address);
+  const { step, isPlaying, trouble, posed, verdict } = player;
+  if (verdict?.state === 'solved') solved.add(player.situation.name);
+  useAddress(player);
 
   useEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
@@ -61,35 +67,34 @@ function Playground({ player }: { player: Player }) {
     return () => clearTimeout(timer);
   }, [isPlaying, step]);
 
-  useEffect(() => {
-    // A damaged link stays in the address, where the reader can compare it.
-    if (trouble !== null) return;
-    const timer = setTimeout(() => history.replaceState(null, '', fragment), ADDRESS_DELAY_MS);
-    return () => clearTimeout(timer);
-  }, [fragment, trouble]);
-
+  const size = player.has('inside') ? 'dense' : player.has('diagram') ? 'airy' : 'large';
   return (
     <>
-      <div class="stage">
-        <ControlsView player={player} change={change} />
+      <div class={`stage ${size}`}>
+        <ControlsView player={player} change={change} solved={solved} />
         {trouble === null ? null : (
           <p class="trouble" role="alert">
             {trouble}
           </p>
         )}
-        <StepView player={player} select={select} />
-        <div class="network">
-          <MapView player={player} selection={selection} select={select} act={act} />
-          {selection === null ? (
-            <StoryView player={player} goTo={(index) => change(() => player.goTo(index))} />
-          ) : (
-            <DetailsView player={player} selection={selection} select={select} act={act} />
+        <div class="lead">
+          <StepView player={player} select={select} />
+          {posed === null || verdict === null ? null : (
+            <TaskView key={posed} {...{ player, change, posed, verdict }} />
           )}
         </div>
+        <div class="network">
+          <MapView player={player} selection={selection} select={select} act={act} />
+          {selection !== null ? (
+            <DetailsView player={player} selection={selection} select={select} act={act} />
+          ) : player.has('diagram') ? (
+            <DiagramView player={player} goTo={(index) => change(() => player.goTo(index))} />
+          ) : null}
+        </div>
         <div class="processes">
-          <ClientsView step={step} act={act} />
-          {REPLICAS.map((name) => (
-            <ReplicaView name={name} step={step} act={act} />
+          <ClientsView player={player} act={act} />
+          {REPLICAS.filter((name) => name in step.scene.replicas).map((name) => (
+            <ReplicaView key={name} name={name} player={player} act={act} />
           ))}
         </div>
       </div>
@@ -98,17 +103,39 @@ function Playground({ player }: { player: Player }) {
   );
 }
 
+/** Keeps the run in the address. Each situation gets its own entry in the browser's history. */
+function useAddress({ address, situation, trouble }: Player): void {
+  const fragment = fragmentOf(address);
+  const written = useRef({ situation, hash: location.hash });
+  useEffect(() => {
+    // A damaged link stays in the address, where the reader can compare it.
+    if (trouble !== null) return;
+    const timer = setTimeout(() => {
+      // A followed link has its entry already.
+      const isNew =
+        written.current.situation !== situation && written.current.hash === location.hash;
+      history[isNew ? 'pushState' : 'replaceState'](null, '', fragment);
+      written.current = { situation, hash: location.hash };
+    }, ADDRESS_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, [fragment, trouble]);
+}
+
 /** Returns what a key does, unless the focused control or the browser needs that key. */
 function commandOf(event: KeyboardEvent): ((player: Player) => void) | null {
-  const { key, target, altKey, ctrlKey, metaKey } = event;
-  const isIn = (selector: string): boolean => target instanceof Element && target.matches(selector);
-  if (altKey || ctrlKey || metaKey || isIn('[type=number]')) return null;
-  if (key === 'ArrowRight') return (player) => player.forward();
+  const { key, target, altKey, ctrlKey, metaKey, repeat } = event;
+  const isIn = (selector: string): boolean =>
+    target instanceof Element && target.closest(selector) !== null;
+  if (altKey || ctrlKey || metaKey || isIn('[type=number], dialog')) return null;
+  // A key that is held down stops at the lesson.
+  if (key === 'ArrowRight') return (player) => (repeat && player.sequel !== null) || player.next();
   if (key === 'ArrowLeft') return (player) => player.back();
-  if (key === ' ' && !isIn('button, input, select, [role=button]'))
+  if (key === ' ' && !isIn('button, input, select, summary, [role=button]'))
     return (player) => player.toggle();
   return null;
 }
 
+const drawVariant = (): number => 1 + Math.floor(Math.random() * VARIANTS);
+
 const root = document.getElementById('playground');
-if (root !== null) render(<Playground player={new Player(location.hash)} />, root);
+if (root !== null) render(<Playground player={new Player(location.hash, drawVariant)} />, root);

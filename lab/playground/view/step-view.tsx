@@ -1,18 +1,11 @@
 /** Shows the sentence of a step, the rule behind the step, and the timestamps that the rule compares. */
 
+import { ruleOf } from '../narration/rules.js';
 import type { Player } from '../player.js';
-import { RULES } from '../rules.js';
-import type { Step } from '../timeline.js';
+import { isPlain } from '../script.js';
 import type { Select } from './details-view.js';
 import { Prose } from './prose.js';
 import { VectorsView } from './vectors-view.js';
-
-const HINTS: Partial<Record<Step['kind'], string>> = {
-  introduction:
-    'Press Next or the right arrow key. At any step, you can open a message, change a link, or kill a replica. The button Terms explains the words and the diagram.',
-  lesson:
-    'Choose the next situation, or go back and change what happens. Next lets the cluster run on.',
-};
 
 /** A sentence with more characters gets smaller type, so that it fits into two lines. */
 const LONG_SENTENCE = 130;
@@ -26,16 +19,26 @@ export function StepView({ player, select }: { player: Player; select: Select })
           <Prose text={sentence} />
         </p>
         <p class="rule">
-          {player.isScriptOver ? <b>The prepared part is over. </b> : null}
-          {topic === null ? HINTS[kind] : RULES[topic]}
+          {player.isScriptOver && kind !== 'lesson' ? <b>The prepared part is over. </b> : null}
+          <Prose text={commentOf(player)} />
         </p>
       </div>
       <VectorsView scene={scene} vectors={vectors} />
-      {received === null ? null : (
+      {received !== null && player.has('messages') && (
         <button type="button" onClick={() => select({ trip: received })}>
           Open message
         </button>
       )}
     </section>
   );
+}
+
+function commentOf({ step: { kind, topic }, situation, sequel, posed }: Player): string {
+  if (topic !== null) return ruleOf(topic, isPlain(situation));
+  if (kind === 'introduction' && posed === null) return situation.prompt;
+  if (kind === 'introduction' && posed?.task.kind === 'goal')
+    return 'Use the buttons below, and click links on the map. After an action, Next takes one step, and Skip runs on until no message travels.';
+  if (sequel === null) return '';
+  const more = isPlain(situation) ? '' : ` Chapter ${situation.chapter} of the course says more.`;
+  return `Press Next for “${sequel.title}”.${more}`;
 }

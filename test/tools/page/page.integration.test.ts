@@ -66,6 +66,7 @@ describe('the page', () => {
     await page.click('text=Playground');
     await page.click('button:text-is("Next")');
     expect(await page.textContent('.sentence')).to.include('sends update Ann:1');
+    await page.click('button:text-is("Help")');
     const [download] = await Promise.all([page.waitForEvent('download'), page.click('[download]')]);
     expect(download.suggestedFilename()).to.equal('hearsay-playground.html');
     expect(readFileSync(await download.path(), 'utf8')).to.equal(

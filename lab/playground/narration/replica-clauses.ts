@@ -1,12 +1,12 @@
 /** Puts the changes inside a replica into words, from its core's traces and two inspections. */
 
-import { nameOf, type Origin } from '../../src/base/ids.js';
-import type { Counts, InspectedRecord, Inspection } from '../../src/base/inspection.js';
-import { labelOf } from '../../src/client/status/inspection-notes.js';
-import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Query, Trace, Update } from '../../src/wire/messages.js';
-import { REPLICAS } from './cast.js';
-import type { Clause, Moment } from './clause.js';
+import { nameOf, type Origin } from '../../../src/base/ids.js';
+import type { Counts, InspectedRecord, Inspection } from '../../../src/base/inspection.js';
+import { labelOf } from '../../../src/client/status/inspection-notes.js';
+import { numberOf } from '../../../src/log/record.js';
+import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
+import type { Query, Trace, Update } from '../../../src/wire/messages.js';
+import { linkIndexOf, REPLICAS } from '../cast.js';
 import {
   entryText,
   listOf,
@@ -14,9 +14,12 @@ import {
   timestampText,
   type Vector,
   vectorOf,
-} from './notation.js';
-import { linkIndexOf, type Scene } from './scene.js';
-import { isFruitless } from './trips.js';
+  writeTimeText,
+} from '../notation.js';
+import type { RunningReplica, Scene } from '../scene.js';
+import { isFruitless } from '../trips.js';
+import { topicAt } from './cargo.js';
+import type { Clause, Moment } from './clause.js';
 
 const timestampOf = ({ origins }: Inspection, counts: Counts): VectorTimestamp =>
   VectorTimestamp.of(origins.map((origin, column) => [origin as Origin, counts[column] ?? 0]));
@@ -30,8 +33,13 @@ const except = (records: readonly InspectedRecord[], others: readonly InspectedR
     .filter(({ origin, seq }) => !others.some((each) => each.origin === origin && each.seq === seq))
     .toReversed();
 
-export function replicaClauses(moment: Moment, before: Inspection, after: Inspection): Clause[] {
+export function replicaClauses(
+  moment: Moment,
+  old: RunningReplica,
+  replica: RunningReplica,
+): Clause[] {
   const { received, traces } = moment;
+  const [before, after] = [old.inspection, replica.inspection];
   const scene = moment.after;
   const moved = [
     vectorOf(scene, 'value timestamp before', valueOf(before)),
@@ -43,9 +51,12 @@ export function replicaClauses(moment: Moment, before: Inspection, after: Inspec
     ...requestClauses(moment, after),
     ...unreachableClauses(moment, after),
     ...earlyClauses(scene, before, after),
-    ...traces.flatMap((trace) => traceClause(moment, trace, moved) ?? []),
+    ...traces.flatMap((trace) => traceClause(moment, trace, valueOf(after), moved) ?? []),
+    ...conflictClauses(moment, old, replica),
     ...(isReport ? reportClauses(scene, received.from, before, after) : []),
-    ...discardClauses(scene, before, after),
+    ...(moment.situation.features.includes('discarding')
+      ? discardClauses(scene, before, after)
+      : []),
   ];
 }
 
@@ -66,8 +77,14 @@ function requestClauses(
           ? `nothing from ${labelOf(scene, origin)}`
           : entryText(scene, { origin, seq });
       });
+    if (missing.length === 0)
+      return [
+        { text: 'lets the query wait for the entries that a peer has reported', topic: 'fresh' },
+      ];
     const [needs, has] = [request.prev, value].map((each) => listOf(entries(each)));
-    const text = `waits: the ${request.kind} needs ${needs}, and it has ${has}`;
+    const name = received?.isAboutCopy === true ? 'request for a copy' : request.kind;
+    const other = request.alternative === undefined ? '' : ' (or its alternative)';
+    const text = `waits: the ${name} needs ${needs}${other}, and it has ${has}`;
     return [{ text, topic: 'waits', vectors: comparison(scene, request, value) }];
   }
   const isAccepted = traces.some(({ event }) => event.startsWith('accepted '));
@@ -88,7 +105,7 @@ function unreachableClauses({ host, received, after: scene }: Moment, after: Ins
   if (range === undefined) return [];
   const origin = range.origin as Origin;
   const linkTo = (to: string) => scene.links[linkIndexOf({ from: host, to })];
-  const holders = REPLICAS.filter((peer) => {
+  const holders = REPLICAS.filter((peer) => peer in scene.replicas).filter((peer) => {
     const inside = scene.replicas[peer]?.inspection;
     if (inside === undefined) return peer === nameOf(origin);
     return peer !== host && timestampOf(inside, inside.replicaTimestamp).get(origin) >= range.to;
@@ -140,21 +157,51 @@ function earlyClauses(scene: Scene, before: Inspection, after: Inspection): Clau
   return [{ text: `holds ${name} back until it has ${listOf(missing)}`, topic: 'early', vectors }];
 }
 
-function traceClause(moment: Moment, trace: Trace, moved: readonly Vector[]): Clause | null {
+/** Explains which write to the show's hour wins, if the replica has executed a write and had a value before. */
+function conflictClauses(
+  { traces }: Moment,
+  old: RunningReplica,
+  { show }: RunningReplica,
+): Clause[] {
+  if (old.show === null || show === null) return [];
+  if (!traces.some(({ event }) => event === 'executed schedule')) return [];
+  const remark = `It ${show === old.show ? 'keeps' : 'changes to'} ${show.hour} pm, whose write time ${writeTimeText(show.stamp)} is the latest`;
+  return [{ text: '', remark, topic: 'conflict' }];
+}
+
+/** `value` is the value timestamp after the step. Unlike the trace, it has the columns that the replica has closed. */
+function traceClause(
+  moment: Moment,
+  trace: Trace,
+  value: VectorTimestamp,
+  moved: readonly Vector[],
+): Clause | null {
   const { event, id, detail, before = VectorTimestamp.zero, after = before } = trace;
   const scene = moment.after;
   const [range] = after.missingFrom(before);
   const record =
     range === undefined ? '' : entryText(scene, { origin: range.origin, seq: range.to });
   switch (event) {
-    case 'accepted rate': {
+    case 'accepted rate':
+    case 'accepted schedule': {
       const vectors = [
         vectorOf(scene, 'prev of the update', before),
         vectorOf(scene, `timestamp of ${record}`, after, before),
       ];
-      return { text: `accepts it as record ${record}`, topic: 'accepts', vectors };
+      // An update that has waited is accepted in the step of another message.
+      const update =
+        moment.received?.parcel?.kind === 'update' && numberOf(moment.received.parcel) === id
+          ? 'it'
+          : `update ${id}`;
+      return {
+        text: `accepts ${update} as record ${record}`,
+        plain: `accepts ${update}`,
+        topic: 'accepts',
+        vectors,
+      };
     }
     case 'executed rate':
+    case 'executed schedule':
       return { text: `executes update ${id}`, topic: 'executes', vectors: moved };
     case 'merged second record':
       return {
@@ -163,26 +210,30 @@ function traceClause(moment: Moment, trace: Trace, moved: readonly Vector[]): Cl
         vectors: moved,
       };
     case 'query ratings': {
+      // A replica that only reports for a fresh read does not run the query.
+      if (detail !== undefined) return null;
       const query = moment.received?.parcel;
-      const isFirstForm = before.leq(after);
+      const isFirstForm = before.leq(value);
       const text = `finds that its value timestamp covers ${isFirstForm ? '' : 'the alternative to '}the query’s prev`;
       if (query?.kind === 'query')
-        return { text, topic: 'answers', vectors: comparison(scene, query, after) };
+        return { text, plain: '', topic: 'answers', vectors: comparison(scene, query, value) };
       const vectors = isFirstForm
-        ? comparison(scene, { kind: 'query', prev: before }, after)
+        ? comparison(scene, { kind: 'query', prev: before }, value)
         : moved;
       return { text, topic: 'resumes', vectors };
     }
     case 'ordered take':
-      return { text: `orders update ${id} as ${detail?.replace(',', ' of')}`, topic: 'order' };
+      return { text: `orders update ${id} as ${detail?.replace(',', ' of')}`, topic: 'sale' };
     case 'executed take':
-      return { text: `executes update ${id}`, topic: 'order', vectors: moved };
-    case 'committed':
-      return { text: `commits ${detail?.replace(/,.*/, '')}`, topic: 'order' };
+      return { text: `executes update ${id}`, topic: 'sale', vectors: moved };
+    case 'committed': {
+      const seq = Number(/\d+/.exec(detail ?? ''));
+      return { text: `commits up to entry ${seq}`, topic: topicAt(moment, seq) };
+    }
     case 'is primary':
-      return { text: `becomes the primary of ${detail}`, topic: 'election' };
+      return { text: `becomes the primary of ${detail}`, topic: 'elected' };
     case 'stepped down':
-      return { text: `stops being the primary (${detail})`, topic: 'election' };
+      return { text: 'stops being the primary', topic: 'deposed' };
     default:
       return null;
   }
