@@ -74,10 +74,12 @@ describe('commands on the pages', () => {
   });
 });
 
+const STARTS = ['docs/start/install.md', 'docs/start/quick-start.md'];
+
 describe('versions on the pages', () => {
   it('are those of package.json', () => {
     const [, node = ''] = /^>=(\d+\.\d+)/.exec(manifest.engines.node) ?? [];
-    for (const page of ['README.md', 'CONTRIBUTING.md', 'docs/start/quick-start.md']) {
+    for (const page of ['README.md', 'CONTRIBUTING.md', ...STARTS]) {
       const told = [...read(page).matchAll(/Node (\d+\.\d+) or newer/g)].map((match) => match[1]);
       expect(told, page).to.deep.equal([node]);
     }

@@ -18,7 +18,15 @@ import { blocks, filesIn, read, ROOT } from './pages.js';
 import { Site } from './site.js';
 
 const PROGRAMS = ['bash', 'createdb', 'curl', 'etcd', 'jq', 'prometheus', 'sha256sum'];
-const REFERENCE = ['built-in-services', 'cli', 'errors', 'formats', 'limits', 'metrics'];
+const REFERENCE = [
+  'built-in-services',
+  'cli',
+  'deployment',
+  'errors',
+  'formats',
+  'limits',
+  'metrics',
+];
 const PAGES = [
   ...filesIn('docs/operating', '.md'),
   ...REFERENCE.map((name) => `docs/reference/${name}.md`),
@@ -262,7 +270,7 @@ describe('the operating pages (left out without one of their programs)', () => {
       site.shell(script, undefined, lines);
 
     it('start separate processes', async () => {
-      await site.run(block('deploy', 'hearsay frontend'));
+      await site.run(block('deployment', 'hearsay frontend'));
       expect(await site.hearsay(`query get key=a ${FRONTEND}`)).to.equal('null\n');
     });
 
@@ -270,7 +278,7 @@ describe('the operating pages (left out without one of their programs)', () => {
       const etcd = await RealEtcd.start();
       try {
         site.replacements.set('10.0.0.9:2379', etcd.address);
-        expect(await site.run(block('deploy', 'etcd://'))).to.match(/rm-1 .*ACTIVE/);
+        expect(await site.run(block('deployment', 'etcd://'))).to.match(/rm-1 .*ACTIVE/);
       } finally {
         await etcd.close();
       }
@@ -286,7 +294,10 @@ describe('the operating pages (left out without one of their programs)', () => {
       try {
         await postgres.ask("CREATE ROLE hearsay LOGIN CREATEDB PASSWORD 'secret'");
         site.environment['PGPASSWORD'] = 'secret';
-        const script = block('storage', 'createdb').replaceAll('5432', new URL(postgres.url).port);
+        const script = block('deployment', 'createdb').replaceAll(
+          '5432',
+          new URL(postgres.url).port,
+        );
         expect(await answers(script, 'set key=a value=1\nget key=a\n')).to.match(/\n1\n$/);
       } finally {
         await postgres.close();

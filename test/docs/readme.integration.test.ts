@@ -1,4 +1,4 @@
-/** Checks the types of the README's service and React button, and runs both in Chromium. */
+/** Runs the README's service with its program, and with its React button in Chromium. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,14 +18,14 @@ const MAIN = `import { createRoot } from 'react-dom/client';
 import { App } from './app.js';
 createRoot(document.body.appendChild(document.createElement('div'))).render(<App />);`;
 
-describe("the README's service and button", () => {
+describe("the README's examples", () => {
   let project: ProjectCopy;
   let cluster: ChildProcess | undefined;
 
   async function startCluster(): Promise<void> {
-    const [, line = ''] = /`hearsay (up .*?)`/.exec(read('README.md')) ?? [];
+    const [, line = ''] = /`npx hearsay (up .*?)`/.exec(read('README.md')) ?? [];
     // One replica serves the button as well as three.
-    const words = [PROGRAM, ...line.split(' '), '1', '1', '--no-client', '--data', 'data'];
+    const words = [PROGRAM, ...line.split(' '), '1', '1', '--no-client', '--data', 'served'];
     const child = spawn(process.execPath, words, { cwd: project.folder });
     cluster = child;
     let log = '';
@@ -41,10 +41,11 @@ describe("the README's service and button", () => {
   }
 
   before(() => {
-    const [service = '', app = ''] = blocks('README.md', '(?:typescript|tsx)');
+    const [service = '', program = '', app = ''] = blocks('README.md', '(?:js|tsx)');
     project = new ProjectCopy([]);
     project.write('package.json', '{ "type": "module" }');
-    project.write('likes.ts', service);
+    project.write('likes.js', service);
+    project.write('cut.js', program);
     project.write('app.tsx', app.replace('127.0.0.1:7100', ADDRESS));
     project.write('main.tsx', MAIN);
     project.write(
@@ -62,8 +63,15 @@ describe("the README's service and button", () => {
     project.remove();
   });
 
+  it('keep both likes of a cut', async () => {
+    const [, stdout] = blocks('README.md', 'console')[0]?.split('$ node cut.js\n') ?? [];
+    const finished = await project.run(process.execPath, ['cut.js']);
+    expect(finished).to.deep.equal({ status: 0, stdout, stderr: '' });
+  });
+
   it('have the right types', async () => {
-    const flags = '--noEmit --strict --skipLibCheck --module nodenext --jsx react-jsx main.tsx';
+    const flags =
+      '--allowJs --noEmit --strict --skipLibCheck --module nodenext --jsx react-jsx main.tsx';
     const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
     const finished = await project.run(process.execPath, [tsc, ...flags.split(' ')]);
     expect(finished).to.deep.equal({ status: 0, stdout: '', stderr: '' });

@@ -1,4 +1,4 @@
-/** Tokens in the shapes that the providers document, with the values for the placeholders of docs/coding/permissions.md. */
+/** Tokens in the shapes that the providers document, with the values for the placeholders of docs/reference/providers.md. */
 
 import type { JWTPayload } from 'jose';
 

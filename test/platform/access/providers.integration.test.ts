@@ -1,4 +1,4 @@
-/** The providers' lines in docs/coding/permissions.md, and the download of keys, against a mock provider. */
+/** The providers' lines in docs/reference/providers.md, and the download of keys, against a mock provider. */
 
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -96,8 +96,8 @@ describe('an identity provider', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  describe('in docs/coding/permissions.md', () => {
-    const rows = tableRows('docs/coding/permissions.md', 'With an identity provider');
+  describe('in docs/reference/providers.md', () => {
+    const rows = tableRows('docs/reference/providers.md', 'Flags');
 
     /** Fills in the placeholders, and sends the request for the keys to the mock. */
     function flagsOf(line: string, { placeholders }: Shape) {

@@ -38,7 +38,7 @@ const NPX = `#!/bin/sh
 PATH="$PWD/node_modules/.bin:$PATH" exec "$@"
 `;
 
-/** The real launcher would build, and keep its data in this checkout. .ci/readme-launch runs the real one. */
+/** The real launcher would build, and keep its data in this checkout. .ci/launch-line runs the real one. */
 const LAUNCH = `#!/bin/sh
 exec '${ROOT}/dist/src/program/main.js' up --data data "$@"
 `;

@@ -4,6 +4,8 @@ import { expect } from 'chai';
 import { filesIn } from '../../docs/pages.js';
 import { GuideReader } from './guide-reader.js';
 
+/** .ci/launch-line runs its launch, and the tests of the package its other ways. */
+const INSTALL = 'docs/start/install.md';
 const FIRST_SERVICE = 'docs/start/first-service.md';
 
 /** Each page continues with the cluster of the page before it. */
@@ -27,7 +29,7 @@ describe('the first pages of the manual', () => {
 
   it('show what a clone prints', async () => {
     const pages = ['docs/start', 'docs/concepts'].flatMap((folder) => filesIn(folder, '.md'));
-    expect(pages).to.have.members([FIRST_SERVICE, ...IN_A_CLONE]);
+    expect(pages).to.have.members([INSTALL, FIRST_SERVICE, ...IN_A_CLONE]);
     reader.enterClone();
     for (const page of IN_A_CLONE) await reader.follow(page);
   });
