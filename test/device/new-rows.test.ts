@@ -19,6 +19,7 @@ const KEYS: Record<string, (context: ApplyContext) => string> = {
   random: ({ random }) => random().toString(36).slice(2, 8),
   own: ({ id }) => id,
   time: ({ timeMs }) => new Date(timeMs).toISOString(),
+  second: ({ timeMs }) => new Date(timeMs).toISOString().slice(0, 19),
   day: ({ timeMs }) => new Date(timeMs).toISOString().slice(0, 10),
 };
 
@@ -320,6 +321,23 @@ describe('the edit of a row that a pending update creates', () => {
       expect(await page.rows.query('all', { table: 'photos' })).to.deep.equal([
         { ws: 'w', id: 'photo', link },
       ]);
+    }));
+
+  it('stays with a stored row whose time a later row has had as its provisional key', () =>
+    play({}, async (page) => {
+      const { rows, store, tab, call } = page;
+      const startInNextSecond = async (): Promise<void> => {
+        await rows.scene.world.pause(1500 - (tab.scheduler.wallMs() % 1000));
+        await store.outcome(await call('start', { id: 'second' }));
+      };
+      await send(page);
+      await rows.scene.becomes('a connection', () => store.status.get().connection === 'connected');
+      await startInNextSecond();
+      await startInNextSecond();
+      await rows.scene.world.pause(2000);
+      await store.outcome(await call('write', { id: newIdIn(page), notes: 'tiles' }));
+      const stored = (await rows.query('all')) as { notes: string }[];
+      expect(stored.map(({ notes }) => notes)).to.deep.equal(['tiles', '', '']);
     }));
 
   it('takes effect after a logout has erased that done update', () =>

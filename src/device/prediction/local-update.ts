@@ -20,7 +20,7 @@ import { type Stamp, stampText } from '../../timestamp/stamp.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { bodyDigest } from '../../wire/digest.js';
 import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
-import { isDistinctive } from './distinctive.js';
+import { isTime } from './distinctive.js';
 import { creates, NO_WRITES, type Prediction, type Recording, recordWrites } from './prediction.js';
 
 /**
@@ -42,9 +42,6 @@ function stampTextOf(update: QueuedUpdate, parsed: Arguments, user: string, sent
 
 const haveSameKeys = (writes: Prediction, others: Prediction): boolean =>
   writes.every(({ key }, at) => isSame(key, others[at]?.key));
-
-const isTime = (value: unknown): boolean =>
-  isDistinctive(value) && (typeof value === 'number' || /^\d{4}-[\d-]+[T ][\d:.]+Z?$/.test(value));
 
 export class LocalUpdate {
   readonly hasLookup: boolean;

@@ -10,7 +10,7 @@ import type { Drafts } from '../../offline/drafts.js';
 import type { NewKey, Pending, Reason, StoreState } from '../../offline/log/state.js';
 import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
 import type { Arguments } from '../../wire/arguments.js';
-import { isDistinctive } from './distinctive.js';
+import { isDistinctive, isTime } from './distinctive.js';
 import type { LocalService } from '../local-service.js';
 import { creates, type Prediction, shownIn, type Write } from './prediction.js';
 
@@ -78,7 +78,11 @@ export class NewRows {
     let text: string | undefined;
     for (const update of earlier)
       for (const value of this.#linkableValuesOf(update))
-        if ((text ??= JSON.stringify(call.args)).includes(String(value))) mentioned.add(value);
+        if (
+          (text ??= JSON.stringify(call.args)).includes(String(value)) &&
+          this.#meansRowOf(update, value)
+        )
+          mentioned.add(value);
     return [...edited, ...Array.from(mentioned, (value) => ({ key: [value] }))];
   }
 
@@ -171,6 +175,13 @@ export class NewRows {
       if (creator !== undefined && isStored !== true) return creator;
     }
     return undefined;
+  }
+
+  /** A time may also be the key of a row that the cluster has. */
+  #meansRowOf(update: QueuedUpdate, value: Value): boolean {
+    const isUnstored = ({ table, key }: Write): boolean =>
+      key.includes(value) && this.#isStored(table, key) === false;
+    return !isTime(value) || this.#asCalled(update).some(isUnstored);
   }
 
   /** Returns the provisional key values that the store can recognise in a later update's arguments. */

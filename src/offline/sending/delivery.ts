@@ -153,7 +153,7 @@ export class Delivery {
     if (this.#judge?.isAhead(update) !== true) return undefined;
     return {
       code: 'VERSION',
-      message: `${AWAITS_UPGRADE}, whose service is older than this page's: ${message}`,
+      message: `${AWAITS_UPGRADE}: ${message}; if the cluster is the newer one, reload the page`,
     };
   }
 
