@@ -21,6 +21,8 @@ export interface Sampling {
   readonly seed: number;
   readonly runs: number;
   readonly invariant: string;
+  /** Quint returns this many runs, and stops once that many have broken the invariant. @default runs */
+  readonly kept?: number;
 }
 
 export interface Sample {
@@ -29,13 +31,13 @@ export interface Sample {
 }
 
 /** Checks an invariant in random runs of a model. */
-export function sample(model: string, { seed, runs, invariant }: Sampling): Sample {
+export function sample(model: string, { seed, runs, invariant, kept = runs }: Sampling): Sample {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-model-'));
   try {
     // Quint's other backends download programs.
     const words = [
       ...['run', model, '--backend=typescript', `--invariant=${invariant}`, `--seed=${seed}`],
-      ...[`--max-samples=${runs}`, `--n-traces=${runs}`, `--max-steps=${STEPS}`, '--verbosity=1'],
+      ...[`--max-samples=${runs}`, `--n-traces=${kept}`, `--max-steps=${STEPS}`, '--verbosity=1'],
       `--out-itf=${join(folder, '{seq}.json')}`,
     ];
     const { status, stdout, stderr } = spawnSync(process.execPath, [QUINT, ...words], {

@@ -59,7 +59,7 @@ describe('the model under Quint', function () {
       expect(model.split(right), right).to.have.length(2);
       const file = join(folder, 'faulty.qnt');
       writeFileSync(file, model.replace(right, wrong));
-      expect(sample(file, { seed: 1, runs: 20, invariant }).isViolated).to.equal(true);
+      expect(sample(file, { seed: 1, runs: 20, invariant, kept: 1 }).isViolated).to.equal(true);
     });
   }
 });
