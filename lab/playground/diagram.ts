@@ -8,7 +8,7 @@ import {
   type ProcessName,
   type ReplicaName,
 } from './cast.js';
-import { vectorOf } from './notation.js';
+import { countsText, vectorOf } from './notation.js';
 import type { Scene } from './scene.js';
 import type { Step } from './timeline.js';
 import { type ArrowKind, arrowOf, type Trip } from './trips.js';
@@ -114,11 +114,17 @@ export function diagramOf(
 const stateOf = ({ links }: Scene, [from, to]: Link): LinkState =>
   links[linkIndexOf({ from, to })] ?? 'cut';
 
+/** No step sends the parcels that open and close a connection. */
+const isDrawn = ({ parcel }: Trip): boolean =>
+  parcel !== null && parcel.kind !== 'hello' && parcel.kind !== 'greeting';
+
 function columnsOf(steps: readonly Step[], isShown: (step: Step) => boolean): Column[] {
   const delivered = new Set(steps.filter(isShown).map(({ received }) => received));
   // A hidden step still has a dot if a shown step receives its message.
   const kept = [...steps.entries()]
-    .filter(([, step]) => isShown(step) || step.sent.some((trip) => delivered.has(trip)))
+    .filter(
+      ([, step]) => isShown(step) || step.sent.some((trip) => isDrawn(trip) && delivered.has(trip)),
+    )
     .slice(-STEPS_SHOWN);
   return kept.map(([index, step], at) => ({
     index,
@@ -135,8 +141,6 @@ const REPLICA_ACTIONS = {
   snapshot: 'snapshot',
 };
 
-const bracketed = (counts: Counts): string => `[${counts.join(',')}]`;
-
 function labelOf({ action, host, scene, topic }: Step, before: Scene): string {
   if (action !== null && 'replica' in action) return REPLICA_ACTIONS[action.verb];
   if (action?.verb === 'rate') return `${action.stars}★`;
@@ -148,7 +152,7 @@ function labelOf({ action, host, scene, topic }: Step, before: Scene): string {
   if (replica?.isPrimary === true && old?.isPrimary === false) return 'primary';
   if (replica && old && replica.order.commit > old.order.commit)
     return `commit ${replica.order.commit}`;
-  const [earlier, now] = [before, scene].map((each) => bracketed(timestampAt(each, host)));
+  const [earlier, now] = [before, scene].map((each) => countsText(timestampAt(each, host)));
   return now === earlier || before.origins !== scene.origins ? '' : (now ?? '');
 }
 
@@ -203,7 +207,7 @@ function arrowsOf(
     return [{ kind, fate: lostAt < 0 ? 'travelling' : 'lost', from, to }];
   };
   return columns.flatMap(({ step: { sent } }, at) =>
-    sent.filter(({ parcel }) => parcel !== null).flatMap((trip) => arrow(trip, at)),
+    sent.filter(isDrawn).flatMap((trip) => arrow(trip, at)),
   );
 }
 

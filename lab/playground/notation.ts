@@ -65,7 +65,7 @@ export function timestampText(columns: Columns, timestamp: VectorTimestamp): str
   return entries.length > 1 ? `(${entries.sort().join(' ')})` : (entries[0] ?? 'nothing');
 }
 
-export const countsText = (counts: Counts): string => `[${counts.join(', ')}]`;
+export const countsText = (counts: Counts): string => `[${counts.join(',')}]`;
 
 export const writeTimeText = ({ physicalMs }: Stamp): string =>
   `${((physicalMs - WALL_MS) / 1000).toFixed(3)} s`;

@@ -126,7 +126,7 @@ export const COUNTING: readonly Situation[] = [
     end: {
       when: agreed,
       lesson:
-        'The timestamp [1, 1] stands for the records rm-1:1 and rm-2:1. It covers Ann’s [1, 0], because it is at least as great in every column. So it includes all that Ann has seen.',
+        'The timestamp [1,1] stands for the records rm-1:1 and rm-2:1. It covers Ann’s [1,0], because it is at least as great in every column. So it includes all that Ann has seen.',
     },
   },
   {

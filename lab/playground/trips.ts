@@ -58,37 +58,47 @@ export interface Trip extends Flight {
   readonly isRoutine: boolean;
   /** The parcel is a front end's request for a second copy (rule A16), or a reply to that request. */
   readonly isAboutCopy: boolean;
+  /** The parcel belongs to a further attempt of a fresh read. */
+  readonly isRepeatedRead: boolean;
 }
 
 /** Classifies the parcels of one run, in the order in which they are sent. */
 export class TripBook {
-  readonly #fetches = new Set<string>();
+  readonly #asked = new Set<string>();
   readonly #copyRequests = new Set<number>();
 
-  /** The repeats of a fetch are routine, until the student changes something. */
-  forgetFetches(): void {
-    this.#fetches.clear();
+  /** The repeats of a fetch or a fresh read are routine, until the student changes something. */
+  forgetRepeats(): void {
+    this.#asked.clear();
   }
 
   /** `cause` is the message that the sender has just received. */
   tripOf(flight: Flight, cause: Trip | null): Trip {
     const { from, to, parcel } = flight;
-    if (parcel?.kind === 'fetch') {
-      const key = JSON.stringify([from, to, parcel.ranges]);
-      const isRoutine = this.#fetches.has(key);
-      this.#fetches.add(key);
-      return { ...flight, isRoutine, isAboutCopy: false };
-    }
     if (parcel?.kind === 'query' && parcel.operation === NOW.name)
       this.#copyRequests.add(parcel.requestId);
     const isAboutCopy =
       (parcel?.kind === 'query' || parcel?.kind === 'answer' || parcel?.kind === 'declined') &&
       this.#copyRequests.has(parcel.requestId);
+    const isRepeatedRead =
+      parcel?.kind === 'query' && parcel.collect
+        ? this.#isRepeat(from, to) && cause?.parcel?.kind !== 'client-query'
+        : (parcel?.kind === 'answer' || parcel?.kind === 'collected') &&
+          cause?.isRepeatedRead === true;
     // A backup answers each heartbeat with `prepare-ok`.
     const isEcho =
       (parcel?.kind === 'prepare-ok' && cause?.parcel?.kind === 'heartbeat') ||
-      (isFruitless(parcel) && cause?.isRoutine === true);
-    return { ...flight, isRoutine: isEcho || followed(parcel) === undefined, isAboutCopy };
+      (isFruitless(parcel) && cause?.isRoutine === true) ||
+      (parcel?.kind === 'fetch' && this.#isRepeat(from, to, parcel.ranges));
+    const isRoutine = isEcho || isRepeatedRead || followed(parcel) === undefined;
+    return { ...flight, isRoutine, isAboutCopy, isRepeatedRead };
+  }
+
+  #isRepeat(...request: readonly unknown[]): boolean {
+    const key = JSON.stringify(request);
+    const isKnown = this.#asked.has(key);
+    this.#asked.add(key);
+    return isKnown;
   }
 }
 

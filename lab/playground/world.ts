@@ -129,7 +129,7 @@ export class World extends Cluster {
   }
 
   perform(action: Action): Happening {
-    this.#book.forgetFetches();
+    this.#book.forgetRepeats();
     return this.#observe(() => this.#perform(action));
   }
 

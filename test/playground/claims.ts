@@ -438,7 +438,7 @@ const FORMS: Readonly<Record<string, Check>> = {
   'confirms entry NUMBER to ALL': (f, seq, to) =>
     f.sent(['prepare-ok'], to, ({ op }) => op === Number(seq)) &&
     (f.replica?.order.last ?? 0) >= Number(seq),
-  'tells ALL that its log is from an earlier view': (f, to) =>
+  'tells ALL that it still has the log of an earlier view': (f, to) =>
     f.sent(['prepare-ok'], to, ({ op }) => op === null),
   'learns that WHO has the log of an earlier view': (f, from) =>
     f.got(['prepare-ok'], from, ({ op }) => op === null),

@@ -9,7 +9,7 @@ import { GOALS, type Moves, PREDICTIONS, sheetOf } from './solutions.js';
 
 /** `PLAYGROUND_VARIANTS=300` tries more. */
 const VARIANTS = Array.from(
-  { length: Number(process.env['PLAYGROUND_VARIANTS'] ?? 4) },
+  { length: Number(process.env['PLAYGROUND_VARIANTS'] ?? 8) },
   (_, index) => index + 1,
 );
 
@@ -92,6 +92,22 @@ describe("the playground's exercises", function () {
     expect(play(player, [...idle, ...moves])).to.equal('failed');
     player.reset();
     expect(play(player, moves)).to.equal('solved');
+  });
+
+  it('accept other solutions than the usual one', () => {
+    const player = opened('twice', 2);
+    const [update = /$/] = GOALS['twice']?.(sheetOf(player)) ?? [];
+    play(player, [update, /that the update is done/]);
+    player.goTo(player.timeline.steps.findIndex(({ sentence }) => sentence.includes('is done')));
+    const reply = player.step.sent[0]?.id ?? 0;
+    expect(play(player, [{ verb: 'drop', message: reply }])).to.equal('solved');
+  });
+
+  it('do not take a read that overlaps the rating for a stale read', () => {
+    const player = opened('stale', 1);
+    const [, latest] = sheetOf(player).stars;
+    player.act({ verb: 'read', client: 'Ann' });
+    expect(play(player, [{ verb: 'rate', client: 'Ann', stars: latest }])).to.equal('open');
   });
 
   it('replay a solution or an answer from its link', () => {

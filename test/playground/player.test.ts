@@ -98,6 +98,14 @@ describe("the playground's player", () => {
     }
   });
 
+  it('hides the repeats of a fresh read that cannot get a second report', () => {
+    const actions = '0.cut.fe-2.rm-1_1.cut.fe-2.rm-2_2.cut.Bob.fe-1_30.fresh.Bob';
+    const player = new Player(`#situation=free&actions=${actions}&event=31&end`);
+    forwardTo(player, /^Bob gets the error/);
+    const shown = player.timeline.steps.slice(0, player.index).filter(player.isShown);
+    expect(shown.filter(({ sentence }) => sentence.includes('sends the query'))).to.have.length(1);
+  });
+
   it('hides heartbeats until they are asked for, and pauses at a lesson', () => {
     const player = new Player('#situation=update&end');
     player.toggle();

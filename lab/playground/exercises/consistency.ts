@@ -157,10 +157,12 @@ const stale: Exercise = {
           const given = steps.flatMap(({ action }) =>
             action?.verb === 'rate' ? action.stars : [],
           );
+          const repliedAt = steps.findIndex((step) => step.outcomes[0]?.kind === 'updated');
           // A read that began before the reply may rightly miss the rating.
-          const isAnswered = ({ outcomes: [outcome], scene }: (typeof steps)[number]): boolean =>
-            outcome?.kind === 'updated' && scene.clients[0]?.openCalls === 0;
-          return given.includes(latest) && !given.includes(old) && steps.some(isAnswered);
+          const isLater = steps
+            .slice(repliedAt, -1)
+            .some(({ scene }) => scene.clients[0]?.openCalls === 0);
+          return given.includes(latest) && !given.includes(old) && isLater;
         },
       },
     };

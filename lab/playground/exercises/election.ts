@@ -101,7 +101,7 @@ const depose: Exercise = {
       task: {
         kind: 'goal',
         actionsMax: 5,
-        hint: `A backup votes for a new primary only if it no longer hears ${old} itself. Step through the election before Bob buys.`,
+        hint: `A backup votes for a new primary only if it no longer hears ${old} itself.`,
         lesson: `The two backups are a majority, so they can do without ${old}. Alone, ${old} can commit nothing, so the two primaries never both sell a ticket.`,
         isReached({ outcomes: [outcome], scene }) {
           if (outcome?.kind !== 'updated') return false;

@@ -27,7 +27,13 @@ export interface Narration {
  */
 export function narrate(moment: Moment): Narration | null {
   const clauses = clausesOf(moment);
-  return clauses.length === 0 ? null : narrationOf(moment.host, clauses, isPlain(moment.situation));
+  if (clauses.length === 0) return null;
+  const { host, situation, received, sent } = moment;
+  const narration = narrationOf(host, clauses, isPlain(situation));
+  const trips = received === null ? sent : [received, ...sent];
+  const isRepeat =
+    trips.some((trip) => trip.isRepeatedRead) && trips.every((trip) => trip.isRoutine);
+  return isRepeat ? { ...narration, isRoutine: true } : narration;
 }
 
 function clausesOf(moment: Moment): Clause[] {

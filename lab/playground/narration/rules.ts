@@ -69,7 +69,7 @@ const RULES = {
   sharing:
     'If only one replica had a record that a client has seen, that replica’s death would block the client. So the front end delays the reply while a second replica can fetch the record.',
   fresh:
-    'For a fresh read, two of the three replicas report what they have, with or without an answer. The front end accepts only an answer that covers both reports.',
+    'For a fresh read, two of the three replicas report what they have, with or without an answer. The front end asks until it has an answer that covers both reports.',
   declines:
     'A replica declines a request that it cannot serve in time. The front end can then ask another replica.',
   late: 'A front end asks again if a reply is late, or if a connection has changed. Ids make such repeats harmless.',
@@ -103,7 +103,7 @@ export type Topic = keyof typeof RULES;
 
 /** The rules for a student who has not met timestamps and records yet. */
 const PLAIN_RULES: { readonly [Each in Topic]?: string } = {
-  prev: 'A client sends each request to a front end (fe). An update changes the data, and a query reads them.',
+  prev: 'A client sends each request to a front end. A query reads the data, and an update changes them. Ann:1 is Ann’s first update.',
   single: 'A front end keeps no data. It passes requests to a server, and replies to the client.',
   accepts: 'A server with a copy of the data is a replica (rm, for replica manager).',
   executes: 'A replica first writes an update to its disk, and then changes its data.',

@@ -133,7 +133,7 @@ function sendingClause(moment: Moment, trip: Trip, to: string): Clause {
     case 'prepare-ok':
       if (parcel.op === null)
         return {
-          text: `tells ${to} that its log is from an earlier view`,
+          text: `tells ${to} that it still has the log of an earlier view`,
           topic: 'catch-up',
           isRoutine,
         };

@@ -53,9 +53,10 @@ function Playground({ player }: { player: Player }) {
       event.preventDefault();
       change(how);
     };
-    const onLink = (): void => {
+    const onLink = ({ newURL }: HashChangeEvent): void => {
       select(null);
-      change(() => player.follow(location.hash));
+      // The address may have been rewritten since the event was queued.
+      change(() => player.follow(new URL(newURL).hash));
     };
     addEventListener('keydown', onKey);
     addEventListener('hashchange', onLink);

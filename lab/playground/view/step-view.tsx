@@ -38,6 +38,8 @@ function commentOf({ step: { kind, topic }, situation, sequel, posed }: Player):
   if (kind === 'introduction' && posed === null) return situation.prompt;
   if (kind === 'introduction' && posed?.task.kind === 'goal')
     return 'Use the buttons below, and click links on the map. After an action, Next takes one step, and Skip runs on until no message travels.';
+  if (kind === 'introduction')
+    return 'The map and the cards below show the state before that. The run starts once you have answered.';
   if (sequel === null) return '';
   const more = isPlain(situation) ? '' : ` Chapter ${situation.chapter} of the course says more.`;
   return `Press Next for “${sequel.title}”.${more}`;

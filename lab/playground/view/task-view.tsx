@@ -1,6 +1,6 @@
 /** Shows an exercise's question or goal, takes the student's answer, and shows the verdict. */
 
-import { useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { type Answer, ANSWER_MAX, type Posed, type Prediction } from '../exercises/exercise.js';
 import { EXERCISES } from '../exercises/index.js';
 import type { Verdict } from '../exercises/verdict.js';
@@ -11,16 +11,25 @@ type Props = Controlled & { readonly posed: Posed; readonly verdict: Verdict };
 
 export function TaskView({ player, change, posed: { exercise, situation, task }, verdict }: Props) {
   const status = useRef<HTMLParagraphElement>(null);
+  const section = useRef<HTMLElement>(null);
+  // The button that has opened this exercise may be gone.
+  useLayoutEffect(() => {
+    if (document.activeElement === document.body) section.current?.focus({ preventScroll: true });
+  }, []);
   const place = EXERCISES.indexOf(exercise);
   const following = EXERCISES[place + 1];
   const { state, heading, reason } = verdict;
+  // On a phone, the student's buttons are far below the verdict.
+  useLayoutEffect(() => {
+    if (state !== 'open') status.current?.scrollIntoView({ block: 'nearest' });
+  }, [state]);
   const give = (answer: Answer): void => {
     change(() => (player.answer = answer));
     // The answer disables the control that has the focus.
     status.current?.focus();
   };
   return (
-    <section class="card task" data-state={state} aria-label="Exercise">
+    <section class="card task" data-state={state} aria-label="Exercise" tabIndex={-1} ref={section}>
       <p class="prompt">
         <Prose text={situation.prompt} />
       </p>
@@ -42,7 +51,11 @@ export function TaskView({ player, change, posed: { exercise, situation, task },
         <small>
           Exercise {place + 1} of {EXERCISES.length}, variant {player.timeline.plan.seed}
         </small>
-        <button type="button" onClick={() => change(() => player.beginExercise(exercise))}>
+        <button
+          type="button"
+          class={state === 'failed' && task.kind === 'prediction' ? 'main' : ''}
+          onClick={() => change(() => player.beginExercise(exercise))}
+        >
           Another variant
         </button>
         {following !== undefined && (
