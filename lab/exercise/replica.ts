@@ -40,8 +40,16 @@ export class Replica {
     this.replicaTS = { ...this.replicaTS, [this.name]: record.seq };
     this.log = [...this.log, record];
     this.#note(`logs ${describeRecord(record)} with prev ${describeTimestamp(prev)}`);
-    this.#advance();
+    this.#advance([record]);
     return timestampOf(record);
+  }
+
+  /** The timestamp table in words. */
+  get reports(): string {
+    return Array.from(
+      this.table,
+      ([peer, report]) => `${peer} has reported ${describeTimestamp(report)}`,
+    ).join(', and ');
   }
 
   /** Whether the state reflects all that a client has seen. */
@@ -57,18 +65,23 @@ export class Replica {
   /** Trusts that the message has every record which its replicaTS counts and this replica lacks. */
   receive({ sender, replicaTS, records }: Gossip): void {
     const { merge } = this.#functions;
-    this.log = [...this.log, ...records.filter(({ origin, seq }) => seq > this.replicaTS[origin])];
+    const arrived = records.filter(({ origin, seq }) => seq > this.replicaTS[origin]);
+    this.log = [...this.log, ...arrived];
     const before = describeTimestamp(this.replicaTS);
     this.replicaTS = merge(this.replicaTS, replicaTS);
     const after = describeTimestamp(this.replicaTS);
     if (after !== before) this.#note(`changes its replicaTS from ${before} to ${after}`);
     this.table.set(sender, merge(this.table.get(sender) ?? ZERO, replicaTS));
-    this.#advance();
+    this.#advance(arrived);
   }
 
-  #advance(): void {
+  #advance(arrived: readonly LogRecord[]): void {
     for (let record = this.#nextStable(); record; record = this.#nextStable())
       this.#execute(record);
+    for (const record of arrived.filter((each) => !this.#executed.has(each)))
+      this.#note(
+        `holds ${describeRecord(record)} back: with prev ${describeTimestamp(record.prev)}, it is not stable at valueTS ${describeTimestamp(this.valueTS)}`,
+      );
     this.log = this.log.filter((record) => !this.#discards(record));
   }
 
@@ -89,7 +102,7 @@ export class Replica {
   #discards(record: LogRecord): boolean {
     if (!this.#executed.has(record)) return false;
     if (!this.#functions.mayDiscard(record, [...this.table.values()])) return false;
-    this.#note(`discards ${describeRecord(record)}`);
+    this.#note(`discards ${describeRecord(record)}: ${this.reports}`);
     return true;
   }
 }

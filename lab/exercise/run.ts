@@ -128,7 +128,7 @@ export class Run {
   }
 
   #checkEnd(): void {
-    const quiet = 'Every replica has gossiped to every peer twice';
+    const quiet = 'Gossip has spread';
     for (const replica of Object.values(this.#replicas)) {
       const { name, words } = replica;
       const blocked = CLIENTS.find((client) => !replica.mayAnswer(this.#seen[client]));
@@ -139,14 +139,11 @@ export class Run {
       // The checker names what this answer lacks. Complete answers would only lengthen the story.
       if (words.size < this.#writes) return this.#read('Ann', name, true);
     }
-    for (const { name, log, table } of Object.values(this.#replicas)) {
+    for (const { name, log, reports } of Object.values(this.#replicas)) {
       if (log.length === 0) continue;
-      const reports = [...table].map(
-        ([peer, report]) => `${peer} has reported ${describeTimestamp(report)}`,
-      );
       throw new Failure(
         'bounded logs',
-        `${quiet}, but ${name} keeps ${describeRecords(log)}. ${reports.join(', and ')}.`,
+        `${quiet}, but ${name} keeps ${describeRecords(log)}. ${reports}.`,
       );
     }
   }

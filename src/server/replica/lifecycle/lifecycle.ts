@@ -41,8 +41,8 @@ export class ReplicaLifecycle {
   #phase: Phase;
 
   /**
-   * Resolves when the replica serves or has begun to join. Rejects with FatalError if the port or the data are
-   * unusable, and with INVALID if the data have another initial state.
+   * Resolves when the replica serves, has begun to join or rejoin, or is stopped. Rejects with FatalError if the port or
+   * the data are unusable, and with INVALID if the data have another initial state.
    */
   static async start(
     components: LifecycleComponents,
@@ -280,8 +280,10 @@ export class ReplicaLifecycle {
     const { damage } = why.error;
     if (damage === null || !context.isBranch) throw why.error;
     await identity.driver.kill();
-    const openStorage = context.isStopped ? null : await context.components.storage.open();
-    return openStorage === null ? STOPPED : this.#afterDamage(openStorage, damage);
+    if (context.isStopped) return STOPPED;
+    const openStorage = await context.components.storage.open();
+    if (openStorage === null) throw why.error;
+    return this.#afterDamage(openStorage, damage);
   }
 
   async #rejoinOrLeave({ identity, donor }: PhaseOf<'ending'>, end: IdentityEnd): Promise<Phase> {

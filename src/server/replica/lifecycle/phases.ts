@@ -35,7 +35,7 @@ export type Phase =
       readonly replacement: Replacement;
       readonly standIn: RunningIdentity | null;
     }
-  /** The driver has ended. The process saves what the identity leaves, and decides whether to rejoin. */
+  /** The driver has ended, or has met an older cluster. The process saves what the identity leaves, and decides whether to rejoin. */
   | ({ readonly kind: 'ending'; readonly identity: RunningIdentity; readonly why: Ending } & Donor)
   /** `last` is the phase that the stop has interrupted. Its driver may still answer open requests. */
   | { readonly kind: 'stopped'; readonly last: Phase | null };

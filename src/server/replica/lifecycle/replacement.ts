@@ -142,7 +142,7 @@ export class Replacement {
     }
   }
 
-  /** The predecessor's directory keeps the lists, because `promote` passes them on from there. */
+  /** Stores the lists in the predecessor's directory. `promote` passes the unsettled updates on, and archives the rest. */
   async #conclude(resubmission: Resubmission, records: InheritedRecords): Promise<void> {
     const { storage } = this.#context.components;
     const predecessor = this.#predecessor;

@@ -73,6 +73,7 @@ export class Successor {
       this.driver = null;
       if (ending.kind !== 'ended') return this.#wish;
       await keepLostForced(context, ending);
+      // The next successor stores this list, and resubmits it only after its promotion.
       const { inheritance, others } = ending;
       return { ...this.#wish, ...wishAfter(context, openStorage.identity, others), inheritance };
     } catch (error) {

@@ -33,7 +33,10 @@ export interface Stored {
   readonly backlog: () => AsyncIterable<BacklogContents>;
 }
 
-/** Yields the first metadata of the next identity: the list to resubmit, and the note of losses. */
+/**
+ * Yields the first metadata of the next identity: the list to resubmit, and the note of losses. It reads the old journal
+ * only while the next identity is stored, and then closes that journal. So it can run once.
+ */
 export async function* inheritedMetadata(
   { state, scheduler, journal }: ReplicaContext,
   end: End,

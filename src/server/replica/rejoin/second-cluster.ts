@@ -79,6 +79,11 @@ export async function giveUpSecond(
   }
   if (!isEmpty(written) && !replaces) throw twoClustersError(name, identity, storage, first);
   sink.say('warn', `gives up cluster ${identity.clusterId}: ${describeFirstCluster(name, first)}`);
+  if (!written.isWhole)
+    sink.say(
+      'error',
+      `resubmits only the updates in its log; the older updates of ${identity.clusterId} stay in the archived ${storage.where}`,
+    );
   // Otherwise the next start would serve it again.
   if (isEmpty(written)) await storage.putAway();
 }
