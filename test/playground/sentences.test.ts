@@ -146,6 +146,12 @@ describe("the playground's sentences", function () {
     expect(topicsOf(run, /holds the reply back|to make a second copy/)).to.deep.equal(['sharing']);
   });
 
+  it('say that a replica covers only the alternative timestamp', () => {
+    const run = runOf('0.gossip.off_1.rate.Ann.4_20.read.Ann');
+    checkRun(run);
+    expect(topicsOf(run, /covers the alternative/)).to.deep.equal(['answers']);
+  });
+
   it('explain a sale that is refused', () => {
     const run = runOf(Array.from({ length: 11 }, (_, after) => `${after}.take.Ann`).join('_'));
     run.extend();
