@@ -27,7 +27,7 @@ export interface Dot {
   readonly index: number;
   readonly x: number;
   readonly lane: number;
-  readonly mark: 'step' | 'change' | 'waits';
+  readonly mark: 'small' | 'change' | 'waits';
   /** A new timestamp, a client's request, or a change of the process. */
   readonly label: string;
 }
@@ -94,7 +94,7 @@ export function diagramOf(
         step.topic === 'waits' || step.topic === 'early'
           ? 'waits'
           : label === ''
-            ? 'step'
+            ? 'small'
             : 'change';
       return step.host === null
         ? []

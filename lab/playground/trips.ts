@@ -4,7 +4,7 @@ import { NOW } from '../../src/base/operation-description.js';
 import type { MessageKind } from '../../src/wire/messages.js';
 import type { Flight, Parcel } from '../cores/network.js';
 
-export type ArrowKind = 'request' | 'gossip' | 'fetch' | 'order';
+export type ArrowKind = 'request' | 'gossip' | 'fetch' | 'order' | 'routine';
 
 /** The messages that a student follows. All other messages are routine, and hidden with the heartbeats. */
 const FOLLOWED: { readonly [Kind in MessageKind]?: readonly [label: string, arrow: ArrowKind] } = {
@@ -105,7 +105,7 @@ export class TripBook {
 export const isFruitless = (parcel: Parcel): boolean =>
   parcel?.kind === 'fetched' && parcel.records.length + parcel.entries.length === 0;
 
-export const arrowOf = (parcel: Parcel): ArrowKind => followed(parcel)?.[1] ?? 'request';
+export const arrowOf = (parcel: Parcel): ArrowKind => followed(parcel)?.[1] ?? 'routine';
 
 export function labelOfTrip({ parcel, isAboutCopy }: Trip): string {
   if (parcel === null) return 'close';

@@ -11,7 +11,13 @@ const NAMES_WIDTH = 44;
 const TOP = 16;
 const LANE_HEIGHT_MAX = 70;
 
-const ARROWS = { request: 'request or reply', gossip: 'gossip', fetch: 'fetch', order: 'order' };
+const ARROWS = {
+  request: 'request or reply',
+  gossip: 'gossip',
+  fetch: 'fetch',
+  order: 'order',
+  routine: 'heartbeat or upkeep',
+};
 
 export function DiagramView({ player, goTo }: { player: Player; goTo: (index: number) => void }) {
   const { timeline, index, step, showsHeartbeats, situation } = player;
@@ -84,7 +90,7 @@ export function DiagramView({ player, goTo }: { player: Player; goTo: (index: nu
               onClick={() => goTo(dot.index)}
             >
               <circle class="reach" r={8} />
-              <circle r={dot.mark === 'step' ? 1.8 : 3.8} />
+              <circle r={dot.mark === 'small' ? 1.8 : 3.8} />
               <text y={-9}>{dot.label}</text>
             </g>
           ))}
