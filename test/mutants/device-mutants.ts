@@ -280,7 +280,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
         }),
       }),
     ],
-    test: inFile('release-histories', 'shows no value of another column'),
+    test: inFile('release-histories', 'or lists each edit (seed 8)'),
   },
   {
     id: 'old-page-drops-new-scope',
