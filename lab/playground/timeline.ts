@@ -18,9 +18,6 @@ const STEPS_AHEAD = 200;
 /** Longer than any timeout of an election, so a cluster that is idle for this long stays idle. */
 const IDLE_MS = 6000;
 
-/** The time in which each action of a situation's set-up settles. */
-const SETTLE_MS = 500;
-
 export interface TimedAction {
   /** The index of the step that the action follows. */
   readonly after: number;
@@ -57,10 +54,10 @@ export class Timeline {
     const { situation, seed, actions } = plan;
     this.plan = plan;
     this.#world = new World(seed, situation.cast ?? FULL_CAST);
-    this.#settle();
+    this.#world.settle();
     for (const action of situation.setUp) {
       this.#world.perform(action);
-      this.#settle();
+      this.#world.settle();
     }
     for (const client of this.#world.clients) client.lastOutcome = null;
     this.#scene = sceneOf(this.#world);
@@ -97,14 +94,6 @@ export class Timeline {
       steps.length > index + STEPS_AHEAD ? last?.isRoutine === false : isRest(last);
     while (steps.length <= STEPS_MAX && (steps.length <= index || !isFarEnough(steps.at(-1))))
       this.#advance();
-  }
-
-  /** Runs for a while, and stops just after a round of heartbeats, so that the next round does not interrupt. */
-  #settle(): void {
-    const world = this.#world;
-    const endMs = world.time.nowMs + SETTLE_MS;
-    while (world.time.nowMs < endMs || world.trips.length === 0) world.runNext();
-    while (world.trips.length > 0) world.runNext();
   }
 
   /** Adds one step. */

@@ -34,6 +34,9 @@ const NETWORK_MS = { least: 8, spread: 4 };
 const DISK_MS = 3;
 const REDIAL_MS = 50;
 
+/** The time in which an action settles. Without any connection, no heartbeat ends the wait before `most`. */
+const SETTLE_MS = { least: 500, most: 5000 };
+
 /** Keeps the request ids of the front ends apart. */
 const REQUEST_IDS = 100_000;
 
@@ -126,6 +129,14 @@ export class World extends Cluster {
   /** Runs the next timer: a delivery, a disk write, or a core's own timer. */
   runNext(): Happening {
     return this.#observe(() => this.time.runNext());
+  }
+
+  /** Runs for a while, and stops just after a round of heartbeats, so that the next round does not interrupt. */
+  settle(): void {
+    const startMs = this.time.nowMs;
+    const waitMs = (): number => (this.trips.length === 0 ? SETTLE_MS.most : SETTLE_MS.least);
+    while (this.time.nowMs < startMs + waitMs()) this.runNext();
+    while (this.trips.length > 0) this.runNext();
   }
 
   perform(action: Action): Happening {

@@ -94,6 +94,20 @@ describe("the playground's exercises", function () {
     expect(play(player, moves)).to.equal('solved');
   });
 
+  it('begin even if the set-up leaves no connection', () => {
+    expect(sheetOf(opened('copies', 47)).reached('fe-1')).to.deep.equal([]);
+  });
+
+  it('name the right primary if the absent processes have changed the first election', () => {
+    for (const [name, place] of [
+      ['depose', 0],
+      ['survivors', 1],
+    ] as const) {
+      const { names, replica } = sheetOf(opened(name, 57));
+      expect(replica(names[place]).isPrimary, name).to.equal(true);
+    }
+  });
+
   it('accept other solutions than the usual one', () => {
     const player = opened('twice', 2);
     const [update = /$/] = GOALS['twice']?.(sheetOf(player)) ?? [];

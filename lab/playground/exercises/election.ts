@@ -50,7 +50,7 @@ const survivors: Exercise = {
   title: 'What does an election keep?',
   chapter: 6,
   vary(random, primary) {
-    const old = primary();
+    const old = primary(BOB_ALONE);
     const [behind = old, ahead = old] = shuffled(random, REPLICAS).filter((name) => name !== old);
     return {
       introduction: `${behind} was cut off and has missed some sales. Now the primary ${old} is killed, and ${behind} reaches ${ahead} again. They elect a primary, which begins its view with an empty entry.`,
@@ -88,7 +88,7 @@ const depose: Exercise = {
   title: 'Replace a running primary',
   chapter: 6,
   vary(random, primary) {
-    const old = primary();
+    const old = primary(BOB_ALONE);
     const [one = old, other = old] = REPLICAS.filter((name) => name !== old);
     return {
       introduction: `${old} is the primary. You cannot kill it, but you control the links.`,

@@ -5,7 +5,7 @@ import type { ReplicaName } from '../cast.js';
 import { sceneOf } from '../scene.js';
 import { primaryOf, type Situation } from '../script.js';
 import type { Step } from '../timeline.js';
-import { FULL_CAST, World } from '../world.js';
+import { type Cast, World } from '../world.js';
 
 /** One number for each field, or the position of the chosen option. */
 export type Answer = readonly number[];
@@ -42,8 +42,8 @@ export interface Exercise {
   readonly name: string;
   readonly title: string;
   readonly chapter: number;
-  /** `primary` returns the replica that the variant's cluster has elected first. */
-  readonly vary: (random: Random, primary: () => ReplicaName) => Variant;
+  /** `primary` returns the replica that the variant's cluster has elected. */
+  readonly vary: (random: Random, primary: (cast: Cast) => ReplicaName) => Variant;
 }
 
 export interface Posed {
@@ -55,7 +55,11 @@ export interface Posed {
 /** The variant is also the seed of the run. */
 export function pose(exercise: Exercise, variant: number): Posed {
   const { name, title, chapter, vary } = exercise;
-  const primary = () => primaryOf(sceneOf(new World(variant, FULL_CAST))) ?? 'rm-1';
+  const primary = (cast: Cast): ReplicaName => {
+    const world = new World(variant, cast);
+    world.settle();
+    return primaryOf(sceneOf(world)) ?? 'rm-1';
+  };
   const { task, ...rest } = vary(new SeededRandom(variant).child(name), primary);
   return { exercise, situation: { name, title, chapter, ...rest }, task };
 }

@@ -46,13 +46,14 @@ const copies: Exercise = {
   vary(random, primary) {
     const order = shuffled(random, REPLICAS);
     const lost = order.slice(0, random.pick([0, 1, 2, 2, 3]));
-    const dead = lost.find((name) => name !== primary());
+    const cast = { processes: ['Ann', 'fe-1', ...REPLICAS], keepsTimestamps: true } as const;
+    const dead = lost.find((name) => name !== primary(cast));
     return {
       introduction:
         'Ann rates the film through fe-1. The map shows which links are cut, and which replicas are down.',
       prompt: 'Which reply will Ann get?',
       features: ['timestamps', 'diagram'],
-      cast: { processes: ['Ann', 'fe-1', ...REPLICAS], keepsTimestamps: true },
+      cast,
       setUp: [
         ...lost.map((name) => (name === dead ? kill(name) : cut('fe-1', name))),
         ...(random.chance(1, 2) ? [cut(order[1], order[2])] : []),
