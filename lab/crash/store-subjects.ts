@@ -8,7 +8,7 @@ import { keyAt } from '../../src/offline/storage/folder-keys.js';
 import type { Ledger } from './history.js';
 import { type Image, readImage } from './image.js';
 import { ownService } from './services.js';
-import { type Sale, type Stage, SUBJECT } from './stage.js';
+import { type Sale, type Stage, Stopped, SUBJECT } from './stage.js';
 import { expectSales, type Phase, type Subject } from './subject.js';
 
 /** The log is summarized once it has grown by 256 KiB. */
@@ -41,9 +41,10 @@ async function releasedFolder(root: string): Promise<Image> {
 
 async function readTill(stage: Stage) {
   const reading = await stage.askTill({ kind: 'read' });
-  if (reading.troubles.length > 0)
-    throw new Error(`the store reports ${reading.troubles.join(', ')}`);
-  return reading;
+  if (reading.troubles.length === 0) return reading;
+  // A store must report a failed write of its rows. That ends a workload, as the exit of a replica does.
+  const isFailedWrite = reading.troubles.every((text) => text.includes('cannot keep its rows'));
+  throw new (isFailedWrite ? Stopped : Error)(`the store reports ${reading.troubles.join(', ')}`);
 }
 
 const close = (stage: Stage) => stage.askTill({ kind: 'close' });
