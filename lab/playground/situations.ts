@@ -67,7 +67,7 @@ const THREE_REPLICAS: readonly Situation[] = [
     introduction:
       'Ann gave 2★ earlier, and gossip has since been switched off. She changes her rating at rm-1. Then she moves to a front end that reaches only rm-3, and reads.',
     prompt:
-      'New: a third replica, and the inside of each replica. Which two timestamps does rm-3 compare, and how does it know what to fetch?',
+      'New: a third replica, the inside of each replica, and the switch for gossip. Which two timestamps does rm-3 compare, and how does it know what to fetch?',
     chapter: 3,
     features: [...KNOWN, 'gossip'],
     setUp: LAGGING.setUp,
@@ -188,7 +188,8 @@ const CONSISTENCY: readonly Situation[] = [
     title: 'A partition',
     introduction:
       'The network is split: Bob, fe-2 and rm-3 are on one side, and all other processes on the other side. Both clients rate the film.',
-    prompt: 'Which updates are concurrent, and how do the timestamps show that?',
+    prompt:
+      'Two updates are concurrent if neither client had seen the other’s update. How do the timestamps show that?',
     chapter: 4,
     features: KNOWN,
     setUp: [
@@ -238,7 +239,7 @@ const CONSISTENCY: readonly Situation[] = [
     end: {
       when: calm,
       lesson:
-        'A causal read includes what its own client has seen. A fresh read also includes the updates of others, because any two replicas include one of an update’s two disks.',
+        'A causal read includes what its own client has seen. A fresh read also includes every update that is on two disks, because it asks two of the three replicas. With only one replica, it fails.',
     },
   },
   {

@@ -92,7 +92,7 @@ const depose: Exercise = {
     const [one = old, other = old] = REPLICAS.filter((name) => name !== old);
     return {
       introduction: `${old} is the primary. You cannot kill it, but you control the links.`,
-      prompt: 'Make Bob buy a ticket that another primary has sold.',
+      prompt: 'Make another replica the primary, and let Bob buy a ticket from it.',
       features: ['timestamps', 'diagram', 'order', 'take', 'cut'],
       cast: BOB_ALONE,
       setUp: [...sales(between(random, 0, 3)), cut('fe-2', random.pick([one, other]))],

@@ -39,7 +39,7 @@ const select: Exercise = {
       cues: [cue(atOnce, gossip('on'))],
       end: {
         when: agreedAmong([sender, receiver]),
-        lesson: `${sender} sends each record that it has and that ${receiver} has not reported, whichever replica wrote the record. So subtract the report from its own timestamp, column by column.`,
+        lesson: `${sender} sends each record that it has and that ${receiver} has not reported, whichever replica wrote the record, though those of others wait a second or two. So subtract the report from its own timestamp, column by column.`,
       },
       task: {
         kind: 'prediction',
@@ -118,7 +118,7 @@ const early: Exercise = {
       task: {
         kind: 'goal',
         actionsMax: 6,
-        hint: `Hold the link between ${ofAnn} and ${third}, and let Ann rate. Bob’s rating depends on hers only if he has read hers first.`,
+        hint: `Hold the link between ${ofAnn} and ${third}, and let Ann rate. Bob’s rating depends on hers only if he has read hers first. Do not skip far: after a second or two, ${ofBob} passes Ann’s record on.`,
         lesson: `${third} keeps Bob’s record out of its log until the missing record arrives. So no reader there sees the effect without its cause.`,
         isReached: (step) =>
           replicaAt(step, third).inspection.early.items.some(

@@ -25,9 +25,9 @@ const RULES = {
   'pre-vote':
     'A replica that hears no primary first asks whether its peers would vote for it. A peer refuses, for example, if it still hears a primary or has a more advanced log.',
   deposed:
-    'A primary gives up if a later view begins, or if it hears no majority. Without a majority it could commit nothing.',
+    'A primary gives up if a later view begins, or if it hears no majority. Without a majority it could commit nothing. Ratings do not need a primary.',
   conflict:
-    'Each update carries its write time. Of two writes to one value, every replica keeps the later write, whichever arrives first.',
+    'Each update carries its write time, from its client’s estimate of the replicas’ clock. Of two writes to one value, every replica keeps the later write, whichever arrives first.',
   refused:
     'Every replica executes the sales in the same order, so all replicas refuse the same sale. No ticket is sold twice.',
   sale: 'The primary gives each sale the next entry of its log. The entry is committed once a majority has it on disk. Every replica executes the committed entries in order.',
@@ -37,21 +37,21 @@ const RULES = {
   'catch-up':
     'A replica that lacks entries, or whose log is from an earlier view, copies the log of a peer. Committed entries never change.',
   entries:
-    'The primary commits an entry once a majority has it on disk. Its commit number tells the backups how far that holds.',
+    'The primary commits an entry once a majority has it on disk. Its commit number tells the other replicas, its backups, how far that holds.',
   forced:
-    'A ticket must not be sold twice, so a sale is a forced update: the primary puts all sales in one order. A backup passes a sale on to the primary.',
+    'A ticket must not be sold twice, so a sale is a forced update: the primary puts all sales in one order. Any other replica passes a sale on to the primary.',
   executes:
-    'A replica executes a record once its value timestamp covers the record’s dependencies. It then raises that timestamp by the record.',
+    'A replica executes a record once its value timestamp covers the record’s dependencies, which are its client’s prev. It then raises that timestamp by the record.',
   second:
-    'Each replica that accepts an update writes its own record. To save bytes, a record travels as an alias, without the update’s body, if the receiver gets the body with another record.',
+    'Each replica that accepts an update writes its own record. To save bytes, a record travels as an alias, without the update’s body (its operation and arguments), if another record brings that body.',
   fetch:
     'A timestamp shows exactly which records are missing. The replica fetches them instead of waiting for gossip.',
   table:
     'The timestamp table has a row for each peer, with the records that the peer has reported. A replica keeps a record while any row lacks it, because that peer may still need the record.',
   gossip:
-    'Replicas send each other the records that the receiver may lack. They repeat a record until the receiver reports it.',
+    'Gossip sends a peer the records that it may lack, until it reports them. A replica sends its own records at once, and those of others after a second or two.',
   retry:
-    'A client without an answer cannot know whether its update has arrived. It retries with the same id.',
+    'A client whose connection breaks or stays silent cannot know whether its update has arrived. It retries with the same id.',
   restamp:
     'A new update must not be older than the data that the service has. The front end returns such an update, and the client gives it a later write time.',
   moves:
@@ -96,7 +96,8 @@ const RULES = {
   destroy: 'A destroyed replica never returns. Only the copies at other replicas remain.',
   snapshot:
     'A snapshot stores the state, so a restart does not need the records behind that state.',
-  heartbeat: 'Heartbeats show that a replica is alive, and report the records on its disk.',
+  heartbeat:
+    'A heartbeat is a small, regular message. It shows that a replica is alive, and reports the records on its disk.',
 } as const;
 
 export type Topic = keyof typeof RULES;

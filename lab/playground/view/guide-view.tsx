@@ -15,7 +15,11 @@ const TERMS = [
   ],
   [
     'Timestamp',
-    'One count for each start of a replica: 2 under rm-1 means the records rm-1:1 and rm-1:2. A timestamp covers another if it is at least as great in every column.',
+    'One count for each start of a replica: 2 under rm-1 means the records rm-1:1 and rm-1:2. So in a timestamp, rm-1:2 counts both. A timestamp covers another if it is at least as great in every column.',
+  ],
+  [
+    'Gossip and heartbeats',
+    'Gossip brings records to a peer in the background: a replica’s own at once, and those of others after a second or two. A heartbeat is a small, regular message without records. It continues while gossip is off.',
   ],
   [
     'Starts',
