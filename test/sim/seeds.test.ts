@@ -20,6 +20,8 @@ const REGRESSIONS = new Map([
   [170, 'ends an absence before it retires the identity that has returned'],
   [485, 'notices that the only member has retired a branch without its report'],
   [689, 'ends the absence of a retired replica that follows an earlier primary'],
+  [440, 'serves a joiner although a message of the snapshot lock was lost'],
+  [1935, "lets only other edits pass a full queue with order 'queue'"],
   [346, 'ends the absence of a retired replica whose report comes after the activation'],
   [806, 'keeps the order of salvaged updates that have executed by the records of peers'],
   [834, 'stops a branch in order while its successor joins'],

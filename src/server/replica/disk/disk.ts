@@ -240,6 +240,7 @@ export class ReplicaDisk implements DriverPart {
 
   eachSecond(): void {
     this.hold.releaseIfDue();
+    this.lock.askAwaited();
     this.donor.serve();
     try {
       this.reserve.eachSecond();

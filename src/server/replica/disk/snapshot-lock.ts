@@ -48,9 +48,15 @@ export class SnapshotLock {
         onAcquired();
       });
       this.#request = { ticket: ++this.#highestTicket, awaited, timer };
-      for (const link of awaited) this.#send(link, 'ask', this.#request.ticket);
+      this.askAwaited();
     }
     return this.#request.awaited.size === 0;
+  }
+
+  /** Asks the peers that have not granted the request. Repeating that is safe, and replaces a lost message. */
+  askAwaited(): void {
+    if (this.#request === null) return;
+    for (const link of this.#request.awaited) this.#send(link, 'ask', this.#request.ticket);
   }
 
   /** Releases the lock, or withdraws the request for it. */
