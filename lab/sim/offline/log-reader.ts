@@ -106,11 +106,19 @@ export class LogReader {
     this.#ledger.count('passed a stalled queue');
     if (!this.queue.some(({ metStall }) => metStall))
       this.#ledger.suspect('an update has passed a queue that never stalled');
-    if (this.#keepsOrder && updates.some(({ body }) => body !== null))
-      this.#ledger.suspect("an unsent update has passed the queue despite order: 'queue'");
-    for (const { n, update } of this.state.pending)
-      if (n < (updates.at(-1)?.n ?? 0) && !updates.some((each) => each.n === n))
-        (this.#ledger.find(update.args) as MarkUpdate).wasPassed = true;
+    for (const { n, update, edits } of this.state.pending) {
+      if (updates.some((each) => each.n === n)) continue;
+      const passing = updates.filter((each) => each.n > n);
+      if (passing.length > 0) (this.#ledger.find(update.args) as MarkUpdate).wasPassed = true;
+      for (const { n: later, body } of this.#keepsOrder ? passing : []) {
+        const other = pendingWith(this.state, later)?.edits;
+        const isUnrelated = edits !== undefined && other !== undefined && other !== edits;
+        if (body !== null && !isUnrelated)
+          this.#ledger.suspect(
+            "despite order: 'queue', an unsent update has passed one that it may concern",
+          );
+      }
+    }
   }
 
   #updateWithId(id: string): MarkUpdate | undefined {
