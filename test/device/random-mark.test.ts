@@ -86,6 +86,20 @@ describe('the random numbers of a pending update', () => {
       }));
   }
 
+  for (const kind of ['addReplica', 'addBranch'] as const) {
+    it(`let an earlier release join after a mark, and then stay hidden (${kind})`, () =>
+      RowScene.playIn({ service: VOUCHERS, members: 'founded' }, async (rows) => {
+        expect((await issue(rows)).shown).to.have.length(1);
+        const { world } = rows.scene;
+        const host = world[kind]();
+        host.service = EARLIER;
+        await host.start();
+        await world.pause(15_000);
+        expect(host.isMember).to.equal(true);
+        expect((await issue(rows)).shown).to.deep.equal([]);
+      }));
+  }
+
   it('have a mark that enters no log while a member cannot execute it', () =>
     RowScene.playIn({ service: VOUCHERS }, async (rows) => {
       await restart(rows, 'rm-2', EARLIER);

@@ -81,7 +81,7 @@ export function assemble(
       arithmetic: components.arithmetic?.own,
       address,
       starts: init.starts ?? [],
-      signatures: () => rollout.peers.introduction,
+      signatures: (role) => rollout.peers.introductionFor(role),
     },
     seeds,
     backlog: backlog.segments,

@@ -41,7 +41,9 @@ export interface ReplicaIntroduction extends OwnPast {
   /** The advertised address. */
   readonly address: () => string;
   /** The signatures of this replica's service and of its peers' services. */
-  readonly signatures: () => Pick<ReplicaHello, 'signature' | 'known'>;
+  readonly signatures: (
+    listener: Hello['role'] | undefined,
+  ) => Pick<ReplicaHello, 'signature' | 'known'>;
   /** True if this replica has dialled an open connection to `name`, even before the hellos. */
   readonly hasDialled: (name: Name) => boolean;
 }
@@ -71,7 +73,7 @@ export function replicaHello(introduction: ReplicaIntroduction, answered?: Hello
       : { branch, ...(witness && { witness }) }),
     ...(lastRecords.length > 0 && { lastRecords }),
     replicaTimestamp: state.durable.value(),
-    ...introduction.signatures(),
+    ...introduction.signatures(answered?.role),
   };
 }
 

@@ -21,6 +21,7 @@ import {
   outlineOf,
   type ProcessVersions,
   type Signature,
+  signatureForJoiners,
   signatureOf,
 } from '../shared/signatures/signature.js';
 import type { ReplicaComponents } from './components.js';
@@ -54,6 +55,7 @@ export class PeerVersions {
   readonly previous: Signature | null = null;
   /** Every member and branch is known to execute marked updates (rule A24). */
   acceptsMark = false;
+  #forJoiners: Signature | null = null;
   readonly #init: PeerVersionsInit;
   readonly #state: ReplicaState;
   readonly #replicas: MemberSignatures;
@@ -109,8 +111,10 @@ export class PeerVersions {
   }
 
   /** The keys of this replica's hello. */
-  get introduction(): Pick<ReplicaHello, 'signature' | 'known'> {
-    return { signature: this.own.bytes, known: this.#replicas.list(PASSED_ON) };
+  introductionFor(role: Hello['role'] | undefined): Pick<ReplicaHello, 'signature' | 'known'> {
+    const own =
+      role === 'joiner' ? (this.#forJoiners ??= signatureForJoiners(this.#init.service)) : this.own;
+    return { signature: own.bytes, known: this.#replicas.list(PASSED_ON) };
   }
 
   /** Learns from an accepted hello. Call `review` afterwards. */

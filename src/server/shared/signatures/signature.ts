@@ -61,6 +61,15 @@ const signatures = new WeakMap<Service, Signature>();
 
 /** Returns the signature of a service. If the schemas do not fit into a hello, it has only names. */
 export function signatureOf(service: Service): Signature {
+  const signature = signatures.get(service) ?? describe(service, true);
+  signatures.set(service, signature);
+  return signature;
+}
+
+/** Returns what a joiner must be able to execute. Release 0.4.0 must be able to join, and devices mark no update while it runs. */
+export const signatureForJoiners = (service: Service): Signature => describe(service, false);
+
+function describe(service: Service, mayListMark: boolean): Signature {
   const { version, edition, operations, permissions } = service;
   const made = (argsOf: (operation: OperationDescription) => unknown): Signature | null =>
     encode(
@@ -69,22 +78,24 @@ export function signatureOf(service: Service): Signature {
       argsOf,
       (name) => service.limitsOf(name).applyMs,
     );
-  const signature =
-    signatures.get(service) ??
-    made((each) => wholeSchemaOf(service, each)) ??
+  return (
+    made((each) => wholeSchemaOf(service, each, mayListMark && acceptsMark(service, each.name))) ??
     made(namesOf) ??
     made(() => ({})) ??
-    fromContent({ version, edition, operations: [], permissions });
-  signatures.set(service, signature);
-  return signature;
+    fromContent({ version, edition, operations: [], permissions })
+  );
 }
 
 /** Lists the mark as an argument, so that a process which cannot execute a marked update declines or rejects it. */
-function wholeSchemaOf(service: Service, operation: OperationDescription): unknown {
+function wholeSchemaOf(
+  service: Service,
+  operation: OperationDescription,
+  hasMark: boolean,
+): unknown {
   const schema = service.completeSchemaOf(operation.name);
   if (schema === undefined) return givenSchemaOf(service, operation);
   const { properties } = schema;
-  if (!isContainer(properties) || !acceptsMark(service, operation.name)) return schema;
+  if (!isContainer(properties) || !hasMark) return schema;
   return { ...schema, properties: { ...properties, [RANDOM_MARK]: {} } };
 }
 
