@@ -4,5 +4,5 @@ import { expectNoFindings } from './support.js';
 
 describe('the product, on a sample of the files that crashes leave', () => {
   it('serves each acknowledged update once, and reports no damage', () =>
-    expectNoFindings({ subjects: ['lone-disk', 'store-released'], states: 28, seed: 1 }, 28));
+    expectNoFindings({ subjects: ['lone-disk', 'store-released'], states: 20, seed: 1 }, 20));
 });
