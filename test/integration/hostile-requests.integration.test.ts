@@ -338,7 +338,8 @@ describe('hostile requests', () => {
         peer.send(message);
         const end = await peer.ended();
         expect(end).to.include({ code: 'INVALID' });
-        if (typeof end === 'object') expect(end.message).to.match(/not for a front end|client/);
+        if (typeof end === 'object')
+          expect(end.message).to.match(/a front end accepts no message|client/);
       });
     }
 

@@ -86,7 +86,7 @@ import { schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { StatementGuard } from '../sql/statement-guard.js';
 import { tieWarner } from '../sql/tied-rows.js';
-import { applyContextOf, type RunContext } from './apply-context.js';
+import { applyContextOf } from './apply-context.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
 
 // A service's file imports this module before it runs its own top level.
@@ -210,7 +210,12 @@ export interface Service {
     claims: Claims,
   ): void;
   /** Executes a causal update, once, in the caller's transaction. Throws HearsayError REFUSED if it refuses. */
-  apply(db: Database, operation: string, args: Arguments, context: RunContext): void;
+  apply(
+    db: Database,
+    operation: string,
+    args: Arguments,
+    context: UpdateContext & { readonly isMarked?: boolean },
+  ): void;
   /** Executes a forced update, once, in the caller's transaction. */
   applyForced(db: Database, operation: string, args: Arguments, context: UpdateContext): Decision;
   /** Deletes tombstones with a stamp less than `before`, in the caller's transaction (rule A32). */

@@ -191,7 +191,7 @@ describe('hearsay up --watch', () => {
     await client.update('append', {});
     const columns = ', m TEXT';
     const printed = await edit({ columns }, /type "reset"/);
-    const [, version, migrations] = /takes `(.*?)` and `(.*)`/.exec(printed) ?? [];
+    const [, version, migrations] = /requires `(.*?)` and `(.*)`/.exec(printed) ?? [];
     const failing = `${version}, ${migrations?.replace("' }", "; UPDATE forced SET k = 0' }")}`;
     await edit({ columns, header: failing }, /UNIQUE constraint failed[^]*keeps running/);
     expect(await ask('sums')).to.deep.equal([10, 110]);

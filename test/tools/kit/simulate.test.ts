@@ -203,7 +203,7 @@ describe('simulate', () => {
     const sold = board({ take: () => refuse('sold out') });
     const taking: Workload<Board> = { makeUpdate: () => ({ operation: 'take', args: {} }) };
     expect(await simulate(sold, taking, { seed: 1 }).catch(String)).to.match(
-      /this proves nothing: no update that makeUpdate drew was done \(take \{\}: sold out\)$/,
+      /this proves nothing: no update from makeUpdate succeeded \(take \{\}: sold out\)$/,
     );
     const outcome = simulate(board(), workload, { seeds: 0 }).catch(String);
     expect(await outcome).to.match(/seeds must be a whole number from 1 to \d+, not 0$/);
