@@ -379,8 +379,8 @@ describe('the operating pages (left out without one of their programs)', () => {
     });
 
     it('have no block that no test runs', () => {
-      // certificates.integration.test.ts runs the blocks on TLS.
-      expect([...unused].filter((each) => !each.includes('ca.pem'))).to.deep.equal([]);
+      // certificates.integration.test.ts runs the blocks on TLS, and the terminal's log.test.ts the event log.
+      expect([...unused].filter((each) => !/ca\.pem|done in/.test(each))).to.deep.equal([]);
     });
   });
 });

@@ -5,6 +5,7 @@ import { logLineOf } from '../../../../src/tools/terminal/log/log-pane.js';
 import type { Size, State } from '../../../../src/tools/terminal/state.js';
 import { update } from '../../../../src/tools/terminal/update.js';
 import type { TraceEvent } from '../../../../src/wire/messages.js';
+import { blocks } from '../../../docs/pages.js';
 import { logged, pressed, screenOf, startState, typing } from '../support.js';
 import { eventsOfRating } from './rating.js';
 
@@ -35,13 +36,11 @@ describe('the log of what a cluster does', () => {
   const rated = told(startState(), eventsOfRating(START_MS));
 
   it('shows the messages and the timestamp of each replica below the newest update', () => {
-    expect(withoutTime(logOn(rated))).to.deep.equal([
-      ' fe-1  rate sessio:1 → rm-1 rm-2, then rm-3 rm-4; done in 35 ms',
-      '        +1 ms rm-1    update ← fe-1, gossip ← rm-2  rm-1:1→2 rm-2:1→2',
-      '        +1 ms rm-2    update ← fe-1, gossip ← rm-1  rm-1:1→2 rm-2:1→2',
-      '       +12 ms rm-3    gossip ← rm-2 rm-1            rm-1:1→2 rm-2:1→2',
-      '       +27 ms rm-4    gossip ← rm-2 rm-1            rm-1:1→2 rm-2:1→2',
-    ]);
+    const example = blocks('docs/reference/cli.md', 'text').find((text) =>
+      text.includes('done in'),
+    );
+    const lines = example?.trimEnd().split('\n') ?? [];
+    expect(withoutTime(logOn(rated))).to.deep.equal(withoutTime(lines.map((line) => ` ${line}`)));
   });
 
   it('shortens those lines to keep the update and later lines in view', () => {
