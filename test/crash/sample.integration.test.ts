@@ -4,5 +4,8 @@ import { expectNoFindings } from './support.js';
 
 describe('the product, on a sample of the files that crashes leave', () => {
   it('serves each acknowledged update once, and reports no damage', () =>
-    expectNoFindings({ subjects: ['lone-disk', 'store-released'], states: 20, seed: 1 }, 20));
+    Promise.all([
+      expectNoFindings({ subjects: ['migration-disk'], states: 4, seed: 1 }, 4),
+      expectNoFindings({ subjects: ['store-released'], states: 20, seed: 1 }, 20),
+    ]));
 });
