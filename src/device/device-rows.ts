@@ -62,7 +62,10 @@ class TabRows implements DeviceRows {
       storage,
       eviction,
     };
-    this.updates = new PageJudge(service, host.context, (table, key) => this.#isStored(table, key));
+    this.updates = new PageJudge(service, host.context, {
+      covers: (table, key) => [...this.#open.values()].some(({ held }) => held.covers(table, key)),
+      isStored: (table, key) => this.#isStored(table, key),
+    });
     this.#visits = new Visits(this.#device, (name) => this.#visit(name));
   }
 

@@ -197,12 +197,20 @@ export class HeldScope {
     }
   }
 
-  /** Whether the rows from the cluster have this row; undefined if they do not cover its key. */
-  isStored(table: string, key: RowKey): boolean | undefined {
-    const at = this.#group.parts.findIndex(
+  covers(table: string, key: RowKey): boolean {
+    return this.#indexOfPart(table, key) >= 0;
+  }
+
+  #indexOfPart(table: string, key: RowKey): number {
+    return this.#group.parts.findIndex(
       ({ scope, prefix }) =>
         table in scope.layout.tables && prefix.every((value, n) => value === key[n]),
     );
+  }
+
+  /** Whether the rows from the cluster have this row; undefined if they do not cover its key. */
+  isStored(table: string, key: RowKey): boolean | undefined {
+    const at = this.#indexOfPart(table, key);
     const isFilled = !this.gaps.some((gap) => gap.table === table && gap.column === null);
     const [part, copy] = [this.#group.parts[at], this.#copies.shown];
     if (part === undefined || copy === null || this.#basis === null || !isFilled) return undefined;

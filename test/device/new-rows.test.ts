@@ -236,7 +236,7 @@ describe('the edit of a row that a pending update creates', () => {
       expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([['start'], ['tiles']]);
     }));
 
-  it('can be retried alone outside the open scopes, where the cluster may have the row', () =>
+  it('is sent outside the open scopes, where the cluster may have the row', () =>
     play({}, async (page) => {
       const row = { ws: 'other', id: 'new' };
       await page.rows.update('start', row);
@@ -244,14 +244,19 @@ describe('the edit of a row that a pending update creates', () => {
       await page.call('write', { ...row, notes: 'tiles' });
       isClosed = true;
       await send(page);
-      await retryAll(page);
-      expect(failedOf(page.store)).to.deep.equal(['start', 'write']);
-      expect(page.store.status.get().failed[1]?.message).to.include('dismiss that update');
-      await page.store.dismiss(page.store.status.get().failed[0]?.id ?? '');
-      await retryAll(page);
+      expect(failedOf(page.store)).to.deep.equal(['start']);
       expect(await page.rows.query('all', { ws: 'other' })).to.deep.equal([
         { ...row, notes: 'tiles' },
       ]);
+    }));
+
+  it("is listed outside the open scopes too, if its key is the creating update's id", () =>
+    play({}, async (page) => {
+      const id = await page.call('start', { ws: 'other', id: 'own' });
+      await page.call('write', { ws: 'other', id, notes: 'tiles' });
+      isClosed = true;
+      await send(page);
+      expect(failedOf(page.store)).to.deep.equal(['start', 'write']);
     }));
 
   it('is sent without that update if it only removes the row', () =>

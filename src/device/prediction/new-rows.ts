@@ -20,8 +20,12 @@ const DONE_SEARCHED = 256;
 /** A stamp that is this much later differs in every unit, from the millisecond to the year. */
 const MUCH_LATER_MS = 400 * 86_400_000 + 3_661_001;
 
-/** Whether the device's rows from the cluster have this row; undefined if no open scope covers the row. */
-export type IsStored = (table: string, key: RowKey) => boolean | undefined;
+/** What the device's open scopes know of a row. */
+export interface HeldRows {
+  covers(table: string, key: RowKey): boolean;
+  /** Whether the rows from the cluster have this row; undefined if they cannot show that. */
+  isStored(table: string, key: RowKey): boolean | undefined;
+}
 
 /** An update is `open` while it is pending or listed, and `gone` after its withdrawal or dismissal. Of a `forgotten` done update, only the id is left. */
 type Fate = 'forgotten' | 'open' | 'gone';
@@ -49,13 +53,13 @@ const editsIn = (writes: Prediction): Write[] =>
 export class NewRows {
   readonly #service: LocalService;
   readonly #user: string;
-  readonly #isStored: IsStored;
+  readonly #held: HeldRows;
   readonly #linkable = new WeakMap<QueuedUpdate, readonly Value[]>();
 
-  constructor(service: LocalService, user: string, isStored: IsStored) {
+  constructor(service: LocalService, user: string, held: HeldRows) {
     this.#service = service;
     this.#user = user;
-    this.#isStored = isStored;
+    this.#held = held;
   }
 
   /** Returns the new rows that a call edits, and the provisional keys that its arguments mention. */
@@ -72,7 +76,9 @@ export class NewRows {
         edit.key.includes(value),
       );
       const key = edit.key as Value[];
-      return { key, creator: creator.id, ...(isProvisional && { isProvisional }) };
+      if (isProvisional) return { key, creator: creator.id, isProvisional };
+      const mayExist = !this.#held.covers(edit.table, key) && !key.includes(creator.id);
+      return { key, creator: creator.id, ...(mayExist && { mayExist }) };
     });
     const mentioned = new Set<Value>();
     let text: string | undefined;
@@ -123,13 +129,11 @@ export class NewRows {
         const fate = newKey.creator === undefined ? undefined : fateOf(newKey.creator);
         if (fate === 'forgotten' && newKey.isProvisional === true) return UNTRACED;
         if (fate === 'forgotten' || this.#onlyRemoves(update, newKey)) continue;
-        // Outside the open scopes, only the user can know that the cluster had the row already.
-        const mayExist =
-          fate !== undefined &&
-          rows.every(({ table, key }) => this.#isStored(table, key) === undefined);
-        if (!mayExist) return MISSING;
-        if (fate === 'gone' && calledAfter !== undefined) continue;
-        return PERHAPS_MISSING;
+        const isUnknown = ({ table, key }: Row): boolean =>
+          this.#held.isStored(table, key) === undefined;
+        // The page has not shown this edit, and the creating update may have failed because the row exists.
+        if (newKey.mayExist === true && rows.every(isUnknown)) continue;
+        return MISSING;
       }
       const [key, final] = found[0];
       for (const [at, value] of key.entries()) if (value !== final[at]) moves.set(value, final[at]);
@@ -160,7 +164,7 @@ export class NewRows {
   /** Returns the update that creates a row, if the row is new. */
   #creatorOf(row: Row, earlier: readonly QueuedUpdate[]): QueuedUpdate | undefined {
     if (!this.#service.heldTables.includes(row.table)) return undefined;
-    const isStored = this.#isStored(row.table, row.key);
+    const isStored = this.#held.isStored(row.table, row.key);
     let creator: QueuedUpdate | undefined;
     for (const update of earlier.toReversed()) {
       const writes = this.#asCalled(update);
@@ -180,7 +184,7 @@ export class NewRows {
   /** A time may also be the key of a row that the cluster has. */
   #meansRowOf(update: QueuedUpdate, value: Value): boolean {
     const isUnstored = ({ table, key }: Write): boolean =>
-      key.includes(value) && this.#isStored(table, key) === false;
+      key.includes(value) && this.#held.isStored(table, key) === false;
     return !isTime(value) || this.#asCalled(update).some(isUnstored);
   }
 
@@ -245,7 +249,7 @@ export class NewRows {
       const called = writes.filter(isLike);
       if (final.length === called.length) return final[called.indexOf(last)]?.key ?? null;
     }
-    return named ?? (this.#isStored(row.table, row.key) === true ? row.key : null);
+    return named ?? (this.#held.isStored(row.table, row.key) === true ? row.key : null);
   }
 }
 
@@ -277,11 +281,6 @@ const MISSING: Reason = {
   code: 'REFUSED',
   message:
     'the update was not sent, because the update that creates its row has not taken effect: retry that update first',
-};
-
-const PERHAPS_MISSING: Reason = {
-  code: 'REFUSED',
-  message: `${MISSING.message}; if the row exists already, dismiss that update and retry this one`,
 };
 
 const UNTRACED: Reason = {

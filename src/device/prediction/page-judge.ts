@@ -7,7 +7,7 @@ import { isInRun } from '../../offline/log/done.js';
 import type { UpdateJudge } from '../../offline/sending/update-judge.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import type { LocalService } from '../local-service.js';
-import { type IsStored, NewRows } from './new-rows.js';
+import { type HeldRows, NewRows } from './new-rows.js';
 
 export class PageJudge implements UpdateJudge {
   readonly #service: LocalService;
@@ -15,10 +15,10 @@ export class PageJudge implements UpdateJudge {
   readonly #rows: NewRows;
   #invalid = { changes: 0, error: null as HearsayError | null };
 
-  constructor(service: LocalService, context: TabContext, isStored: IsStored) {
+  constructor(service: LocalService, context: TabContext, held: HeldRows) {
     this.#service = service;
     this.#context = context;
-    this.#rows = new NewRows(service, context.options.user, isStored);
+    this.#rows = new NewRows(service, context.options.user, held);
   }
 
   readonly rowsOf: UpdateJudge['rowsOf'] = (pending) => this.#rows.rowsOf(pending);

@@ -44,6 +44,8 @@ export interface NewKey {
   readonly calledAs?: string;
   /** The stamp of the creating update may change `key`. */
   readonly isProvisional?: true;
+  /** No open scope covered the row at the call, so the cluster may have had it. */
+  readonly mayExist?: true;
 }
 
 export interface Pending {
