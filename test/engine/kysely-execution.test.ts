@@ -378,6 +378,16 @@ describe('the rows of typed statements', () => {
       }),
       pluginOf(({ result }) => Promise.resolve(result).then(() => ({ rows: [] }))),
       pluginOf(async ({ result }) => {
+        await Promise.resolve();
+        for (const row of result.rows) row['word'] = null;
+        return result;
+      }),
+      pluginOf(async ({ result }) => ({ ...result, rows: await Promise.resolve([]) })),
+      pluginOf(async ({ result }) => {
+        if (result.rows.some(Boolean)) return { rows: [] };
+        return { ...result };
+      }),
+      pluginOf(async ({ result }) => {
         throw new Error(`${result.rows.length} rows are too many`);
       }),
     ];
@@ -399,7 +409,15 @@ describe('the rows of typed statements', () => {
       measure(rows);
       return result;
     });
-    for (const plugin of [logger, meter])
+    const auditor = pluginOf(async ({ result }) => {
+      await Promise.resolve(measure(result.rows));
+      return result;
+    });
+    const copier = pluginOf(async ({ result }) => {
+      measure(result.rows);
+      return { ...result };
+    });
+    for (const plugin of [logger, meter, auditor, copier])
       expect(rowsOf(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
   });
 

@@ -119,26 +119,38 @@ export const mayNeedPlugin = (statement: OperationNode, rows: readonly UnknownRo
     return !onlyObserves(sourceOf(plugin)) && !returnsUnchanged(plugin, statement, rows);
   });
 
-/** Code that goes on after a promise could still change the rows. */
+/** Code that goes on after a promise cannot have a trial, so only its source can show that it changes rows. */
 const GOES_ON = /\b(?:await|yield|then)\b/;
+const CHANGES_MEMBER =
+  /(?<!\bthis)(?:\.\w+|\])\s*(?:[-+*/|&?]*=(?![=>])|\+\+|--)|\bdelete\b|\bassign\b|\brows\.(?:push|pop|shift|unshift|splice|sort|reverse)\b/;
+const ENDS_WITH_RESULT =
+  /\breturn\s*(?:Promise\.resolve\()?(?:(?:\w+\.)?result|\{\s*\.\.\.(?:\w+\.)?result,?\s*\})\)?[;\s}]*$/;
 
-/** Runs a plugin on a copy of the rows, and returns whether it gives that copy back at once and unchanged. */
+/** Whether a function's only `return` gives back its result, or a shallow copy of it. */
+const returnsOnlyResult = (source: string): boolean =>
+  ENDS_WITH_RESULT.test(source) && source.match(/\breturn\b/g)?.length === 1;
+
+/** Runs a plugin on a copy of the rows if it can end at once, and returns whether it gives those rows back unchanged. */
 function returnsUnchanged(
   plugin: KyselyPlugin,
   statement: OperationNode,
   rows: readonly UnknownRow[],
 ): boolean {
+  const source = sourceOf(plugin);
+  if (GOES_ON.test(source)) return returnsOnlyResult(source) && !CHANGES_MEMBER.test(source);
   const queryId = transformations?.get(statement)?.queryId;
-  if (queryId === undefined || GOES_ON.test(sourceOf(plugin))) return false;
+  if (queryId === undefined) return false;
   const result = { rows: structuredClone(rows) as UnknownRow[] };
   let isReturned = false;
   // A promise reads `then` of its value at once. Nothing else shows that value without waiting.
   // oxlint-disable-next-line unicorn/no-thenable -- the getter returns undefined
   Object.defineProperty(result, 'then', { get: () => void (isReturned = true) });
   const returned: unknown = orElse(() => plugin.transformResult({ queryId, result }), null);
-  if (isReturned || returned === result) return isSame(result.rows, rows);
-  Promise.resolve(returned).catch(() => {});
-  return false;
+  if (!isReturned && returned !== result) {
+    Promise.resolve(returned).catch(() => {});
+    if (returned === null || !returnsOnlyResult(source)) return false;
+  }
+  return isSame(result.rows, rows);
 }
 
 const hasJsonText = (value: unknown): boolean =>
