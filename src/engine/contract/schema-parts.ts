@@ -95,9 +95,18 @@ const PLAIN_CHECKS: ReadonlySet<string> = new Set([
   ...['greater_than', 'less_than', 'multiple_of', 'number_format'],
 ]);
 
+const declaredPlain = new WeakSet<AnySchema>();
+
+/** Vouches for the refinements of a built-in schema: they are pure, and end quickly on any input. Users cannot call this. */
+export function declarePlain<Schema extends AnySchema>(root: Schema): Schema {
+  for (const schema of schemasIn(root).keys()) declaredPlain.add(schema);
+  return root;
+}
+
 /** Whether a schema has only types and bounds. Parsing then runs no service code, and takes linear time. */
 export const isPlain = (root: AnySchema): boolean =>
   [...schemasIn(root).keys()].every((schema) => {
+    if (declaredPlain.has(schema)) return true;
     const definition = definitionOf(schema);
     // A format such as `z.email()` is its own check.
     // oxlint-disable-next-line no-underscore-dangle -- zod documents this field for libraries

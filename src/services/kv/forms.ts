@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { isPlainObject } from '../../base/any-realm.js';
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import type { Json } from '../../engine/contract/contract.js';
+import { declarePlain } from '../../engine/contract/schema-parts.js';
 
 const VALUE_BYTES = 64 * 1024;
 
@@ -95,7 +96,7 @@ const KEY_FORM = `1 to ${KEY_BYTES} bytes of text`;
 /** Keys order by their bytes in UTF-8, which is how SQLite compares text. */
 const isKey = (text: string): boolean => text.isWellFormed() && fitsUtf8(text, KEY_BYTES);
 
-export const KEY = z.string().min(1).refine(isKey).describe(KEY_FORM);
+export const KEY = declarePlain(z.string().min(1).refine(isKey).describe(KEY_FORM));
 export const PREFIX = z
   .string()
   .refine(isKey)
@@ -119,9 +120,8 @@ const CHECKED = z.unknown().superRefine((value, context) => {
   }
 });
 
-export const VALUE = CHECKED.describe(VALUE_FORM).transform(asJson);
+export const VALUE = declarePlain(CHECKED.describe(VALUE_FORM).transform(asJson));
 
-export const EXPECTED = CHECKED.meta({
-  description: VALUE_FORM,
-  title: 'null: the key has no value',
-}).transform(asJson);
+export const EXPECTED = declarePlain(
+  CHECKED.meta({ description: VALUE_FORM, title: 'null: the key has no value' }).transform(asJson),
+);
