@@ -6,7 +6,7 @@
  */
 
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { build } from 'esbuild';
@@ -47,8 +47,11 @@ const TRIAL_LIMIT_MS = 60_000;
 /** The processes of that cluster, by the endings of what is kept of them. */
 const KINDS = ['client', 'replica', 'frontend'];
 
-/** The files of what is kept, as quick-main.ts names them. */
-const compiledOf = (command) => KINDS.map((kind) => `${command}.${kind}.${process.version}`);
+/** The code caches of a bundle for this Node.js, as code-cache.ts names them. */
+const compiledOf = (folder, command) =>
+  readdirSync(folder).filter(
+    (name) => name.startsWith(`${command}.`) && name.endsWith(process.version),
+  );
 
 /** Bundles the command into `folder`. Returns the names of its files, and esbuild's metafile. */
 export async function bundleCommand(root, folder, { sourcemap }) {
@@ -86,7 +89,7 @@ export async function bundleCommand(root, folder, { sourcemap }) {
     define: { BUNDLE: JSON.stringify(command) },
   });
   return {
-    files: ['main.js', 'main.js.map', ...outputs, ...compiledOf(command)],
+    files: ['main.js', 'main.js.map', ...outputs, ...compiledOf(folder, command)],
     metafile: bundled.metafile,
   };
 }
@@ -94,7 +97,8 @@ export async function bundleCommand(root, folder, { sourcemap }) {
 /** Keeps what V8 makes of the command, unless that was done with this very file and this Node.js. */
 export async function keepCompiled(folder, files) {
   const command = files.find((name) => name.endsWith('.cjs'));
-  const isKept = () => compiledOf(command).every((name) => existsSync(join(folder, name)));
+  const isKept = () =>
+    KINDS.every((kind) => compiledOf(folder, command).some((name) => name.includes(`.${kind}.`)));
   if (isKept()) return;
   const scratch = mkdtempSync(join(tmpdir(), 'hearsay-build-'));
   try {

@@ -1,0 +1,69 @@
+/**
+ * V8's code cache for the command's bundle, in files beside it. Compiling is most of the start time. The build saves the
+ * caches of a checkout. A package has none, so each kind of process saves its own at its first run, if it may write there.
+ */
+
+import { accessSync, constants, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { cachedDataVersionTag } from 'node:v8';
+import { Script } from 'node:vm';
+
+/** Each kind of process runs other code. Until it has its own cache, it uses the next of this list. */
+const KINDS_BY_COMMAND = new Map([
+  ['serve', ['serve', 'replica', 'client']],
+  ['replica', ['replica', 'client']],
+  ['frontend', ['frontend', 'client']],
+]);
+
+export class CachedBundle {
+  readonly script: Script;
+  readonly isServer: boolean;
+  /** V8 accepts a cache only under the flags and on the kind of processor that made it. The tag stands for both. */
+  readonly #tag = cachedDataVersionTag();
+  readonly #ownFile: string;
+  #hasOwnCache: boolean;
+
+  constructor(file: string, command: string) {
+    const kinds = KINDS_BY_COMMAND.get(command) ?? ['client'];
+    const files = kinds.map((kind) => `${file}.${kind}.${this.#tag}.${process.version}`);
+    const [found, cachedData] = firstReadable(files);
+    // The build escapes all that is not ASCII (scripts/bundle-checks.mjs). Decoding UTF-8 would take 20 ms longer.
+    this.script = new Script(readFileSync(file, 'latin1'), {
+      filename: file,
+      ...(cachedData === undefined ? {} : { cachedData }),
+    });
+    this.isServer = kinds.length > 1;
+    this.#ownFile = files[0] as string;
+    this.#hasOwnCache = found === this.#ownFile && this.script.cachedDataRejected === false;
+  }
+
+  /** Saves the code that has run so far, unless this kind of process has a cache. A failure costs only later starts' time. */
+  save(): void {
+    if (this.#hasOwnCache || cachedDataVersionTag() !== this.#tag) return;
+    this.#hasOwnCache = true;
+    const unfinished = `${this.#ownFile}.${process.pid}`;
+    try {
+      accessSync(dirname(unfinished), constants.W_OK);
+    } catch {
+      return;
+    }
+    try {
+      // V8 verifies no checksum, so a power cut must not leave a file with holes.
+      writeFileSync(unfinished, this.script.createCachedData(), { flush: true });
+      renameSync(unfinished, this.#ownFile);
+    } catch {
+      rmSync(unfinished, { force: true });
+    }
+  }
+}
+
+function firstReadable(files: readonly string[]): readonly [file?: string, content?: Buffer] {
+  for (const file of files) {
+    try {
+      return [file, readFileSync(file)];
+    } catch {
+      continue;
+    }
+  }
+  return [];
+}
