@@ -4,6 +4,7 @@ import { defineService } from 'hearsay';
 import { z } from 'zod';
 
 const key = z.string().max(200);
+const entry = z.object({ key, value: z.string().max(1000) });
 
 export const merged = defineService({
   name: 'merged',
@@ -25,8 +26,17 @@ export const merged = defineService({
       about: 'Writes the value of a key',
       anonymous: true,
       ordering: 'causal',
-      args: z.object({ key, value: z.string().max(1000) }),
+      args: entry,
       apply: (db, row) => db.put('entries', row),
+    },
+    setAll: {
+      about: 'Writes the values of many keys',
+      anonymous: true,
+      ordering: 'causal',
+      args: z.object({ rows: z.array(entry) }),
+      apply(db, { rows }) {
+        for (const row of rows) db.put('entries', row);
+      },
     },
   },
 });

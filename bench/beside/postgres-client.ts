@@ -35,6 +35,10 @@ export function lastOfEach(pairs: readonly Pair[]): [string[], string[]] {
   return [[...last.keys()], [...last.values()]];
 }
 
+export async function putAll(client: pg.Client, pairs: readonly Pair[]): Promise<void> {
+  await client.query({ ...PUT_ALL, values: lastOfEach(pairs) });
+}
+
 async function read(client: pg.Client, key: string): Promise<string | null> {
   const { rows } = await client.query<{ value: string }>({ ...GET, values: [key] });
   return rows[0]?.value ?? null;
@@ -47,9 +51,7 @@ export const postgresClient: PeerClient = {
       openPostgres(primary, password, shape),
       openPostgres(replica, password, shape),
     ]);
-    const groups = new GroupWriter<Pair>(async (pairs) => {
-      await writer.query({ ...PUT_ALL, values: lastOfEach(pairs) });
-    });
+    const groups = new GroupWriter<Pair>((pairs) => putAll(writer, pairs));
     return {
       update: (_, { key, value }) =>
         shape === 'single'

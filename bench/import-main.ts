@@ -1,0 +1,74 @@
+/**
+ * Measures the manual's import recipe on a merged table, beside PostgreSQL's statement for many rows.
+ * Usage: `node dist/bench/import-main.js [TURNS] [ROWS_AN_UPDATE] [IN_FLIGHT]`. docs/internals/benchmarks.md gives the method.
+ */
+
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { nanoid } from 'nanoid';
+import { assert } from '../src/base/assert.js';
+import { connect } from '../src/client/connect.js';
+import { wholeNumber } from '../src/platform/flags/values.js';
+import type { Pair } from './beside/peer.js';
+import { programsOf } from './beside/peers.js';
+import { openPostgres, putAll } from './beside/postgres-client.js';
+import { postgres } from './beside/postgres.js';
+import { Servers } from './beside/servers.js';
+import { showSpread, spreadOf } from './compare-report.js';
+import { startServeCluster } from './serve-cluster.js';
+
+const SERVICE = fileURLToPath(new URL('./merged-service.js', import.meta.url));
+const TURN_ROWS = 50_000;
+const VALUE = 'x'.repeat(55);
+
+const turns = wholeNumber(1, 100).parse(process.argv[2] ?? '5', 'TURNS');
+const size = wholeNumber(1, 1000).parse(process.argv[3] ?? '500', 'ROWS_AN_UPDATE');
+const inFlight = wholeNumber(1, 64).parse(process.argv[4] ?? '4', 'IN_FLIGHT');
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+/** Sends one turn's new rows as the recipe does, and returns the rows a second. */
+async function importRows(turn: number, send: (rows: Pair[]) => Promise<unknown>): Promise<number> {
+  const [open, beganMs] = [[] as Promise<unknown>[], performance.now()];
+  for (let first = 0; first < TURN_ROWS; first += size) {
+    const length = Math.min(size, TURN_ROWS - first);
+    const keyOf = (at: number): string => String(turn * TURN_ROWS + first + at).padStart(9, '0');
+    open.push(send(Array.from({ length }, (_, at) => ({ key: keyOf(at), value: VALUE }))));
+    if (open.length === inFlight) await open.shift();
+  }
+  await Promise.all(open);
+  return (TURN_ROWS * 1000) / (performance.now() - beganMs);
+}
+
+const program = programsOf('postgres');
+assert(program !== null, `PostgreSQL is missing: ${postgres.install}`);
+const data = mkdtempSync(join(tmpdir(), 'hearsay-import-'));
+const folder = join(data, 'postgres');
+mkdirSync(folder);
+const servers = new Servers({ folder, signal: new AbortController().signal });
+const closers: (() => Promise<unknown>)[] = [() => servers.stop(postgres.endSignal)];
+try {
+  const cluster = await startServeCluster(join(data, 'hearsay'), 3, 'off', SERVICE);
+  closers.push(() => cluster.kill());
+  const client = await connect(cluster.frontends, { minCopies: 2 });
+  closers.push(() => client.close());
+  const nodes = await postgres.start({ folder, servers, program, password: nanoid() });
+  const writer = await openPostgres(nodes.primary, nodes.password, 'pipelined');
+  closers.push(() => writer.end());
+  const ratios: number[] = [];
+  // Turn 0 warms both stores up.
+  for (let turn = 0; turn <= turns; turn++) {
+    const ours = await importRows(turn, (rows) => client.update('setAll', { rows }));
+    const theirs = await importRows(turn, (rows) => putAll(writer, rows));
+    if (turn > 0) ratios.push(ours / theirs);
+    print(
+      `turn ${turn}, rows a second: hearsay ${ours.toFixed(0)}, PostgreSQL ${theirs.toFixed(0)}`,
+    );
+  }
+  print(`relative to PostgreSQL (quartiles): ${showSpread(spreadOf(ratios), 2)}`);
+} finally {
+  for (const close of closers.toReversed()) await close();
+  rmSync(data, { recursive: true, force: true });
+}
