@@ -93,6 +93,8 @@ export class World extends Cluster {
   constructor(seed: number, cast: Cast) {
     super({
       seed,
+      // A student follows each update's gossip, and so counts as a reader.
+      tuning: { lazyPauseMs: 0 },
       networkMs: (random) => NETWORK_MS.least + random.below(NETWORK_MS.spread),
       diskMs: () => DISK_MS,
     });

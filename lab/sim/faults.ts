@@ -8,7 +8,7 @@ import { founderFaults } from './faults/founders.js';
 import { identityFaults } from './faults/identities.js';
 import { memberFaults } from './faults/members.js';
 import { networkFaults } from './faults/network.js';
-import { processFaults } from './faults/processes.js';
+import { crashWithinBatch, processFaults } from './faults/processes.js';
 import { rebuild } from './faults/rebuilds.js';
 import { serviceFaults } from './faults/service-code.js';
 import { siteFaults } from './faults/sites.js';
@@ -31,4 +31,5 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   ...siteFaults,
   ...serviceFaults,
   clientSleep,
+  crashWithinBatch,
 ];

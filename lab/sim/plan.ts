@@ -42,6 +42,10 @@ export interface Plan {
   readonly thinkMs: number;
   readonly timeoutMs: number;
   readonly gossipIntervalMs: number;
+  /** A run reads all the time. With a short value, replicas are lazy anyway (rule A48), which must be safe too. */
+  readonly readForMs: number;
+  /** These servers speak only the protocol of release 0.4.0. */
+  readonly olderHosts: readonly string[];
   readonly snapshotEvery: number;
   /** Records that a log keeps for a member that lacks them; null: as in production. */
   readonly logLimit: number | null;
@@ -142,6 +146,8 @@ export function drawPlan(seed: number): Plan {
     thinkMs: clients * random.pick(THINK_MS[size]),
     timeoutMs: random.pick([1500, 3000, 6000]),
     gossipIntervalMs: random.pick([200, 1000]),
+    readForMs: random.child('laziness').pick([0, 0, 30, 3000]),
+    olderHosts: drawOlderHosts(random.child('older')),
     snapshotEvery: random.pick([5, 30, 50_000]),
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
     keepsBacklog,
@@ -165,6 +171,10 @@ export function drawPlan(seed: number): Plan {
     healsInTwoSteps: replicas >= 3 && random.chance(1, 4),
   };
   return keepsTwoZones(plan) && geography.chance(1, 2) ? { ...plan, minZones: 2 } : plan;
+}
+
+function drawOlderHosts(random: Random): string[] {
+  return random.chance(1, 6) ? someOf(random, ['rm-1', 'rm-2', 'rm-3', 'fe-1'], 2) : [];
 }
 
 /** Prefers edition 2, which new services use. The tables of movies have row ids, which only edition 1 allows. */
@@ -212,7 +222,8 @@ export function describePlan(plan: Plan): string {
     plan.devices === 0
       ? ''
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
-  const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
+  const older = plan.olderHosts.map((name) => `, ${name} with protocol 8`).join('');
+  const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${older}`;
   return (
     `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +

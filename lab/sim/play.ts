@@ -5,6 +5,7 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
+import { RELEASES } from '../../src/compat/capabilities.js';
 import type { Exemption } from '../check/exemptions.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { notingDifferences } from './audit/difference-features.js';
@@ -27,6 +28,7 @@ import { SimulatedScene } from './scene.js';
 import { loseSite } from './site-loss.js';
 import { distanceMs, zoneOf } from './sites.js';
 import { RowHolders } from './rows/row-holders.js';
+import { speakingProtocol } from './tapped-transport.js';
 import { Tenants } from './tenants.js';
 import { LAST_STEPS, Watches, watchUser } from './watches.js';
 import { BURSTS } from './workloads/bursts.js';
@@ -79,6 +81,8 @@ const MIDNIGHT_MS = 1_699_920_000_000;
 /** For each request when nothing is wrong any more, ms. */
 const FINAL_TIMEOUT_MS = 10_000;
 
+const OLDER_PROTOCOL = RELEASES['0.4.0'].protocol;
+
 /** Steps that must succeed while all but one replica run. */
 const STEPS_WITHOUT_ONE = 6;
 
@@ -126,6 +130,7 @@ class Run {
     const { gossipIntervalMs, logLimit, sites, minZones } = plan;
     const tuning = {
       gossipIntervalMs,
+      readForMs: plan.readForMs,
       keepsBacklog: plan.keepsBacklog,
       ...(members === 'listed' ? { formingMs: plan.formingMs } : {}),
       ...(logLimit === null ? {} : { logLimit }),
@@ -142,6 +147,8 @@ class Run {
         ...(plan.hasConsumer ? { keepHistoryMs: KEEP_HISTORY_MS } : {}),
         frontendTurnMs: plan.frontendTurnMs,
         ...{ network, snapshotEvery, tuning, trace, wallStartMs: MIDNIGHT_MS },
+        wrapTransport: (host, transport) =>
+          plan.olderHosts.includes(host) ? speakingProtocol(OLDER_PROTOCOL, transport) : transport,
         hasKey: hasKey || plan.branches > 0,
         ...(outside === undefined ? {} : { outside }),
         ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host), minZones }),
@@ -151,6 +158,7 @@ class Run {
     this.#world.features.add(`edition ${service.edition}`);
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
     if (sites !== null) this.#world.features.add('sites');
+    if (plan.olderHosts.length > 0) this.#world.features.add('protocol 8');
     if (minZones === 2) this.#world.features.add('--min-zones');
     if (plan.service === 'boards') this.#world.features.add('merged tables');
     this.#random = new SeededRandom(seed).child('play');

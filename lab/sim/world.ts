@@ -304,6 +304,13 @@ export class World {
     return this.#audit.book.discardedRecords();
   }
 
+  /** Returns the pair of an update whose execution was deferred since the last call, or null. */
+  takeDeferredPair(): readonly string[] | null {
+    const pair = this.#wire.lastDeferredAt;
+    this.#wire.lastDeferredAt = null;
+    return pair;
+  }
+
   /** Whether this identity was retired while it did not answer. */
   leftUnheard(id: MemberId): boolean {
     return this.#wire.hasLeftUnheard(id);

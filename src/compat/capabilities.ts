@@ -18,6 +18,7 @@ export const RELEASES = {
   '0.2.0': { protocol: 6, cluster: 4 },
   '0.3.0': { protocol: 7, cluster: 5 },
   '0.4.0': { protocol: 8, cluster: 6 },
+  next: { protocol: 9, cluster: 6 },
 } as const;
 
 const CAPABILITIES = {

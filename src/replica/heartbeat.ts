@@ -18,6 +18,8 @@ import { absentLaggard, isLogOverflowing } from './gossip/compaction.js';
 import { promisedFloor, stampToExceed } from './gossip/retention/horizon.js';
 import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/membership/label.js';
 import { isBranch, isBranchLink, linksAmongMembers } from './gossip/branches/roles.js';
+import { gossipToAll } from './gossip/links/flow.js';
+import { allowsBatches, noteReader } from './gossip/links/laziness.js';
 import { hear } from './gossip/timestamp-table.js';
 import { send, wakeBy } from './gossip/turn.js';
 import { confirmedSeq, hearConfirmation } from './members/seal.js';
@@ -37,6 +39,7 @@ function timeFor({ state, nowMs }: ReplicaTurn, link: LinkId): number {
 function heartbeatFor(turn: ReplicaTurn, link: LinkId): Heartbeat {
   const { state } = turn;
   const laggard = absentLaggard(state);
+  const peer = state.peerByLink.get(link);
   return {
     kind: 'heartbeat',
     status: state.status,
@@ -50,7 +53,8 @@ function heartbeatFor(turn: ReplicaTurn, link: LinkId): Heartbeat {
     isLogOverflowing: isLogOverflowing(state),
     confirmedSeq: state.frontends.has(link) || isBranch(state) ? 0 : confirmedSeq(state),
     ...(laggard === undefined ? {} : { absentLaggard: laggard }),
-    ...branchFieldsFor(state, state.peerByLink.get(link)),
+    ...branchFieldsFor(state, peer),
+    ...(peer !== undefined && allowsBatches(turn, peer) ? { allowsBatches: true } : {}),
   };
 }
 
@@ -75,6 +79,17 @@ export function heartbeatAsBranch(turn: ReplicaTurn): void {
   if (!isBranch(turn.state)) return;
   for (const { link } of new Set([...chooseRelay(turn), ...takeOwedReports(turn.state)]))
     if (link !== null) sendHeartbeat(turn, link);
+}
+
+/** Notes a reader, and ends the batches in both directions at once (rule A48). */
+export function onReader(turn: ReplicaTurn): void {
+  const { state, nowMs } = turn;
+  const wasUnread = nowMs >= state.readUntilMs;
+  noteReader(turn);
+  if (!wasUnread || nowMs >= state.readUntilMs) return;
+  const allowed = [...state.lastHeartbeats].filter(([, last]) => last.allowsBatches === true);
+  for (const [link] of allowed) sendHeartbeat(turn, link);
+  if (allowed.length > 0) gossipToAll(turn);
 }
 
 /** Gossip this recent has reported the sender's timestamp. */
@@ -188,6 +203,9 @@ export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartb
   peer.firstStanding ??= message.standing;
   peer.status = message.status.value;
   peer.heardAtMs = turn.nowMs;
+  const hadAllowed = peer.stream.allowsBatches;
+  peer.stream.allowsBatches = message.allowsBatches === true;
+  if (hadAllowed && !peer.stream.allowsBatches) gossipToAll(turn);
   if (!isBranchLink(peer)) onStanding(turn, peer, message.standing);
   // The heartbeat's commit number may just have made this replica a branch.
   if (isBranchLink(peer)) onBranchHeartbeat(turn, peer, message);

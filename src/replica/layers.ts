@@ -44,6 +44,7 @@ import {
   heartbeatOnNews,
   heartbeatWhenDue,
   onHeartbeat,
+  onReader,
   tellNewsSoon,
 } from './heartbeat.js';
 import { onLinkDown, onLinkUp, onRoundTrip } from './links.js';
@@ -129,8 +130,11 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       if (event.value !== state.status.value) state.statusSinceMs = nowMs;
       state.status = { value: event.value, source: event.source };
       heartbeatAll(turn);
+      gossipToAll(turn);
       endQuiet(turn);
       return handOverWhenUnfit(turn);
+    case 'reader':
+      return onReader(turn);
     case 'disturbance':
       state.delayMs = event.delayMs;
       return switchGossip(turn, event.gossip);
@@ -191,7 +195,7 @@ const ABOUT_RECORDS: ReadonlySet<MessageEvent['message']['kind']> = new Set([
 /** Whether an event concerns only the gossip layer, unless a higher layer waits for records. */
 export function isAboutRecords(event: ReplicaEvent): boolean {
   if (event.kind === 'update') return event.ordering === 'causal';
-  if (event.kind === 'group' || event.kind === 'flow') return true;
+  if (event.kind === 'group' || event.kind === 'flow' || event.kind === 'reader') return true;
   if (event.kind === 'durable') return event.transitions === 0;
   if (event.kind !== 'message') return false;
   const { message } = event;
@@ -303,6 +307,7 @@ function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
       const { precondition, operation } = message.calls?.[0] ?? message;
       const isPlain = precondition === null && operation !== NOW.name;
       const what = isPlain ? 'query' : 'update';
+      onReader(turn);
       if (isTaken(turn, link, message.requestId, what)) onQueryArrival(turn, link, message);
       return;
     }

@@ -75,6 +75,7 @@ export function onLinkUp(
   peer.origin = counterpart.origin;
   peer.address = counterpart.address;
   peer.hasCredential = counterpart.hasCredential === true;
+  peer.isInOtherZone = counterpart.isInOtherZone === true;
   peer.epoch = peer.hasCredential ? 0 : counterpart.epoch;
   peer.boot = counterpart.boot;
   peer.promises = counterpart.promises;
@@ -128,6 +129,9 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
     peer.standing = null;
     readyAll(turn);
   }
+  // The peer may have been the second holder of the unsent records.
+  state.urgentLength = state.log.length;
+  gossipToAll(turn);
   tendPulls(turn);
   refetchFrom(turn, peer.name);
   probePrimary(turn);

@@ -365,6 +365,8 @@ export const MESSAGES = {
     more: since(5, optional(list(offeredUpdate, LIMITS.groupUpdates - 1))),
     /** As in `client-update`. A group omits it, because a rejected update of a group comes again alone (rule A6). */
     isStored: since(8, optional(flag)),
+    /** The front end answers only once both holders have the update, so its gossip may wait (rule A48). */
+    isPaired: since(9, optional(flag)),
   }),
 
   acknowledged: message(31, 'replica > frontend', {
@@ -380,6 +382,8 @@ export const MESSAGES = {
     failure: since(4, optional(longText)),
     /** The indexes of a group's updates that are not acknowledged. The front end sends each again, alone (rule A22). */
     except: since(5, optional(list(whole(), LIMITS.groupUpdates))),
+    /** `apply` has not run yet, so only the first holder reports a failure (rule A48). */
+    isUnexecuted: since(9, optional(flag)),
   }),
 
   query: message(32, 'frontend > replica', {
@@ -535,6 +539,8 @@ export const MESSAGES = {
     ),
     /** From a member to a branch: what all branches hold, and the least of their floors (rule K5). */
     branches: since(7, optional(fields({ held: timestamp, floorMs: whole() }))),
+    /** No client reads at the sender, and the receiver is near (rule A48). */
+    allowsBatches: since(9, optional(flag)),
   }),
 
   // ---- Gossip ----

@@ -92,7 +92,9 @@ export const UNROLLED: {
         to.version >= 5 && shape.follows.encode(message.follows, to),
         to.version >= 5 && shape.more.encode(message.more, to),
         to.version >= 8 && shape.isStored.encode(message.isStored, to),
+        to.version >= 9 && shape.isPaired.encode(message.isPaired, to),
       ];
+      if (to.version < 9) encoded.pop();
       if (to.version < 8) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
@@ -100,7 +102,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(12, 16);
+      const count = from.fieldsBetween(12, 17);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -117,6 +119,7 @@ export const UNROLLED: {
       const follows = count > 13 ? shape.follows.read(from) : undefined;
       const more = count > 14 ? shape.more.read(from) : undefined;
       const isStored = count > 15 ? shape.isStored.read(from) : undefined;
+      const isPaired = count > 16 ? shape.isPaired.read(from) : undefined;
       const message: Writable<MessageOf<'update'>> = {
         kind: 'update',
         requestId,
@@ -136,6 +139,7 @@ export const UNROLLED: {
       if (follows !== undefined) message.follows = follows;
       if (more !== undefined) message.more = more;
       if (isStored !== undefined) message.isStored = isStored;
+      if (isPaired !== undefined) message.isPaired = isPaired;
       return message;
     },
   }),
@@ -148,19 +152,22 @@ export const UNROLLED: {
         shape.epoch.encode(message.epoch, to),
         to.version >= 4 && shape.failure.encode(message.failure, to),
         to.version >= 5 && shape.except.encode(message.except, to),
+        to.version >= 9 && shape.isUnexecuted.encode(message.isUnexecuted, to),
       ];
+      if (to.version < 9) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(4, 6);
+      const count = from.fieldsBetween(4, 7);
       const requestId = shape.requestId.read(from);
       const timestamp = shape.timestamp.read(from);
       const latest = shape.latest.read(from);
       const epoch = shape.epoch.read(from);
       const failure = count > 4 ? shape.failure.read(from) : undefined;
       const except = count > 5 ? shape.except.read(from) : undefined;
+      const isUnexecuted = count > 6 ? shape.isUnexecuted.read(from) : undefined;
       const message: Writable<MessageOf<'acknowledged'>> = {
         kind: 'acknowledged',
         requestId,
@@ -170,6 +177,7 @@ export const UNROLLED: {
       };
       if (failure !== undefined) message.failure = failure;
       if (except !== undefined) message.except = except;
+      if (isUnexecuted !== undefined) message.isUnexecuted = isUnexecuted;
       return message;
     },
   }),

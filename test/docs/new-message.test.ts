@@ -25,9 +25,10 @@ async function buildWith(diffs: Set<string>): Promise<Changed> {
   const patched = (path: string): string => {
     let text = readFileSync(path, 'utf8');
     for (const diff of diffs) {
-      if (!text.includes(sideOf(diff, '+'))) continue;
-      text = text.replace(sideOf(diff, '+'), sideOf(diff, '-'));
-      diffs.delete(diff);
+      // The version may have been raised since the last release.
+      if (!text.includes(sideOf(diff, '-')))
+        text = text.replace(sideOf(diff, '+'), sideOf(diff, '-'));
+      if (text.includes(sideOf(diff, '-'))) diffs.delete(diff);
     }
     return text;
   };

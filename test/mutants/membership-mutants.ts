@@ -391,7 +391,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/cut-off-site.test.ts', title: 'once if both sides accepted it' },
+    test: { file: 'test/world/cut-off-site.test.ts', title: 'revives no deleted key' },
   },
   {
     id: 'clipped-without-cut',

@@ -17,6 +17,7 @@ import { FORCED_MUTANTS } from './forced-mutants.js';
 import { FORCED_REQUEST_MUTANTS } from './forced-request-mutants.js';
 import { HISTORY_MUTANTS } from './history-mutants.js';
 import { IDENTITY_MUTANTS } from './identity-mutants.js';
+import { LAZINESS_MUTANTS } from './laziness-mutants.js';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.js';
 import { MODEL_MUTANTS } from './model-mutants.js';
 import type { Mutant } from './mutant.js';
@@ -33,6 +34,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MODEL_MUTANTS,
   ...REQUEST_MUTANTS,
   ...DISTANCE_MUTANTS,
+  ...LAZINESS_MUTANTS,
   ...THIN_LINK_MUTANTS,
   ...FORCED_MUTANTS,
   ...FORCED_REQUEST_MUTANTS,

@@ -30,6 +30,7 @@ class Pair {
     scheduler: this.#scheduler,
     links: { send: (_, message) => void this.inFlight.push(message), supports: () => true },
     valueTimestamp: () => this.now,
+    onReader: () => {},
     tracking: {
       follow: (grouping, on) => void this.#groupings[on ? 'add' : 'delete'](grouping),
       recordReads: (_, work) => work(),

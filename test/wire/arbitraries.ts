@@ -260,10 +260,12 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     follows: maybe(positive),
     more: maybe(fc.array(anOffer, { maxLength: 2 })),
     isStored: maybe(fc.boolean()),
+    isPaired: maybe(fc.boolean()),
   }),
   acknowledged: of('acknowledged', {
     failure: maybe(fc.string()),
     except: maybe(fc.array(whole, { maxLength: 2 })),
+    isUnexecuted: maybe(fc.boolean()),
     requestId,
     timestamp: aTimestamp,
     epoch: whole,
@@ -394,6 +396,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
       fc.record({ isRelay: fc.boolean(), isStartGranted: fc.boolean(), isOutdated: fc.boolean() }),
     ),
     branches: maybe(fc.record({ held: aTimestamp, floorMs: whole })),
+    allowsBatches: maybe(fc.boolean()),
   }),
   gossip: of('gossip', {
     serial: whole,

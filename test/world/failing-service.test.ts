@@ -221,6 +221,8 @@ describe('a service that fails', () => {
   it('at some replicas only is retried at those only', async () => {
     await world.until(world.crash('rm-3'));
     await errorOf('add', 'odd');
+    // The second replica may execute after the answer (rule A48).
+    await world.run(200);
     faults.apply = false;
     await world.until(world.startReplica('rm-3'));
     await world.run(3000);

@@ -30,6 +30,8 @@ export class WireAudit {
   /** What was wrong, in words, each once. */
   readonly troubles = new Set<string>();
   readonly cuts = new CutCounter();
+  /** The pair of the last update that a replica has acknowledged without executing it (rule A48). */
+  lastDeferredAt: readonly string[] | null = null;
   readonly #leftUnheard = new Set<MemberId>();
   /** `MEMBER EPOCH` for each report that any process has received. */
   readonly #reports = new Set<string>();
@@ -71,6 +73,7 @@ export class WireAudit {
     let peer: MemberId | null = null;
     let self: { readonly member: MemberId; readonly boot: Boot } | null = null;
     const updates = new Map<number, string[]>();
+    const pairs = new Map<number, readonly string[]>();
     const countCuts = this.cuts.listener();
     return {
       onReceive: (messages) => {
@@ -81,6 +84,7 @@ export class WireAudit {
           if (message.kind === 'frozen')
             for (const set of [reports, this.#reports]) set.add(`${peer} ${message.epoch}`);
           if (message.kind !== 'update') continue;
+          pairs.set(message.requestId, message.holders);
           updates.set(message.requestId, [message, ...(message.more ?? [])].map(numberOf));
         }
         return true;
@@ -92,6 +96,9 @@ export class WireAudit {
           if (message.kind === 'hello' && message.role === 'replica') {
             self = { member: message.memberId, boot: message.boot };
           }
+          if (message.kind === 'heartbeat' && message.allowsBatches) this.#features.add('batches');
+          if (message.kind === 'acknowledged' && message.isUnexecuted === true)
+            this.lastDeferredAt = pairs.get(message.requestId) ?? null;
           if (message.kind === 'prepare') this.#noteUnheard(message.entries, self?.member, reports);
           if (this.#disks.book.membership?.seals.all.length) this.#features.add('seals');
           const epoch = epochOf(message);

@@ -43,6 +43,27 @@ const crashBetweenEffects: FaultKind = {
   },
 };
 
+/** Kills one or both replicas of a pair, while they hold unsent records and an unexecuted update (rule A48). */
+export const crashWithinBatch: FaultKind = {
+  name: 'crash within a batch',
+  replicasAtLeast: 2,
+  inOneSeedOf: 4,
+  async strike(scene) {
+    const { world, random } = scene;
+    let pair: readonly string[] = [];
+    world.takeDeferredPair();
+    const isDeferred = () => (pair = world.takeDeferredPair() ?? []).length > 0;
+    // Some clusters never defer, such as those with branches.
+    if (!(await scene.waitFor(isDeferred, ACTION_PATIENCE_MS, 1))) return crash.strike(scene);
+    const victims = random
+      .pick([pair.slice(0, 1), pair.slice(1), pair])
+      .filter((name) => world.replicas.some((host) => host.name === name && host.isUp));
+    world.features.add('crashes within a batch');
+    await Promise.all(victims.map((name) => killAndStart(scene, name, 1200)));
+    return victims.length > 0;
+  },
+};
+
 const crashWhileStarting: FaultKind = {
   name: 'crash while starting',
   replicasAtLeast: 1,

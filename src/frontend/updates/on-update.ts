@@ -3,6 +3,7 @@
  * replaces one that does not answer. If only one is left, the answer has `copies: 1`, unless the client demanded two.
  */
 
+import type { Name } from '../../base/ids.js';
 import type { Acknowledged, Declined } from '../../wire/messages.js';
 import { isAtBranch } from '../branch.js';
 import { returnDeclined } from './bursts.js';
@@ -105,7 +106,20 @@ function advanceAtBranch(turn: Turn, pending: PendingUpdate): void {
 }
 
 export function succeed(turn: Turn, pending: PendingUpdate): void {
+  if (asksForExecution(turn, pending)) return;
   if (answerUpdate(turn, pending) === 'must-split') split(turn, pending);
+}
+
+/** Asks the only holder once more if it has not executed the update, so that a failed `apply` is reported (rule A48). */
+function asksForExecution(turn: Turn, pending: PendingUpdate): boolean {
+  const { acknowledged, outstanding } = pending;
+  if (acknowledged.size !== 1 || pending.hasAskedForExecution) return false;
+  const [[name, { isUnexecuted }]] = [...acknowledged] as [[Name, Acknowledged]];
+  const replica = turn.state.replicas.get(name);
+  if (isUnexecuted !== true || replica === undefined) return false;
+  pending.hasAskedForExecution = true;
+  sendUpdate(turn, pending, [replica]);
+  return outstanding.has(name) || isOver(turn, pending);
 }
 
 /** Continues each unanswered update of a group alone (rule A22). */

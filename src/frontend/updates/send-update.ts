@@ -4,7 +4,9 @@ import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { numberOf } from '../../log/record.js';
 import { TimestampBuilder } from '../../timestamp/vector-timestamp.js';
+import { isAtBranch } from '../branch.js';
 import { mayForward } from './bursts.js';
+import { leadOf } from './copies.js';
 import type { CausalCall, CheckedUpdate, PendingForced, PendingUpdate, Replica } from '../state.js';
 import { closeCall, conclude, isOver, type Turn } from '../turn.js';
 
@@ -46,6 +48,9 @@ export function sendUpdate(
     ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
     ...(request.follows === undefined ? {} : { follows: request.follows }),
     ...(more.length > 0 ? { more } : request.isStored === true ? { isStored: true } : {}),
+    ...(asked.length > 1 && !pending.wasSent && awaitsTwoCopies(turn, pending)
+      ? { isPaired: true }
+      : {}),
   } as const;
   pending.wasSent = true;
   for (const replica of asked) {
@@ -66,6 +71,9 @@ export function sendUpdate(
     }));
   }
 }
+
+const awaitsTwoCopies = ({ state }: Turn, pending: PendingUpdate | PendingForced): boolean =>
+  pending.kind === 'update' && leadOf(pending).durability !== 'one-copy' && !isAtBranch(state);
 
 /** Returns to their clients the updates that may not be forwarded. False if no update is left. */
 function keepsAnyUpdate(turn: Turn, pending: PendingUpdate | PendingForced): boolean {

@@ -1,6 +1,7 @@
-/** Tells front ends that their causal updates are durable and executed at this replica (rule A2.5). */
+/** Tells front ends that their causal updates are durable at this replica, and usually executed (rules A2.5, A48). */
 
 import type { Acknowledged } from '../../wire/messages.js';
+import { mayAcknowledgeUnexecuted } from './links/deferred-execution.js';
 import { toldEpoch } from './membership/label.js';
 import type { Receipt } from './state.js';
 import type { Turn } from './turn.js';
@@ -25,8 +26,10 @@ export function acknowledgeFrom(turn: Turn, from: number): void {
   }
 }
 
-function acknowledge({ state, effects }: Turn, receipt: Receipt): void {
+function acknowledge(turn: Turn, receipt: Receipt): void {
+  const { state, effects } = turn;
   const { link, request, offers, timestamp, except } = receipt;
+  const isUnexecuted = mayAcknowledgeUnexecuted(turn, request);
   const message: Acknowledged = {
     kind: 'acknowledged',
     requestId: request.requestId,
@@ -34,6 +37,10 @@ function acknowledge({ state, effects }: Turn, receipt: Receipt): void {
     latest: state.latest,
     epoch: toldEpoch(state),
     ...(except.length === 0 ? null : { except }),
+    ...(isUnexecuted ? { isUnexecuted } : null),
   };
-  effects.push({ kind: 'send', link, message, offers });
+  // With `offers`, the driver sends the message after the executions, and adds their failures.
+  effects.push(
+    isUnexecuted ? { kind: 'send', link, message } : { kind: 'send', link, message, offers },
+  );
 }

@@ -9,6 +9,7 @@ import { traceRequest } from '../../base/followed-requests.js';
 import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { HeldBody } from '../../log/update-log.js';
 import { laterStamp } from '../../timestamp/stamp.js';
+import { mayDeferExecution } from './links/deferred-execution.js';
 import { awaitsSearch, takeVerdict } from './retention/spilled-updates.js';
 import type { GossipState, Ticket } from './state.js';
 import { type Turn } from './turn.js';
@@ -54,6 +55,7 @@ function execute(turn: Turn, record: LogRecord): void {
   if (repeats !== null)
     turn.effects.push({ kind: 'history', record, repeats: held.executed ? 'body' : repeats });
   if (held.executed && !state.tuning.trace) return;
+  const mayWait = record.origin === state.self.origin && mayDeferExecution(turn);
   for (const body of updatesIn(record.body)) {
     const isRepeat = held.executed || wasExecuted(state, body);
     traceRequest(turn, body, () => {
@@ -72,7 +74,7 @@ function execute(turn: Turn, record: LogRecord): void {
     state.executed.add(body.session, body.n, body.stamp);
     state.stores.addCausal(body);
     state.latest = laterStamp(state.latest, body.stamp);
-    turn.effects.push({ kind: 'apply', body });
+    turn.effects.push(mayWait ? { kind: 'apply', body, mayWait } : { kind: 'apply', body });
   }
   held.executed = true;
 }

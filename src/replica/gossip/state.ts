@@ -34,7 +34,7 @@ import { WaitIndex } from '../../log/wait-index.js';
 import type { Ballot } from '../../timestamp/ballot.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { MemberAddress, Query, Update } from '../../wire/messages.js';
+import type { MemberAddress, Query, ReplicaStatus, Update } from '../../wire/messages.js';
 import type { BacklogExtent, LinkId, Offer } from '../interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../interface/identity.js';
 import { BranchesState } from './branches/branch-state.js';
@@ -51,6 +51,7 @@ export class Peer {
   epoch = 0;
   /** The peer has proved a branch's credential, so it supplies only its own records (rule M4). */
   hasCredential = false;
+  isInOtherZone = false;
 
   /** `tableTS`: the peer's latest known `replicaTS`. A hello may lower it (rule A11). */
   timestamp = VectorTimestamp.zero;
@@ -267,6 +268,7 @@ export interface GossipState {
   readonly tuning: ReplicaTuning;
   /** If `off`, the replica sends no gossip and peers fetch what they need. Starts as tuned, and can be switched. */
   gossip: 'on' | 'off';
+  status: ReplicaStatus;
   /** The artificial delay of each message. Timeouts allow for twice this delay. */
   delayMs: number;
   /** The members and the closed origins. The value is immutable, and is replaced on a change. */
@@ -313,6 +315,12 @@ export interface GossipState {
   readonly missingBodies: Map<Origin, MissingBody>;
   /** The replicas that got a new local record's body from the front end, by position. Gossip sends them aliases. */
   readonly holders: Map<number, readonly Name[]>;
+  /** Records below this position may have one copy, and wait for no batch (rule A48). */
+  urgentLength: number;
+  /** From this position on, each new update came from a front end that also sent it to `reporter` (rule A48). */
+  reported: { readonly reporter: Name | null; readonly from: number };
+  /** Until this time a client counts as reading here. */
+  readUntilMs: number;
   /** When early records last made progress, or null when there are none. */
   earlySinceMs: number | null;
   /** May be counted among the R of a fresh query (rule A10). */
@@ -394,6 +402,9 @@ export function emptyGossipState(
     fetches: new Map(),
     missingBodies: new Map(),
     holders: new Map(),
+    urgentLength: 0,
+    reported: { reporter: null, from: 0 },
+    readUntilMs: Number.NEGATIVE_INFINITY,
     earlySinceMs: null,
     counted: false,
     mustRecover: null,
@@ -406,6 +417,7 @@ export function emptyGossipState(
       verdicts: new Map(),
     },
     branches: new BranchesState(),
+    status: { value: 'ACTIVE', source: 'auto' },
     delayMs: 0,
     inGossipLog: new FollowedRequests(),
     nextFetchSerial: 1,

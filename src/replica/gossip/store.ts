@@ -3,12 +3,15 @@
  * that its `prev` names (rule A3). An alias also waits for its body (rule A4).
  */
 
-import { isReservedOrigin } from '../../base/ids.js';
+import { isReservedOrigin, type Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { idOf, isAlias, keyOf, type LogRecord, type TravellingRecord } from '../../log/record.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
+import type { Update } from '../../wire/messages.js';
 import { mayStore } from './membership/closed-origins.js';
 import { fetchMissing } from './fetch.js';
+import { reporterOf, noteReporter } from './links/deferred-execution.js';
+import { batchDelayMs } from './links/laziness.js';
 import type { Peer } from './state.js';
 import { type Turn, wakeBy } from './turn.js';
 
@@ -17,13 +20,15 @@ import { type Turn, wakeBy } from './turn.js';
  * pause.
  */
 const BODY_PATIENCE_MS = 25;
+const bodyPatienceMs = (turn: Turn): number => BODY_PATIENCE_MS + batchDelayMs(turn);
 
 /** How long out-of-order records wait before their dependencies are fetched. */
 const EARLY_PATIENCE_MS = 30;
 
-/** Appends a local record, and returns its position. */
-export function appendOwn(turn: Turn, record: LogRecord): number {
-  const position = append(turn, record);
+/** Appends a local record, and returns its position. `request` is absent if no front end has sent its updates. */
+export function appendOwn(turn: Turn, record: LogRecord, request?: Update): number {
+  const position = append(turn, record, request && reporterOf(turn.state, request, record.body));
+  if (request?.isPaired !== true) turn.state.urgentLength = position + 1;
   turn.state.early.moved(record.origin, record.seq);
   return position;
 }
@@ -66,12 +71,13 @@ export function storeReady(turn: Turn): void {
   }
 }
 
-function append(turn: Turn, record: LogRecord): number {
+function append(turn: Turn, record: LogRecord, reporter: Name | null = null): number {
   const { state } = turn;
   const position = state.log.length;
   const held = state.log.append(record);
   const isFirst = held.bodyAt === position;
   state.received.advance(record.origin, record.seq);
+  if (isFirst) noteReporter(state, position, reporter);
   // A received record is durable at its sender. A local record waits for the disk (rule A2).
   if (record.origin !== state.self.origin) state.unexecuted.add(record);
   if (isFirst && state.missingBodies.size > 0) {
@@ -97,7 +103,7 @@ function withBody(turn: Turn, alias: TravellingRecord): LogRecord | null {
   if (held !== undefined) return { origin, seq, prev, body: held.body };
   if (state.missingBodies.get(origin)?.seq !== seq) {
     state.missingBodies.set(origin, { key: keyOf(id), seq, sinceMs: turn.nowMs });
-    wakeBy(turn, turn.nowMs + BODY_PATIENCE_MS);
+    wakeBy(turn, turn.nowMs + bodyPatienceMs(turn));
   }
   return null;
 }
@@ -110,8 +116,9 @@ export function fetchForEarly(turn: Turn): void {
   const { state, nowMs } = turn;
   const ranges: MissingRange[] = [];
   for (const [origin, { seq, sinceMs }] of state.missingBodies) {
-    if (nowMs - sinceMs >= BODY_PATIENCE_MS) ranges.push({ origin, from: seq, to: seq });
-    else wakeBy(turn, sinceMs + BODY_PATIENCE_MS);
+    const dueMs = sinceMs + bodyPatienceMs(turn);
+    if (nowMs >= dueMs) ranges.push({ origin, from: seq, to: seq });
+    else wakeBy(turn, dueMs);
   }
   if (state.earlySinceMs !== null) {
     const dueMs = state.earlySinceMs + EARLY_PATIENCE_MS;

@@ -166,7 +166,7 @@ function append(
   const { state } = turn;
   const { origin } = state.self;
   const record: LogRecord = { origin, seq: state.received.get(origin) + 1, prev, body };
-  const position = appendOwn(turn, record);
+  const position = appendOwn(turn, record, request);
   const updates = updatesIn(body);
   // The other holders make the same body only from the same updates.
   if (request.holders.length > 1 && updates.length === offers.length && state.gossip === 'on') {

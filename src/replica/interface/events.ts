@@ -98,6 +98,7 @@ export type Counterpart =
       readonly branch?: BranchKind | undefined;
       /** The peer has proved a branch's credential (rule M4). */
       readonly hasCredential?: boolean;
+      readonly isInOtherZone?: boolean;
       readonly replicaTimestamp: VectorTimestamp;
     };
 
@@ -180,6 +181,8 @@ export type ReplicaEvent = {
       readonly value: StatusValue;
       readonly source: 'auto' | 'hand' | 'random';
     }
+  /** A watch or a change feed reads here (rule A48). */
+  | { readonly kind: 'reader' }
   /** For experiments: switches gossip off or on, and sets an artificial message delay. */
   | { readonly kind: 'disturbance'; readonly gossip: 'on' | 'off'; readonly delayMs: number }
   /** Resubmits updates that only an earlier identity of this process held (rule D7). */

@@ -14,6 +14,10 @@ export interface ReplicaTuning {
    * receiver, and costs a disk write there.
    */
   readonly gossipPauseMs: number;
+  /** The same between two replicas that no client reads (rule A48); 0: such replicas are no exception. */
+  readonly lazyPauseMs: number;
+  /** A replica counts as read for this long after a query. A watch renews that every second. */
+  readonly readForMs: number;
   /** Until the replica hears a member, it believes its clock up to this far ahead of its data (rule A31). */
   readonly maxDowntimeMs: number;
   /** How long results of forced operations are kept; the same at all replicas. @default 24 hours */

@@ -19,7 +19,7 @@ import { WaitIndex } from '../../log/wait-index.js';
 import { type Ballot, ZERO_BALLOT } from '../../timestamp/ballot.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { ForcedStanding } from '../../wire/messages/forced.js';
-import type { ReplicaStatus, StatusValue } from '../../wire/messages.js';
+import type { StatusValue } from '../../wire/messages.js';
 import type { LinkId, Objection } from '../interface/events.js';
 import { type GossipState, Peer } from '../gossip/state.js';
 import type { Turn } from '../gossip/turn.js';
@@ -186,7 +186,6 @@ export interface OrderState extends GossipState {
   readonly membersAndLearners: Map<Name, OrderPeer>;
   /** For pauses that must differ between replicas. */
   readonly random: Random;
-  status: ReplicaStatus;
   /** When the status last changed its value. */
   statusSinceMs: number;
 }

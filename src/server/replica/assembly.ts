@@ -135,6 +135,7 @@ export function assemble(
     ...context,
     tracking: components.database.tracking,
     valueTimestamp: () => state.value.value(),
+    onReader: () => loop.handle({ kind: 'reader', nowMs: loop.nowMs() }),
   });
   const wholeTables = new WholeTableReads(sink);
   service.onWholeTable = (operation, read) => wholeTables.add(operation, read);

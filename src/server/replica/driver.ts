@@ -452,7 +452,7 @@ export class ReplicaDriver {
     const { admission, work, notices } = this.#replica;
     try {
       admission.flush();
-      work.queue.run(() => this.#sendEarly());
+      work.queue.runIfDue(() => this.#sendEarly());
     } catch (error) {
       this.#loop.fail(error);
     }

@@ -214,6 +214,7 @@ function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayE
 export function counterpartOf(
   hello: FrontendHello | ReplicaHello,
   hasCredential: boolean,
+  ownZone: string | undefined,
 ): Counterpart {
   const { role, name, address } = hello;
   if (role === 'frontend')
@@ -233,6 +234,7 @@ export function counterpartOf(
     isForming: isForming(hello),
     branch: hello.branch,
     hasCredential,
+    isInOtherZone: (hello.zone ?? undefined) !== ownZone,
   };
 }
 

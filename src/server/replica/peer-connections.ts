@@ -261,7 +261,8 @@ export class PeerConnections {
       void this.#compareWithBacklog(link, hello, reports);
     }
     const before = hello.role === 'replica' ? state.peers.get(hello.name)?.link : undefined;
-    this.#init.onLinkUp(link, counterpartOf(hello, links.credentialOf(link) !== null));
+    const hasCredential = links.credentialOf(link) !== null;
+    this.#init.onLinkUp(link, counterpartOf(hello, hasCredential, this.#init.introduction.zone));
     if (hello.role === 'replica') links.allowQuiet(link, () => this.#quiet.quietMsOf(link));
     // Keep the old link if the core rejected the new one, which may come from a copied data directory.
     if (before != null && state.peers.get(hello.name)?.link === link) {

@@ -8,6 +8,7 @@ import { trace } from '../../../base/followed-requests.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Gossip, GossipAcknowledged } from '../../../wire/messages.js';
 import { selectGossip, sendGossip, unsentEntries } from '../gossip.js';
+import { mayWaitForBatch } from './laziness.js';
 import { offerAll, resumeIfPulled } from './offers.js';
 import { isDistant, type Peer } from '../state.js';
 import { hear } from '../timestamp-table.js';
@@ -44,7 +45,8 @@ function gossipTo(turn: Turn, peer: Peer): void {
   timeWithholding(turn, peer);
   if (stream.flow.state !== 'streaming' || !hasRoom(peer)) return;
   if (stream.sentUpTo >= state.durableLength && unsentEntries(state, peer).length === 0) return;
-  if (nowMs < stream.dueAtMs && !isHurried(turn, peer)) return wakeBy(turn, stream.dueAtMs);
+  const dueAtMs = dueAt(turn, peer);
+  if (nowMs < dueAtMs && !isHurried(turn, peer)) return wakeBy(turn, dueAtMs);
   const batch = selectGossip(state, peer);
   const { records, entries, end } = batch;
   if (batch.isBacklog) return offerAll(turn, peer, records.length === 0 ? end : null);
@@ -53,6 +55,12 @@ function gossipTo(turn: Turn, peer: Peer): void {
   if (records.length + entries.length === 0) return;
   const serial = peer.nextSerial++;
   sendGossip(turn, peer, batch, serial, !pace(turn, peer, serial, batch.weight));
+}
+
+/** Returns the end of the pause after the last message, which is longer between replicas without readers. */
+function dueAt(turn: Turn, peer: Peer): number {
+  const { gossipPauseMs, lazyPauseMs } = turn.state.tuning;
+  return peer.stream.dueAtMs + (mayWaitForBatch(turn, peer) ? lazyPauseMs - gossipPauseMs : 0);
 }
 
 const isHurried = ({ nowMs }: Turn, peer: Peer): boolean =>

@@ -45,6 +45,8 @@ export class Stream {
   unacknowledgedBytes = 0;
   /** The earliest time for the next message. The pause batches records. */
   dueAtMs = 0;
+  /** The peer's last heartbeat has allowed batches (rule A48). */
+  allowsBatches = false;
   /** Until this time the peer gets gossip without pauses, because it fetched recently. */
   hurriesUntilMs = 0;
   /** Until this time received records are written at once, because the peer recently fetched such records. */

@@ -116,8 +116,9 @@ export class ChangeFeed implements DriverPart {
   }
 
   async #sendBatch(link: LinkId, request: GetChanges): Promise<void> {
-    const { links } = this.#context;
+    const { links, loop } = this.#context;
     const { requestId } = request;
+    loop.handle({ kind: 'reader', nowMs: loop.nowMs() });
     try {
       const batch = await this.#batchFor(link, request);
       const isIdle = batch.entries.length === 0 && !batch.isEnd;

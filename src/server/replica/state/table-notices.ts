@@ -18,6 +18,8 @@ interface TableNoticesInit {
   readonly links: Pick<Links, 'send' | 'supports'>;
   readonly tracking: TableTracking | undefined;
   readonly valueTimestamp: () => VectorTimestamp;
+  /** Called at each new follower, and every second while a range is followed. */
+  readonly onReader: () => void;
 }
 
 interface Follower {
@@ -60,6 +62,7 @@ export class TableNotices implements DriverPart {
     if (message.kind === 'follow-ranges') this.#onFollowRanges(follower, message);
     else if (message.on) this.#follow(follower, [message.table]);
     else this.#unfollow(follower, [message.table]);
+    if (this.#followed.size > 0) this.#init.onReader();
   }
 
   #onFollowRanges(follower: Follower, message: MessageOf<'follow-ranges'>): void {
@@ -125,6 +128,7 @@ export class TableNotices implements DriverPart {
   /** Repeats all reports once an origin is closed. Front ends would otherwise poll for answers that cover them. */
   eachSecond(): void {
     if (this.#followed.size === 0) return;
+    this.#init.onReader();
     const now = this.#init.valueTimestamp();
     if (!this.#checkedAt.leq(now))
       for (const follower of this.#followers.values()) this.#follow(follower, [...follower.names]);

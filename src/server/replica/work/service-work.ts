@@ -46,6 +46,7 @@ export function serviceWork(context: ReplicaContext, init: ServiceWorkInit): Ser
   const queue: WorkQueue = new WorkQueue({
     ...{ ...context, ...init },
     ...{ supervisor, queries, verdicts, operations },
+    onDue: () => loop.flushSoon(),
   });
   service.backlog = queue;
   return { supervisor, queue, verdicts, operations };

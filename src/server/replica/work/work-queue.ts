@@ -1,7 +1,7 @@
 /**
  * Runs the effects that call service code, in their order and within their limits (rules A25 and A26). Supervision
  * costs more than a small update, so all effects of one turn share it. The state is therefore briefly behind the
- * core's valueTS. It stays behind while an update awaits its verdict.
+ * core's valueTS. It stays behind while an update awaits its verdict, or while all queued updates may wait (rule A48).
  */
 
 import { FatalError, HearsayError } from '../../../base/errors.js';
@@ -9,7 +9,7 @@ import { LIMITS } from '../../../base/limits.js';
 import { storeOf } from '../../../base/session-owner.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
-import type { Scheduler } from '../../../platform/ports/scheduler.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';
@@ -31,10 +31,13 @@ export type Work = EffectOf<'apply' | 'execute' | 'read' | 'send' | 'forget'>;
 /** A replay may be this much slower than the first run, and must not fail an update that succeeded then. */
 export const REPLAY_MARGIN = 8;
 
+/** A larger batch saves little, and would delay the requests behind it. */
+const DEFERRED_UPDATES = 64;
+
 export interface WorkQueueInit {
   readonly state: ReplicaState;
   readonly service: Pick<ServiceState, 'apply' | 'execute' | 'fail' | 'failed' | 'onWritten'>;
-  readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
+  readonly scheduler: Pick<Scheduler, 'monotonicMs' | 'after'>;
   readonly supervisor: Supervisor;
   readonly queries: QueryRunner;
   readonly standings: Standings;
@@ -46,6 +49,8 @@ export interface WorkQueueInit {
   /** Called after each update, with its result if it is forced. */
   readonly onExecuted: (result: ForcedResult | null, body: UpdateBody, isGivenUp: boolean) => void;
   readonly onWriteFailure: (error: unknown) => void;
+  /** Deferred work is due: call `runIfDue` soon. */
+  readonly onDue: () => void;
 }
 
 export class WorkQueue {
@@ -56,6 +61,9 @@ export class WorkQueue {
   /** The core has not counted this update yet. It runs last, so that no answer shows more than its timestamp. */
   #forced: EffectOf<'execute'> | null = null;
   #unexecuted = 0;
+  /** False while all queued work may wait. */
+  #isDue = false;
+  #deferral: TimerHandle | null = null;
   #isRunning = false;
   #isStopped = false;
   /** The update that awaits a verdict. */
@@ -85,6 +93,8 @@ export class WorkQueue {
   add(work: Work): void {
     if (work.kind === 'read' && this.#awaited !== null) return this.#declineRead(work);
     if (work.kind === 'apply' || work.kind === 'execute') this.#unexecuted++;
+    this.#isDue ||=
+      work.kind !== 'apply' || work.mayWait !== true || this.#unexecuted >= DEFERRED_UPDATES;
     if (work.kind === 'execute') this.#forced = work;
     else this.#queue.push(work);
     if (this.#awaited !== null && this.#queue.length > LIMITS.logRecords) {
@@ -102,9 +112,21 @@ export class WorkQueue {
     this.#margin = 1;
   }
 
+  /** Like `run`, but lets updates that may wait gather for a moment. Called after each turn. */
+  runIfDue(onEnded: () => void): void {
+    if (this.#isDue || this.isCurrent) return this.run(onEnded);
+    const { scheduler, state, onDue } = this.#init;
+    this.#deferral ??= scheduler.after(state.tuning.lazyPauseMs, () => {
+      this.#isDue = true;
+      onDue();
+    });
+  }
+
   /** Runs as much work as possible. Does nothing if it is called from that work. See `Watchdog.supervise`. */
   run(onEnded?: () => void): void {
     if (this.#isRunning) return;
+    this.#deferral?.cancel();
+    this.#deferral = null;
     this.#isRunning = true;
     try {
       while (this.#nextWork() !== null) {
@@ -117,6 +139,7 @@ export class WorkQueue {
     this.#init.queries.onQueueRun();
     this.#queue = this.#queue.slice(this.#next);
     this.#next = 0;
+    this.#isDue = this.#queue.length > 0 || this.#forced !== null;
   }
 
   onVerdict(): void {
@@ -136,6 +159,7 @@ export class WorkQueue {
 
   stop(): void {
     this.#isStopped = true;
+    this.#deferral?.cancel();
   }
 
   #nextWork(): Work | null {
