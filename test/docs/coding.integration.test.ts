@@ -1,42 +1,14 @@
 /** Follows the coding pages in one project, as a reader would. vite.integration.test.ts runs the pages that need a browser. */
 
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { runCommand } from '../tools/cli/run-command.js';
+import { CODING_PAGES, hasPrograms, PRELUDES } from './coding-pages.js';
 import { ExampleProject, portFor } from './example-project.js';
 import { blocks, filesIn } from './pages.js';
-
-/** Pages that share a cluster are neighbours, and the pages that change files come last. */
-const PAGES = [
-  'coding/services',
-  'coding/client',
-  'coding/retries',
-  'coding/queries',
-  'coding/live-queries',
-  'coding/offline',
-  'coding/http',
-  'coding/tables',
-  'coding/device',
-  'coding/changes',
-  'coding/permissions',
-  'reference/http',
-  'coding/recipes',
-  'coding/testing',
-  'coding/migrations',
-].map((name) => `docs/${name}.md`);
-
-const PRELUDES: Readonly<Record<string, string>> = {
-  'docs/reference/http.md': `import { createToken } from 'hearsay';
-    const getToken = () => createToken({ keyFile: 'token.key', user: 'bob', claims: { shop: 'north' } });`,
-};
-
-const hasPrograms = ['bash', 'curl', 'jq', 'python3'].every(
-  (program) => spawnSync(program, ['--version']).status === 0,
-);
 
 async function asAnn(line: string): Promise<string> {
   const { status, stdout, stderr } = await runCommand(...line.split(' '), '--user', 'ann');
@@ -58,7 +30,7 @@ describe('the code blocks of the coding pages', () => {
 
   before(async function () {
     if (!hasPrograms) return this.skip();
-    project = new ExampleProject(PAGES);
+    project = new ExampleProject(CODING_PAGES);
     await once(mailProvider.listen(portFor(8025), '127.0.0.1'), 'listening');
   });
 
@@ -68,7 +40,7 @@ describe('the code blocks of the coding pages', () => {
     project?.remove();
   });
 
-  for (const page of PAGES) {
+  for (const page of CODING_PAGES) {
     it(`run as ${page} shows`, () => project?.follow(page, PRELUDES[page]));
   }
 
@@ -117,7 +89,7 @@ describe('a page of the coding part or the reference', () => {
   it('has code blocks only if a test follows it', () => {
     const unfollowed = ['docs/coding', 'docs/reference']
       .flatMap((folder) => filesIn(folder, '.md'))
-      .filter((page) => !PAGES.includes(page) && !OTHERS.test(page));
+      .filter((page) => !CODING_PAGES.includes(page) && !OTHERS.test(page));
     expect(unfollowed.filter((page) => blocks(page, '\\w*').length > 0)).to.deep.equal([]);
   });
 });
