@@ -104,26 +104,40 @@ describe("a user's last call", function () {
     });
   }
 
-  it('at a full quota, shortens a value, and lists the longer value that it has passed', () =>
-    Scene.play(
-      async (scene) => {
+  for (const [title, first, passes] of [
+    ['passes a forced update of another key, which still takes effect', 'new', true],
+    ['stays behind a forced update of the same key', '0', false],
+  ] as const) {
+    it(`at a full quota, ${title}`, () => {
+      const tuning = { quotaBytes: 200_000 };
+      async function shorten(scene: Scene): Promise<void> {
         const client = await scene.client();
         const put = (key: string, length: number) => ({ key, value: 'x'.repeat(length) });
+        const lengthOf = async (key: string) =>
+          String((await client.query('forced', { key }, { consistency: 'fresh' })).value).length;
         for (let n = 0; await client.update('put', put(`${n}`, 30_000)).catch(() => null); ) n++;
         const tab = await scene.open({ options: { optimistic: {} } });
         const store = tab.store as unknown as Store;
         await Promise.all([
-          store.update('put', put('0', 60_000)),
+          store.update('put', put(first, 60_000)),
           store.update('put', put('0', 0)),
         ]);
+        const isOver = () => tab.sentUpdates.length > 5 || store.status.get().pending.length === 0;
+        await scene.becomes('retries, or an empty queue', isOver);
+        expect(await lengthOf('0')).to.equal(passes ? 0 : 30_000);
+        tuning.quotaBytes = 2 ** 30;
+        await scene.world.crash('rm-1');
+        await scene.world.startReplica('rm-1');
         await scene.drained(tab);
-        expect(tab.failed).to.deep.equal(['put refused EXPIRED']);
-        expect(
-          (await client.query('forced', { key: '0' }, { consistency: 'fresh' })).value,
-        ).to.equal('');
-      },
-      { service: kv, replicas: 1, frontends: 1, tuning: { quotaBytes: 200_000 } },
-    ));
+        expect(tab.failed).to.deep.equal([]);
+        expect([await lengthOf('0'), await lengthOf(first)]).to.deep.equal([
+          0,
+          passes ? 60_000 : 0,
+        ]);
+      }
+      return Scene.play(shorten, { service: kv, replicas: 1, frontends: 1, tuning });
+    });
+  }
 
   for (const order of [undefined, 'dependencies'] as const) {
     it(`stays behind a forced edit that lacks room and is in doubt (${order ?? 'default'})`, () => {

@@ -14,6 +14,7 @@ import { Backoff } from '../../platform/runtime/retry.js';
 import type { StoreOptions } from '../api.js';
 import { nextBatch, type Passing } from './batches.js';
 import { BEHIND_RIVAL } from './call-order.js';
+import { editOtherRows } from './other-rows.js';
 import { asksOutside, isConnected, operationOf, type TabContext } from '../context.js';
 import { AWAITS_UPGRADE, BEHIND_FORCED, Delivery, type Setback } from './delivery.js';
 import { inDoubt, type Pending } from '../log/state.js';
@@ -172,17 +173,13 @@ export class Sender {
       const firstEdits = new Map(pending.toReversed().map(({ edits, n }) => [edits, n]));
       return ({ n, edits }) => n < unnamed && firstEdits.get(edits) === n;
     }
-    // A passed forced update expires, unless both have `edits`. Only a call of the same update may do that, such as a shorter value.
-    const limits = new Map<string, number>();
-    return ({ n, edits, update: { operation } }) => {
-      const kind = `${edits === undefined} ${operation}`;
-      const expires = (each: Pending): boolean =>
-        isForced(each) &&
-        each.update.operation !== operation &&
-        (edits === undefined || each.edits === undefined);
-      limits.set(kind, limits.get(kind) ?? firstOf(expires));
-      return n <= (limits.get(kind) ?? n);
-    };
+    // A passed forced update would expire, unless both have `edits` or they edit other rows.
+    const forced = pending.filter(isForced);
+    const unnamed = forced.filter(({ edits }) => edits === undefined);
+    return (next) =>
+      (next.edits === undefined ? forced : unnamed).every(
+        (each) => each.n >= next.n || editOtherRows(each, next),
+      );
   }
 
   async #send(batch: readonly Pending[]): Promise<void> {
