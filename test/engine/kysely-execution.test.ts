@@ -201,19 +201,23 @@ describe('the rows of typed statements', () => {
       work(guarded);
     },
     queries: { read: { ...operation, run: perform } },
-    updates: { write: { ...operation, ordering: 'forced', apply: perform } },
+    updates: {
+      write: { ...operation, ordering: 'forced', apply: perform },
+      checked: { ...operation, ordering: 'causal', check: (guarded) => work(guarded), apply() {} },
+    },
   });
 
   const applyWork = () =>
     service.applyForced(db, 'write', {}, { user: 'ann', id: 's:1', stamp: '000000000001' });
 
-  function rowsOf(statement: Compilable, part: 'query' | 'apply' = 'query'): unknown[] {
+  function rowsOf(statement: Compilable, part: 'query' | 'check' | 'apply' = 'query'): unknown[] {
     let rows: unknown[] = [];
     warnings = [];
     work = (guarded) => {
       rows = all(part === 'apply' ? wrapped(guarded) : guarded, statement);
     };
     if (part === 'query') service.query(db, 'read', {}, 'ann');
+    else if (part === 'check') service.check(db, 'checked', {}, 'ann');
     else applyWork();
     return rows;
   }
@@ -387,9 +391,6 @@ describe('the rows of typed statements', () => {
         if (result.rows.some(Boolean)) return { rows: [] };
         return { ...result };
       }),
-      pluginOf(async ({ result }) => {
-        throw new Error(`${result.rows.length} rows are too many`);
-      }),
     ];
     const logger = pluginOf(async (args) => {
       log.push(args.queryId, args.result.rows.length, JSON.stringify(args.result.rows));
@@ -409,16 +410,22 @@ describe('the rows of typed statements', () => {
       measure(rows);
       return result;
     });
-    const auditor = pluginOf(async ({ result }) => {
-      await Promise.resolve(measure(result.rows));
-      return result;
-    });
-    const copier = pluginOf(async ({ result }) => {
-      measure(result.rows);
-      return { ...result };
-    });
-    for (const plugin of [logger, meter, auditor, copier])
+    const missing = { transformQuery: ({ node }) => node } as KyselyPlugin;
+    for (const plugin of [logger, meter, missing, new (class extends CamelCasePlugin {})()])
+      expect(rowsOf(words.withPlugin(plugin), 'check')).to.deep.equal(rowsOf(words));
+    const undecidable = [
+      pluginOf(async ({ result }) => {
+        await Promise.resolve(measure(result.rows));
+        return result;
+      }),
+      pluginOf(async ({ result }) => ({ ...result })),
+      pluginOf(async ({ result }) => ({ rows: result.rows })),
+      pluginOf(async (args) => await logger.transformResult(args)),
+    ];
+    for (const plugin of undecidable) {
+      expect(() => rowsOf(words.withPlugin(plugin), 'check')).to.throw('does not run');
       expect(rowsOf(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
+    }
   });
 
   const city = pathOf('card', '->', ['home', 'city']);
@@ -435,12 +442,18 @@ describe('the rows of typed statements', () => {
       [eb(pathOf('card', '->', ['home', 'main']), '=', false), '24'],
       [eb(eb.fn('lower', ['id']), '<', city), '1234'],
       [eb(city, '=', '"York"'), '1'],
+      [eb.and([eb(city, '>=', '"Y'), eb(city, '<', '"Z')]), '1'],
+      [eb(city, '=', eb(eb(eb.val('"'), '||', 'York'), '||', '"')), '1'],
       [eb(city, 'like', '"Yo%'), '1'],
       [eb(size, '=', '9'), '24'],
       [eb(pathOf('card', '->', ['pair']), '=', ['York', true]), '1'],
     ];
     const bySize = kysely.selectFrom('people').select('id').orderBy(size).orderBy('id').limit(1);
     expect(all(db, bySize)).to.deep.equal([{ id: '2' }]);
+    const sizes = kysely.selectFrom('people').select(sql`${size}`.as('size'));
+    expect(all(db, sizes.union(sizes).orderBy(size))).to.have.length(
+      all(db, sizes.distinct()).length,
+    );
     for (const [test, ids] of cases) {
       const statement = people.select('id').where(test as Expression<boolean>);
       expect(
@@ -457,7 +470,11 @@ describe('the rows of typed statements', () => {
     const on = (pathOf('card', '->>', ['on']) as unknown as ReturnType<typeof sql>).as('v');
     expect(rowsOf(first.select(on))).to.deep.equal([{ v: true }]);
     const outer = kysely.selectFrom(first.select(own).as('inner')).select('v');
-    expect(() => rowsOf(outer)).to.throw('read its JSON path with ->');
+    expect(() => rowsOf(outer, 'check')).to.throw('read its JSON path with ->');
+    expect(rowsOf(outer), 'it may be text').to.deep.equal([
+      { v: JSON.stringify(PEOPLE[0]?.card.own) },
+    ]);
+    expect(warnings.join()).to.include('read its JSON path with ->');
   });
 
   it('take an INTEGER or TEXT column as the fallback of a boolean or a list', () => {

@@ -367,7 +367,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     claims: Claims | undefined,
   ): CallerContext {
     if (permissions === null) return { user, claims: NO_CLAIMS };
-    const readable = guard.open(db, 'read', 'authorize');
+    const readable = guard.openToDecide(db, 'authorize');
     return { user, claims: permissions.admit(readable, { operation, kind, args, user }, claims) };
   }
 
@@ -391,7 +391,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
         users.check(scope.name, user);
       const args = scope.fieldsOf(prefix);
       const context = admitted(db, { name: scope.name, kind: 'query' }, args, user, claims);
-      const verdict = scope.allow(guard.open(db, 'read', `allow of ${scope.name}`), args, context);
+      const verdict = scope.allow(guard.openToDecide(db, `allow of ${scope.name}`), args, context);
       expectAllowed(scope.name, verdict);
       // A rule may change a query's arguments, but the device would get the rows of the unchanged prefix.
       assert(
@@ -468,7 +468,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     check(db, operation, args, user, claims) {
       const { definition: update, description } = known(updates, operation);
       const context = admitted(db, description, args, user, claims);
-      const refusal = update.check?.(guard.open(db, 'read', operation), args, context);
+      const refusal = update.check?.(guard.openToDecide(db, operation), args, context);
       if (refusal === undefined) return undefined;
       expectSynchronous(operation, refusal);
       assert(

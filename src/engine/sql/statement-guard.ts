@@ -134,6 +134,13 @@ export class StatementGuard {
     return this.#open(db, access, operation);
   }
 
+  /** Like `open` for reading, for a function that admits or refuses a request. */
+  openToDecide(db: Database, operation: string): Required<Database> {
+    const guarded = this.#open(db, 'read', operation);
+    guarded.decides = true;
+    return guarded;
+  }
+
   /**
    * Like `open`, but only while `use` runs. A write after an `await` would belong to no update. With a `schedule`,
    * `use` may write merged tables.
@@ -178,6 +185,7 @@ export class StatementGuard {
     }
     guarded[access].operation = operation;
     guarded[access].isOpen = true;
+    guarded[access].decides = false;
     return guarded[access];
   }
 
@@ -316,6 +324,7 @@ class GuardedDatabase implements Database, Caller {
   /** Whose statements these are, for messages. */
   operation = '';
   isOpen = true;
+  decides = false;
   stopsBeforeLoan: number | null = null;
   writer: TableWriter | null = null;
   readonly #guard: StatementGuard;

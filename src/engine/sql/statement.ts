@@ -34,6 +34,8 @@ export interface Caller {
   readonly db: StatementDatabase;
   /** The service and the operation, for messages. */
   readonly title: string;
+  /** The function is a rule or a `check`, so a doubtful row must fail it. */
+  readonly decides?: boolean;
 }
 
 /** What the guard knows of a statement that it allows. */

@@ -46,12 +46,34 @@ export function isUsedAsValue(
   return values.some((value) => isNoJsonText(value, partOf(path), isPattern));
 }
 
+/**
+ * Returns the further condition that a comparison of a path's value needs, or null. A null part differs from every value,
+ * and a column may hold JSON text.
+ */
+export function keptRowsOf(
+  node: BinaryOperationNode,
+  encodingOf: (node: OperationNode) => Encoding,
+): BinaryOperationNode | null {
+  const { leftOperand, rightOperand, operator } = node;
+  const path = [leftOperand, rightOperand].find((each) => JSONReferenceNode.is(each));
+  if (path === undefined || !OperatorNode.is(operator) || !isUsedAsValue(path, node, encodingOf))
+    return null;
+  if (/^(?:!=|<>|not .*)$/.test(operator.operator))
+    return BinaryOperationNode.create(path, OperatorNode.create('='), ValueNode.create('null'));
+  const other = path === leftOperand ? rightOperand : leftOperand;
+  return /^==?$/.test(operator.operator) && !ValueNode.is(other) && isText(encodingOf(other))
+    ? node
+    : null;
+}
+
 const COMPARISON = /^(?:[<>!=]=?|<>|is(?: .*)?|(?:not )?(?:in|like))$/;
 
 /** Whether a compared value cannot be meant as the JSON text of the part. */
 function isNoJsonText(value: unknown, part: Encoding, isPattern: boolean): boolean {
   if (typeof value !== 'string') return typeof value === 'number' || typeof value === 'boolean';
   if (isPattern) return !value.includes('"') && isText(part);
+  // A bound such as '"Y' is the beginning of a JSON text.
+  if (value.startsWith('"')) return false;
   const json = jsonIn(value);
   return json === undefined || (typeof json !== 'string' && json !== null && isText(part));
 }

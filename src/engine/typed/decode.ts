@@ -67,12 +67,18 @@ function decoded(
   return value;
 }
 
-/** `->>` returns a list as it returns its JSON text, and true as 1. */
+const OPAQUE =
+  'comes from z.custom or a transform, whose type is unknown: read its JSON path with ->';
+const OPAQUE_TEXT = `may hold a list, an object or their text, because it ${OPAQUE}`;
+
+/** Whether this mistake may have put text in the place of a list or an object. */
+export const isOpaqueText = (mistake: string): boolean => mistake.endsWith(OPAQUE_TEXT);
+
+/** `->>` returns a list as it returns its JSON text, and true as 1. Released programs read texts and numbers in this way. */
 function checkOpaque(column: string, stored: unknown, mistakes: Set<string>): void {
-  const mistake = `the column ${column} comes from z.custom or a transform, whose type is unknown: read its JSON path with ->`;
-  if (typeof stored === 'string' && isContainer(jsonIn(stored))) throw new InvariantError(mistake);
-  // Released programs read the numbers of a transform in this way.
-  if (stored === 0 || stored === 1) mistakes.add(mistake);
+  if (typeof stored === 'string' && isContainer(jsonIn(stored)))
+    mistakes.add(`the column ${column} ${OPAQUE_TEXT}`);
+  if (stored === 0 || stored === 1) mistakes.add(`the column ${column} ${OPAQUE}`);
 }
 
 /** Whether no other alternative can have yielded the value. */

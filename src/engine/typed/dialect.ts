@@ -35,7 +35,7 @@ import { isPlainObject } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { orElse } from '../../base/or-else.js';
 import type { SqlValue } from '../../platform/ports/database.js';
-import { isUsedAsValue } from './compared-paths.js';
+import { isUsedAsValue, keptRowsOf } from './compared-paths.js';
 import type { Defaults } from './declared-defaults.js';
 import { type Encoding, type Form, hasKind, type TableColumns } from './encodings.js';
 import { withOperator } from './mixed-paths.js';
@@ -119,8 +119,21 @@ class Compiler extends SqliteQueryCompiler {
     return identifier.replaceAll('`', '``');
   }
 
-  /** Passes the list of `in` as one parameter. Otherwise each length would be another statement, and those are limited. */
+  /** A corrected comparison keeps the rows that the comparison of JSON text may have meant. */
   protected override visitBinaryOperation(node: BinaryOperationNode): void {
+    const kept = this.#corrects ? keptRowsOf(node, (other) => this.#encodingOf(other)) : null;
+    if (kept === null) return this.#visitOperation(node);
+    this.append('(');
+    this.#visitOperation(node);
+    this.append(' or ');
+    this.#corrects = false;
+    this.visitNode(kept);
+    this.#corrects = true;
+    this.append(')');
+  }
+
+  /** Passes the list of `in` as one parameter. Otherwise each length would be another statement, and those are limited. */
+  #visitOperation(node: BinaryOperationNode): void {
     const { leftOperand, operator, rightOperand: list } = node;
     if (comparesWithList(node) && PrimitiveValueListNode.is(list))
       return super.visitBinaryOperation({ ...node, rightOperand: ValueNode.create(list.values) });
@@ -137,7 +150,12 @@ class Compiler extends SqliteQueryCompiler {
   }
 
   protected override visitJSONReference(node: JSONReferenceNode): void {
-    const isValue = isUsedAsValue(node, this.parentNode, (other) => this.#encodingOf(other));
+    // The order of a union must repeat a selected column.
+    const ordersUnion =
+      this.parentNode?.kind === 'OrderByItemNode' &&
+      this.nodeStack.findLast((each) => SelectQueryNode.is(each))?.setOperations !== undefined;
+    const isValue =
+      !ordersUnion && isUsedAsValue(node, this.parentNode, (other) => this.#encodingOf(other));
     this.#comparesJsonText ||= isValue;
     super.visitJSONReference(isValue && this.#corrects ? withOperator(node, '->>') : node);
   }

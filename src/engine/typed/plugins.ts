@@ -98,59 +98,70 @@ export const SKIPPED_PLUGIN =
 const RETURNS_RESULT =
   /^[^;]*?(?:\)\s*\{\s*return|=>(?:\s*\{\s*return)?)\s*(?:Promise\.resolve\()?(?:\w+\.)?result\)?[;\s}]*$/;
 
-const sourceOf = (plugin: { transformResult: unknown }): string => String(plugin.transformResult);
+const COMMENTS = /\/\*[^]*?\*\/|(?<![:'"`])\/\/.*/g;
+
+const sourceOf = (plugin: { transformResult: unknown }): string =>
+  String(plugin.transformResult).replaceAll(COMMENTS, '');
 
 const skippedPluginsOf = (statement: OperationNode): KyselyPlugin[] =>
   (transformations?.get(statement)?.plugins ?? []).filter(
-    (plugin) => !RETURNS_RESULT.test(sourceOf(plugin)),
+    (plugin) =>
+      typeof plugin.transformResult === 'function' && !RETURNS_RESULT.test(sourceOf(plugin)),
   );
 
 /** Whether a plugin of the statement does anything with its result. */
 export const skipsPlugin = (statement: OperationNode): boolean =>
   skippedPluginsOf(statement).length > 0;
 
-/** Whether a plugin might have changed these decoded rows. */
-export const mayNeedPlugin = (statement: OperationNode, rows: readonly UnknownRow[]): boolean =>
-  rows.length > 0 &&
-  skippedPluginsOf(statement).some((plugin) => {
-    // `renamingIn` finds what this plugin would change.
-    if (plugin.constructor === CamelCasePlugin) return false;
-    if (plugin.constructor === ParseJSONResultsPlugin) return hasJsonText(rows);
-    return !onlyObserves(sourceOf(plugin)) && !returnsUnchanged(plugin, statement, rows);
-  });
+type Effect = 'none' | 'changes' | 'unknown';
 
-/** Code that goes on after a promise cannot have a trial, so only its source can show that it changes rows. */
+/** Judges what the statement's plugins would have done to these decoded rows. */
+export function effectOfPlugins(statement: OperationNode, rows: readonly UnknownRow[]): Effect {
+  const plugins = rows.length === 0 ? [] : skippedPluginsOf(statement);
+  const effects = new Set(plugins.map((plugin) => effectOf(plugin, statement, rows)));
+  return (['changes', 'unknown'] as const).find((effect) => effects.has(effect)) ?? 'none';
+}
+
+/** Code that goes on after a promise cannot have a trial. */
 const GOES_ON = /\b(?:await|yield|then)\b/;
-const CHANGES_MEMBER =
-  /(?<!\bthis)(?:\.\w+|\])\s*(?:[-+*/|&?]*=(?![=>])|\+\+|--)|\bdelete\b|\bassign\b|\brows\.(?:push|pop|shift|unshift|splice|sort|reverse)\b/;
-const ENDS_WITH_RESULT =
-  /\breturn\s*(?:Promise\.resolve\()?(?:(?:\w+\.)?result|\{\s*\.\.\.(?:\w+\.)?result,?\s*\})\)?[;\s}]*$/;
+/** An object with other rows, or an assignment to the rows or to a member of one. */
+const REPLACES_ROWS =
+  /[{,]\s*rows\s*:(?!\s*(?:\w+\.)?result\.rows\s*[,}])(?![^}]*\}\s*=)|\.rows\s*=(?!=)|\bof\s+(?:[\w.]+\.)?rows\b[^]*?\brow(?:\.\w+|\[[^\]]*\])\s*=(?![=>])/;
 
-/** Whether a function's only `return` gives back its result, or a shallow copy of it. */
-const returnsOnlyResult = (source: string): boolean =>
-  ENDS_WITH_RESULT.test(source) && source.match(/\breturn\b/g)?.length === 1;
-
-/** Runs a plugin on a copy of the rows if it can end at once, and returns whether it gives those rows back unchanged. */
-function returnsUnchanged(
+function effectOf(
   plugin: KyselyPlugin,
   statement: OperationNode,
   rows: readonly UnknownRow[],
-): boolean {
+): Effect {
+  const isInheritedFrom = ({ prototype }: { prototype: KyselyPlugin }): boolean =>
+    plugin.transformResult === prototype.transformResult;
+  // `renamingIn` finds what this plugin would change.
+  if (isInheritedFrom(CamelCasePlugin)) return 'none';
+  if (isInheritedFrom(ParseJSONResultsPlugin)) return hasJsonText(rows) ? 'changes' : 'none';
   const source = sourceOf(plugin);
-  if (GOES_ON.test(source)) return returnsOnlyResult(source) && !CHANGES_MEMBER.test(source);
+  if (onlyObserves(source)) return 'none';
+  const effect = GOES_ON.test(source) ? 'unknown' : effectInTrial(plugin, statement, rows);
+  return effect === 'unknown' && REPLACES_ROWS.test(source) ? 'changes' : effect;
+}
+
+/** Runs a plugin on a copy of the rows. The effect is unknown if the plugin returns another object. */
+function effectInTrial(
+  plugin: KyselyPlugin,
+  statement: OperationNode,
+  rows: readonly UnknownRow[],
+): Effect {
   const queryId = transformations?.get(statement)?.queryId;
-  if (queryId === undefined) return false;
+  if (queryId === undefined) return 'unknown';
   const result = { rows: structuredClone(rows) as UnknownRow[] };
   let isReturned = false;
   // A promise reads `then` of its value at once. Nothing else shows that value without waiting.
   // oxlint-disable-next-line unicorn/no-thenable -- the getter returns undefined
   Object.defineProperty(result, 'then', { get: () => void (isReturned = true) });
   const returned: unknown = orElse(() => plugin.transformResult({ queryId, result }), null);
-  if (!isReturned && returned !== result) {
-    Promise.resolve(returned).catch(() => {});
-    if (returned === null || !returnsOnlyResult(source)) return false;
-  }
-  return isSame(result.rows, rows);
+  const isSameObject = isReturned || returned === result;
+  if (!isSameObject) Promise.resolve(returned).catch(() => {});
+  if (!isSame(result.rows, rows)) return 'changes';
+  return isSameObject ? 'none' : 'unknown';
 }
 
 const hasJsonText = (value: unknown): boolean =>

@@ -13,11 +13,18 @@ import { differingArgument } from '../../base/json/same-values.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { runningWriter } from '../sql/running-writer.js';
 import type { Caller } from '../sql/statement.js';
-import { decodeRow, decodeRowAsReleased, mixturesIn, ONE_TYPE, type Row } from './decode.js';
+import {
+  decodeRow,
+  decodeRowAsReleased,
+  isOpaqueText,
+  mixturesIn,
+  ONE_TYPE,
+  type Row,
+} from './decode.js';
 import { type Compiled, storedValuesOf } from './dialect.js';
 import { type Columns, hasKind, needsDecoding, type TableColumns } from './encodings.js';
 import { adoptTwins, withTwins } from './mixed-paths.js';
-import { mayNeedPlugin, renamingIn, SKIPPED_PLUGIN, skipsPlugin } from './plugins.js';
+import { effectOfPlugins, renamingIn, SKIPPED_PLUGIN, skipsPlugin } from './plugins.js';
 import { resultColumnsOf } from './result-columns.js';
 
 /** The statement guard's database has these members. A wrapper or a test's plain database lacks them. */
@@ -77,7 +84,11 @@ function typedRows(db: Guarded, compiled: Compiled, tables: TableColumns, read: 
     decodeRow(row, encoded, mistakes);
     if (extended !== undefined) adoptTwins(row, twinned);
   }
-  if (mayNeedPlugin(compiled.query, rows)) throw new InvariantError(SKIPPED_PLUGIN);
+  const effect = effectOfPlugins(compiled.query, rows);
+  if (effect === 'changes' || (effect === 'unknown' && db.decides === true))
+    throw new InvariantError(SKIPPED_PLUGIN);
+  const opaque = db.decides === true ? [...mistakes].find(isOpaqueText) : undefined;
+  if (opaque !== undefined) throw new InvariantError(opaque);
   warn(db, compiled, mistakes);
   return rows;
 }
@@ -111,11 +122,14 @@ function wrongValueIn(
   for (const row of rows.slice(0, ROWS_COMPARED)) {
     const [right, given] = [{ ...row }, { ...row }];
     decodeRowAsReleased(given, released);
+    const mistakes = new Set<string>();
     try {
-      decodeRow(right, columns, new Set());
+      decodeRow(right, columns, mistakes);
     } catch (error) {
       return thrownText(error);
     }
+    const opaque = [...mistakes].find(isOpaqueText);
+    if (opaque !== undefined) return opaque;
     const name = differingArgument(right, given);
     if (name !== undefined) return `apply and seed decode the column ${name} wrongly: ${ONE_TYPE}`;
   }
