@@ -97,6 +97,13 @@ describe('finding the files of an import', () => {
     });
   }
 
+  it('reads a database in another folder, but does not report it to `has`', async () => {
+    write({ 'csv/ratings.csv': RATINGS, 'old/films.db': 'outdated' });
+    const found = await findImportFiles(folder);
+    expect(found.has('films.db')).to.equal(false);
+    expect(textOf(found, 'films.db')).to.equal('outdated');
+  });
+
   it('prefers the name as it was asked for', async () => {
     write({ 'RATINGS.csv': 'other', 'ratings.csv': RATINGS, 'ratings.csv.gz': gzipSync('old') });
     expect(textOf(await findImportFiles(folder), 'ratings.csv')).to.equal(RATINGS);

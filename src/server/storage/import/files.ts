@@ -30,7 +30,7 @@ export interface Reading {
 
 /** What lies in the import outside the folder of its tables. */
 export interface Surroundings {
-  /** Other folders that have an SQLite file. A seed gets such a file if it asks for its name. */
+  /** Other folders that have an SQLite file. A seed gets such a file if it reads that name. */
   readonly databases: readonly { readonly label: string; readonly files: readonly StoredFile[] }[];
   readonly subfolders: readonly string[];
 }
@@ -57,8 +57,18 @@ export class FoundFiles {
     this.#bytesMax = bytesMax;
   }
 
+  /** Looks only in the folder of the tables. Another folder may have an outdated file of that name. */
   has(name: string): boolean {
-    const isThere = this.#find(name) !== undefined;
+    return this.#noteMissing(name, fileNamed(name, this.#files));
+  }
+
+  /** Looks for a journal beside its database, which may be in another folder. */
+  hasJournal(name: string): boolean {
+    return this.#noteMissing(name, this.#find(name));
+  }
+
+  #noteMissing(name: string, file: StoredFile | undefined): boolean {
+    const isThere = file !== undefined;
     if (!isThere) this.#readings.set(name, { name, bytes: null, digest: null });
     return isThere;
   }

@@ -60,7 +60,13 @@ function chooseSeparator(
   const present = CSV_SEPARATORS.filter(
     (sign) => accepted.includes(sign) && unquoted.includes(sign),
   );
-  if (accepted.includes(';') && isColumnOfDecimals(table, unquoted)) return ';';
+  if (accepted.includes(';') && isColumnOfDecimals(table, unquoted)) {
+    place.notice(
+      'was read as one column of numbers with decimal commas: ' +
+        'if the comma is the separator, add the first line "sep=,"',
+    );
+    return ';';
+  }
   if (present.length < 2) return present[0];
   const fitting = present.filter((sign) => hasEvenRows(table, sign, place));
   // If no separator fits, the likeliest one gives the most helpful error.
@@ -90,8 +96,9 @@ function isColumnOfDecimals(table: string, header: string): boolean {
   if (/[,;\t|]/.test(header.replace(BRACKETED, ''))) return false;
   const [, ...rows] = firstLines(table).filter(({ line }) => line.trim() !== '');
   const isDecimal = rows.every(({ line }) => DECIMAL.test(line));
-  // R numbers its rows, and has no heading for that column.
-  const isNumbered = rows.every(({ line }, index) => line.startsWith(`${index + 1},`));
+  // R and pandas number their rows, and may have no heading for that column.
+  const first = rows.length > 2 ? Number.parseInt(rows[0]?.line ?? '', 10) : 1;
+  const isNumbered = rows.every(({ line }, index) => line.startsWith(`${first + index},`));
   return isDecimal && !isNumbered && rows.some(({ line }) => line.includes(','));
 }
 

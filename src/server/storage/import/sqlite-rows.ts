@@ -86,7 +86,7 @@ function* rowsOf(
 
 /** SQLite deletes, empties or zeroes a journal that it has finished. */
 function hasChanges(files: FoundFiles, journal: string): boolean {
-  const [start] = files.has(journal) ? files.chunks(journal) : [];
+  const [start] = files.hasJournal(journal) ? files.chunks(journal) : [];
   return (start?.[0] ?? 0) !== 0;
 }
 
