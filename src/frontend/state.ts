@@ -179,7 +179,6 @@ export interface PendingUpdate extends PendingUpdateBase {
   recountAtMs: number;
   /** Until then the answer to the client waits for them. */
   recountUntilMs: number;
-  hasAskedForExecution: boolean;
 }
 
 /** A forced update. The primary orders it, and any replica that has executed it may answer. */

@@ -217,6 +217,18 @@ describe('replicas that no client reads (A48)', function () {
     expect(failure).to.include('UNIQUE');
   });
 
+  it('report no success while the only holder has not executed the update', async () => {
+    await start({ replicas: 2 });
+    await write(5);
+    const [first = '', second = ''] = pair();
+    world.replica(first).freeze();
+    sent = [];
+    const outcome = writer.update('insert', { id: 'row-0' }, { timeoutMs: 8000 }).catch(String);
+    while (messagesOf('acknowledged').length === 0) await world.run(1);
+    world.replica(second).freeze();
+    expect(await world.until(outcome)).to.match(/in time|timed out|no answer/);
+  });
+
   it('report an apply that fails only after an update that the first replica lacks', async () => {
     await start();
     await write(5);

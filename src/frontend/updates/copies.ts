@@ -46,6 +46,10 @@ export function countCopies(turn: Turn, { acknowledged }: PendingUpdate): number
   return count;
 }
 
+/** Whether no holder has executed the update, so that its `apply` may still fail. Only one replica may defer (rule A48). */
+export const isOnlyDeferred = ({ acknowledged }: PendingUpdate): boolean =>
+  acknowledged.size === 1 && [...acknowledged.values()][0]?.isUnexecuted === true;
+
 /** Returns the acknowledgements that count as copies, sorted by their replicas' names. */
 function copiesOf(turn: Turn, { acknowledged }: PendingUpdate): Copy[] {
   const copies: Copy[] = [];

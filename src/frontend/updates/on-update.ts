@@ -3,11 +3,17 @@
  * replaces one that does not answer. If only one is left, the answer has `copies: 1`, unless the client demanded two.
  */
 
-import type { Name } from '../../base/ids.js';
 import type { Acknowledged, Declined } from '../../wire/messages.js';
 import { isAtBranch } from '../branch.js';
 import { returnDeclined } from './bursts.js';
-import { countCopies, holders, leadOf, soonCounted, zonesWithCopy } from './copies.js';
+import {
+  countCopies,
+  holders,
+  isOnlyDeferred,
+  leadOf,
+  soonCounted,
+  zonesWithCopy,
+} from './copies.js';
 import { noteWait } from '../lag.js';
 import { separate } from './pending-update.js';
 import { awaited, candidates, isReliable } from '../routing.js';
@@ -106,20 +112,17 @@ function advanceAtBranch(turn: Turn, pending: PendingUpdate): void {
 }
 
 export function succeed(turn: Turn, pending: PendingUpdate): void {
-  if (asksForExecution(turn, pending)) return;
-  if (answerUpdate(turn, pending) === 'must-split') split(turn, pending);
+  if (isOnlyDeferred(pending)) askForExecution(turn, pending);
+  else if (answerUpdate(turn, pending) === 'must-split') split(turn, pending);
 }
 
-/** Asks the only holder once more if it has not executed the update, so that a failed `apply` is reported (rule A48). */
-function asksForExecution(turn: Turn, pending: PendingUpdate): boolean {
-  const { acknowledged, outstanding } = pending;
-  if (acknowledged.size !== 1 || pending.hasAskedForExecution) return false;
-  const [[name, { isUnexecuted }]] = [...acknowledged] as [[Name, Acknowledged]];
-  const replica = turn.state.replicas.get(name);
-  if (isUnexecuted !== true || replica === undefined) return false;
-  pending.hasAskedForExecution = true;
-  sendUpdate(turn, pending, [replica]);
-  return outstanding.has(name) || isOver(turn, pending);
+/** Asks the only holder again. It then executes the update first, and reports a failed `apply` (rule A48). */
+function askForExecution(turn: Turn, pending: PendingUpdate): void {
+  const { acknowledged, outstanding, declined } = pending;
+  const holder = [...turn.state.replicaByLink.values()].filter(
+    ({ name }) => acknowledged.has(name) && !outstanding.has(name) && !declined.has(name),
+  );
+  sendUpdate(turn, pending, holder);
 }
 
 /** Continues each unanswered update of a group alone (rule A22). */

@@ -13,7 +13,6 @@ export function openUpdate(turn: Turn, calls: readonly CausalCall[]): PendingUpd
     fastestMs: Number.POSITIVE_INFINITY,
     recountAtMs: 0,
     recountUntilMs: turn.nowMs + RECOUNT_PATIENCE_MS,
-    hasAskedForExecution: false,
     wasSent: false,
     unknown: false,
     doubtful: false,

@@ -1,6 +1,13 @@
 /** Handles a causal update that waits too long: asks further replicas, splits its group, or ends it at its deadline. */
 
-import { holders, leadOf, RECOUNT_PATIENCE_MS, uncounted, zonesWithCopy } from './copies.js';
+import {
+  holders,
+  isOnlyDeferred,
+  leadOf,
+  RECOUNT_PATIENCE_MS,
+  uncounted,
+  zonesWithCopy,
+} from './copies.js';
 import { mayDelayOthers } from './groups.js';
 import { advanceUpdate, askMore, split, succeed } from './on-update.js';
 import { detach, isExcepted } from './pending-update.js';
@@ -66,7 +73,7 @@ function expireDue(turn: Turn, group: PendingUpdate): void {
 /** Ends an update at its deadline. One durable copy is a success, unless the client demanded more. */
 function expire(turn: Turn, pending: PendingUpdate): void {
   const { minCopies, durability, attempt } = leadOf(pending);
-  const copies = holders(turn, pending).length;
+  const copies = isOnlyDeferred(pending) ? 0 : holders(turn, pending).length;
   const lacksZone = durability === 'two-zones' && zonesWithCopy(turn, pending).size < ZONES_WANTED;
   if (!lacksZone && copies >= Math.max(1, minCopies)) return succeed(turn, pending);
   const reach = describeReach(turn);
