@@ -58,7 +58,7 @@ function freshProject(): ProjectCopy {
       'scripts/playground.mjs',
       'scripts/program.mjs',
     ],
-    ...['src/tools/cli/quick-main.ts', 'src/tools/cli/code-cache.ts'],
+    ...['quick-main', 'code-cache', 'warm-up'].map((name) => `src/tools/cli/${name}.ts`),
     ...['tsconfig.json', 'tsconfig.types.json', 'package.json', 'package-lock.json'],
   ]);
   project.write('src/main.ts', STAND_IN);

@@ -7,6 +7,7 @@ import { performance } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { CachedBundle } from './code-cache.js';
+import { afterWarmUp } from './warm-up.js';
 
 /**
  * The bundle's file name, set by the build. It contains a digest, because V8 checks only the source's
@@ -45,29 +46,14 @@ const COMMON_MODULES = [
   'zlib',
 ];
 
-/** Optimizing the code of the start would only prolong the start. */
-const START_MS = 3000;
-
-/**
- * Eager optimization costs seconds of CPU time. It begins after this many busy periods in a row, so that it slows neither
- * the first requests nor a process with few requests.
- */
-const WARM_UP = { periods: 2, periodMs: 2000, busyShare: 0.05 };
+/** A server that ends sooner has probably printed its help, and has run none of its code. */
+const SERVER_RUN_MS = 3000;
 
 // The build sets `keep` to save the cache at exit, when all needed code is compiled. A test sets `expect`.
 const { HEARSAY_COMPILED: cacheMode } = process.env;
 
 function setFlags(flags: readonly string[]): void {
   if (process.version.startsWith('v20.')) for (const flag of flags) setFlagsFromString(flag);
-}
-
-function afterWarmUp(then: () => void, busyPeriods = 0): void {
-  if (busyPeriods === WARM_UP.periods) return then();
-  const before = performance.eventLoopUtilization();
-  setTimeout(() => {
-    const isBusy = performance.eventLoopUtilization(before).utilization >= WARM_UP.busyShare;
-    afterWarmUp(then, isBusy ? busyPeriods + 1 : 0);
-  }, WARM_UP.periodMs).unref();
 }
 
 const load = createRequire(import.meta.url);
@@ -89,10 +75,9 @@ const optimize = (): void => {
   bundle.save();
   setFlags(EAGER_OPTIMIZATION_FLAGS);
 };
-if (cacheMode !== 'keep') setTimeout(afterWarmUp, START_MS, optimize).unref();
+if (cacheMode !== 'keep') afterWarmUp(bundle.isServer, optimize);
 process.once('exit', (code) => {
-  // A server that ends at once has printed its help, and has run none of its code.
-  const hasRun = code === 0 && (!bundle.isServer || performance.now() > START_MS);
+  const hasRun = code === 0 && (!bundle.isServer || performance.now() > SERVER_RUN_MS);
   if (hasRun || cacheMode === 'keep') bundle.save();
 });
 
