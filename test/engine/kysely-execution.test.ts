@@ -203,7 +203,12 @@ describe('the rows of typed statements', () => {
     queries: { read: { ...operation, run: perform } },
     updates: {
       write: { ...operation, ordering: 'forced', apply: perform },
-      checked: { ...operation, ordering: 'causal', check: (guarded) => work(guarded), apply() {} },
+      checked: {
+        ...operation,
+        ordering: 'causal',
+        check: (guarded) => void work(guarded),
+        apply() {},
+      },
     },
   });
 

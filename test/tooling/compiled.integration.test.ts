@@ -46,4 +46,16 @@ describe('the compiled command', () => {
     for (const name of compiled) rmSync(copy.path(`${PROGRAM}/${name}`));
     await expectRefused();
   });
+
+  it('is saved by the first run that ends well, if it is missing', async () => {
+    const caches = () =>
+      readdirSync(copy.path(PROGRAM)).filter((name) => name.includes(process.version));
+    for (const name of caches()) rmSync(copy.path(`${PROGRAM}/${name}`));
+    await run([], ['no-such-command']);
+    await run([], ['serve', '--help']);
+    expect(caches()).to.deep.equal([]);
+    await run([], ['--version']);
+    expect(caches()).to.have.length(1);
+    expect((await run([], ['serve', '--help'], 'expect')).status, 'a server uses it').to.equal(0);
+  });
 });

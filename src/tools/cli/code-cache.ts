@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { cachedDataVersionTag } from 'node:v8';
 import { Script } from 'node:vm';
 
-/** Each kind of process runs other code. Until it has its own cache, it uses the next of this list. */
+/** Each kind of process runs other code. Until it has its own cache, it uses the next cache of its list. */
 const KINDS_BY_COMMAND = new Map([
   ['serve', ['serve', 'replica', 'client']],
   ['replica', ['replica', 'client']],

@@ -3,7 +3,7 @@
  * requests, nor a process with few requests.
  */
 
-import { channel } from 'node:diagnostics_channel';
+import { channel, subscribe } from 'node:diagnostics_channel';
 import { performance } from 'node:perf_hooks';
 
 const PERIOD_MS = 1000;
@@ -19,7 +19,7 @@ export const reportServer = (isReady: IsReady): void => servers.publish(isReady)
 
 /** Calls `then` after some busy periods in a row. A server's periods count once it is ready. */
 export function afterWarmUp(isServer: boolean, then: () => void): void {
-  if (isServer) servers.subscribe((isReady) => countPeriods(isReady as IsReady, then));
+  if (isServer) subscribe(servers.name, (isReady) => countPeriods(isReady as IsReady, then));
   else countPeriods(() => true, then);
 }
 
