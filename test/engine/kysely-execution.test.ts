@@ -206,7 +206,10 @@ describe('the rows of typed statements', () => {
       checked: {
         ...operation,
         ordering: 'causal',
-        check: (guarded) => void work(guarded),
+        check(guarded) {
+          work(guarded);
+          return undefined;
+        },
         apply() {},
       },
     },
