@@ -155,10 +155,14 @@ describe('a simulated cluster', function () {
     expect([...missing]).to.deep.equal([]);
   });
 
-  it('gives watches valid answers, up to the final value', () =>
-    expectRun(
-      2,
-      { service: 'kv', workloads: [hotKeys], hasWatches: true, sites: null },
-      'watches',
-    ));
+  // Only some runs let a watcher meet an outdated shared run.
+  it('gives watches valid answers, up to the final value', async () => {
+    const plan: Partial<Plan> = {
+      service: 'kv',
+      workloads: [hotKeys],
+      hasWatches: true,
+      sites: null,
+    };
+    for (const seed of [2, 3, 4, 5]) await expectRun(seed, plan, 'watches');
+  });
 });
