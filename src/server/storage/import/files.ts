@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Gunzip, Inflate } from 'fflate';
 import { HearsayError, thrownText } from '../../../base/errors.js';
@@ -57,9 +57,13 @@ export class FoundFiles {
     this.#bytesMax = bytesMax;
   }
 
-  /** Looks only in the folder of the tables. Another folder may have an outdated file of that name. */
+  /** Looks in the folder of the tables, and above it. A folder beside it may have an outdated file of that name. */
   has(name: string): boolean {
-    return this.#noteMissing(name, fileNamed(name, this.#files));
+    const above = this.#surroundings.databases.filter(
+      ({ label }) => !relative(label, this.label).startsWith('..'),
+    );
+    const files = [...this.#files, ...above.flatMap((folder) => folder.files)];
+    return this.#noteMissing(name, fileNamed(name, files));
   }
 
   /** Looks for a journal beside its database, which may be in another folder. */
