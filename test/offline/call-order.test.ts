@@ -79,6 +79,13 @@ describe("a user's last call", function () {
       false,
     ],
     ["passes other edits with order 'queue'", { order: 'queue' }, 'sell', ['a', 'b'], true],
+    [
+      "stays behind a forced update, which may read its row, with order 'queue'",
+      { order: 'queue' },
+      'ticket',
+      ['a', 'b'],
+      false,
+    ],
     ['stays behind a forced update that it would expire', {}, 'ticket', [], false],
     ['stays behind a forced update that alone names its edits', {}, 'ticket', ['a'], false],
     ['passes a forced update with other edits', {}, 'ticket', ['a', 'b'], true],
@@ -105,7 +112,8 @@ describe("a user's last call", function () {
   }
 
   for (const [title, first, passes] of [
-    ['passes a forced update of another key, which still takes effect', 'new', true],
+    ['passes a forced update with other edits, which still takes effect', 'new', true],
+    ['stays behind a forced update without edits, whatever its arguments are', 'new', false],
     ['stays behind a forced update of the same key', '0', false],
   ] as const) {
     it(`at a full quota, ${title}`, () => {
@@ -119,8 +127,8 @@ describe("a user's last call", function () {
         const tab = await scene.open({ options: { optimistic: {} } });
         const store = tab.store as unknown as Store;
         await Promise.all([
-          store.update('put', put(first, 60_000)),
-          store.update('put', put('0', 0)),
+          store.update('put', put(first, 60_000), passes ? { edits: first } : {}),
+          store.update('put', put('0', 0), passes ? { edits: '0' } : {}),
         ]);
         const isOver = () => tab.sentUpdates.length > 5 || store.status.get().pending.length === 0;
         await scene.becomes('retries, or an empty queue', isOver);
@@ -132,7 +140,7 @@ describe("a user's last call", function () {
         expect(tab.failed).to.deep.equal([]);
         expect([await lengthOf('0'), await lengthOf(first)]).to.deep.equal([
           0,
-          passes ? 60_000 : 0,
+          first === '0' ? 0 : 60_000,
         ]);
       }
       return Scene.play(shorten, { service: kv, replicas: 1, frontends: 1, tuning });

@@ -16,7 +16,6 @@ import {
   type Repeat,
   type StoreState,
 } from '../log/state.js';
-import { editOtherRows } from './other-rows.js';
 
 const HOUR_MS = 3_600_000;
 
@@ -89,9 +88,7 @@ export function noteDone(state: StoreState, done: readonly Pending[], hasPassed:
     if (pending.n > last.n) break;
     pending.rank = rankOf(pending.n, pending);
     // The application relies on the queue's order, so any two updates may edit the same thing.
-    const isOfOtherRows = (each: Pending): boolean =>
-      each === pending || editOtherRows(pending, each);
-    if (hasPassed && !(areNamed && pending.edits !== undefined) && !done.every(isOfOtherRows))
+    if (hasPassed && !(areNamed && pending.edits !== undefined))
       pending.rank = { ...pending.rank, hasRival: true };
   }
   for (const [id, repeat] of state.repeats)

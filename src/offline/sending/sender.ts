@@ -14,7 +14,6 @@ import { Backoff } from '../../platform/runtime/retry.js';
 import type { StoreOptions } from '../api.js';
 import { nextBatch, type Passing } from './batches.js';
 import { BEHIND_RIVAL } from './call-order.js';
-import { editOtherRows } from './other-rows.js';
 import { asksOutside, isConnected, operationOf, type TabContext } from '../context.js';
 import { AWAITS_UPGRADE, BEHIND_FORCED, Delivery, type Setback } from './delivery.js';
 import { inDoubt, type Pending } from '../log/state.js';
@@ -163,23 +162,18 @@ export class Sender {
     if (this.#role === 'waiting') return () => true;
     if (!isLackOfRoom(obstacle)) return () => this.#order !== 'queue';
     const { pending } = this.#context.journal.state;
-    const firstOf = (isWanted: (each: Pending) => boolean): number =>
-      pending.find(isWanted)?.n ?? Infinity;
-    const isForced = (each: Pending): boolean =>
-      operationOf(this.#context, each)?.ordering === 'forced';
-    // The application relies on the order, unless `edits` shows that two updates are unrelated.
+    const describe = (each: Pending): OperationDescription | undefined =>
+      operationOf(this.#context, each);
+    // The application relies on the order, so only updates that give the same state in any order may pass each other.
     if (this.#order === 'queue') {
-      const unnamed = firstOf(({ edits }) => edits === undefined);
+      const barrier = pending.find((each) => each.edits === undefined || !commutes(describe(each)));
       const firstEdits = new Map(pending.toReversed().map(({ edits, n }) => [edits, n]));
-      return ({ n, edits }) => n < unnamed && firstEdits.get(edits) === n;
+      return ({ n, edits }) => n < (barrier?.n ?? Infinity) && firstEdits.get(edits) === n;
     }
-    // A passed forced update would expire, unless both have `edits` or they edit other rows.
-    const forced = pending.filter(isForced);
-    const unnamed = forced.filter(({ edits }) => edits === undefined);
-    return (next) =>
-      (next.edits === undefined ? forced : unnamed).every(
-        (each) => each.n >= next.n || editOtherRows(each, next),
-      );
+    // A passed forced update would expire, unless `edits` shows that the two updates are unrelated.
+    const forced = pending.filter((each) => describe(each)?.ordering === 'forced');
+    const unnamed = forced.find(({ edits }) => edits === undefined);
+    return ({ n, edits }) => n <= ((edits === undefined ? forced[0] : unnamed)?.n ?? n);
   }
 
   async #send(batch: readonly Pending[]): Promise<void> {
@@ -223,6 +217,10 @@ export class Sender {
 }
 
 const awaitsUpgrade = ({ message }: HearsayError): boolean => message.startsWith(AWAITS_UPGRADE);
+
+/** A causal update's stamp decides its effect. A forced update, a check and a lookup may read what an earlier update writes. */
+const commutes = (operation: OperationDescription | undefined): boolean =>
+  operation?.ordering === 'causal' && !operation.hasCheck && !asksOutside(operation);
 
 const setbackOf = (delivery: Delivery): Promise<Setback | null> =>
   delivery.run().catch((error: unknown) => {
