@@ -367,7 +367,7 @@ describe('the rows of typed statements', () => {
     }
   });
 
-  it('fail if a plugin might have changed them', () => {
+  it('fail a check if a plugin might have changed them, and still answer a query', () => {
     const pluginOf = (transformResult: KyselyPlugin['transformResult']): KyselyPlugin => ({
       transformQuery: ({ node }) => node,
       transformResult,
@@ -376,6 +376,8 @@ describe('the rows of typed statements', () => {
     const changing = [
       new ParseJSONResultsPlugin(),
       pluginOf(async ({ result }) => ({ ...result, rows: [] })),
+      pluginOf(async ({ result }) => ({ rows: result.rows.map((row) => ({ ...row, word: 1 })) })),
+      pluginOf(async ({ result }) => ({ rows: result.rows.map((row) => row).slice(1) })),
       pluginOf(async (args) => {
         for (const row of args.result.rows) row['word'] = null;
         return args.result;
@@ -407,8 +409,11 @@ describe('the rows of typed statements', () => {
     });
     const words = people.select('word');
     for (const plugin of changing) {
-      expect(() => rowsOf(words.withPlugin(plugin))).to.throw('transformResult does not run');
-      expect(rowsOf(words.where('id', '=', '').withPlugin(plugin))).to.deep.equal([]);
+      expect(() => rowsOf(words.withPlugin(plugin), 'check')).to.throw(
+        'transformResult does not run',
+      );
+      expect(rowsOf(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
+      expect(rowsOf(words.where('id', '=', '').withPlugin(plugin), 'check')).to.deep.equal([]);
       expect(rowsOf(seats.select('n').withPlugin(plugin), 'apply')).to.deep.equal([{ n: 15 }]);
     }
     const measure = (rows: readonly object[]) => log.push(rows.flatMap(Object.keys).length);
@@ -419,7 +424,11 @@ describe('the rows of typed statements', () => {
       return result;
     });
     const missing = { transformQuery: ({ node }) => node } as KyselyPlugin;
-    for (const plugin of [logger, meter, missing, new (class extends CamelCasePlugin {})()])
+    const copier = pluginOf(async ({ result }) => ({
+      ...result,
+      rows: result.rows.map((row) => ({ ...row })),
+    }));
+    for (const plugin of [logger, meter, missing, copier, new (class extends CamelCasePlugin {})()])
       expect(rowsOf(words.withPlugin(plugin), 'check')).to.deep.equal(rowsOf(words));
     const undecidable = [
       pluginOf(async ({ result }) => {

@@ -113,55 +113,50 @@ const skippedPluginsOf = (statement: OperationNode): KyselyPlugin[] =>
 export const skipsPlugin = (statement: OperationNode): boolean =>
   skippedPluginsOf(statement).length > 0;
 
-type Effect = 'none' | 'changes' | 'unknown';
-
-/** Judges what the statement's plugins would have done to these decoded rows. */
-export function effectOfPlugins(statement: OperationNode, rows: readonly UnknownRow[]): Effect {
-  const plugins = rows.length === 0 ? [] : skippedPluginsOf(statement);
-  const effects = new Set(plugins.map((plugin) => effectOf(plugin, statement, rows)));
-  return (['changes', 'unknown'] as const).find((effect) => effects.has(effect)) ?? 'none';
-}
+/** Returns false only if the statement's plugins would have left these decoded rows as they are. */
+export const pluginsMayChange = (statement: OperationNode, rows: readonly UnknownRow[]): boolean =>
+  rows.length > 0 && skippedPluginsOf(statement).some((each) => mayChange(each, statement, rows));
 
 /** Code that goes on after a promise cannot have a trial. */
 const GOES_ON = /\b(?:await|yield|then)\b/;
-/** An object with other rows, or an assignment to the rows or to a member of one. */
-const REPLACES_ROWS =
-  /[{,]\s*rows\s*:(?!\s*(?:\w+\.)?result\.rows\s*[,}])(?![^}]*\}\s*=)|\.rows\s*=(?!=)|\bof\s+(?:[\w.]+\.)?rows\b[^]*?\brow(?:\.\w+|\[[^\]]*\])\s*=(?![=>])/;
 
-function effectOf(
+function mayChange(
   plugin: KyselyPlugin,
   statement: OperationNode,
   rows: readonly UnknownRow[],
-): Effect {
+): boolean {
   const isInheritedFrom = ({ prototype }: { prototype: KyselyPlugin }): boolean =>
     plugin.transformResult === prototype.transformResult;
   // `renamingIn` finds what this plugin would change.
-  if (isInheritedFrom(CamelCasePlugin)) return 'none';
-  if (isInheritedFrom(ParseJSONResultsPlugin)) return hasJsonText(rows) ? 'changes' : 'none';
+  if (isInheritedFrom(CamelCasePlugin)) return false;
+  if (isInheritedFrom(ParseJSONResultsPlugin)) return hasJsonText(rows);
   const source = sourceOf(plugin);
-  if (onlyObserves(source)) return 'none';
-  const effect = GOES_ON.test(source) ? 'unknown' : effectInTrial(plugin, statement, rows);
-  return effect === 'unknown' && REPLACES_ROWS.test(source) ? 'changes' : effect;
+  if (onlyObserves(source)) return false;
+  const queryId = transformations?.get(statement)?.queryId;
+  return queryId === undefined || GOES_ON.test(source) || !keepsRows(plugin, queryId, rows);
 }
 
-/** Runs a plugin on a copy of the rows. The effect is unknown if the plugin returns another object. */
-function effectInTrial(
-  plugin: KyselyPlugin,
-  statement: OperationNode,
-  rows: readonly UnknownRow[],
-): Effect {
-  const queryId = transformations?.get(statement)?.queryId;
-  if (queryId === undefined) return 'unknown';
-  const result = { rows: structuredClone(rows) as UnknownRow[] };
+/** Runs a plugin on a copy of the rows. Its promise cannot be read in time, so the trial compares the lists that it derives. */
+function keepsRows(plugin: KyselyPlugin, queryId: QueryId, rows: readonly UnknownRow[]): boolean {
+  const derived: UnknownRow[][] = [];
+  // `map`, `filter` and their like construct their result with the list's own class.
+  class TracedRows extends Array<UnknownRow> {
+    constructor(length = 0) {
+      super(length);
+      derived.push(this);
+    }
+  }
+  const result = { rows: TracedRows.from(structuredClone(rows)) };
   let isReturned = false;
   // A promise reads `then` of its value at once. Nothing else shows that value without waiting.
   // oxlint-disable-next-line unicorn/no-thenable -- the getter returns undefined
   Object.defineProperty(result, 'then', { get: () => void (isReturned = true) });
+  derived.length = 0;
   const returned: unknown = orElse(() => plugin.transformResult({ queryId, result }), null);
-  const isSameObject = isReturned || returned === result;
-  if (!isSameObject) Promise.resolve(returned).catch(() => {});
-  if (!isSame(result.rows, rows)) return 'changes';
-  return isSameObject ? 'none' : 'unknown';
+  const isKept = (list: readonly UnknownRow[]): boolean => isSame(Array.from(list), rows);
+  if (isReturned || returned === result) return isKept(result.rows);
+  Promise.resolve(returned).catch(() => {});
+  return derived.length > 0 && [result.rows, ...derived].every(isKept);
 }
 
 const hasJsonText = (value: unknown): boolean =>
@@ -173,7 +168,7 @@ const COUNTS_ROWS = /\b(?:\w+\.)?result\.rows\.length\b/g;
 /** A call that only prints. Its arguments hold no assignment and no further call. */
 const PRINTS = /\b(?:JSON\.stringify|(?:console|log|logger)\.(?:debug|info|log|table))\([^()=]*\)/g;
 
-/** Spares an ordinary logger the trial, and its output. Returns whether a function at most counts or prints the rows of its result, and then returns that result, as a logger does. */
+/** Returns whether a function at most counts or prints its rows, and then returns its result. A trial would repeat that output. */
 function onlyObserves(source: string): boolean {
   const body = source
     .replace(/^[^)]*\)/, '')

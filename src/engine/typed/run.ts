@@ -24,7 +24,7 @@ import {
 import { type Compiled, storedValuesOf } from './dialect.js';
 import { type Columns, hasKind, needsDecoding, type TableColumns } from './encodings.js';
 import { adoptTwins, withTwins } from './mixed-paths.js';
-import { effectOfPlugins, renamingIn, SKIPPED_PLUGIN, skipsPlugin } from './plugins.js';
+import { pluginsMayChange, renamingIn, SKIPPED_PLUGIN, skipsPlugin } from './plugins.js';
 import { resultColumnsOf } from './result-columns.js';
 
 /** The statement guard's database has these members. A wrapper or a test's plain database lacks them. */
@@ -84,11 +84,12 @@ function typedRows(db: Guarded, compiled: Compiled, tables: TableColumns, read: 
     decodeRow(row, encoded, mistakes);
     if (extended !== undefined) adoptTwins(row, twinned);
   }
-  const effect = effectOfPlugins(compiled.query, rows);
-  if (effect === 'changes' || (effect === 'unknown' && db.decides === true))
-    throw new InvariantError(SKIPPED_PLUGIN);
-  const opaque = db.decides === true ? [...mistakes].find(isOpaqueText) : undefined;
-  if (opaque !== undefined) throw new InvariantError(opaque);
+  // A rule or check must not decide on a row that may be wrong.
+  if (db.decides === true) {
+    assert(!pluginsMayChange(compiled.query, rows), SKIPPED_PLUGIN);
+    const opaque = [...mistakes].find(isOpaqueText);
+    if (opaque !== undefined) throw new InvariantError(opaque);
+  }
   warn(db, compiled, mistakes);
   return rows;
 }
