@@ -138,11 +138,8 @@ describe('rows of a table', () => {
     ['Item\tPrice [EUR, net]\nBread\t2,20\n', 'Item/Price [EUR, net] Bread/2,20'],
     ['id,size (w;h)\n1,2;3\n', 'id/size (w;h) 1/2;3'],
     ['id,\tname\n1,\tx\n', 'id/\tname 1/\tx'],
-    [
-      'Name, first;Town\nRoe, Ann;Bonn\n',
-      'Name, first/Town Roe, Ann/Bonn',
-      'was split at ";", but ","',
-    ],
+    ['name, size;unit\nTea, 3;kg\n', 'name/ size;unit Tea/ 3;kg', 'was split at ",", but ";"'],
+    ['Name, first;Town\nRoe, Ann;Bonn\nDoe;Ulm\n', 'Name, first/Town Roe, Ann/Bonn Doe/Ulm'],
     ['id,w;h\n1,2;3\n', 'id/w;h 1/2;3', 'add the first line "sep=;"'],
     ['id, w|h\n1, 2|3\n', 'id/ w|h 1/ 2|3', 'but "|" fits'],
     ['sep=;\nid,w;h\n1,2;3\n', 'id,w/h 1,2/3'],

@@ -74,14 +74,7 @@ function chooseSeparator(
   // Brackets prove that a sign belongs to a heading, as in `Price (EUR, net)`.
   const outside = unquoted.replace(BRACKETED, '');
   const open = candidates.filter((sign) => outside.includes(sign));
-  const likely = open.length > 0 ? open : candidates;
-  // A blank after each comma only suggests it, as in `Name, first name`.
-  const isProse =
-    likely[0] === ',' &&
-    !/,(?! )/.test(outside) &&
-    /[^,\s][;\t]+\S/.test(outside) &&
-    /[;\t]/.test(likely[1] ?? '');
-  const [chosen, other] = isProse ? [likely[1], likely[0]] : likely;
+  const [chosen, other] = open.length > 0 ? open : candidates;
   if (other !== undefined && fitting.length > 0) {
     place.notice(
       `was split at ${show(chosen)}, but ${show(other)} fits all rows too: ` +
