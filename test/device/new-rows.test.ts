@@ -57,6 +57,13 @@ const reportsOf = (version: number): Service =>
         apply: (db, { ws, id, notes }, context) =>
           db.put('reports', { ws, id: KEYS[id]?.(context) ?? id, notes }),
       },
+      share: {
+        ...{ about, ordering, check, args: z.object({ ws: text }) },
+        apply(db, { ws }, { random }) {
+          const id = String(random());
+          for (const each of [ws, 'other']) db.put('reports', { ws: each, id });
+        },
+      },
       book: {
         ...{ about, ordering: 'forced', args: z.object(key) },
         apply(db, { ws, id }, context) {
@@ -257,6 +264,15 @@ describe('the edit of a row that a pending update creates', () => {
       isClosed = true;
       await send(page);
       expect(failedOf(page.store)).to.deep.equal(['start', 'write']);
+    }));
+
+  it('is listed outside the open scopes too, if its key is random', () =>
+    play({}, async (page) => {
+      await page.call('share', {});
+      await page.call('write', { ws: 'other', id: newIdIn(page), notes: 'tiles' });
+      isClosed = true;
+      await send(page);
+      expect(failedOf(page.store)).to.deep.equal(['share', 'write']);
     }));
 
   it('is sent without that update if it only removes the row', () =>

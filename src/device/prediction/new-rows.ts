@@ -77,7 +77,7 @@ export class NewRows {
       );
       const key = edit.key as Value[];
       if (isProvisional) return { key, creator: creator.id, isProvisional };
-      const mayExist = !this.#held.covers(edit.table, key) && !key.includes(creator.id);
+      const mayExist = !this.#held.covers(edit.table, key) && !this.#followsFromId(edit, creator);
       return { key, creator: creator.id, ...(mayExist && { mayExist }) };
     });
     const mentioned = new Set<Value>();
@@ -179,6 +179,14 @@ export class NewRows {
       if (creator !== undefined && isStored !== true) return creator;
     }
     return undefined;
+  }
+
+  /** Whether an update takes a row's key from its id or its random numbers, so that no other update can create that row. */
+  #followsFromId(row: Row, creator: QueuedUpdate): boolean {
+    const writesRow = (update: QueuedUpdate): boolean =>
+      this.#asCalled(update).some((write) => isOn(write, row));
+    if (!writesRow(creator)) return row.key.includes(creator.id);
+    return !writesRow({ ...creator, id: `${creator.id}0` });
   }
 
   /** A time may also be the key of a row that the cluster has. */
