@@ -56,8 +56,10 @@ function textOf(error) {
   return [message, stack, difference].map((text) => text.slice(0, ERROR_LENGTH)).join('');
 }
 
+/** A slice keeps neighbouring tests, which may share work. */
 function keepSlice(suite, test) {
-  suite.tests = suite.tests.filter((_, index) => index % test.slices === test.slice);
+  const sliceOf = (index) => Math.floor((index * test.slices) / suite.tests.length);
+  suite.tests = suite.tests.filter((_, index) => sliceOf(index) === test.slice);
   for (const inner of suite.suites) keepSlice(inner, test);
 }
 

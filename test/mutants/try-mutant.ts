@@ -49,14 +49,19 @@ async function findSeed(
 
 const FAILS_ANYWAY = 'FAILS WITHOUT THE BUG TOO';
 
+/** The tests that have passed without a mutant. Many mutants share one slow test. */
+const passing = new Set<string>();
+
 async function tryTest(mutant: string, test: DirectedTest, signal: AbortSignal): Promise<Outcome> {
   if (!(await testFails(test, { mutant, signal }))) {
     return { isFound: false, by: 'NOT FOUND', seed: null };
   }
-  if (await testFails(test, { mutant: null, signal })) {
+  const by = namesOf(test);
+  if (!passing.has(by) && (await testFails(test, { mutant: null, signal }))) {
     return { isFound: false, by: FAILS_ANYWAY, seed: null };
   }
-  return { isFound: true, by: namesOf(test), seed: null };
+  passing.add(by);
+  return { isFound: true, by, seed: null };
 }
 
 /** Problems begin with the promise that was broken; figures in it differ from run to run. */
