@@ -48,6 +48,13 @@ export class DeviceDatabase extends SqlRunner {
     if (this.#damage !== null) throw new Error(this.#damage);
   }
 
+  columnsOf(sql: string): string[] {
+    const statement = this.#connection.prepare(sql);
+    const columns = statement.getColumnNames();
+    statement.free();
+    return columns;
+  }
+
   exec(sql: string): void {
     this.#connection.exec(sql);
   }

@@ -34,6 +34,8 @@ export class LocalQuery {
   readonly #user: string;
   #last: Run | null = null;
   #accepted: unknown;
+  /** The cluster's answer that was judged last. A page reads its queries far more often than they change. */
+  #judged: { value?: unknown; gaps?: readonly Gap[] } = {};
   #gapsRead: { run: Run; gaps: readonly Gap[]; read: readonly Gap[] } | null = null;
 
   constructor(service: LocalService, call: LocalCall, user: string) {
@@ -81,7 +83,12 @@ export class LocalQuery {
     if (gaps.every(({ cause }) => cause === 'unlisted')) return true;
     // A cached answer may stem from another version than the rows, which have shown the gaps.
     if (guarantee === 'cached' || held?.isLive !== true) return value === this.#accepted;
-    this.#accepted = canStandIn(value, this.#last?.value, gaps) ? value : undefined;
+    if (value === this.#judged.value && gaps === this.#judged.gaps) return value === this.#accepted;
+    // `gapsRead` has made this run.
+    const { copy, statements, value: own } = this.#last as Run;
+    const selections = Array.from(statements.keys(), (sql) => copy.db.columnsOf(sql));
+    this.#judged = { value, gaps };
+    this.#accepted = canStandIn(value, { value: own, selections }, gaps) ? value : undefined;
     return this.#accepted !== undefined;
   }
 

@@ -68,18 +68,26 @@ export function mayRead(sql: string, { column }: Gap): boolean {
   );
 }
 
-/**
- * Whether the cluster's answer can stand in for a run that has read these gaps. Its query may have other fields than the page's.
- * `own` is the value of that run, whose fields are right although their values are not.
- */
-export const canStandIn = (answer: unknown, own: unknown, gaps: readonly Gap[]): boolean =>
-  gaps.every(({ cause }) => cause !== 'reused') && hasFieldsOf(own, answer);
+/** A run that has read gaps. Its fields are right, although its values are not. */
+export interface OwnRun {
+  readonly value: unknown;
+  /** The columns of each of its statements. They stand for the fields of the rows that the run has not found. */
+  readonly selections: readonly (readonly string[])[];
+}
 
-/** False if `own` has nothing to compare with. */
-function hasFieldsOf(own: unknown, answer: unknown): boolean {
-  if (!isContainer(answer)) return answer !== undefined && (answer === null || !isContainer(own));
-  if (!isContainer(own) || Array.isArray(own) !== Array.isArray(answer)) return false;
-  if (Array.isArray(answer))
-    return answer.every((item, at) => hasFieldsOf(own[at] ?? own[0], item));
-  return Object.keys(own).every((field) => hasFieldsOf(own[field], answer[field]));
+/** Whether the cluster's answer can stand in for a run that has read these gaps. Its query may have other fields than the page's. */
+export function canStandIn(answer: unknown, run: OwnRun, gaps: readonly Gap[]): boolean {
+  const isSelected = (row: object): boolean =>
+    run.selections.some((columns) => isSameJson(columns.toSorted(), Object.keys(row).sort()));
+
+  function hasFieldsOf(own: unknown, found: unknown): boolean {
+    if (!isContainer(found)) return found !== undefined && (found === null || !isContainer(own));
+    if (own === undefined || own === null) return isSelected(found);
+    if (!isContainer(own) || Array.isArray(own) !== Array.isArray(found)) return false;
+    if (Array.isArray(found))
+      return found.every((item, at) => hasFieldsOf(own[at] ?? own[0], item));
+    return Object.keys(own).every((field) => hasFieldsOf(own[field], found[field]));
+  }
+
+  return gaps.every(({ cause }) => cause !== 'reused') && hasFieldsOf(run.value, answer);
 }

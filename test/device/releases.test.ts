@@ -18,6 +18,8 @@ interface Release {
   readonly migration?: string;
   /** The columns of the query `titles`. */
   readonly select?: string;
+  /** The name of the column `title`. */
+  readonly title?: string;
 }
 
 /** Without a release, returns version 1. */
@@ -28,7 +30,7 @@ const todoOf = (release?: Release): Service =>
     tables: { tasks: TASKS, tags: { key }, unlisted: { key }, ...release?.tables },
     scopes: {
       workspace: {
-        ...{ by: ['ws'], queries: ['all', 'some', 'titles'], allow: () => true },
+        ...{ by: ['ws'], queries: ['all', 'some', 'titles', 'titled'], allow: () => true },
         tables: ['tasks', 'tags', ...(release?.listed ?? [])],
       },
     },
@@ -43,6 +45,12 @@ const todoOf = (release?: Release): Service =>
         args: z.object({ ws: text, columns: text }),
         run: (db, { ws, columns }) =>
           db.all(`SELECT ${columns} FROM tasks WHERE ws = ? ORDER BY id`, [ws]),
+      },
+      titled: {
+        about,
+        args: z.object({ ws: text }),
+        run: (db, { ws }) =>
+          db.all(`SELECT id FROM tasks WHERE ws = ? AND ${release?.title ?? 'title'} <> ''`, [ws]),
       },
       titles: {
         about,
@@ -206,6 +214,14 @@ describe('the rows on a device, after a release', function () {
       await fill(rows, 1);
       await rows.release(todoOf({ ...RENAMING, select: 'id, name AS title' }));
       await rows.agrees((await rows.open({ service: FIRST })).watch('titles'), 'titles');
+    }));
+
+  it("give way to the cluster's answer, if only its condition reads a renamed column", () =>
+    play(async (rows) => {
+      await fill(rows, 1);
+      await rows.release(todoOf({ ...RENAMING, title: 'name' }));
+      expect(await rows.query('titled')).not.to.deep.equal([]);
+      await rows.agrees((await rows.open({ service: FIRST })).watch('titled'), 'titled');
     }));
 
   it('answer an old page, which learns of the release', () =>

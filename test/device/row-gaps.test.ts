@@ -34,13 +34,17 @@ describe('the gaps in the rows of another version', () => {
 
   it("let the cluster's answer stand in only with the fields of the page's run", () => {
     const own = [{ id: 'a', notes: '' }];
-    expect(canStandIn([{ id: 'a', notes: 'x', more: 1 }], own, [GAP])).to.equal(true);
-    expect(canStandIn([], own, [GAP])).to.equal(true);
-    expect(canStandIn('x', '', [GAP])).to.equal(true);
-    expect(canStandIn([{ id: 'a', findings: 'x' }], own, [GAP])).to.equal(false);
-    expect(canStandIn([{ id: 'a', findings: 'x' }], [], [GAP]), 'nothing to compare').to.equal(
-      false,
-    );
-    expect(canStandIn(own, own, [{ ...GAP, cause: 'reused' }])).to.equal(false);
+    const standsIn = (answer: unknown, value: unknown, gap = GAP) =>
+      canStandIn(answer, { value, selections: [['notes', 'id']] }, [gap]);
+    expect(standsIn([{ id: 'a', notes: 'x', more: 1 }], own)).to.equal(true);
+    expect(standsIn([], own)).to.equal(true);
+    expect(standsIn('x', '')).to.equal(true);
+    expect(standsIn([{ id: 'a', findings: 'x' }], own)).to.equal(false);
+    expect(standsIn(own, own, { ...GAP, cause: 'reused' })).to.equal(false);
+    // A run without rows has only the columns of its statements.
+    expect(standsIn([{ id: 'a', notes: 'x' }], [])).to.equal(true);
+    expect(standsIn({ id: 'a', notes: 'x' }, null)).to.equal(true);
+    expect(standsIn([{ id: 'a', findings: 'x' }], [])).to.equal(false);
+    expect(standsIn([{ id: 'a', notes: 'x', findings: 'x' }], [])).to.equal(false);
   });
 });
