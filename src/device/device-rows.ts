@@ -14,6 +14,7 @@ import type { Group } from './group.js';
 import { type Device, FOREIGN, HeldScope, withoutSqlite } from './held-scope.js';
 import { LocalQuery, withoutAnswer } from './local-query.js';
 import { type LocalCall, LocalService } from './local-service.js';
+import { RowRenewal } from './row-renewal.js';
 import { RowStorage } from './storage/row-storage.js';
 import { visitUnknownGroup } from './unknown-group.js';
 import { PageJudge } from './prediction/page-judge.js';
@@ -44,6 +45,7 @@ class TabRows implements DeviceRows {
   /** The open groups without a holder, oldest first. */
   readonly #lingering = new Set<Open>();
   readonly #visits: Visits;
+  readonly #renewal: RowRenewal;
   /** Each subscribes a local query at the cluster while the device cannot answer that query. */
   readonly #fallbacks = new Set<() => void>();
   /** The subscribed queries that have met other tables at the cluster. */
@@ -65,7 +67,9 @@ class TabRows implements DeviceRows {
     this.updates = new PageJudge(service, host.context, {
       covers: (table, key) => [...this.#open.values()].some(({ held }) => held.covers(table, key)),
       isStored: (table, key) => this.#isStored(table, key),
+      renew: (rows) => this.#renewal.renew(rows),
     });
+    this.#renewal = new RowRenewal(this.#device, (group) => this.#hold(group));
     this.#visits = new Visits(this.#device, (name) => this.#visit(name));
   }
 
@@ -119,6 +123,8 @@ class TabRows implements DeviceRows {
   advance(): void {
     for (const { held } of this.#open.values()) held.advance();
     for (const follow of this.#fallbacks) follow();
+    this.#renewal.advance();
+    this.updates.advance();
     this.#visits.advance();
     this.#device.eviction.advance();
   }
@@ -134,6 +140,7 @@ class TabRows implements DeviceRows {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#renewal.close();
     this.#visits.close();
     for (const open of this.#open.values()) this.#close(open);
     await Promise.all([...this.#closing, this.#device.eviction.close()]);

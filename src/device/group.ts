@@ -5,6 +5,7 @@ import type { ScopeLayouts, ScopeName, ScopePrefix } from '../base/rows/rows-que
 import { isSame } from '../base/json/same-values.js';
 import type { Part } from '../engine/merged/needs.js';
 import type { Scope } from '../engine/merged/scope.js';
+import type { RowKey } from '../engine/merged/table.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { GroupSchema } from './group-schema.js';
 import { type Gap, gapsIn } from './row-gaps.js';
@@ -66,6 +67,14 @@ export class Group {
   /** Returns the prefixes under which the group has all rows of a table. */
   prefixesOf(table: string): readonly ScopePrefix[] {
     return this.#prefixes.get(table) ?? [];
+  }
+
+  /** Returns -1 if no part has the rows with this key. */
+  indexOfPartWith(table: string, key: RowKey): number {
+    return this.parts.findIndex(
+      ({ scope, prefix }) =>
+        table in scope.layout.tables && prefix.every((value, n) => value === key[n]),
+    );
   }
 
   /** Returns the tables and columns that rows with these layouts cannot fill (rule A44). */

@@ -198,25 +198,24 @@ export class HeldScope {
   }
 
   covers(table: string, key: RowKey): boolean {
-    return this.#indexOfPart(table, key) >= 0;
-  }
-
-  #indexOfPart(table: string, key: RowKey): number {
-    return this.#group.parts.findIndex(
-      ({ scope, prefix }) =>
-        table in scope.layout.tables && prefix.every((value, n) => value === key[n]),
-    );
+    return this.#group.indexOfPartWith(table, key) >= 0;
   }
 
   /** Whether the rows from the cluster have this row; undefined if they do not cover its key. */
   isStored(table: string, key: RowKey): boolean | undefined {
-    const at = this.#indexOfPart(table, key);
+    const at = this.#group.indexOfPartWith(table, key);
     const isFilled = !this.gaps.some((gap) => gap.table === table && gap.column === null);
     const [part, copy] = [this.#group.parts[at], this.#copies.shown];
     if (part === undefined || copy === null || this.#basis === null || !isFilled) return undefined;
     return (
       copy.ids[at]?.idOf(JSON.stringify([table, ...key.slice(part.prefix.length)])) !== undefined
     );
+  }
+
+  /** Asks the cluster again. Returns the test of whether the rows of that answer, or of a later answer, are shown. */
+  renew(): () => boolean {
+    const isAnswered = this.#watch?.askAgain();
+    return () => isAnswered?.() !== false && this.#tasks === 0;
   }
 
   /** Follows the store's state. */

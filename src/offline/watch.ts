@@ -76,6 +76,8 @@ export class Watch {
   #arriving: { readonly digest: string; readonly after: number } | null = null;
   /** The value of the latest answer, also if the log has not used that answer. */
   #held: HeldAnswer | null = null;
+  /** The numbers of the latest request, of the latest with an answer or a lasting error, and of the latest that a sender awaits. */
+  readonly #requests = { begun: 0, ended: 0, awaited: 0 };
   #isStale = false;
   #isAsking = false;
   #isStopped = false;
@@ -129,6 +131,13 @@ export class Watch {
     this.advance();
   }
 
+  /** Returns the test of whether a request that begins from now on has ended. */
+  askAgain(): () => boolean {
+    const awaited = (this.#requests.awaited = this.#requests.begun + 1);
+    this.onAnswerChanged();
+    return () => this.#requests.ended >= awaited;
+  }
+
   /** Asks if the cached answer may be outdated. */
   advance(): void {
     const { scheduler, journal } = this.#context;
@@ -165,6 +174,7 @@ export class Watch {
    * tab a pass over the queue. The tabs show those updates already.
    */
   get #yieldsUntilMs(): number {
+    if (this.#requests.awaited > this.#requests.ended) return 0;
     const reply = this.#current;
     const isYielding = reply !== null && sendsBacklog(this.#context.journal.state, reply.settled);
     return isYielding ? reply.atMs + POLL_MS : 0;
@@ -209,6 +219,8 @@ export class Watch {
     const waitedMs = Math.floor(
       beganMs - Math.max(this.#current?.atMs ?? beganMs, this.#yieldsUntilMs),
     );
+    const earlier = this.#reply;
+    this.#requests.begun++;
     this.#isAsking = true;
     this.#isStale = false;
     const requestWith = (requestId: number, more: Partial<ClientQuery>): ClientQuery => ({
@@ -267,6 +279,7 @@ export class Watch {
       else if ((seeks.length === 0 ? reply.includes : reply.found) === undefined) this.#askLater();
       else this.#isStale = true;
     }
+    if (this.#reply !== earlier && this.hasEnded) this.#requests.ended = this.#requests.begun;
     this.#isAsking = false;
     if (scope === undefined) onChange();
     else onChangeSoon();

@@ -27,7 +27,7 @@ let isClosed = false;
 const check = () => (isClosed ? refuse('closed') : undefined);
 
 /** Version 2 has one more argument, and one more update. */
-const reportsOf = (version: number): Service =>
+const reportsOf = (version: number, hasUrgent = version > 1): Service =>
   defineService({
     ...{ name: 'reports', edition: 2, version, migrations: version > 1 ? { 2: '' } : {} },
     tables: {
@@ -52,7 +52,7 @@ const reportsOf = (version: number): Service =>
           notes: text.optional(),
           // A default is part of the digest in a stamp.
           title: text.max(5).default(''),
-          ...(version > 1 && { urgent: z.boolean().optional() }),
+          ...(hasUrgent && { urgent: z.boolean().optional() }),
         }),
         apply: (db, { ws, id, notes }, context) =>
           db.put('reports', { ws, id: KEYS[id]?.(context) ?? id, notes }),
@@ -242,6 +242,30 @@ describe('the edit of a row that a pending update creates', () => {
       await send(page);
       expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([['start'], ['tiles']]);
     }));
+
+  for (const isReloaded of [false, true])
+    it(`reaches the row that another user has created meanwhile (reloaded: ${isReloaded})`, () =>
+      play({}, async (page) => {
+        let sender: Sender = page;
+        for (const id of ['roof', 'wall']) {
+          sender.tab.goOffline();
+          await sender.store.update('start', { ws: 'w', id });
+          for (const notes of ['tiles', id])
+            await sender.store.update('write', { ws: 'w', id, notes });
+          isClosed = false;
+          await page.rows.update('start', { id });
+          isClosed = true;
+          if (isReloaded && id === 'wall') {
+            await page.store.close();
+            sender = { ...page, ...(await page.rows.open()) };
+          }
+          await send(sender);
+        }
+        expect([failedOf(sender.store), await storedNotes(page)]).to.deep.equal([
+          ['start', 'start'],
+          ['roof', 'wall'],
+        ]);
+      }));
 
   it('is sent outside the open scopes, where the cluster may have the row', () =>
     play({}, async (page) => {
@@ -447,6 +471,38 @@ describe('an update of a page that has shipped before its cluster', () => {
         },
       ));
   }
+
+  const URGENT = reportsOf(1, true);
+
+  it('also waits for a new argument of the same version', () =>
+    play({ service: URGENT }, async (page) => {
+      await page.call('start', { id: 'new', notes: 'tiles', urgent: true });
+      page.tab.goOnline();
+      await page.rows.scene.becomes('a wait', () => page.store.status.get().error !== null);
+      await page.rows.release(URGENT);
+      await page.rows.drained(page.store);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['tiles']]);
+    }));
+
+  for (const isReloaded of [false, true])
+    it(`is listed if the cluster has dropped its argument (reloaded: ${isReloaded})`, () =>
+      play({ service: URGENT, order: 'queue' }, async (page) => {
+        await page.rows.release(URGENT);
+        await page.call('start', { id: 'early', ...(isReloaded && { urgent: true }) });
+        await send(page);
+        page.tab.goOffline();
+        await page.call('start', { id: 'new', urgent: true });
+        await page.call('write', { id: 'old', notes: 'other' });
+        await page.rows.release(FIRST);
+        if (isReloaded) await page.store.close();
+        const reloaded = isReloaded && (await page.rows.open({ service: URGENT, order: 'queue' }));
+        const sender = { ...page, ...reloaded };
+        await send(sender);
+        expect([failedOf(sender.store), await storedNotes(page)]).to.deep.equal([
+          ['start'],
+          ['other'],
+        ]);
+      }));
 
   it("is refused if the page's service rejects it too", () =>
     play({ service: SECOND }, async (page) => {

@@ -25,6 +25,8 @@ export interface HeldRows {
   covers(table: string, key: RowKey): boolean;
   /** Whether the rows from the cluster have this row; undefined if they cannot show that. */
   isStored(table: string, key: RowKey): boolean | undefined;
+  /** Fetches these rows, as far as the device stores their scopes. */
+  renew(rows: readonly Orphan[]): Promise<void>;
 }
 
 /** An update is `open` while it is pending or listed, and `gone` after its withdrawal or dismissal. Of a `forgotten` done update, only the id is left. */
@@ -32,6 +34,9 @@ type Fate = 'forgotten' | 'open' | 'gone';
 
 type Value = string | number;
 type Row = Pick<Write, 'table' | 'key'>;
+
+/** A row whose creating update has failed, or was withdrawn. */
+export type Orphan = Row & { readonly creator: string | undefined };
 
 const isOn = (write: Write, { table, key }: Row): boolean =>
   write.table === table &&
@@ -106,6 +111,16 @@ export class NewRows {
     return writes.some(
       (write) => creates(write) && key.every((value) => write.key.includes(value)),
     );
+  }
+
+  /** Returns the rows that an update needs and that no update of this store will create. Another user may have created them. */
+  orphanedRowsOf({ update, newKeys = [] }: Pending, willCreate: (id: string) => boolean): Orphan[] {
+    return newKeys
+      .filter(({ key, creator }) => creator && !willCreate(creator) && !key.includes(creator))
+      .flatMap((newKey) =>
+        this.#rowsWith(newKey, update, []).map((row) => ({ ...row, creator: newKey.creator })),
+      )
+      .filter(({ table, key }) => this.#held.isStored(table, key) !== true);
   }
 
   /**

@@ -98,6 +98,8 @@ export class Delivery {
       await this.#context.journal.append({ kind: 'withdraw', id: update.id });
       return null;
     }
+    const renewal = this.#judge?.renewRowsOf(this.#first) ?? null;
+    if (renewal !== null && !(await renewal.then(() => this.isConnected))) return null;
     const isRetry = body !== null;
     const lookups = isRetry ? [] : await Promise.all(this.#batch.map((each) => this.#lookUp(each)));
     const [lookup] = lookups;

@@ -22,6 +22,8 @@ export interface UpdateJudge {
   readonly hasKnownRows: (pending: Pending) => boolean;
   /** Whether an update may create the row with this key. */
   readonly creates: (pending: Pending, key: NewKey) => boolean;
+  /** Fetches the rows that an update needs, if their creating update has failed. Returns null if it needs no such row. */
+  renewRowsOf(pending: Pending): Promise<void> | null;
   /** Returns the arguments with which an update reaches its new rows after the `earlier` updates, or why it cannot. */
   judge(
     pending: Pending,
