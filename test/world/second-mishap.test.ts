@@ -163,6 +163,11 @@ describe('a second mishap', function () {
       const { out, warnings } = await resubmitAll();
       expect(out).to.equal('0 resubmitted');
       expect(warnings).to.include('3 updates stay listed');
+      const skipped = ids.map(([, id]) => id);
+      expect(JSON.parse((await resubmitAll('--json')).out)).to.deep.equal({
+        resubmitted: [],
+        skipped,
+      });
       const one = await operator.type('unsettled', 'resubmit', '--', ids[0]?.[1] ?? '');
       expect([one.out, (await resubmitAll('--include-marked')).out]).to.deep.equal([
         '1 resubmitted',

@@ -64,7 +64,13 @@ export const unsettledCommand = command({
       const chosen =
         action === 'discard' ? named : toResubmit(named, { isOne, includeMarked, warn });
       await settleUpdates(client, action, chosen);
-      if (json) return printableJson({ [DONE[action]]: chosen.map((update) => update.id) });
+      const settled = new Set(chosen.map((update) => update.id));
+      const skipped = named.map((update) => update.id).filter((each) => !settled.has(each));
+      if (json)
+        return printableJson({
+          [DONE[action]]: [...settled],
+          ...(skipped.length > 0 && { skipped }),
+        });
       return `${chosen.length} ${DONE[action]}`;
     }),
 });
