@@ -4,7 +4,7 @@
  */
 
 /** The `version` of package.json, which a test compares. Drivers cannot read that file. */
-export const HEARSAY_VERSION = '0.4.0';
+export const HEARSAY_VERSION = '0.5.0';
 
 /** The oldest and newest cluster version that this program can run (rules I). */
 export const CLUSTER_VERSIONS = [1, 6] as const;
@@ -18,7 +18,7 @@ export const RELEASES = {
   '0.2.0': { protocol: 6, cluster: 4 },
   '0.3.0': { protocol: 7, cluster: 5 },
   '0.4.0': { protocol: 8, cluster: 6 },
-  next: { protocol: 9, cluster: 6 },
+  '0.5.0': { protocol: 9, cluster: 6 },
 } as const;
 
 const CAPABILITIES = {

@@ -14,6 +14,7 @@ import {
   recordedInterface,
 } from './interface/interface.js';
 import { recorded } from './releases.js';
+import { recordNewRows } from './stored/record-new-rows.js';
 import { recordRows } from './stored/record-rows.js';
 import { recordSites } from './stored/record-sites.js';
 import { recordFixtures } from './stored/record.js';
@@ -37,6 +38,7 @@ try {
     await recordFixtures(installation, folder, state);
   await recordSites(installation, folder);
   await recordRows(installation, folder);
+  await recordNewRows(installation, folder);
   cpSync(folder, target, { recursive: true });
   writeFileSync(INTERFACE_FILE, asRecord(facts));
   console.log(`wrote ${target} and ${INTERFACE_FILE}`);

@@ -17,7 +17,7 @@ import { end, pack, run, save, TEXT } from './recording.js';
 import { awaited } from './visit-store.js';
 
 const SERVICE = { name: 'till' };
-const PUBLIC_KEY = 'B'.repeat(43);
+const publicKeyOf = (name: string): string => name.padEnd(43, 'B');
 
 /** Sells one tea, among updates of every kind. The update `spoil` fails. Enrols two branches, and revokes one. */
 async function writeRound(client: BackupClient, round: number): Promise<void> {
@@ -32,7 +32,8 @@ async function writeRound(client: BackupClient, round: number): Promise<void> {
   await client.update('charge', { card: 'a', amount: 10 });
   await client.update('pay', { sale: id, item: 'tea', total: 3 });
   await client.update('spoil', { id }).catch(() => {});
-  for (const name of ['shop', 'stolen']) await client.setCredential(`${name}-${round}`, PUBLIC_KEY);
+  for (const name of [`shop-${round}`, `stolen-${round}`])
+    await client.setCredential(name, publicKeyOf(name));
   await client.setCredential(`stolen-${round}`, null);
 }
 
