@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'n
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { build, type Plugin } from 'esbuild';
+import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
 import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { makeAuthority, makeCertificate } from '../../lab/processes/certificates.js';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
@@ -195,6 +196,11 @@ describe('the library', () => {
       expect(byName).to.match(/no front end at .*TLS/);
       expect(byAddress).to.include('give a host name instead of 127.0.0.1');
       expect(connections).to.equal(0);
+    });
+
+    it('runs the command', async () => {
+      const { status, stdout } = await bun(join(PROJECT, 'dist/src/program/main.js'), '--version');
+      expect([status, stdout]).to.deep.equal([0, `${HEARSAY_VERSION}\n`]);
     });
 
     it('reports that servers need Node.js', async () => {

@@ -15,11 +15,16 @@ const KINDS_BY_COMMAND = new Map([
   ['frontend', ['frontend', 'client']],
 ]);
 
+/**
+ * V8 accepts a cache only under the flags and on the kind of processor that made it. The tag stands for both. Bun has
+ * no V8, and gets no cache.
+ */
+const currentTag = (): number | null => ('bun' in process.versions ? null : cachedDataVersionTag());
+
 export class CachedBundle {
   readonly script: Script;
   readonly isServer: boolean;
-  /** V8 accepts a cache only under the flags and on the kind of processor that made it. The tag stands for both. */
-  readonly #tag = cachedDataVersionTag();
+  readonly #tag = currentTag();
   readonly #ownFile: string;
   #hasOwnCache: boolean;
 
@@ -39,7 +44,7 @@ export class CachedBundle {
 
   /** Saves the code that has run so far, unless this kind of process has a cache. A failure costs only later starts' time. */
   save(): void {
-    if (this.#hasOwnCache || cachedDataVersionTag() !== this.#tag) return;
+    if (this.#hasOwnCache || this.#tag === null || currentTag() !== this.#tag) return;
     this.#hasOwnCache = true;
     const unfinished = `${this.#ownFile}.${process.pid}`;
     try {
