@@ -361,7 +361,7 @@ describe('the operating pages (left out without one of their programs)', () => {
         absentMs: 0,
         relay: 'office',
         serviceVersion: 2,
-        hearsayVersion: '0.4.0',
+        hearsayVersion: '0.5.0',
         unreached: [],
         catchUp: null,
       };

@@ -50,7 +50,7 @@ describe('the handshake', () => {
 
   it('rejects an unknown protocol version, and names both versions', async () => {
     const words =
-      /the peer supports protocol 98 to 99, this process 3 to 8; upgrade the older side/;
+      /the peer supports protocol 98 to 99, this process 3 to \d+; upgrade the older side/;
     for (const hello of [CLIENT_HELLO, frontendHello(replica), replica] as Hello[]) {
       const strange = { ...hello, protocol: [98, 99] } as Hello;
       await expectRefusal('fe-1', [strange], 'VERSION', words);

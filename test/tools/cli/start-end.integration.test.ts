@@ -13,6 +13,7 @@ import type { Client } from '../../../src/client/api.js';
 import { connect } from '../../../src/client/connect.js';
 import { WebSocketTransport } from '../../../src/platform/transport/ws-transport.js';
 import { encodeFrames } from '../../../src/wire/codec.js';
+import { PROTOCOL_VERSIONS } from '../../../src/wire/versions.js';
 import { HearsayProcess } from './hearsay-process.js';
 import { CLIENT_HELLO, impostorHello, replicaHelloAt } from '../../integration/hostile-peer.js';
 import { Pace } from '../../integration/support/pace.js';
@@ -141,7 +142,7 @@ describe('a cluster whose processes end', () => {
     const client = await cluster.client();
     await client.update('set', { key: 'k', value: 1 });
     const words =
-      /VERSION: the peer supports protocol 98 to 99, this process 3 to 8; upgrade the older side/;
+      /VERSION: the peer supports protocol 98 to 99, this process 3 to \d+; upgrade the older side/;
     await until('several tries', async () => said.length >= 4);
     for (const [index, name] of ['rm-1', 'fe-1'].entries()) {
       await cluster.part(name).says(words, froms[index]);
@@ -183,7 +184,7 @@ describe('a peer of another version', () => {
     );
     expect(refused).to.include({ code: 'VERSION' });
     await listener.close();
-    expect(CLIENT_HELLO.protocol).to.deep.equal([3, 8]);
+    expect(CLIENT_HELLO.protocol).to.deep.equal(PROTOCOL_VERSIONS);
   });
 });
 
