@@ -4,6 +4,7 @@ import type * as stamps from '../../src/client/session/stamps.js';
 import type * as engine from '../../src/engine/engine.js';
 import type * as chains from '../../src/frontend/updates/chains.js';
 import type * as followers from '../../src/replica/gossip/followers.js';
+import type * as serviceState from '../../src/server/replica/state/service-state.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
@@ -41,6 +42,20 @@ export const BURST_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: { file: 'test/world/dry-runs.test.ts', title: 'at the exact update' },
+  },
+  {
+    id: 'check-seems-to-read-nothing',
+    rule: 'A27',
+    about: 'a check that reads a table passes without the trial of its predecessors',
+    wrappers: [
+      wrap<typeof serviceState>('src/server/replica/state/service-state.ts', {
+        ServiceState: (ServiceState) => {
+          ServiceState.prototype.withDependence = (run) => [run(), false];
+          return ServiceState;
+        },
+      }),
+    ],
+    test: { file: 'test/world/dry-runs.test.ts', title: 'whose own check reads no table' },
   },
   {
     id: 'check-overtakes-predecessor',

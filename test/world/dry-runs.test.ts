@@ -92,6 +92,15 @@ describe('a burst under a rule', () => {
       });
     }));
 
+  it('loses a right to an update whose own check reads no table', () =>
+    inShop(async (world) => {
+      const calls: Call[] = [['grant'], ['grant'], ['grant'], ['revoke'], ...sales(2)];
+      expect(await send(world, calls)).to.include({
+        outcomes: 'done done done done UNAUTHORIZED UNAUTHORIZED',
+        sold: 0,
+      });
+    }));
+
   it('gains no right from an update that throws', () =>
     inShop(async (world) => {
       expect(

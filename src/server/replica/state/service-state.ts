@@ -280,6 +280,14 @@ export class ServiceState {
     }
   }
 
+  /** Runs a check, and returns whether a write could change its result. */
+  withDependence<Result>(run: () => Result): readonly [Result, dependsOnState: boolean] {
+    const { tracking } = this.#database;
+    if (tracking === undefined) return [run(), true];
+    const read = new Set<string>();
+    return [tracking.recordReads(read, run), read.size > 0];
+  }
+
   /** Runs a query, and returns what its watchers must know: the ranges that it read, unless they are too many. */
   watched<Result>(operation: string, run: () => Result): readonly [Result, RunDetails] {
     const { tracking } = this.#database;

@@ -6,6 +6,7 @@
 import { FatalError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Service } from '../../../engine/contract/define.js';
+import type { UnjudgedUpdate } from '../../../engine/execution/update-bodies.js';
 import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
 import type { Supervisor } from '../../../engine/limits/supervisor.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
@@ -16,7 +17,7 @@ import type { ServiceState } from '../state/service-state.js';
 const PAUSE_MS = 60_000;
 
 export interface DryRunsInit {
-  readonly service: Pick<ServiceState, 'dryRun' | 'read'>;
+  readonly service: Pick<ServiceState, 'dryRun' | 'read' | 'withDependence'>;
   readonly limitsOf: Service['limitsOf'];
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly supervisor: Pick<Supervisor, 'allowQuery'>;
@@ -36,26 +37,36 @@ export class DryRuns {
     this.#init = init;
   }
 
-  /** Tries up to `count` followers of a check that holds. */
-  run({ precondition, burst, operation, args, user }: Query, count: number): void {
+  /** Tries up to `count` followers of a check that holds. If that check has read no table, the next ones probably need no trial. */
+  run(
+    { precondition, burst, operation, args, user }: Query,
+    count: number,
+    hasRead: boolean,
+  ): void {
     const { service, scheduler, mayDryRun } = this.#init;
     this.cleared = 0;
     if (precondition === null || burst === undefined || !mayDryRun()) return;
     const { session } = precondition;
     let previous = { n: precondition.n, stamp: burst.stamp, operation, args, user };
+    const checkAll = (apply?: (update: UnjudgedUpdate) => void): void => {
+      const untilMs = scheduler.monotonicMs() + LIMITS.rehearsalMs;
+      for (const follower of burst.followers.slice(0, count)) {
+        if (this.#isPaused(previous.operation) || this.#isPaused(follower.operation)) return;
+        if (apply) this.#limited(previous.operation, () => apply({ session, ...previous }));
+        const check = { precondition: { session, n: follower.n }, ...follower };
+        const holds = (): boolean =>
+          this.#limited(follower.operation, () => service.read(check)).kind === 'holds';
+        // Without a trial, a check that reads a table has missed its predecessors.
+        const [isPassed, isOutdated] = apply ? [holds(), false] : service.withDependence(holds);
+        if (!isPassed || isOutdated) return;
+        this.cleared++;
+        previous = follower;
+        if (scheduler.monotonicMs() >= untilMs) return;
+      }
+    };
     try {
-      service.dryRun((apply) => {
-        const untilMs = scheduler.monotonicMs() + LIMITS.rehearsalMs;
-        for (const follower of burst.followers.slice(0, count)) {
-          if (this.#isPaused(previous.operation) || this.#isPaused(follower.operation)) return;
-          this.#limited(previous.operation, () => apply({ session, ...previous }));
-          const check = { precondition: { session, n: follower.n }, ...follower };
-          if (this.#limited(follower.operation, () => service.read(check)).kind !== 'holds') return;
-          this.cleared++;
-          previous = follower;
-          if (scheduler.monotonicMs() >= untilMs) return;
-        }
-      });
+      if (hasRead) service.dryRun(checkAll);
+      else checkAll();
     } catch (error) {
       // The real run reports the service's error.
       if (error instanceof FatalError) throw error;

@@ -70,7 +70,10 @@ function addWatched(group: RunningGroup, outcome: Outcome, details: RunDetails):
 
 export interface QueryRunnerInit extends DryRunsInit {
   readonly name: string;
-  readonly service: Pick<ServiceState, 'answer' | 'watched' | 'read' | 'dryRun' | 'engine'>;
+  readonly service: Pick<
+    ServiceState,
+    'answer' | 'watched' | 'withDependence' | 'read' | 'dryRun' | 'engine'
+  >;
   readonly links: Pick<Links, 'send' | 'isCongested' | 'supports'>;
 }
 
@@ -125,12 +128,12 @@ export class QueryRunner {
 
   #checkBurst({ link, query, basis, areExecuted = [] }: Read): void {
     const { service, links } = this.#init;
-    const answer = service.answer(query, basis);
+    const [answer, dependsOnState] = service.withDependence(() => service.answer(query, basis));
     this.#end(link, query);
     if (answer.kind !== 'answer' || answer.outcome.kind !== 'holds')
       return links.send(link, answer);
     this.#held = answer;
-    this.#dryRuns.run(query, [...areExecuted, true].indexOf(true));
+    this.#dryRuns.run(query, [...areExecuted, true].indexOf(true), dependsOnState);
     this.#sendHeld(link, answer);
   }
 
