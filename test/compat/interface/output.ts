@@ -1,6 +1,7 @@
 /** Lists the fields that programs parse in the output of commands and in HTTP answers. A real server gives them. */
 
 import { reservePorts } from '../../../lab/processes/ports.js';
+import { until } from '../../tools/cli/hearsay-process.js';
 import { Installation } from '../installation.js';
 
 /** The keys of these objects are data, such as the names of replicas. */
@@ -56,6 +57,11 @@ export async function outputLines(): Promise<string[]> {
     const service = installation.serviceFile({ name: 'till' });
     const flags = ['--init', '--service', service, '--data', installation.path('data')];
     const { url } = await installation.serve('rm-1', await reservePorts(2), flags);
+    // A server is ready before its first election, and `view` is null until then.
+    await until('the first view', async () => {
+      const status = await installation.run('status', '--json', '--frontend', url);
+      return (JSON.parse(status) as { view: object | null }).view;
+    });
     const lines = await httpLines(url);
     const backup = installation.path('backup.hearsay');
     for (const [line, ...rest] of [
