@@ -17,7 +17,7 @@ export class RowRenewal {
   readonly #hold: Hold;
   /** The connection and the failed updates of each group's latest renewal, which serves all edits of their rows. */
   readonly #occasions = new WeakMap<HeldScope, string>();
-  /** Each ends its wait if its rows have arrived, or if it is told to give up. */
+  /** One function for each open renewal. It resolves that renewal if the rows have arrived, or if `givesUp` is true. */
   readonly #waits = new Set<(givesUp: boolean) => void>();
 
   constructor(device: Device, hold: Hold) {
