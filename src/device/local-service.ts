@@ -171,10 +171,10 @@ export class LocalService {
     return this.#objections.get(update.args);
   }
 
-  /** Returns the arguments of a new update, with the generated values and the mark that make its writes final. */
+  /** Returns the arguments of a new update, with the UUIDs and the mark that make its writes final. */
   complete(call: Omit<QueuedUpdate, 'id'>, user: string, acceptsMark: () => boolean): Arguments {
     const local = this.#updateOf(call.operation);
-    return local?.complete(call, user, this.heldTables, acceptsMark) ?? call.args;
+    return local?.complete(call, user, acceptsMark) ?? call.args;
   }
 
   #updateOf(operation: string): LocalUpdate | null {
@@ -182,7 +182,8 @@ export class LocalService {
     const definition = Object.hasOwn(updates, operation) ? updates[operation] : undefined;
     if (definition === undefined) return null;
     const local =
-      this.#updates.get(operation) ?? new LocalUpdate(operation, definition, this.#tables);
+      this.#updates.get(operation) ??
+      new LocalUpdate(operation, definition, this.#tables, this.heldTables);
     this.#updates.set(operation, local);
     return local;
   }

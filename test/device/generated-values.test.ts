@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
+import { nanoid } from 'nanoid';
 import { z } from 'zod';
 import { LocalService } from '../../src/device/local-service.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
@@ -27,22 +28,11 @@ const isoOf = (ms: number): string => new Date(ms).toISOString();
 /** Set to the day after the simulated present. */
 let deadlineMs = 0;
 let count = 0;
+/** A setting that only the servers have. */
+let site = 'unknown';
 
 /** The cluster keeps the keys and codes that these ways show. */
 const FINAL: Record<string, Way> = {
-  counted: { schema: text.default(() => `note-${++count}`) },
-  prefixed: { schema: text.default(() => `front-end-${randomUUID()}`) },
-  prefault: { schema: z.object({ id: secret }).prefault({}) },
-  pairedCode: {
-    schema: z
-      .object({ id: text.optional(), code: text.optional() })
-      .transform((given) =>
-        given.id === undefined ? { id: randomUUID(), code: `code-${++count}` } : given,
-      ),
-    given: {},
-    row: (_, fields) => fields as object,
-  },
-  keptRandomDefault: { schema: z.number().default(keptRandom) },
   byDefault: { schema: secret },
   deepDefault: { schema: z.array(z.object({ id: secret })), given: [{}] },
   transform: { schema: text.transform((id) => id || randomUUID()), given: '' },
@@ -57,6 +47,7 @@ const FINAL: Record<string, Way> = {
   givenId: { schema: secret, given: 'mine' },
   seededDefault: { schema: z.number().default(() => Math.random()) },
   unusedSecret: { schema: secret, row: () => ({}) },
+  unusedCount: { schema: text.default(() => `${++count}`), row: () => ({}) },
   times: { row: ({ timeMs, stamp }) => ({ number: timeMs, time: stamp }) },
   otherUnits: {
     row: ({ timeMs }) => ({ number: Math.floor(timeMs / 1000) + 60, time: isoOf(timeMs) }),
@@ -77,8 +68,12 @@ const FINAL: Record<string, Way> = {
   randomBesideDefault: { schema: secret, row: ({ random }, id) => ({ id, code: `${random()}` }) },
 };
 
-/** These ways show with the time of the call. */
+/** These ways show with the time of the call, or with a placeholder. */
 const PROVISIONAL: Record<string, Way> = {
+  prefixed: { schema: text.default(() => `${site}-${randomUUID()}`) },
+  prefault: { schema: z.object({ id: z.uuid().default(() => randomUUID()) }).prefault({}) },
+  nanoid: { schema: z.nanoid().default(() => nanoid()) },
+  timeAndId: { schema: text.default(() => `${Date.now()}-${nanoid()}`) },
   keptClockDefault: { schema: z.number().default(Date.now) },
   clockDefault: { schema: z.number().default(() => Date.now()) },
   timeKey: { row: ({ timeMs }) => ({ id: `${timeMs}` }) },
@@ -101,6 +96,18 @@ const PROVISIONAL: Record<string, Way> = {
 };
 
 const HIDDEN: Record<string, Way> = {
+  counted: { schema: text.default(() => `note-${++count}`) },
+  keptRandomDefault: { schema: z.number().default(keptRandom) },
+  prefixedCode: { schema: text.default(() => `${site}-${nanoid()}`), row: (_, code) => ({ code }) },
+  pairedCode: {
+    schema: z
+      .object({ id: text.optional(), code: text.optional() })
+      .transform((given) =>
+        given.id === undefined ? { id: randomUUID(), code: `code-${++count}` } : given,
+      ),
+    given: {},
+    row: (_, fields) => fields as object,
+  },
   lookedUp: {
     lookup: {
       found: z.object({ value: text.default('') }),
@@ -173,14 +180,15 @@ const serviceOf = (ways: [string, Way][]): Service =>
 const service = serviceOf(WAYS);
 
 describe('an update that generates values', () => {
-  it('shows at once, and the cluster keeps what its schema has generated', () =>
+  it('shows at once, and the cluster keeps its UUIDs and generates the other values', () =>
     RowScene.playIn({ service }, async (rows) => {
       const { tab, store, watch } = await rows.open({ service });
       const shown = watch('list');
       deadlineMs = Number((await rows.answered(shown)).answeredAtMs) + 86_400_000;
       tab.goOffline();
+      site = 'unknown';
       for (const [name, { given }] of WAYS) await store.update(name, { value: given });
-      const notesAt = (at: number) => (shown.at(at)?.value ?? []) as { way: string }[];
+      const notesAt = (at: number) => (shown.at(at)?.value ?? []) as { way: string; id: string }[];
       expect(notesAt(-1).map(({ way }) => way)).to.deep.equal(
         Object.keys({ ...FINAL, ...PROVISIONAL }).sort(),
       );
@@ -188,11 +196,25 @@ describe('an update that generates values', () => {
       const queued = (way: string) =>
         store.status.get().pending.find(({ operation }) => operation === way)?.args['value'];
       expect(queued('besideClock'), 'the front end reads the clock').to.have.keys('id');
+      const elsewhere = new LocalService(service);
+      const keys = store.status
+        .get()
+        .pending.flatMap((update) => elsewhere.predict(update, 'ann').writes)
+        .map(({ key }) => key[2]);
+      const shownIds = notesAt(-1)
+        .filter(({ way }) => way in PROVISIONAL && way !== 'stampKey')
+        .map(({ id }) => id);
+      expect(keys, 'another tab shows the same keys').to.include.members(shownIds);
+      site = 'berlin';
       tab.goOnline();
       await rows.drained(store);
       await rows.agrees(shown, 'list');
       expect(notesAt(-1)).to.have.length(WAYS.length);
       expect(notesAt(-1)).to.include.deep.members(final);
+      expect(JSON.stringify(notesAt(-1)).match(/berlin|unknown/g)).to.deep.equal([
+        'berlin',
+        'berlin',
+      ]);
     }));
 
   it('is not predicted if its key has the time of a clock that the device cannot move', () => {

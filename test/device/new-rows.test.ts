@@ -1,5 +1,6 @@
 /** No edit ends as done because its row is missing (rule A47). */
 
+import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { z } from 'zod';
 import { MemoryLogs } from '../../lab/sim/memory-logs.js';
@@ -56,6 +57,11 @@ const reportsOf = (version: number, hasUrgent = version > 1): Service =>
         }),
         apply: (db, { ws, id, notes }, context) =>
           db.put('reports', { ws, id: KEYS[id]?.(context) ?? id, notes }),
+      },
+      name: {
+        ...{ about, ordering, check },
+        args: z.object({ ws: text, id: text.default(() => `report-${randomUUID()}`) }),
+        apply: (db, row) => db.put('reports', row),
       },
       share: {
         ...{ about, ordering, check, args: z.object({ ws: text }) },
@@ -336,10 +342,10 @@ describe('the edit of a row that a pending update creates', () => {
       expect(await storedNotes(page)).to.deep.equal(['a', 'b', 'c', 'd', 'e']);
     }));
 
-  for (const id of ['stamp', 'random', 'time']) {
+  for (const id of ['stamp', 'random', 'time', 'schema']) {
     it(`reaches the row although its key follows from the ${id}, and so does a link to the row`, () =>
       play({}, async (page) => {
-        await page.call('start', { id });
+        await (id === 'schema' ? page.call('name', {}) : page.call('start', { id }));
         const shownId = newIdIn(page);
         await page.call('write', { id: shownId, notes: 'tiles' });
         await page.call('attach', { id: 'photo', link: `/reports/${shownId}` });
@@ -355,6 +361,20 @@ describe('the edit of a row that a pending update creates', () => {
         ]);
       }));
   }
+
+  it('shows all the time while the cluster gives its row another key', () =>
+    play({}, async (page) => {
+      await page.call('name', {});
+      // A forced update ends the batch, so the row is done before its edit is sent.
+      await page.call('approve', { id: 'old', notes: '' });
+      await page.call('write', { id: newIdIn(page), notes: 'tiles' });
+      const shown = page.watch('all');
+      await page.rows.answered(shown);
+      await send(page);
+      const answers = shown.flatMap(({ value }) => (value ? [JSON.stringify(value)] : []));
+      expect(new Set(answers).size, 'the key has changed').to.equal(2);
+      for (const answer of answers) expect(answer).to.include('tiles');
+    }));
 
   it("leaves the page's own reading of the clock alone, although a new key has the same time", () =>
     play({}, async (page) => {

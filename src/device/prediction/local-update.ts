@@ -1,18 +1,12 @@
 /** Runs one of the service's updates on a device, to learn its writes before the cluster executes it (rule A43). */
 
 import { HearsayError } from '../../base/errors.js';
-import { orElse } from '../../base/or-else.js';
-import { isContainer, isSame } from '../../base/json/same-values.js';
+import { isSame } from '../../base/json/same-values.js';
 import { applyContextOf, seedOf } from '../../engine/contract/apply-context.js';
 import { ArgumentCheck } from '../../engine/contract/argument-check.js';
 import type { Arguments, Update } from '../../engine/contract/contract.js';
 import { GeneratedValues } from '../../engine/contract/generated-values.js';
-import {
-  atTime,
-  hasDrawn,
-  isRealReading,
-  presentAsText,
-} from '../../engine/environment/update-time.js';
+import { atTime, hasDrawn, presentAsText } from '../../engine/environment/update-time.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import { numberIn, sessionIn } from '../../offline/log/state.js';
@@ -21,6 +15,7 @@ import { copyArguments } from '../../wire/arguments.js';
 import { bodyDigest } from '../../wire/digest.js';
 import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { isTime } from './distinctive.js';
+import { GeneratedArguments } from './generated-arguments.js';
 import { creates, NO_WRITES, type Prediction, type Recording, recordWrites } from './prediction.js';
 
 /**
@@ -47,20 +42,29 @@ export class LocalUpdate {
   readonly hasLookup: boolean;
   readonly #definition: Update;
   readonly #tables: MergedTables;
+  readonly #heldTables: readonly string[];
   /** Checks the arguments of a call, which lack those of the lookup. */
   readonly #callCheck: ArgumentCheck;
   readonly #check: ArgumentCheck;
-  readonly #generated: GeneratedValues;
+  readonly #generated: GeneratedArguments;
 
-  constructor(operation: string, definition: Update, tables: MergedTables) {
+  constructor(
+    operation: string,
+    definition: Update,
+    tables: MergedTables,
+    heldTables: readonly string[],
+  ) {
     const { args, lookup } = definition;
     const schema = lookup === undefined ? args : args.safeExtend(lookup.found.shape);
     this.hasLookup = lookup !== undefined;
     this.#definition = definition;
     this.#tables = tables;
+    this.#heldTables = heldTables;
     this.#callCheck = new ArgumentCheck(operation, args);
     this.#check = new ArgumentCheck(operation, schema);
-    this.#generated = new GeneratedValues(schema, (raw) => this.#check.parse(raw));
+    this.#generated = new GeneratedArguments(
+      new GeneratedValues(schema, (raw) => this.#check.parse(raw)),
+    );
   }
 
   /** Returns why the schema rejects a call, or null. */
@@ -81,35 +85,34 @@ export class LocalUpdate {
     const { writes } = recording;
     if (writes.length === 0) return recording;
     // In a page, code can keep `Math.random` and `Date.now` from before the run, which then cannot replace them.
-    const isRepeatable = haveSameKeys(writes, this.#run(update, user, sent).writes);
-    if (!isRepeatable || this.#isKeyedByRealClock(update, user, writes)) return NO_WRITES;
+    const [held, again] = [
+      this.#heldIn(recording),
+      this.#heldIn(this.#run(update, user, sent, true)),
+    ];
+    if (!haveSameKeys(held, again) || this.#isKeyedByRealClock(update, user, writes))
+      return NO_WRITES;
+    // A user might pass on a shown code, which the front end would then replace.
+    if (this.#generated.wereGuessed(update.args) && !isSame(held, again))
+      return { ...recording, isHidden: true };
     if (sent || !writes.some((write) => creates(write) && write.key.some(isTime))) return recording;
     const earlier = this.#run({ ...update, timeMs: update.timeMs - BEFORE_CALL_MS }, user);
     return haveSameKeys(writes, earlier.writes) ? recording : earlier;
   }
 
-  /**
-   * Makes the generated values and the random numbers of an update final, if it writes to a held table. A reading of the
-   * clock is left to the front end, because the device's clock may be wrong.
-   */
-  complete(
-    call: Omit<QueuedUpdate, 'id'>,
-    user: string,
-    heldTables: readonly string[],
-    acceptsMark: () => boolean,
-  ): Arguments {
-    const { args } = call;
-    if (this.#definition.ordering !== 'causal' || this.hasLookup) return args;
-    const filled = this.#generated.areExpected ? this.#withGenerated(args) : args;
-    const { writes, isHidden } = this.#run({ ...call, args: filled, id: 'trial:1' }, user);
-    if (!writes.some(({ table }) => heldTables.includes(table))) return args;
-    return isHidden === true && acceptsMark() ? withMark(filled) : filled;
+  /** Makes the random UUIDs and the random numbers of an update final, if it writes to a held table. */
+  complete(call: Omit<QueuedUpdate, 'id'>, user: string, acceptsMark: () => boolean): Arguments {
+    if (this.#definition.ordering !== 'causal' || this.hasLookup) return call.args;
+    const trial = (args: Arguments): Recording => this.#run({ ...call, args, id: 'trial:1' }, user);
+    const filled = this.#generated.withUuids(call.args, (args) =>
+      JSON.stringify(this.#heldIn(trial(args))),
+    );
+    const recording = trial(filled);
+    const needsMark = recording.isHidden === true && this.#heldIn(recording).length > 0;
+    return needsMark && acceptsMark() ? withMark(filled) : filled;
   }
 
-  #withGenerated(args: Arguments): Arguments {
-    // The front end generates the UUID that a page on plain HTTP cannot.
-    const completed = orElse(() => this.#generated.complete(copyArguments(args)), args);
-    return withReadings(completed, args, () => undefined) as Arguments;
+  #heldIn({ writes }: Recording): Prediction {
+    return writes.filter(({ table }) => this.#heldTables.includes(table));
   }
 
   /** Whether a key has the present time, although the run had another time and the arguments have none. */
@@ -124,12 +127,29 @@ export class LocalUpdate {
     return hasReadingInKey(this.#run({ ...update, timeMs: 0 }, user).writes);
   }
 
-  #run(update: QueuedUpdate, user: string, sent?: Stamp): Recording {
+  #run(update: QueuedUpdate, user: string, sent?: Stamp, isRedrawn = false): Recording {
+    const timeMs = sent?.physicalMs ?? Math.floor(update.timeMs);
+    const keysFor = (raw: Arguments): string => {
+      const created = this.#heldIn(this.#apply(update, user, () => raw)).filter(creates);
+      return created.flatMap(({ key }) => key).join();
+    };
+    const guess = (): Arguments =>
+      this.#generated.guess(update, withoutMark(update.args), { timeMs, isRedrawn }, keysFor);
+    return this.#apply(update, user, guess, sent);
+  }
+
+  /** `copyOfArguments` must return a copy, because a schema or `apply` may change its arguments. */
+  #apply(
+    update: QueuedUpdate,
+    user: string,
+    copyOfArguments: () => Arguments,
+    sent?: Stamp,
+  ): Recording {
     const { id } = update;
     const timeMs = sent?.physicalMs ?? Math.floor(update.timeMs);
     let isRandom = false;
     const recording = recordWrites(this.#tables, (db) => {
-      const raw = this.#argumentsAt(timeMs, withoutMark(update.args));
+      const raw = copyOfArguments();
       // A replica seeds the schema with the id alone, so those random numbers are final.
       const args = atTime(timeMs, id, () => this.#check.parse(raw));
       const stamp = sent ? stampTextOf(update, args, user, sent) : provisionalStampOf(update);
@@ -145,32 +165,4 @@ export class LocalUpdate {
     const isFinal = !isRandom || sent !== undefined || isMarked(update.args);
     return { ...recording, isHidden: this.#definition.ordering !== 'causal' || !isFinal };
   }
-
-  /** Returns a copy, because a schema or `apply` may change its arguments. Throws if a front end has yet to generate a value. */
-  #argumentsAt(timeMs: number, given: Arguments): Arguments {
-    if (this.#generated.missingIn(copyArguments(given)) === undefined) return copyArguments(given);
-    const completed = this.#generated.complete(copyArguments(given));
-    if (
-      !isSame(
-        withReadings(completed, given, () => undefined),
-        given,
-      )
-    )
-      throw new Error('the arguments are not final');
-    return withReadings(completed, given, () => timeMs) as Arguments;
-  }
-}
-
-/** Replaces each generated reading of the clock. `.default(Date.now)` keeps the real clock, which no run can move. */
-function withReadings(completed: unknown, given: unknown, replace: () => unknown): unknown {
-  if (!isContainer(completed))
-    return completed !== given && isRealReading(completed) ? replace() : completed;
-  // A generated object or list cannot be given in part.
-  if (!isContainer(given)) return completed;
-  const entries = Object.entries(completed).map(
-    ([key, value]) => [key, withReadings(value, given[key], replace)] as const,
-  );
-  return Array.isArray(completed)
-    ? entries.map(([, value]) => value)
-    : Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }

@@ -11,6 +11,7 @@ import type { NewKey, Pending, Reason, StoreState } from '../../offline/log/stat
 import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
 import type { Arguments } from '../../wire/arguments.js';
 import { isDistinctive, isTime } from './distinctive.js';
+import { withMoves } from './key-moves.js';
 import type { LocalService } from '../local-service.js';
 import { creates, type Prediction, shownIn, type Write } from './prediction.js';
 
@@ -285,19 +286,6 @@ const lastCreationOrRemoval = (writes: Prediction, row: Row): Write | undefined 
 function names({ id, args }: QueuedUpdate, { key }: Pick<Write, 'key'>): boolean {
   const last = key.at(-1);
   return last === id || valuesIn(args).includes(last);
-}
-
-function withMoves(value: unknown, moves: ReadonlyMap<unknown, unknown>): unknown {
-  if (Array.isArray(value)) return value.map((item) => withMoves(item, moves));
-  if (isContainer(value))
-    return Object.fromEntries(
-      Object.entries(value).map(([key, item]) => [key, withMoves(item, moves)]),
-    );
-  if (moves.has(value) || typeof value !== 'string') return moves.get(value) ?? value;
-  let text = value;
-  for (const [from, to] of moves)
-    if (isDistinctive(from)) text = text.replaceAll(String(from), () => String(to));
-  return text;
 }
 
 const MISSING: Reason = {

@@ -25,7 +25,7 @@ export interface Recording {
   readonly writes: Prediction;
   /** Why a table has rejected a write, or null. At the cluster, that update would fail. */
   readonly rejection: string | null;
-  /** The update is forced, or its random numbers are not final. Its writes then only guard new rows (rule A47). */
+  /** The update is forced, or its random numbers or generated values are not final. Its writes then only guard new rows (rule A47). */
   readonly isHidden?: boolean;
 }
 

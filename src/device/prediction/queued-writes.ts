@@ -3,11 +3,16 @@
  * edit does not cost each group a pass over the queue.
  */
 
+import { isSame } from '../../base/json/same-values.js';
 import type { Drafts } from '../../offline/drafts.js';
-import type { StoreState } from '../../offline/log/state.js';
+import { asSent } from '../../offline/log/done.js';
+import type { Done, NewKey, StoreState } from '../../offline/log/state.js';
+import type { Arguments } from '../../wire/arguments.js';
 import type { Group } from '../group.js';
 import type { LocalService } from '../local-service.js';
-import { type Prediction, shownIn } from './prediction.js';
+import { isDistinctive } from './distinctive.js';
+import { withMoves } from './key-moves.js';
+import { creates, type Prediction, shownIn } from './prediction.js';
 
 export interface Queued {
   /** The position in the queue. */
@@ -16,6 +21,8 @@ export interface Queued {
   readonly n: number | null;
   readonly prediction: Prediction;
 }
+
+type Move = readonly [provisional: unknown, final: unknown];
 
 export class QueuedWrites {
   readonly #all: readonly Queued[];
@@ -27,10 +34,25 @@ export class QueuedWrites {
     const mark = `${state.changes} ${state.claims} ${drafts.assumption(state)} ${drafts.length}`;
     const known = latest.get(state);
     if (known?.mark === mark) return known.writes;
-    // A pending row keeps the key of its call, because each attempt may have another stamp. So do its edits.
+    // A pending row keeps the key of its call, because each attempt may have another stamp and other generated values. So do its edits, until that row is done.
+    let done: Map<string | undefined, Done> | undefined;
+    const movesFor = (newKey: NewKey): Move[] => {
+      if (newKey.isProvisional !== true) return [];
+      done ??= new Map(state.done.map((each) => [each.update.id, each]));
+      const creator = done.get(newKey.creator);
+      return creator === undefined ? [] : movesOf(service, user, newKey, creator);
+    };
     const stored = state.pending.map(({ n, update, body, completed, newKeys }) => {
-      const args = (newKeys === undefined ? body?.args : undefined) ?? completed;
-      return { n, prediction: shownIn(service.predict(update, user, { args })) };
+      const shown = (args?: Arguments): Prediction =>
+        shownIn(service.predict(update, user, { args }));
+      if (newKeys === undefined)
+        return { n, prediction: shown().length > 0 ? shown() : shown(body?.args ?? completed) };
+      const moves = new Map(newKeys.flatMap(movesFor));
+      const prediction = shown(completed);
+      return {
+        n,
+        prediction: moves.size === 0 ? prediction : (withMoves(prediction, moves) as Prediction),
+      };
     });
     const drafted = drafts
       .after(0, state)
@@ -59,6 +81,23 @@ export class QueuedWrites {
     const found = new Set(values.flatMap((value) => this.#byFirstValue.get(value) ?? []));
     return [...found].sort((one, other) => one.at - other.at);
   }
+}
+
+/** Returns the values of a provisional key that its done creator has changed. An edit of a short key will be listed instead. */
+function movesOf(
+  service: LocalService,
+  user: string,
+  { key, calledAs }: NewKey,
+  creator: Done,
+): Move[] {
+  const { update, ...body } = asSent(creator);
+  const called = service.predict(calledAs ? { ...update, id: calledAs } : update, user).writes;
+  const final = service.predict(update, user, body).writes;
+  const at = called.findIndex((write) => creates(write) && isSame(write.key, key));
+  const finalKey = final.length === called.length ? final[at]?.key : undefined;
+  return (finalKey ?? []).flatMap((value, part) =>
+    value !== key[part] && isDistinctive(key[part]) ? [[key[part], value] as const] : [],
+  );
 }
 
 const latest = new WeakMap<StoreState, { readonly mark: string; readonly writes: QueuedWrites }>();
