@@ -291,9 +291,9 @@ export class Membership {
     return this.#isLeaving(id) ? null : (this.#retired.get(id) ?? null);
   }
 
-  /** Returns the last retired identity with this name, or null. */
-  retiredAs(name: Name): MemberId | null {
-    return [...this.#retired.keys()].findLast((id) => nameOf(id) === name) ?? null;
+  /** Returns the retired identities with this name, oldest first. */
+  retiredAs(name: Name): MemberId[] {
+    return [...this.#retired.keys()].filter((id) => nameOf(id) === name);
   }
 
   /** Returns the final count of a closed origin, or null if the origin is open. */

@@ -37,8 +37,8 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
   const { members } = membership.configuration;
   const found = replicasIn(membership.configuration).find((each) => each.name === name);
   // A repeated request for a retired member gets the same answer.
-  const id = found?.id ?? membership.retiredAs(name);
-  if (id === null) {
+  const id = found?.id ?? membership.retiredAs(name).at(-1);
+  if (id === undefined) {
     const names = namesOf(replicasIn(membership.configuration));
     return decline('INVALID', `there is no member ${name}; there are ${names}`);
   }

@@ -195,7 +195,7 @@ export interface UnsettledUpdate {
   readonly timeMs: number;
   /** A forced update that a restore has lost. It can only be discarded (rule L6). */
   readonly isForced?: boolean | undefined;
-  /** Whether the update has taken effect by another path (rule D14). Absent if a release up to 0.4.0 has listed the update. */
+  /** Whether the update has taken effect by another path (rule D14). A release up to 0.4.0 omits it, and so may a branch for that release's list. */
   readonly effect?: 'none' | 'unknown' | undefined;
 }
 

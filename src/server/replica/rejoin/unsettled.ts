@@ -107,9 +107,12 @@ export class UnsettledUpdates implements DriverPart {
   /** A stand-in has not heard what the cluster has executed since, so it can prove nothing (rule D14). */
   #verdictOn(update: KeptUpdate): Pick<UnsettledUpdate, 'isForced' | 'effect'> {
     if (this.#isForced(update)) return { isForced: true };
-    const { archive, ending } = this.#context.state;
-    if (archive.isComplete(update.stamp) && ending.standsIn === null) return { effect: 'none' };
-    return update.isChecked === true ? { effect: 'unknown' } : {};
+    const { archive, ending, membership, self } = this.#context.state;
+    if (ending.standsIn !== null) return { effect: 'unknown' };
+    if (archive.isComplete(update.stamp)) return { effect: 'none' };
+    // A member shares its updates with a second replica, and an earlier rejoin may have brought a branch's updates.
+    const hadOnePath = self.branch !== undefined && membership.retiredAs(self.name).length === 1;
+    return update.isChecked !== true && hadOnePath ? {} : { effect: 'unknown' };
   }
 
   #isForced({ operation }: UpdateBody): boolean {

@@ -1,4 +1,3 @@
-import { createInterface } from 'node:readline';
 import { HearsayError } from '../../../base/errors.js';
 import type { BackupClient, ClusterStatus, MembersChange } from '../../../client/api.js';
 import { awaitedNote } from '../../../client/status/member-notes.js';
@@ -8,6 +7,7 @@ import { processName } from '../../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../../cli/command.js';
 import { changeMembers, CLUSTER } from '../../cli/reach.js';
 import type { Surroundings } from '../../cli/surroundings.js';
+import { isConfirmed } from '../confirmation.js';
 
 export const retireCommand = command({
   about: 'removes a running or dead replica or branch from the cluster for good',
@@ -38,7 +38,7 @@ export const retireCommand = command({
       const warning = lastCopyWarning(before, name);
       if (warning !== null) {
         surroundings.stderr.write(`${printable(warning)}\n`);
-        if (!force && !json && !(await isConfirmed(surroundings))) {
+        if (!force && !json && !(await isConfirmed('Retire it anyway?', surroundings))) {
           throw new HearsayError('REFUSED', `${name} was not retired`);
         }
       }
@@ -68,6 +68,9 @@ async function revokeBranch(
     stderr.write(
       `warning: ${away.join(', ')} did not answer, and may admit ${name} until they reach the other members again\n`,
     );
+  stderr.write(
+    `take a new backup, because an office that is restored from an earlier one admits ${name}\n`,
+  );
   try {
     const retirement = await client.retire(name, { force: true });
     return { ...retirement, message: `the branch ${name} is revoked and retired` };
@@ -122,16 +125,4 @@ function lastCopyWarning({ members }: ClusterStatus, name: string): string | nul
   return last === undefined
     ? `without ${name} no reachable replica is left: updates that only ${name} holds may be lost`
     : `without ${name} only ${last.name} holds the data: there is no other copy if its disk is lost`;
-}
-
-/** Asks for confirmation on a terminal. A script is not asked. */
-async function isConfirmed({ stdin, stderr }: Surroundings): Promise<boolean> {
-  if (stdin.isTTY !== true || stderr.isTTY !== true) return true;
-  const reader = createInterface({ input: stdin, output: stderr, terminal: false });
-  const answer = await new Promise<string>((resolve) => {
-    reader.question('Retire it anyway? (yes or no) ', resolve);
-    reader.once('close', () => resolve(''));
-  });
-  reader.close();
-  return /^\s*y(?:es)?\s*$/i.test(answer);
 }
