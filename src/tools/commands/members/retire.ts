@@ -68,9 +68,11 @@ async function revokeBranch(
     stderr.write(
       `warning: ${away.join(', ')} did not answer, and may admit ${name} until they reach the other members again\n`,
     );
-  stderr.write(
-    `take a new backup, because an office that is restored from an earlier one admits ${name}\n`,
-  );
+  // A script may compare the whole output.
+  if (stderr.isTTY === true)
+    stderr.write(
+      `take a new backup, because an office that is restored from an earlier one admits ${name}\n`,
+    );
   try {
     const retirement = await client.retire(name, { force: true });
     return { ...retirement, message: `the branch ${name} is revoked and retired` };
