@@ -113,11 +113,18 @@ class TabRows implements DeviceRows {
   complete(operation: string, args: Arguments): Arguments {
     const { service, context } = this.#device;
     const call = { operation, args, timeMs: context.scheduler.wallMs() };
-    return service.complete(call, context.options.user, () =>
-      [...context.journal.state.answers.values()].some(
-        (answer) => answer.operation === ROWS.name && (answer.value as CachedRows).acceptsMark,
-      ),
-    );
+    const { journal, link, options } = context;
+    const isCached = (test: (rows: CachedRows) => boolean | undefined): boolean =>
+      [...journal.state.answers.values()].some(
+        (answer) => answer.operation === ROWS.name && test(answer.value as CachedRows),
+      );
+    return service.complete(call, options.user, {
+      acceptsMark: () => isCached((rows) => rows.acceptsMark),
+      hasIdPatterns: (digest) =>
+        link.frontend === null
+          ? isCached((rows) => rows.idPatterns?.includes(digest))
+          : link.frontend.idPatterns?.includes(digest) === true,
+    });
   }
 
   advance(): void {

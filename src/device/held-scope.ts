@@ -326,7 +326,8 @@ export class HeldScope {
     const parts = answer.kind === 'group' ? answer.scopes : [answer];
     const acceptsMark = parts.some((part) => part.acceptsMark === true);
     const value: CachedRows = { digest: digestIn(reply) as string, layouts, acceptsMark };
-    return { ...reply, value };
+    const idPatterns = this.#device.context.link.frontend?.idPatterns;
+    return { ...reply, value: idPatterns === undefined ? value : { ...value, idPatterns } };
   }
 
   /** The rows of a scope that is too large cannot stay current, and would hide the cluster's later answers offline. */

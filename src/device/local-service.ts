@@ -26,7 +26,7 @@ import type { Stamp } from '../timestamp/stamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { GroupSchema } from './group-schema.js';
 import { Group, partNamesIn, scopeNameOf } from './group.js';
-import { LocalUpdate } from './prediction/local-update.js';
+import { type ClusterTraits, LocalUpdate } from './prediction/local-update.js';
 import { NO_WRITES, type Recording } from './prediction/prediction.js';
 import type { ScopedQuery, ScopeGuard } from './scope-guard.js';
 
@@ -171,10 +171,10 @@ export class LocalService {
     return this.#objections.get(update.args);
   }
 
-  /** Returns the arguments of a new update, with the UUIDs and the mark that make its writes final. */
-  complete(call: Omit<QueuedUpdate, 'id'>, user: string, acceptsMark: () => boolean): Arguments {
+  /** Returns the arguments of a new update, with the random ids and the mark that make its writes final. */
+  complete(call: Omit<QueuedUpdate, 'id'>, user: string, cluster: ClusterTraits): Arguments {
     const local = this.#updateOf(call.operation);
-    return local?.complete(call, user, acceptsMark) ?? call.args;
+    return local?.complete(call, user, cluster) ?? call.args;
   }
 
   #updateOf(operation: string): LocalUpdate | null {

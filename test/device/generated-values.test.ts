@@ -28,11 +28,12 @@ const isoOf = (ms: number): string => new Date(ms).toISOString();
 /** Set to the day after the simulated present. */
 let deadlineMs = 0;
 let count = 0;
-/** A setting that only the servers have. */
-let site = 'unknown';
 
 /** The cluster keeps the keys and codes that these ways show. */
 const FINAL: Record<string, Way> = {
+  prefixed: { schema: text.default(() => `note-${randomUUID()}`) },
+  nanoid: { schema: text.default(() => nanoid()) },
+  shortCode: { schema: text.default(() => `P-${nanoid(6)}`), row: (_, code) => ({ code }) },
   byDefault: { schema: secret },
   deepDefault: { schema: z.array(z.object({ id: secret })), given: [{}] },
   transform: { schema: text.transform((id) => id || randomUUID()), given: '' },
@@ -68,12 +69,8 @@ const FINAL: Record<string, Way> = {
   randomBesideDefault: { schema: secret, row: ({ random }, id) => ({ id, code: `${random()}` }) },
 };
 
-/** These ways show with the time of the call, or with a placeholder. */
+/** These ways show with the time of the call. */
 const PROVISIONAL: Record<string, Way> = {
-  prefixed: { schema: text.default(() => `${site}-${randomUUID()}`) },
-  prefault: { schema: z.object({ id: z.uuid().default(() => randomUUID()) }).prefault({}) },
-  nanoid: { schema: z.nanoid().default(() => nanoid()) },
-  timeAndId: { schema: text.default(() => `${Date.now()}-${nanoid()}`) },
   keptClockDefault: { schema: z.number().default(Date.now) },
   clockDefault: { schema: z.number().default(() => Date.now()) },
   timeKey: { row: ({ timeMs }) => ({ id: `${timeMs}` }) },
@@ -98,7 +95,9 @@ const PROVISIONAL: Record<string, Way> = {
 const HIDDEN: Record<string, Way> = {
   counted: { schema: text.default(() => `note-${++count}`) },
   keptRandomDefault: { schema: z.number().default(keptRandom) },
-  prefixedCode: { schema: text.default(() => `${site}-${nanoid()}`), row: (_, code) => ({ code }) },
+  prefault: { schema: z.object({ id: secret }).prefault({}) },
+  timeAndId: { schema: text.default(() => `${Date.now()}-${nanoid()}`) },
+  countedCode: { schema: text.default(() => `${++count + 1e6}`), row: (_, code) => ({ code }) },
   pairedCode: {
     schema: z
       .object({ id: text.optional(), code: text.optional() })
@@ -180,15 +179,14 @@ const serviceOf = (ways: [string, Way][]): Service =>
 const service = serviceOf(WAYS);
 
 describe('an update that generates values', () => {
-  it('shows at once, and the cluster keeps its UUIDs and generates the other values', () =>
+  it('shows at once, and the cluster keeps its random ids and generates the other values', () =>
     RowScene.playIn({ service }, async (rows) => {
       const { tab, store, watch } = await rows.open({ service });
       const shown = watch('list');
       deadlineMs = Number((await rows.answered(shown)).answeredAtMs) + 86_400_000;
       tab.goOffline();
-      site = 'unknown';
       for (const [name, { given }] of WAYS) await store.update(name, { value: given });
-      const notesAt = (at: number) => (shown.at(at)?.value ?? []) as { way: string; id: string }[];
+      const notesAt = (at: number) => (shown.at(at)?.value ?? []) as { way: string }[];
       expect(notesAt(-1).map(({ way }) => way)).to.deep.equal(
         Object.keys({ ...FINAL, ...PROVISIONAL }).sort(),
       );
@@ -196,26 +194,31 @@ describe('an update that generates values', () => {
       const queued = (way: string) =>
         store.status.get().pending.find(({ operation }) => operation === way)?.args['value'];
       expect(queued('besideClock'), 'the front end reads the clock').to.have.keys('id');
-      const elsewhere = new LocalService(service);
-      const keys = store.status
-        .get()
-        .pending.flatMap((update) => elsewhere.predict(update, 'ann').writes)
-        .map(({ key }) => key[2]);
-      const shownIds = notesAt(-1)
-        .filter(({ way }) => way in PROVISIONAL && way !== 'stampKey')
-        .map(({ id }) => id);
-      expect(keys, 'another tab shows the same keys').to.include.members(shownIds);
-      site = 'berlin';
       tab.goOnline();
       await rows.drained(store);
       await rows.agrees(shown, 'list');
       expect(notesAt(-1)).to.have.length(WAYS.length);
       expect(notesAt(-1)).to.include.deep.members(final);
-      expect(JSON.stringify(notesAt(-1)).match(/berlin|unknown/g)).to.deep.equal([
-        'berlin',
-        'berlin',
-      ]);
     }));
+
+  for (const site of ['berlin-', 'unknown-', '']) {
+    it(`gets the front end's setting berlin- if the page has "${site}"`, () => {
+      const at = (setting: string): Service =>
+        serviceOf([['add', { schema: text.default(() => `${setting}${nanoid()}`) }]]);
+      return RowScene.playIn({ service: at('berlin-') }, async (rows) => {
+        const { tab, store, watch } = await rows.open({ service: at(site) });
+        const shown = watch('list');
+        await rows.answered(shown);
+        tab.goOffline();
+        await store.update('add', {});
+        expect(shown.at(-1)?.value).to.have.length(site === 'berlin-' ? 1 : 0);
+        tab.goOnline();
+        await rows.drained(store);
+        await rows.agrees(shown, 'list');
+        expect(shown.at(-1)?.value).to.have.nested.property('[0].id').that.includes('berlin-');
+      });
+    });
+  }
 
   it('is not predicted if its key has the time of a clock that the device cannot move', () => {
     // This clock stays real, as a `Date.now` does that a page has kept since its import.

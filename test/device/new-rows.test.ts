@@ -1,6 +1,5 @@
 /** No edit ends as done because its row is missing (rule A47). */
 
-import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { z } from 'zod';
 import { MemoryLogs } from '../../lab/sim/memory-logs.js';
@@ -20,6 +19,7 @@ const KEYS: Record<string, (context: ApplyContext) => string> = {
   random: ({ random }) => random().toString(36).slice(2, 8),
   own: ({ id }) => id,
   time: ({ timeMs }) => new Date(timeMs).toISOString(),
+  ms: ({ timeMs }) => String(timeMs),
   second: ({ timeMs }) => new Date(timeMs).toISOString().slice(0, 19),
   day: ({ timeMs }) => new Date(timeMs).toISOString().slice(0, 10),
 };
@@ -57,11 +57,6 @@ const reportsOf = (version: number, hasUrgent = version > 1): Service =>
         }),
         apply: (db, { ws, id, notes }, context) =>
           db.put('reports', { ws, id: KEYS[id]?.(context) ?? id, notes }),
-      },
-      name: {
-        ...{ about, ordering, check },
-        args: z.object({ ws: text, id: text.default(() => `report-${randomUUID()}`) }),
-        apply: (db, row) => db.put('reports', row),
       },
       share: {
         ...{ about, ordering, check, args: z.object({ ws: text }) },
@@ -342,10 +337,10 @@ describe('the edit of a row that a pending update creates', () => {
       expect(await storedNotes(page)).to.deep.equal(['a', 'b', 'c', 'd', 'e']);
     }));
 
-  for (const id of ['stamp', 'random', 'time', 'schema']) {
+  for (const id of ['stamp', 'random', 'time', 'ms']) {
     it(`reaches the row although its key follows from the ${id}, and so does a link to the row`, () =>
       play({}, async (page) => {
-        await (id === 'schema' ? page.call('name', {}) : page.call('start', { id }));
+        await page.call('start', { id });
         const shownId = newIdIn(page);
         await page.call('write', { id: shownId, notes: 'tiles' });
         await page.call('attach', { id: 'photo', link: `/reports/${shownId}` });
@@ -362,9 +357,23 @@ describe('the edit of a row that a pending update creates', () => {
       }));
   }
 
+  it('reaches the row by its first key after hundreds of other updates', () =>
+    play({}, async (page) => {
+      await page.call('start', { id: 'stamp' });
+      const shownId = newIdIn(page);
+      await Promise.all(
+        Array.from({ length: 300 }, () => page.call('write', { id: 'old', notes: '' })),
+      );
+      await send(page);
+      await page.rows.agrees(page.watch('all'), 'all');
+      await page.call('write', { id: shownId, notes: 'tiles' });
+      await send(page);
+      expect(await storedNotes(page)).to.deep.equal(['tiles']);
+    }));
+
   it('shows all the time while the cluster gives its row another key', () =>
     play({}, async (page) => {
-      await page.call('name', {});
+      await page.call('start', { id: 'stamp' });
       // A forced update ends the batch, so the row is done before its edit is sent.
       await page.call('approve', { id: 'old', notes: '' });
       await page.call('write', { id: newIdIn(page), notes: 'tiles' });

@@ -2,8 +2,11 @@
 
 /** No other argument equals such a value by chance. A stamp and a time in milliseconds are distinctive, but a day is not. */
 export const isDistinctive = (value: unknown): value is string | number =>
-  typeof value === 'string' ? value.length >= 16 : typeof value === 'number' && value >= 1e12;
+  typeof value === 'string'
+    ? value.length >= 16 || /\d{13}/.test(value)
+    : typeof value === 'number' && value >= 1e12;
 
 /** A bare time is the one distinctive value that the page, or another row, may have too. */
 export const isTime = (value: unknown): boolean =>
-  isDistinctive(value) && (typeof value === 'number' || /^\d{4}-[\d-]+[T ][\d:.]+Z?$/.test(value));
+  isDistinctive(value) &&
+  (typeof value === 'number' || /^(?:\d{13}|\d{4}-[\d-]+[T ][\d:.]+Z?)$/.test(value));

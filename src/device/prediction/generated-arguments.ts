@@ -1,16 +1,16 @@
 /**
- * Supplies the values that a schema generates to a device's prediction (rule A43). Only a random UUID is final there. Any
+ * Supplies the values that a schema generates to a device's prediction (rule A43). Only a random id is final there. Any
  * other value may follow from a front end's clock, counter or settings, so the front end generates it.
  */
 
 import { isContainer, isSame } from '../../base/json/same-values.js';
 import { orElse } from '../../base/or-else.js';
-import { digestOf } from '../../base/digest.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import type { GeneratedValues } from '../../engine/contract/generated-values.js';
-import { atPresent, atTime, isRealReading } from '../../engine/environment/update-time.js';
+import { isRealReading } from '../../engine/environment/update-time.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import { copyArguments } from '../../wire/arguments.js';
+import { withoutMark } from '../../wire/random-mark.js';
 
 /** A schema that generates one of few values may repeat itself a few times. */
 const DRAWS = 32;
@@ -18,50 +18,35 @@ const DRAWS = 32;
 /** Version 4 has only random digits, so a device's UUID is as good as a front end's. */
 const RANDOM_UUID = /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/i;
 
-/** Replaces each character that differs between the draws of a text. */
-const VARIES = '\uffff';
-
-/** Matches a random UUID or a long random id. A shorter run may count up, and the rest would then change with a reload. */
-const RANDOM_PART = /\uffff{8}-\uffff{4}-4\uffff{3}-\uffff{4}-\uffff{12}|\uffff{20,}/g;
-
-/** The index of the digit that is 8, 9, a or b in a UUID. */
-const VARIANT_AT = 19;
-
-/** Returns the text of some values that `apply` writes for these arguments. */
-type Trial = (args: Arguments) => string;
-
-interface Draws {
-  readonly timeMs: number;
-  readonly all: readonly Arguments[];
-  /** The keys that `apply` creates for the first draw. */
-  readonly keys: string;
-}
-
-export interface Guess {
-  /** Replaces each reading of the clock, and seeds the placeholders. */
-  readonly timeMs: number;
-  /** Takes another draw of each value without a placeholder. */
-  readonly isRedrawn: boolean;
-}
-
 export class GeneratedArguments {
   readonly #generated: GeneratedValues;
-  readonly #draws = new WeakMap<Arguments, Draws>();
+  readonly #draws = new WeakMap<Arguments, readonly Arguments[]>();
 
   constructor(generated: GeneratedValues) {
     this.#generated = generated;
   }
 
-  /** Fills in the random UUIDs that occur in the result of `writtenFor`. Other UUIDs may be secrets. */
-  withUuids(args: Arguments, writtenFor: Trial): Arguments {
+  /**
+   * Fills in the random ids that occur in the text of `writtenFor`, since other ids may be secrets. `isShared` reports
+   * whether the front end has the patterns with this digest.
+   */
+  withIds(
+    { operation, args }: Pick<QueuedUpdate, 'operation' | 'args'>,
+    isShared: (digest: string) => boolean,
+    writtenFor: (args: Arguments) => string,
+  ): Arguments {
     if (!this.#generated.areExpected) return args;
+    const { idPatterns } = this.#generated;
+    const digest = idPatterns.digestFor(operation);
+    const isId = (text: string): boolean =>
+      RANDOM_UUID.test(text) || (digest !== null && idPatterns.match(text) && isShared(digest));
     // The cluster reports invalid arguments, and generates the UUID that a page on plain HTTP cannot.
     const completed = orElse(() => this.#complete(args), args);
-    const drawn = withChosen(args, completed, (text) => RANDOM_UUID.test(text)) as Arguments;
+    const drawn = withChosen(args, completed, isId) as Arguments;
     if (isSame(drawn, args)) return args;
     const written = writtenFor(drawn);
-    const filled = withChosen(args, drawn, (uuid) => written.includes(uuid)) as Arguments;
-    // A transform may generate further values only while the UUID is missing.
+    const filled = withChosen(args, drawn, (id) => written.includes(id)) as Arguments;
+    // A transform may generate further values only while the id is missing.
     const again = orElse(() => this.#complete(filled), null);
     return hasPathsOf(completed, again) ? filled : args;
   }
@@ -72,60 +57,25 @@ export class GeneratedArguments {
   }
 
   /**
-   * Returns a copy of `given` with a value for each argument that a front end has yet to generate. A random text in a new
-   * row's key gets a placeholder, which is the same in every tab. Throws HearsayError for invalid arguments.
+   * Returns a copy without the mark, and with each value that a front end has yet to generate. A reading of the clock is
+   * `timeMs`, and `isRedrawn` changes all other such values. Throws HearsayError for invalid arguments.
    */
-  guess(update: QueuedUpdate, given: Arguments, guess: Guess, keysFor: Trial): Arguments {
+  guess(args: Arguments, timeMs: number, isRedrawn: boolean): Arguments {
+    const given = withoutMark(args);
+    // A schema or `apply` may change its arguments.
     if (this.#generated.missingIn(copyArguments(given)) === undefined) return copyArguments(given);
-    const { all, keys } = this.#drawsFor(update, given, keysFor);
-    let parts = 0;
-    const digits = (): string => digestOf(`${update.id} ${guess.timeMs} ${++parts}`);
-    return mapGenerated(all, given, (values) => {
-      const [first] = values;
-      if (isRealReading(first)) return guess.timeMs;
-      const isKey = typeof first === 'string' && keys.includes(first);
-      const placeholder = isKey ? placeholderFor(first, values, digits) : null;
-      return placeholder ?? values.find((value) => guess.isRedrawn && value !== first) ?? first;
-    }) as Arguments;
-  }
-
-  #drawsFor({ args, timeMs }: QueuedUpdate, given: Arguments, keysFor: Trial): Draws {
-    const known = this.#draws.get(args);
-    if (known?.timeMs === timeMs) return known;
-    // Within `atPresent`, `Date` has the time of the call, and a kept clock stays real.
-    const all = atTime(Math.floor(timeMs), '', () =>
-      Array.from({ length: DRAWS }, (_, draw) => atPresent(`${draw}`, () => this.#complete(given))),
-    );
-    const draws = { timeMs, all, keys: keysFor(copyArguments(all[0] as Arguments)) };
+    const draws =
+      this.#draws.get(args) ?? Array.from({ length: DRAWS }, () => this.#complete(given));
     this.#draws.set(args, draws);
-    return draws;
+    return mapGenerated(draws, given, ([first, ...others]) => {
+      if (isRealReading(first)) return timeMs;
+      return isRedrawn ? (others.find((other) => other !== first) ?? first) : first;
+    }) as Arguments;
   }
 
   #complete(args: Arguments): Arguments {
     return this.#generated.complete(copyArguments(args));
   }
-}
-
-/** Returns `first` with `digits` in its random parts, or null if the draws differ in any other way. */
-function placeholderFor(
-  first: string,
-  draws: readonly unknown[],
-  digits: () => string,
-): string | null {
-  const isAlike = (draw: unknown): draw is string =>
-    typeof draw === 'string' && draw.length === first.length;
-  if (!draws.every(isAlike)) return null;
-  const text = first
-    .replace(/./gs, (unit, at: number) =>
-      draws.every((draw) => draw[at] === unit) ? unit : VARIES,
-    )
-    .replace(RANDOM_PART, (part) => {
-      const drawn = ''.padEnd(part.length, digits());
-      return part.replaceAll(VARIES, (_, at: number) =>
-        at === VARIANT_AT ? '8' : drawn.charAt(at),
-      );
-    });
-  return text.includes(VARIES) ? null : text;
 }
 
 /** Copies the first draw, and replaces each value that `given` lacks. `map` gets that value from every draw. */

@@ -38,6 +38,12 @@ function stampTextOf(update: QueuedUpdate, parsed: Arguments, user: string, sent
 const haveSameKeys = (writes: Prediction, others: Prediction): boolean =>
   writes.every(({ key }, at) => isSame(key, others[at]?.key));
 
+/** What the cluster has last reported to the device. */
+export interface ClusterTraits {
+  acceptsMark(): boolean;
+  hasIdPatterns(digest: string): boolean;
+}
+
 export class LocalUpdate {
   readonly hasLookup: boolean;
   readonly #definition: Update;
@@ -99,16 +105,19 @@ export class LocalUpdate {
     return haveSameKeys(writes, earlier.writes) ? recording : earlier;
   }
 
-  /** Makes the random UUIDs and the random numbers of an update final, if it writes to a held table. */
-  complete(call: Omit<QueuedUpdate, 'id'>, user: string, acceptsMark: () => boolean): Arguments {
+  /** Makes the random ids and the random numbers of an update final, if it writes to a held table. */
+  complete(call: Omit<QueuedUpdate, 'id'>, user: string, cluster: ClusterTraits): Arguments {
     if (this.#definition.ordering !== 'causal' || this.hasLookup) return call.args;
     const trial = (args: Arguments): Recording => this.#run({ ...call, args, id: 'trial:1' }, user);
-    const filled = this.#generated.withUuids(call.args, (args) =>
-      JSON.stringify(this.#heldIn(trial(args))),
+    const isShared = (digest: string): boolean => cluster.hasIdPatterns(digest);
+    const filled = this.#generated.withIds(call, isShared, (args) =>
+      this.#heldIn(trial(args))
+        .flatMap(({ key, values }) => [...key, ...Object.values(values)])
+        .join(),
     );
     const recording = trial(filled);
     const needsMark = recording.isHidden === true && this.#heldIn(recording).length > 0;
-    return needsMark && acceptsMark() ? withMark(filled) : filled;
+    return needsMark && cluster.acceptsMark() ? withMark(filled) : filled;
   }
 
   #heldIn({ writes }: Recording): Prediction {
@@ -128,28 +137,11 @@ export class LocalUpdate {
   }
 
   #run(update: QueuedUpdate, user: string, sent?: Stamp, isRedrawn = false): Recording {
-    const timeMs = sent?.physicalMs ?? Math.floor(update.timeMs);
-    const keysFor = (raw: Arguments): string => {
-      const created = this.#heldIn(this.#apply(update, user, () => raw)).filter(creates);
-      return created.flatMap(({ key }) => key).join();
-    };
-    const guess = (): Arguments =>
-      this.#generated.guess(update, withoutMark(update.args), { timeMs, isRedrawn }, keysFor);
-    return this.#apply(update, user, guess, sent);
-  }
-
-  /** `copyOfArguments` must return a copy, because a schema or `apply` may change its arguments. */
-  #apply(
-    update: QueuedUpdate,
-    user: string,
-    copyOfArguments: () => Arguments,
-    sent?: Stamp,
-  ): Recording {
     const { id } = update;
     const timeMs = sent?.physicalMs ?? Math.floor(update.timeMs);
     let isRandom = false;
     const recording = recordWrites(this.#tables, (db) => {
-      const raw = copyOfArguments();
+      const raw = this.#generated.guess(update.args, timeMs, isRedrawn);
       // A replica seeds the schema with the id alone, so those random numbers are final.
       const args = atTime(timeMs, id, () => this.#check.parse(raw));
       const stamp = sent ? stampTextOf(update, args, user, sent) : provisionalStampOf(update);

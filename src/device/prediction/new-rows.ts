@@ -7,7 +7,7 @@ import { isContainer, isSame } from '../../base/json/same-values.js';
 import type { RowKey } from '../../engine/merged/table.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { Drafts } from '../../offline/drafts.js';
-import type { NewKey, Pending, Reason, StoreState } from '../../offline/log/state.js';
+import type { Done, NewKey, Pending, Reason, StoreState } from '../../offline/log/state.js';
 import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
 import type { Arguments } from '../../wire/arguments.js';
 import { isDistinctive, isTime } from './distinctive.js';
@@ -15,7 +15,7 @@ import { withMoves } from './key-moves.js';
 import type { LocalService } from '../local-service.js';
 import { creates, type Prediction, shownIn, type Write } from './prediction.js';
 
-/** A page may hold the key of a row that so many done updates ago was still pending. */
+/** A page may hold the key of a row that so many done updates ago was still pending. Only a missing row is sought further back. */
 const DONE_SEARCHED = 256;
 
 /** A stamp that is this much later differs in every unit, from the millisecond to the year. */
@@ -76,7 +76,7 @@ export class NewRows {
       ...[...state.pending, ...drafts.after(0, state)].map(({ update }) => update),
     ];
     const edited = editsIn(this.#asCalled(call)).flatMap((edit) => {
-      const creator = this.#creatorOf(edit, earlier);
+      const creator = this.#creatorOf(edit, earlier) ?? this.#earlyCreatorOf(edit, state);
       if (creator === undefined) return [];
       const isProvisional = this.#provisionalIn(creator, MUCH_LATER_MS).some((value) =>
         edit.key.includes(value),
@@ -195,6 +195,16 @@ export class NewRows {
       if (creator !== undefined && isStored !== true) return creator;
     }
     return undefined;
+  }
+
+  /** Returns the done update that has shown a missing row under this key, before the cluster gave that row another key. */
+  #earlyCreatorOf(row: Row, { done }: StoreState): QueuedUpdate | undefined {
+    if (!row.key.some(isDistinctive) || this.#held.isStored(row.table, row.key) !== false)
+      return undefined;
+    const hasShownRow = ({ update }: Done): boolean =>
+      this.#asCalled(update).some((write) => creates(write) && isOn(write, row)) &&
+      this.#provisionalIn(update, MUCH_LATER_MS).some((value) => row.key.includes(value));
+    return done.slice(0, -DONE_SEARCHED).findLast(hasShownRow)?.update;
   }
 
   /** Whether an update takes a row's key from its id or its random numbers, so that no other update can create that row. */

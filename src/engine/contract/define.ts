@@ -119,6 +119,8 @@ export interface ServiceScopes {
   readonly byName: ReadonlyMap<string, Scope>;
   /** Absent in a service of 0.4.0 or earlier, whose `random` ignores `isMarked`. */
   readonly followsMark?: true;
+  /** Returns a digest for each update whose defaults generate random ids. Absent in a service of 0.4.0 or earlier. */
+  readonly idPatterns?: () => readonly string[];
   /** Throws HearsayError INVALID for an invalid user, and UNAUTHORIZED if the caller may not hold these rows. */
   admit(db: Database, scope: Scope, prefix: ScopePrefix, user: string, claims?: Claims): void;
 }
@@ -385,6 +387,10 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     definition,
     byName: scopesByName,
     followsMark: true,
+    idPatterns: () =>
+      [...updates].flatMap(
+        ([update, { generated }]) => generated?.given.idPatterns.digestFor(update) ?? [],
+      ),
     admit(db, scope, prefix, user, claims) {
       const isAnonymous = (query: string): boolean => known(queries, query).description.anonymous;
       if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))

@@ -9,6 +9,7 @@ import { isPromise } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
 import { differingArgument, isContainer, isSame } from '../../base/json/same-values.js';
 import type { Arguments } from './contract.js';
+import { IdPatterns } from './id-patterns.js';
 import {
   type AnySchema,
   definitionOf,
@@ -119,6 +120,7 @@ export class GeneratedValues {
   readonly #parse: (raw: unknown) => Arguments;
   readonly #defaults: ReadonlySet<AnySchema>;
   readonly #mayGenerate: boolean;
+  #idPatterns: IdPatterns | null = null;
 
   /** `parse` throws HearsayError for invalid arguments. */
   constructor(schema: AnySchema, parse: (raw: unknown) => Arguments) {
@@ -128,6 +130,13 @@ export class GeneratedValues {
     this.#defaults = new Set(schemas.filter(hasGeneratedDefault));
     this.areExpected = this.#defaults.size > 0 || schemas.some(generatesValues);
     this.#mayGenerate = this.areExpected || schemas.some(eludesTrials);
+  }
+
+  get idPatterns(): IdPatterns {
+    this.#idPatterns ??= new IdPatterns(
+      [...this.#defaults].flatMap((each) => defaultOf(each) ?? []),
+    );
+    return this.#idPatterns;
   }
 
   /** Returns the name of an argument for which parsing would generate a value. */

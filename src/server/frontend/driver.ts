@@ -210,6 +210,7 @@ export class FrontendDriver {
   }
 
   #hello(): FrontendHello {
+    const idPatterns = this.#parts.service.scopes?.idPatterns?.() ?? [];
     return {
       kind: 'hello',
       role: 'frontend',
@@ -222,6 +223,7 @@ export class FrontendDriver {
       operations: this.#parts.service.operations,
       stamps: true,
       moves: true,
+      ...(idPatterns.length > 0 && { idPatterns }),
       ...(this.#state.self.isAtBranch === true && { isAtBranch: true }),
     };
   }
