@@ -5,6 +5,7 @@ import { expect } from 'chai';
 import { nanoid } from 'nanoid';
 import { z } from 'zod';
 import { LocalService } from '../../src/device/local-service.js';
+import { shownIn } from '../../src/device/prediction/prediction.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
@@ -219,6 +220,23 @@ describe('an update that generates values', () => {
       });
     });
   }
+
+  it('shows without the counts whose key a front end has yet to generate', () => {
+    const add = {
+      ...updateOf('add', { schema: text.default(() => `${++count}`) }),
+      apply(db: MergedDatabase<TableDefinitions>, { value: day }: { value: string }) {
+        db.put('marks', { ws: 'w', way: 'add' });
+        db.ensure('days', { ws: 'w', day });
+        db.add('days', { ws: 'w', day }, { notes: 1 } as never);
+      },
+    };
+    const definition = { ...service.scopes?.definition, updates: { add } };
+    const local = new LocalService(defineService(definition as never));
+    const update = { id: 'tab:1', operation: 'add', args: {}, timeMs: 0 };
+    expect(shownIn(local.predict(update, 'ann')).map(({ table }) => table)).to.deep.equal([
+      'marks',
+    ]);
+  });
 
   it('is not predicted if its key has the time of a clock that the device cannot move', () => {
     // This clock stays real, as a `Date.now` does that a page has kept since its import.

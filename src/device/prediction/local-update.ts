@@ -16,7 +16,14 @@ import { bodyDigest } from '../../wire/digest.js';
 import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { isTime } from './distinctive.js';
 import { GeneratedArguments } from './generated-arguments.js';
-import { creates, NO_WRITES, type Prediction, type Recording, recordWrites } from './prediction.js';
+import {
+  creates,
+  NO_WRITES,
+  type Prediction,
+  type Recording,
+  recordWrites,
+  type Write,
+} from './prediction.js';
 
 /**
  * A key that is a time shows this much before the call. No later call reads that time from the clock, so an argument with
@@ -37,6 +44,9 @@ function stampTextOf(update: QueuedUpdate, parsed: Arguments, user: string, sent
 
 const haveSameKeys = (writes: Prediction, others: Prediction): boolean =>
   writes.every(({ key }, at) => isSame(key, others[at]?.key));
+
+/** An update can show without these writes, which only keep counts beside its rows. */
+const isTally = ({ method }: Write): boolean => method === 'ensure' || method === 'add';
 
 /** What the cluster has last reported to the device. */
 export interface ClusterTraits {
@@ -95,11 +105,15 @@ export class LocalUpdate {
       this.#heldIn(recording),
       this.#heldIn(this.#run(update, user, sent, true)),
     ];
+    const guessed = this.#generated.wereGuessed(update.args)
+      ? held.filter((write, at) => !isSame(write, again[at]))
+      : [];
+    if (guessed.length > 0 && guessed.every(isTally))
+      return { ...recording, writes: writes.filter((write) => !guessed.includes(write)) };
     if (!haveSameKeys(held, again) || this.#isKeyedByRealClock(update, user, writes))
       return NO_WRITES;
     // A user might pass on a shown code, which the front end would then replace.
-    if (this.#generated.wereGuessed(update.args) && !isSame(held, again))
-      return { ...recording, isHidden: true };
+    if (guessed.length > 0) return { ...recording, isHidden: true };
     if (sent || !writes.some((write) => creates(write) && write.key.some(isTime))) return recording;
     const earlier = this.#run({ ...update, timeMs: update.timeMs - BEFORE_CALL_MS }, user);
     return haveSameKeys(writes, earlier.writes) ? recording : earlier;
