@@ -9,6 +9,7 @@ import { withoutMark } from '../random-mark.js';
 import type { Change } from './change.js';
 import { type Cursor, cursorEnding, readCursor } from './cursor.js';
 import { decodeAs, encodeAs, entries, type Execution, type HistoryEntry } from './entry.js';
+import { withHiddenMarks, withRestoredMark } from './hidden-mark.js';
 
 interface BatchBounds {
   /** The cursor that was asked for, or else the start of the history. */
@@ -61,7 +62,8 @@ const batch = fields<SentBatch>({
   entries,
 });
 
-export const encodeBatch = (value: SentBatch): Uint8Array => encodeAs(batch, value);
+export const encodeBatch = (value: SentBatch): Uint8Array =>
+  encodeAs(batch, { ...value, entries: value.entries.map(withHiddenMarks) });
 
 /** Throws HearsayError: VERSION for a newer format, INVALID for other bytes. */
 export function decodeBatch(bytes: Uint8Array): ChangeBatch {
@@ -90,9 +92,10 @@ function updatesOf({ record, executions }: HistoryEntry, end: Cursor): FeedUpdat
     executions.length > 1 ? cursorEnding(end, record.origin, skipped) : cursorEnding(end);
   const isForced = isReservedOrigin(record.origin);
   const updates: FeedUpdate[] = [];
-  for (const [index, body] of updatesIn(record.body).entries()) {
+  for (const [index, sent] of updatesIn(record.body).entries()) {
     const execution = executions[index] ?? null;
     if (execution === null) continue;
+    const body = isForced ? sent : withRestoredMark(sent, execution);
     const { keys, error, isGivenUp, answered } = execution;
     // The encoding does not tell the result null from no result.
     const result = isForced && error === undefined ? (execution.result ?? null) : undefined;
