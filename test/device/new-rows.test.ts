@@ -371,6 +371,24 @@ describe('the edit of a row that a pending update creates', () => {
       expect(await storedNotes(page)).to.deep.equal(['tiles']);
     }));
 
+  it('is linked by its first key after hundreds of other updates', () =>
+    play({}, async (page) => {
+      await page.call('start', { id: 'stamp', notes: 'tiles' });
+      const shownId = newIdIn(page);
+      await Promise.all(
+        Array.from({ length: 300 }, () => page.call('write', { id: 'old', notes: '' })),
+      );
+      await send(page);
+      await page.call('attach', { id: 'photo', link: `/reports/${shownId}` });
+      await send(page);
+      const stored = (await page.rows.query('all')) as { id: string; notes: string }[];
+      const report = stored.find(({ notes }) => notes === 'tiles');
+      expect(report?.id).to.not.equal(shownId);
+      expect(await page.rows.query('all', { table: 'photos' })).to.deep.equal([
+        { ws: 'w', id: 'photo', link: `/reports/${report?.id}` },
+      ]);
+    }));
+
   it('shows all the time while the cluster gives its row another key', () =>
     play({}, async (page) => {
       await page.call('start', { id: 'stamp' });

@@ -15,7 +15,7 @@ import { withMoves } from './key-moves.js';
 import type { LocalService } from '../local-service.js';
 import { creates, type Prediction, shownIn, type Write } from './prediction.js';
 
-/** A page may hold the key of a row that so many done updates ago was still pending. Only a missing row is sought further back. */
+/** A page may hold the key of a row that so many done updates ago was still pending. Only a provisional key is sought further back. */
 const DONE_SEARCHED = 256;
 
 /** A stamp that is this much later differs in every unit, from the millisecond to the year. */
@@ -61,6 +61,8 @@ export class NewRows {
   readonly #user: string;
   readonly #held: HeldRows;
   readonly #linkable = new WeakMap<QueuedUpdate, readonly Value[]>();
+  /** The operations of which an update has had linkable values. */
+  readonly #linkableOperations = new Set<string>();
 
   constructor(service: LocalService, user: string, held: HeldRows) {
     this.#service = service;
@@ -88,7 +90,7 @@ export class NewRows {
     });
     const mentioned = new Set<Value>();
     let text: string | undefined;
-    for (const update of earlier)
+    for (const update of [...this.#earlyLinkables(state), ...earlier])
       for (const value of this.#linkableValuesOf(update))
         if (
           (text ??= JSON.stringify(call.args)).includes(String(value)) &&
@@ -207,6 +209,14 @@ export class NewRows {
     return done.slice(0, -DONE_SEARCHED).findLast(hasShownRow)?.update;
   }
 
+  /** Returns the early done updates whose operation has provisional keys. To run all of them would delay a page's first update. */
+  #earlyLinkables({ done }: StoreState): QueuedUpdate[] {
+    const early = done.slice(0, -DONE_SEARCHED).map(({ update }) => update);
+    const latest = new Map(early.map((update) => [update.operation, update]));
+    for (const update of latest.values()) this.#linkableValuesOf(update);
+    return early.filter(({ operation }) => this.#linkableOperations.has(operation));
+  }
+
   /** Whether an update takes a row's key from its id or its random numbers, so that no other update can create that row. */
   #followsFromId(row: Row, creator: QueuedUpdate): boolean {
     const writesRow = (update: QueuedUpdate): boolean =>
@@ -229,6 +239,7 @@ export class NewRows {
       // A value that lasts for longer than a second may be meant as it is.
       values = this.#provisionalIn(update, 1000, isDistinctive);
       this.#linkable.set(update, values);
+      if (values.length > 0) this.#linkableOperations.add(update.operation);
     }
     return values;
   }
