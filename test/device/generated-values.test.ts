@@ -34,7 +34,7 @@ let count = 0;
 const FINAL: Record<string, Way> = {
   prefixed: { schema: text.default(() => `note-${randomUUID()}`) },
   nanoid: { schema: text.default(() => nanoid()) },
-  shortCode: { schema: text.default(() => `P-${nanoid(6)}`), row: (_, code) => ({ code }) },
+  idAsCode: { schema: text.default(() => `P-${nanoid()}`), row: (_, code) => ({ code }) },
   byDefault: { schema: secret },
   deepDefault: { schema: z.array(z.object({ id: secret })), given: [{}] },
   transform: { schema: text.transform((id) => id || randomUUID()), given: '' },
@@ -95,6 +95,15 @@ const PROVISIONAL: Record<string, Way> = {
 
 const HIDDEN: Record<string, Way> = {
   counted: { schema: text.default(() => `note-${++count}`) },
+  perhapsSigned: { schema: text.default(() => nanoid(24)) },
+  countBesideId: {
+    schema: z.object({
+      id: text.default(() => nanoid()),
+      code: text.default(() => `${++count}`.padStart(21, '0')),
+    }),
+    given: {},
+    row: (_, fields) => fields as object,
+  },
   keptRandomDefault: { schema: z.number().default(keptRandom) },
   prefault: { schema: z.object({ id: secret }).prefault({}) },
   timeAndId: { schema: text.default(() => `${Date.now()}-${nanoid()}`) },

@@ -12,9 +12,9 @@ const DRAWS = 16;
 /** Replaces each character that differs between the draws. */
 const VARIES = '\uffff';
 
-/** Has one random part. Fewer than four characters may count up, and a second part may be a signature. */
+/** A UUID, or an id of nanoid's usual length. No draws can show that another form holds neither a signature nor a hashed counter. */
 const RANDOM_ID =
-  /^[^\uffff]*(?:\uffff{8}-\uffff{4}-4\uffff{3}-\uffff{4}-\uffff{12}|\uffff{4,})[^\uffff]*$/;
+  /^[^\uffff]*(?:\uffff{8}-\uffff{4}-4\uffff{3}-\uffff{4}-\uffff{12}|\uffff{21})[^\uffff]*$/;
 
 /** Returns null unless `generate` returns constant text around one random part. */
 function patternOf(generate: () => unknown): string | null {
@@ -30,12 +30,21 @@ function patternOf(generate: () => unknown): string | null {
   return RANDOM_ID.test(pattern) ? pattern : null;
 }
 
+const fits = (pattern: string | null, value: unknown): boolean =>
+  typeof value === 'string' &&
+  pattern?.length === value.length &&
+  pattern.split('').every((unit, at) => unit === VARIES || unit === value[at]);
+
 export class IdPatterns {
   /** In the order of the schema's generating defaults. */
   readonly #patterns: readonly (string | null)[];
 
   constructor(defaults: readonly (() => unknown)[]) {
-    this.#patterns = defaults.map((generate) => orElse(() => patternOf(generate), null));
+    const patterns = defaults.map((generate) => orElse(() => patternOf(generate), null));
+    // A device must not take another default's value, such as a padded counter, for an id.
+    const isAmbiguous = (pattern: string): boolean =>
+      defaults.some((generate, at) => !patterns[at] && fits(pattern, orElse(generate, null)));
+    this.#patterns = patterns.map((pattern) => (pattern && !isAmbiguous(pattern) ? pattern : null));
   }
 
   /** Returns null if no default generates a random id. */
@@ -45,10 +54,6 @@ export class IdPatterns {
   }
 
   match(text: string): boolean {
-    return this.#patterns.some(
-      (pattern) =>
-        pattern?.length === text.length &&
-        pattern.split('').every((unit, at) => unit === VARIES || unit === text[at]),
-    );
+    return this.#patterns.some((pattern) => fits(pattern, text));
   }
 }
