@@ -3,12 +3,15 @@
  * them unless another tab writes first.
  */
 
+import type { QueuedUpdate } from './api.js';
 import { type Entry, type EntryOf, frozen, type Pending, type StoreState } from './log/state.js';
 
 type QueueEntry = EntryOf<'queue'>;
 
 export class Drafts {
   #entries: QueueEntry[] = [];
+  /** A device caches its predictions by these objects, and each call of a burst looks at all drafts. */
+  readonly #updates = new WeakMap<QueueEntry, QueuedUpdate>();
   #stored = 0;
   #dropped = 0;
 
@@ -37,9 +40,18 @@ export class Drafts {
   /** Returns the drafts with a number above `last`. */
   after(last: number, state: StoreState): Pick<Pending, 'n' | 'update'>[] {
     const first = Math.max(last, state.n) + 1;
-    return this.#entries.slice(first - state.n - 1).map(({ operation, args, timeMs }, index) => {
+    return this.#entries.slice(first - state.n - 1).map((entry, index) => {
       const n = first + index;
-      return { n, update: frozen({ id: `${state.session}:${n}`, operation, args, timeMs }) };
+      return { n, update: this.#updateOf(entry, `${state.session}:${n}`) };
     });
+  }
+
+  #updateOf(entry: QueueEntry, id: string): QueuedUpdate {
+    let update = this.#updates.get(entry);
+    if (update?.id !== id) {
+      const { operation, args, timeMs } = entry;
+      this.#updates.set(entry, (update = frozen({ id, operation, args, timeMs })));
+    }
+    return update;
   }
 }
