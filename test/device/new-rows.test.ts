@@ -371,16 +371,19 @@ describe('the edit of a row that a pending update creates', () => {
       expect(await storedNotes(page)).to.deep.equal(['tiles']);
     }));
 
-  it('is linked by its first key after hundreds of other updates', () =>
+  it('is linked by its first key after hundreds of other updates and a reload', () =>
     play({}, async (page) => {
       await page.call('start', { id: 'stamp', notes: 'tiles' });
       const shownId = newIdIn(page);
+      await page.call('start', { id: 'given' });
       await Promise.all(
         Array.from({ length: 300 }, () => page.call('write', { id: 'old', notes: '' })),
       );
       await send(page);
-      await page.call('attach', { id: 'photo', link: `/reports/${shownId}` });
-      await send(page);
+      await page.store.close();
+      const later = { ...page, ...(await page.rows.open({})) };
+      await later.store.update('attach', { ws: 'w', id: 'photo', link: `/reports/${shownId}` });
+      await send(later);
       const stored = (await page.rows.query('all')) as { id: string; notes: string }[];
       const report = stored.find(({ notes }) => notes === 'tiles');
       expect(report?.id).to.not.equal(shownId);
@@ -388,6 +391,25 @@ describe('the edit of a row that a pending update creates', () => {
         { ws: 'w', id: 'photo', link: `/reports/${report?.id}` },
       ]);
     }));
+
+  for (const isQueued of [true, false]) {
+    it(`is found by its first key after 10 MB of other updates, ${isQueued ? 'behind' : 'without'} a queue`, () =>
+      play({}, async (page) => {
+        await page.call('start', { id: 'stamp' });
+        const shownId = newIdIn(page);
+        for (let count = 0; count < 100; count++)
+          await page.call('attach', { id: 'large', link: 'x'.repeat(100_000) });
+        if (!isQueued) await send(page);
+        await page.call('attach', { id: 'large', link: shownId });
+        await page.call('write', { id: shownId, notes: 'tiles' });
+        await send(page);
+        const stored = (await page.rows.query('all')) as { id: string; notes: string }[];
+        const report = stored.find(({ notes }) => notes === 'tiles');
+        expect(await page.rows.query('all', { table: 'photos' })).to.deep.equal([
+          { ws: 'w', id: 'large', link: report?.id },
+        ]);
+      }));
+  }
 
   it('shows all the time while the cluster gives its row another key', () =>
     play({}, async (page) => {

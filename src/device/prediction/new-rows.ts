@@ -7,10 +7,12 @@ import { isContainer, isSame } from '../../base/json/same-values.js';
 import type { RowKey } from '../../engine/merged/table.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { Drafts } from '../../offline/drafts.js';
+import { serialOf } from '../../offline/log/done.js';
 import type { Done, NewKey, Pending, Reason, StoreState } from '../../offline/log/state.js';
 import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
 import type { Arguments } from '../../wire/arguments.js';
 import { isDistinctive, isTime } from './distinctive.js';
+import { DoneCreators } from './done-creators.js';
 import { withMoves } from './key-moves.js';
 import type { LocalService } from '../local-service.js';
 import { creates, type Prediction, shownIn, type Write } from './prediction.js';
@@ -61,8 +63,7 @@ export class NewRows {
   readonly #user: string;
   readonly #held: HeldRows;
   readonly #linkable = new WeakMap<QueuedUpdate, readonly Value[]>();
-  /** The operations of which an update has had linkable values. */
-  readonly #linkableOperations = new Set<string>();
+  readonly #creators = new DoneCreators((update) => this.#linkableValuesOf(update).length > 0);
 
   constructor(service: LocalService, user: string, held: HeldRows) {
     this.#service = service;
@@ -90,7 +91,8 @@ export class NewRows {
     });
     const mentioned = new Set<Value>();
     let text: string | undefined;
-    for (const update of [...this.#earlyLinkables(state), ...earlier])
+    const creators = this.#creators.follow(state).map(({ update }) => update);
+    for (const update of new Set([...creators, ...earlier]))
       for (const value of this.#linkableValuesOf(update))
         if (
           (text ??= JSON.stringify(call.args)).includes(String(value)) &&
@@ -98,6 +100,16 @@ export class NewRows {
         )
           mentioned.add(value);
     return [...edited, ...Array.from(mentioned, (value) => ({ key: [value] }))];
+  }
+
+  /** Notes the done updates before the store forgets them. */
+  follow(state: StoreState): void {
+    this.#creators.follow(state);
+  }
+
+  /** Returns the updates with provisional keys that the store has forgotten, and that this tab still knows. */
+  forgottenCreators(state: StoreState): Done[] {
+    return this.#creators.follow(state).filter((done) => serialOf(done) <= state.forgotten);
   }
 
   /** Returns the last key value of each row that an update may write, apart from the counters that it adds to. */
@@ -200,21 +212,14 @@ export class NewRows {
   }
 
   /** Returns the done update that has shown a missing row under this key, before the cluster gave that row another key. */
-  #earlyCreatorOf(row: Row, { done }: StoreState): QueuedUpdate | undefined {
+  #earlyCreatorOf(row: Row, state: StoreState): QueuedUpdate | undefined {
     if (!row.key.some(isDistinctive) || this.#held.isStored(row.table, row.key) !== false)
       return undefined;
     const hasShownRow = ({ update }: Done): boolean =>
       this.#asCalled(update).some((write) => creates(write) && isOn(write, row)) &&
       this.#provisionalIn(update, MUCH_LATER_MS).some((value) => row.key.includes(value));
-    return done.slice(0, -DONE_SEARCHED).findLast(hasShownRow)?.update;
-  }
-
-  /** Returns the early done updates whose operation has provisional keys. To run all of them would delay a page's first update. */
-  #earlyLinkables({ done }: StoreState): QueuedUpdate[] {
-    const early = done.slice(0, -DONE_SEARCHED).map(({ update }) => update);
-    const latest = new Map(early.map((update) => [update.operation, update]));
-    for (const update of latest.values()) this.#linkableValuesOf(update);
-    return early.filter(({ operation }) => this.#linkableOperations.has(operation));
+    const early = [...this.forgottenCreators(state), ...state.done.slice(0, -DONE_SEARCHED)];
+    return early.findLast(hasShownRow)?.update;
   }
 
   /** Whether an update takes a row's key from its id or its random numbers, so that no other update can create that row. */
@@ -239,7 +244,6 @@ export class NewRows {
       // A value that lasts for longer than a second may be meant as it is.
       values = this.#provisionalIn(update, 1000, isDistinctive);
       this.#linkable.set(update, values);
-      if (values.length > 0) this.#linkableOperations.add(update.operation);
     }
     return values;
   }

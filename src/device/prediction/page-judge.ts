@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { TabContext } from '../../offline/context.js';
-import { isInRun } from '../../offline/log/done.js';
+import { asSent, isInRun } from '../../offline/log/done.js';
 import type { UpdateJudge } from '../../offline/sending/update-judge.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import type { LocalService } from '../local-service.js';
@@ -48,13 +48,15 @@ export class PageJudge implements UpdateJudge {
 
   readonly creates: UpdateJudge['creates'] = (...given) => this.#rows.creates(...given);
 
-  readonly judge: UpdateJudge['judge'] = (...given) =>
-    this.#rows.judge(...given, (id) => {
-      const { doneRuns, failed, pending } = this.#context.journal.state;
-      if (doneRuns.some((run) => isInRun(run, id))) return 'forgotten';
-      const open = [...failed, ...pending.map(({ update }) => update)];
+  readonly judge: UpdateJudge['judge'] = (edit, body, earlier) => {
+    const { state } = this.#context.journal;
+    const known = [...this.#rows.forgottenCreators(state).map(asSent), ...earlier];
+    return this.#rows.judge(edit, body, known, (id) => {
+      if (state.doneRuns.some((run) => isInRun(run, id))) return 'forgotten';
+      const open = [...state.failed, ...state.pending.map(({ update }) => update)];
       return open.some((update) => update.id === id) ? 'open' : 'gone';
     });
+  };
 
   readonly renewRowsOf: UpdateJudge['renewRowsOf'] = (edit) => {
     const { done, doneRuns, pending } = this.#context.journal.state;
@@ -73,8 +75,11 @@ export class PageJudge implements UpdateJudge {
     return this.#rows.keysNeededBy({ ...call, id }, state, drafts);
   };
 
-  /** Follows the store's connection. */
+  /** Follows the store's queue and connection. */
   advance(): void {
+    const { state } = this.#context.journal;
+    // A page that only reads need not run the done updates.
+    if (state.pending.length > 0) this.#rows.follow(state);
     const { frontend, connections } = this.#context.link;
     if (frontend === null || connections === this.#connection) return;
     this.#connection = connections;
