@@ -1,6 +1,7 @@
 /** A batch of the change feed carries the mark of rule A24 outside the arguments. */
 
 import { expect } from 'chai';
+import type { Origin, SessionId } from '../../src/base/ids.js';
 import { bodyOfAll, isAlias, type UpdateBody, updatesIn } from '../../src/log/record.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { bodyDigest } from '../../src/wire/digest.js';
@@ -16,7 +17,7 @@ const START = cursorText({
 });
 
 function updateOf(n: number, args: UpdateBody['args']): UpdateBody {
-  const [session, operation, user] = ['session-aaaaaaaaaaaa', 'issue', 'ann'];
+  const [session, operation, user] = ['session-aaaaaaaaaaaa' as SessionId, 'issue', 'ann'];
   const stamp = { physicalMs: n, logical: 0 };
   const digest = bodyDigest(operation, args, user, stamp, session);
   return { session, n, stamp, operation, args, user, digest };
@@ -24,7 +25,7 @@ function updateOf(n: number, args: UpdateBody['args']): UpdateBody {
 
 const entryOf = (updates: UpdateBody[]): HistoryEntry => ({
   record: {
-    origin: 'a.aaaaaaaa~1',
+    origin: 'a.aaaaaaaa~1' as Origin,
     seq: 1,
     prev: VectorTimestamp.zero,
     body: bodyOfAll(updates),
