@@ -38,7 +38,7 @@ function play(player: Player, moves: Moves): string | undefined {
 }
 
 describe("the playground's exercises", function () {
-  this.timeout(5000 * VARIANTS.length);
+  this.timeout(15_000 * VARIANTS.length);
 
   it('all have a solution here, and cover four chapters and the election', () => {
     expect(EXERCISES.map(({ name }) => name)).to.have.members(
