@@ -132,7 +132,7 @@ export const LIMITS = {
   soughtUpdates: 256,
   /**
    * Done updates, kept for a day. A restore may fail them all, so they fill half an outbox. Beyond: the oldest is
-   * dropped.
+   * dropped, once no queued edit needs a provisional key.
    */
   doneUpdates: 5000,
   doneBytes: 8 * 1024 * 1024,

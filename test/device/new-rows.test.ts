@@ -139,6 +139,18 @@ async function send({ tab, rows, store }: Sender): Promise<void> {
   await rows.drained(store);
 }
 
+/** Sends most of the queue, and leaves the last updates to a new tab. */
+async function reloadNearEnd({ tab, rows, store }: Sender): Promise<Sender> {
+  const { pending } = store.status.get();
+  const sent = store.outcome(pending.at(-15)?.id ?? '');
+  tab.goOnline();
+  await sent;
+  tab.goOffline();
+  expect(store.status.get().pending.length).to.be.above(1);
+  await store.close();
+  return { rows, ...(await rows.open()) };
+}
+
 async function retryAll(page: Sender): Promise<void> {
   for (const { id } of page.store.status.get().failed) await page.store.retry(id);
   await send(page);
@@ -393,7 +405,7 @@ describe('the edit of a row that a pending update creates', () => {
     }));
 
   for (const isQueued of [true, false]) {
-    it(`is found by its first key after 10 MB of other updates, ${isQueued ? 'behind' : 'without'} a queue`, () =>
+    it(`is found by its first key after 10 MB of other updates, ${isQueued ? 'in a queue that outlasts its tab' : 'in an open tab'}`, () =>
       play({}, async (page) => {
         await page.call('start', { id: 'stamp' });
         const shownId = newIdIn(page);
@@ -402,7 +414,7 @@ describe('the edit of a row that a pending update creates', () => {
         if (!isQueued) await send(page);
         await page.call('attach', { id: 'large', link: shownId });
         await page.call('write', { id: shownId, notes: 'tiles' });
-        await send(page);
+        await send(isQueued ? await reloadNearEnd(page) : page);
         const stored = (await page.rows.query('all')) as { id: string; notes: string }[];
         const report = stored.find(({ notes }) => notes === 'tiles');
         expect(await page.rows.query('all', { table: 'photos' })).to.deep.equal([

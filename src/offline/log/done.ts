@@ -65,7 +65,7 @@ export function remember(
   state.changes++;
   state.done.push(done);
   state.doneBytes += bytesOf(done);
-  while (isOverfull(state, stampMs)) {
+  while (isOverfull(state, stampMs) && !isNeededForKeys(state)) {
     const oldest = state.done.shift() as Done;
     state.doneBytes -= bytesOf(oldest);
     state.forgotten = serialOf(oldest);
@@ -78,6 +78,14 @@ const isOverfull = ({ done, doneBytes }: StoreState, nowMs: number): boolean =>
   done.length > LIMITS.doneUpdates ||
   doneBytes > LIMITS.doneBytes ||
   (done.length > LATEST_UPDATES && (done[0]?.stampMs ?? 0) < nowMs - MEMORY_MS);
+
+/** Only a done update shows the final key of its row, so the done updates may grow by one outbox while an edit or link waits (rule A47). */
+const isNeededForKeys = ({ done, doneBytes, pending }: StoreState): boolean =>
+  done.length <= LIMITS.doneUpdates + LIMITS.outboxUpdates &&
+  doneBytes <= LIMITS.doneBytes + LIMITS.outboxBytes &&
+  pending.some(({ newKeys }) =>
+    newKeys?.some(({ creator, isProvisional }) => isProvisional || creator === undefined),
+  );
 
 /** Keeps enough of a done update to notice its loss, and nothing of its contents. */
 function keepId({ doneRuns }: StoreState, { update, n, stampMs = 0 }: Done): void {
