@@ -1,5 +1,6 @@
 /** Compares typed statements with Kysely's own execution on SQLite, and with the values that were written. */
 
+import { runInThisContext } from 'node:vm';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import {
@@ -373,7 +374,18 @@ describe('the rows of typed statements', () => {
       transformResult,
     });
     const log: unknown[] = [];
+    const without = (name: string, { rows }: { rows: object[] }) => ({
+      rows: rows.map((row) => ({ ...row, [name]: null })),
+    });
+    // The build would put parentheses around the parameter.
+    const fromSource = (source: string) =>
+      pluginOf(runInThisContext(source) as KyselyPlugin['transformResult']);
     const changing = [
+      fromSource('async a => { for (const r of a.result.rows) r.word = 1; return a.result; }'),
+      pluginOf(async ({ result }) => without('word', result)),
+      pluginOf(async (args) => {
+        return without('WORD'.toLowerCase(), { ...args.result });
+      }),
       new ParseJSONResultsPlugin(),
       pluginOf(async ({ result }) => ({ ...result, rows: [] })),
       pluginOf(async ({ result }) => ({ rows: result.rows.map((row) => ({ ...row, word: 1 })) })),
@@ -428,15 +440,24 @@ describe('the rows of typed statements', () => {
       ...result,
       rows: result.rows.map((row) => ({ ...row })),
     }));
-    for (const plugin of [logger, meter, missing, copier, new (class extends CamelCasePlugin {})()])
+    const harmless = [
+      ...[logger, meter, missing, copier, new (class extends CamelCasePlugin {})()],
+      fromSource('async a => { await String(a.queryId); return a.result; }'),
+      pluginOf(async ({ result }) => ({ ...result })),
+      pluginOf(async ({ result }) => ({ rows: result.rows })),
+      pluginOf(async ({ result }) => (await Promise.resolve(log.push(1)), result)),
+      pluginOf(async (args) => {
+        await Promise.resolve(log.push(args.result.rows.length));
+        return { ...args.result };
+      }),
+    ];
+    for (const plugin of harmless)
       expect(rowsOf(words.withPlugin(plugin), 'check')).to.deep.equal(rowsOf(words));
     const undecidable = [
       pluginOf(async ({ result }) => {
         await Promise.resolve(measure(result.rows));
         return result;
       }),
-      pluginOf(async ({ result }) => ({ ...result })),
-      pluginOf(async ({ result }) => ({ rows: result.rows })),
       pluginOf(async (args) => await logger.transformResult(args)),
     ];
     for (const plugin of undecidable) {

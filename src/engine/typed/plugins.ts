@@ -167,18 +167,28 @@ const hasJsonText = (value: unknown): boolean =>
 const COUNTS_ROWS = /\b(?:\w+\.)?result\.rows\.length\b/g;
 /** A call that only prints. Its arguments hold no assignment and no further call. */
 const PRINTS = /\b(?:JSON\.stringify|(?:console|log|logger)\.(?:debug|info|log|table))\([^()=]*\)/g;
+const COPIES_RESULT = /\{\s*(?:\.{3}(?:\w+\.)?result|rows:\s*(?:\w+\.)?result\.rows),?\s*\}/g;
+const ENDS_WITH_RESULT =
+  /(?:\breturn\s+|,\s*|^\s*=>[\s(]*)(?:Promise\.resolve\(\s*)?(?:\w+\.)?result\)?[;\s}]*$/;
+
+/** Whether code ends among the arguments of a call, as `decode(key` does. */
+function endsInCall(code: string): boolean {
+  const flattened = code.replaceAll(/\([^()]*\)/g, '_');
+  return flattened === code ? /[\w$.\]](?<!\breturn)\s*\(/.test(code) : endsInCall(flattened);
+}
 
 /** Returns whether a function at most counts or prints its rows, and then returns its result. A trial would repeat that output. */
 function onlyObserves(source: string): boolean {
-  const body = source
+  const declared = source.replace(/^(?:async\s+)?(\w+)(?=\s*=>)/, '($1)');
+  const body = declared
     .replace(/^[^)]*\)/, '')
     .replaceAll(COUNTS_ROWS, '')
-    .replaceAll(PRINTS, '');
-  const ending = /(?:\breturn\s+|,\s*)(?:Promise\.resolve\()?(?:\w+\.)?result\)?[;\s}]*$/.exec(
-    body,
-  );
+    .replaceAll(PRINTS, '')
+    .replaceAll(COPIES_RESULT, ' result');
+  const ending = ENDS_WITH_RESULT.exec(body);
   if (ending === null) return false;
-  const [, parameter = 'result'] = /^[^(]*\(\s*(\w+)/.exec(source) ?? [];
+  const before = body.slice(0, ending.index);
+  const [, parameter = 'result'] = /^[^(]*\(\s*(\w+)/.exec(declared) ?? [];
   const escapes = new RegExp(`\\b(?:result|rows|${parameter}(?!\\.queryId))\\b`);
-  return !escapes.test(body.slice(0, ending.index));
+  return !escapes.test(before) && !(ending[0].startsWith(',') && endsInCall(before));
 }
