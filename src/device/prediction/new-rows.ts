@@ -46,6 +46,9 @@ const isOn = (write: Write, { table, key }: Row): boolean =>
   (write.method === 'removeAll' || write.key.length === key.length) &&
   write.key.every((value, at) => value === key[at]);
 
+const updatesOf = (entries: readonly Pick<Pending, 'update'>[]): QueuedUpdate[] =>
+  entries.map(({ update }) => update);
+
 const valuesIn = (value: unknown): unknown[] =>
   isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
 
@@ -73,11 +76,12 @@ export class NewRows {
 
   /** Returns the new rows that a call edits, and the provisional keys that its arguments mention. */
   keysNeededBy(call: QueuedUpdate, state: StoreState, drafts: Drafts): NewKey[] {
-    const earlier = [
-      ...state.done.slice(-DONE_SEARCHED).map(({ update }) => update),
-      ...state.failed,
-      ...[...state.pending, ...drafts.after(0, state)].map(({ update }) => update),
-    ];
+    // Each call of a burst passes over the whole queue, and `concat` copies a long list faster than a spread.
+    const earlier = updatesOf(state.done.slice(-DONE_SEARCHED)).concat(
+      state.failed,
+      updatesOf(state.pending),
+      updatesOf(drafts.after(0, state)),
+    );
     const edited = editsIn(this.#asCalled(call)).flatMap((edit) => {
       const creator = this.#creatorOf(edit, earlier) ?? this.#earlyCreatorOf(edit, state);
       if (creator === undefined) return [];
@@ -91,8 +95,7 @@ export class NewRows {
     });
     const mentioned = new Set<Value>();
     let text: string | undefined;
-    const creators = this.#creators.follow(state).map(({ update }) => update);
-    for (const update of new Set([...creators, ...earlier]))
+    for (const update of updatesOf(this.#creators.follow(state)).concat(earlier))
       for (const value of this.#linkableValuesOf(update))
         if (
           (text ??= JSON.stringify(call.args)).includes(String(value)) &&

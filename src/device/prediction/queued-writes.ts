@@ -45,10 +45,13 @@ export class QueuedWrites {
     const stored = state.pending.map(({ n, update, body, completed, newKeys }) => {
       const shown = (args?: Arguments): Prediction =>
         shownIn(service.predict(update, user, { args }));
-      if (newKeys === undefined)
-        return { n, prediction: shown().length > 0 ? shown() : shown(body?.args ?? completed) };
-      const moves = new Map(newKeys.flatMap(movesFor));
+      if (newKeys === undefined) {
+        const asCalled = shown();
+        return { n, prediction: asCalled.length > 0 ? asCalled : shown(body?.args ?? completed) };
+      }
       const prediction = shown(completed);
+      if (!newKeys.some(({ isProvisional }) => isProvisional)) return { n, prediction };
+      const moves = new Map(newKeys.flatMap(movesFor));
       return {
         n,
         prediction: moves.size === 0 ? prediction : (withMoves(prediction, moves) as Prediction),
