@@ -50,7 +50,8 @@ describe('a batch with marked updates', () => {
 
     it(`returns the bodies of the log for a replay (${updates.length} updates)`, () => {
       const bounds = { after: START, start: START, cursor: START, isCaughtUp: true, isEnd: false };
-      const batch = decodeBatch(encodeBatch({ ...bounds, entries: [entryOf(updates)] }));
+      const entries = [withHiddenMarks(entryOf(updates))];
+      const batch = decodeBatch(encodeBatch({ ...bounds, entries }));
       expect(batch.records[0]?.updates.map(({ body }) => body)).to.deep.equal(updates);
       const changes = changesIn(batch);
       expect(changes.map(({ args }) => args)).to.deep.equal(expected);

@@ -9,7 +9,7 @@ import { withoutMark } from '../random-mark.js';
 import type { Change } from './change.js';
 import { type Cursor, cursorEnding, readCursor } from './cursor.js';
 import { decodeAs, encodeAs, entries, type Execution, type HistoryEntry } from './entry.js';
-import { withHiddenMarks, withRestoredMark } from './hidden-mark.js';
+import { withRestoredMark } from './hidden-mark.js';
 
 interface BatchBounds {
   /** The cursor that was asked for, or else the start of the history. */
@@ -62,8 +62,7 @@ const batch = fields<SentBatch>({
   entries,
 });
 
-export const encodeBatch = (value: SentBatch): Uint8Array =>
-  encodeAs(batch, { ...value, entries: value.entries.map(withHiddenMarks) });
+export const encodeBatch = (value: SentBatch): Uint8Array => encodeAs(batch, value);
 
 /** Throws HearsayError: VERSION for a newer format, INVALID for other bytes. */
 export function decodeBatch(bytes: Uint8Array): ChangeBatch {

@@ -1,6 +1,6 @@
 /**
- * Moves the mark of rule A24 out of an update's arguments while the update travels in a batch. A reader of release 0.4.0
- * would show the mark as an argument. That reader ignores the result of a causal update, and its archive stores the batch whole.
+ * Moves the mark of rule A24 out of an update's arguments while the update travels to a follower of the feed. A reader
+ * of release 0.4.0 would show the mark as an argument, but ignores the result of a causal update.
  */
 
 import { bodyOfAll, isAlias, type UpdateBody, updatesIn } from '../../log/record.js';

@@ -7,6 +7,7 @@ import { causalPart } from '../../../timestamp/vector-timestamp.js';
 import { isBranch, isListed } from '../../../replica/questions.js';
 import { positionOfSnapshot } from '../../../wire/history/cursor.js';
 import { encodeBatch } from '../../../wire/history/batch.js';
+import { withHiddenMarks } from '../../../wire/history/hidden-mark.js';
 import { Positions } from '../../../wire/history/position.js';
 import type { Segment } from '../../../wire/history/segment.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
@@ -122,7 +123,10 @@ export class ChangeFeed implements DriverPart {
     try {
       const batch = await this.#batchFor(link, request);
       const isIdle = batch.entries.length === 0 && !batch.isEnd;
-      for (const piece of splitReply(encodeBatch(batch)))
+      // An archiver never follows. Its batches keep the marks, because release 0.4.0 would replay them with other numbers.
+      const isFollower = request.until === null;
+      const entries = isFollower ? batch.entries.map(withHiddenMarks) : batch.entries;
+      for (const piece of splitReply(encodeBatch({ ...batch, entries })))
         links.send(link, { kind: 'changes', requestId, ...piece, isIdle });
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
