@@ -377,10 +377,22 @@ describe('the rows of typed statements', () => {
     const without = (name: string, { rows }: { rows: object[] }) => ({
       rows: rows.map((row) => ({ ...row, [name]: null })),
     });
-    // The build would put parentheses around the parameter.
+    const nothing = { rows: [] };
+    // The build would add parentheses and semicolons.
     const fromSource = (source: string) =>
       pluginOf(runInThisContext(source) as KyselyPlugin['transformResult']);
     const changing = [
+      fromSource('({ result }) => Promise.resolve(result.rows.pop()).then(() => result)'),
+      fromSource(
+        'async ({ result }) => { try { return { rows: [] } } catch (e) { return result } }',
+      ),
+      fromSource('async ({ result }) => { result.rows.length = 0; return { ...result }; }'),
+      fromSource('async ({ result, result: { rows: all } }) => { all.pop(); return result; }'),
+      fromSource('async a => { const { result } = a; await result.rows.pop(); return result; }'),
+      pluginOf(async ({ result }) => {
+        if (result.rows.length > 0) return nothing;
+        return result;
+      }),
       fromSource('async a => { for (const r of a.result.rows) r.word = 1; return a.result; }'),
       pluginOf(async ({ result }) => without('word', result)),
       pluginOf(async (args) => {
@@ -443,6 +455,12 @@ describe('the rows of typed statements', () => {
     const harmless = [
       ...[logger, meter, missing, copier, new (class extends CamelCasePlugin {})()],
       fromSource('async a => { await String(a.queryId); return a.result; }'),
+      fromSource('async a => { const { result, queryId } = a; await queryId; return result; }'),
+      fromSource('async a => { await a.result.numAffectedRows; return a.result; }'),
+      fromSource('async a => { if (!a.queryId) return a.result; await 1; return a.result; }'),
+      fromSource('async a => { await (a.result.rows.length + " rows"); return a.result; }'),
+      pluginOf(async ({ result }) => ({ ...result, rows: [...result.rows] })),
+      pluginOf((args) => Promise.resolve(log.push(1)).then(() => args.result)),
       pluginOf(async ({ result }) => ({ ...result })),
       pluginOf(async ({ result }) => ({ rows: result.rows })),
       pluginOf(async ({ result }) => (await Promise.resolve(log.push(1)), result)),

@@ -16,6 +16,7 @@ import {
 import { jsonIn, orElse } from '../../base/or-else.js';
 import { isContainer, isSame } from '../../base/json/same-values.js';
 import { type Columns, nestedColumnsOf, type TableColumns } from './encodings.js';
+import { continuesLater, onlyObserves, onlyReturnsResult, sourceOf } from './plugin-source.js';
 import { resultColumnsOf } from './result-columns.js';
 
 interface Transformation {
@@ -94,19 +95,10 @@ const lostNames = (written: Columns, returned: Columns): string[] =>
 export const SKIPPED_PLUGIN =
   "a plugin's transformResult does not run: remove it, and change the rows in the service";
 
-/** The source of a `transformResult` that only returns its result. Calling the function could have effects. */
-const RETURNS_RESULT =
-  /^[^;]*?(?:\)\s*\{\s*return|=>(?:\s*\{\s*return)?)\s*(?:Promise\.resolve\()?(?:\w+\.)?result\)?[;\s}]*$/;
-
-const COMMENTS = /\/\*[^]*?\*\/|(?<![:'"`])\/\/.*/g;
-
-const sourceOf = (plugin: { transformResult: unknown }): string =>
-  String(plugin.transformResult).replaceAll(COMMENTS, '');
-
 const skippedPluginsOf = (statement: OperationNode): KyselyPlugin[] =>
   (transformations?.get(statement)?.plugins ?? []).filter(
     (plugin) =>
-      typeof plugin.transformResult === 'function' && !RETURNS_RESULT.test(sourceOf(plugin)),
+      typeof plugin.transformResult === 'function' && !onlyReturnsResult(sourceOf(plugin)),
   );
 
 /** Whether a plugin of the statement does anything with its result. */
@@ -116,9 +108,6 @@ export const skipsPlugin = (statement: OperationNode): boolean =>
 /** Returns false only if the statement's plugins would have left these decoded rows as they are. */
 export const pluginsMayChange = (statement: OperationNode, rows: readonly UnknownRow[]): boolean =>
   rows.length > 0 && skippedPluginsOf(statement).some((each) => mayChange(each, statement, rows));
-
-/** Code that goes on after a promise cannot have a trial. */
-const GOES_ON = /\b(?:await|yield|then)\b/;
 
 function mayChange(
   plugin: KyselyPlugin,
@@ -133,7 +122,7 @@ function mayChange(
   const source = sourceOf(plugin);
   if (onlyObserves(source)) return false;
   const queryId = transformations?.get(statement)?.queryId;
-  return queryId === undefined || GOES_ON.test(source) || !keepsRows(plugin, queryId, rows);
+  return queryId === undefined || continuesLater(source) || !keepsRows(plugin, queryId, rows);
 }
 
 /** Runs a plugin on a copy of the rows. Its promise cannot be read in time, so the trial compares the lists that it derives. */
@@ -163,32 +152,3 @@ const hasJsonText = (value: unknown): boolean =>
   typeof value === 'string'
     ? /^[[{]/.test(value) && jsonIn(value) !== undefined
     : isContainer(value) && Object.values(value).some(hasJsonText);
-
-const COUNTS_ROWS = /\b(?:\w+\.)?result\.rows\.length\b/g;
-/** A call that only prints. Its arguments hold no assignment and no further call. */
-const PRINTS = /\b(?:JSON\.stringify|(?:console|log|logger)\.(?:debug|info|log|table))\([^()=]*\)/g;
-const COPIES_RESULT = /\{\s*(?:\.{3}(?:\w+\.)?result|rows:\s*(?:\w+\.)?result\.rows),?\s*\}/g;
-const ENDS_WITH_RESULT =
-  /(?:\breturn\s+|,\s*|^\s*=>[\s(]*)(?:Promise\.resolve\(\s*)?(?:\w+\.)?result\)?[;\s}]*$/;
-
-/** Whether code ends among the arguments of a call, as `decode(key` does. */
-function endsInCall(code: string): boolean {
-  const flattened = code.replaceAll(/\([^()]*\)/g, '_');
-  return flattened === code ? /[\w$.\]](?<!\breturn)\s*\(/.test(code) : endsInCall(flattened);
-}
-
-/** Returns whether a function at most counts or prints its rows, and then returns its result. A trial would repeat that output. */
-function onlyObserves(source: string): boolean {
-  const declared = source.replace(/^(?:async\s+)?(\w+)(?=\s*=>)/, '($1)');
-  const body = declared
-    .replace(/^[^)]*\)/, '')
-    .replaceAll(COUNTS_ROWS, '')
-    .replaceAll(PRINTS, '')
-    .replaceAll(COPIES_RESULT, ' result');
-  const ending = ENDS_WITH_RESULT.exec(body);
-  if (ending === null) return false;
-  const before = body.slice(0, ending.index);
-  const [, parameter = 'result'] = /^[^(]*\(\s*(\w+)/.exec(declared) ?? [];
-  const escapes = new RegExp(`\\b(?:result|rows|${parameter}(?!\\.queryId))\\b`);
-  return !escapes.test(before) && !(ending[0].startsWith(',') && endsInCall(before));
-}
