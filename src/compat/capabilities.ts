@@ -19,6 +19,7 @@ export const RELEASES = {
   '0.3.0': { protocol: 7, cluster: 5 },
   '0.4.0': { protocol: 8, cluster: 6 },
   '0.5.0': { protocol: 9, cluster: 6 },
+  next: { protocol: 10, cluster: 6 },
 } as const;
 
 const CAPABILITIES = {
