@@ -1,4 +1,4 @@
-/** Builds the previous release from Git's history, with its own locked packages: `build-previous.mjs NEW_FOLDER`. */
+/** Builds a release from Git's history, with its own locked packages. The default is the previous release. */
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
@@ -11,9 +11,13 @@ function fail(message) {
 }
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const commit = readFileSync(join(root, 'test/compat/releases/previous-commit.txt'), 'utf8').trim();
-const [folder] = process.argv.slice(2);
-if (folder === undefined || existsSync(folder)) fail('usage: build-previous.mjs NEW_FOLDER');
+const previous = readFileSync(
+  join(root, 'test/compat/releases/previous-commit.txt'),
+  'utf8',
+).trim();
+const [folder, commit = previous] = process.argv.slice(2);
+if (folder === undefined || existsSync(folder))
+  fail('usage: build-previous.mjs NEW_FOLDER [COMMIT]');
 
 const sources = spawnSync('git', ['archive', commit], { cwd: root, maxBuffer: 2 ** 30 });
 if (sources.status !== 0) fail(`this checkout lacks commit ${commit}: run "git fetch --unshallow"`);

@@ -8,7 +8,7 @@ import { runJob } from './testing/job.mjs';
 import { LEVELS, listTests } from './testing/levels.mjs';
 import { testsOfSource, testsWithin } from './testing/paths.mjs';
 import { Progress } from './testing/progress.mjs';
-import { digestOfInputs, storedResult, storeResult } from './testing/results.mjs';
+import { latestResult, StoredResults } from './testing/results.mjs';
 import { jobsOf, recordTimes } from './testing/schedule.mjs';
 import { Turns, watchIdleCores } from './testing/turns.mjs';
 
@@ -22,7 +22,8 @@ const HELP = `Usage: npm test -- [PATH…] [OPTIONS]
   --resume        skip the files that have passed with the same sources
   --record        write the files' times to test/times.txt
 
-TEST_JOBS fixes the number of processes. With TEST_SKIPS=fail, a skipped test counts as a failure.`;
+TEST_JOBS fixes the number of processes. With TEST_SKIPS=fail, a skipped test counts as a failure.
+SEARCH_RESULTS names the folder for the results of the level search (default: ~/.cache/hearsay-search).`;
 
 /** These tests skip without the right to create namespaces, which no installed program can give. */
 const NEEDS_PRIVILEGES = /^(integration\/namespaces|platform\/journal\/journal-process)\./;
@@ -81,7 +82,7 @@ function choose(tests) {
       ? tests.filter((test) => named.has(test))
       : ofLevels(tests, flags.failed ? LEVELS : ['quick']);
   if (!flags.failed) return chosen;
-  const failed = chosen.filter(({ id }) => storedResult(id)?.failed.length > 0);
+  const failed = chosen.filter(({ id }) => latestResult(id)?.failed.length > 0);
   return failed.length > 0 ? failed : exit(0, 'No test file has failed.');
 }
 
@@ -95,10 +96,10 @@ function withSkipsJudged(result) {
 const isComplete = ({ failed, skipped }) => failed.length + skipped.length === 0;
 
 function onResult(reported, output) {
-  const result = { ...withSkipsJudged(reported), inputs };
+  const result = withSkipsJudged(reported);
   results.set(result.id, result);
   // A part of a file's tests cannot show that the file passes.
-  if (flags.grep === undefined || result.failed.length > 0) storeResult(result);
+  if (flags.grep === undefined || result.failed.length > 0) stored.add(result);
   progress.showFailures(result, output);
   if (flags.bail && result.failed.length > 0) bail.abort();
 }
@@ -122,11 +123,11 @@ delete process.env.NODE_EXTRA_CA_CERTS;
 
 const { tests, problems } = listTests();
 const chosen = choose(tests);
-const inputs = digestOfInputs();
+const stored = new StoredResults(chosen);
 const results = new Map(
   (flags.resume ? chosen : [])
-    .map(({ id }) => [id, storedResult(id)])
-    .filter(([, result]) => result?.inputs === inputs && isComplete(result)),
+    .map(({ id }) => [id, stored.get(id)])
+    .filter(([, result]) => result !== null && isComplete(result)),
 );
 const progress = new Progress(chosen, results);
 const bail = new AbortController();

@@ -1,4 +1,4 @@
-/** The build in PREVIOUS_RELEASE reads the feed of this build's cluster, whose update has the mark of rule A24. */
+/** Earlier releases read the feed of this build's cluster, whose update has the mark of rule A24. */
 
 import { resolve } from 'node:path';
 import { expect } from 'chai';
@@ -9,10 +9,9 @@ import { until } from '../tools/cli/hearsay-process.js';
 import { PATIENT } from './answers.js';
 import { Installation } from './installation.js';
 
-const BUILD = process.env['PREVIOUS_RELEASE'];
 const SERVICE = { name: 'raffle' };
 
-describe('an update with final random numbers', () => {
+function testReaders(checkout: string | undefined): void {
   let old: Installation;
   let now: Installation;
   let client: Library.Client;
@@ -39,8 +38,8 @@ describe('an update with final random numbers', () => {
   }
 
   before(async function () {
-    if (!BUILD) return this.skip();
-    [old, now] = [new Installation(resolve(BUILD)), new Installation()];
+    if (!checkout) return this.skip();
+    [old, now] = [new Installation(resolve(checkout)), new Installation()];
     opened.push(old, now);
     const { url, reader } = await serve(now.path('data'));
     client = reader;
@@ -59,7 +58,7 @@ describe('an update with final random numbers', () => {
     for (const each of opened.reverse()) await each.close();
   });
 
-  it('reaches a follower of the previous release without its mark', async () => {
+  it('reaches a follower of that release without its mark', async () => {
     const args: unknown[] = [];
     for await (const change of client.changes({ follow: true })) {
       args.push(change.args);
@@ -68,13 +67,18 @@ describe('an update with final random numbers', () => {
     expect(args).to.deep.equal([{ note: 'first' }]);
   });
 
-  it('is restored exactly from an archive that the previous release has written', async () => {
+  it('is restored exactly from an archive that that release has written', async () => {
     expect(await restoreWith(now)).to.deep.equal(tickets);
   });
 
-  it('is never restored with other numbers by the previous release', async () => {
+  it('is never restored with other numbers by that release', async () => {
     const outcome = await restoreWith(old);
     if (typeof outcome === 'string') expect(outcome).to.match(/cannot be replayed.*!random/);
     else expect(outcome).to.deep.equal(tickets);
   });
-});
+}
+
+// 0.4.0 is the last release that does not know the mark.
+for (const variable of ['RELEASE_0_4_0', 'PREVIOUS_RELEASE'])
+  describe(`with the build in ${variable}, an update with final random numbers`, () =>
+    testReaders(process.env[variable]));

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { type CrashTestOptions, testCrashes } from '../../lab/crash/crash-test.js';
+import { type CrashTestOptions, SUBJECTS, testCrashes } from '../../lab/crash/crash-test.js';
 
 export async function expectNoFindings(
   options: CrashTestOptions,
@@ -11,4 +11,14 @@ export async function expectNoFindings(
   );
   expect(described).to.deep.equal([]);
   expect(states).to.be.at.least(leastStates);
+}
+
+/** Adds a test for each subject, with its share of the states. */
+export function testAllSubjects(allStates: number): void {
+  const weights = SUBJECTS.reduce((sum, { weight }) => sum + weight, 0);
+  for (const { name, weight } of SUBJECTS) {
+    const states = Math.floor((allStates * weight) / weights);
+    it(`passes ${states} states of ${name}`, () =>
+      expectNoFindings({ subjects: [name], states, seed: 1 }, states)).timeout(30 * 60_000);
+  }
 }

@@ -1,23 +1,3 @@
-import { spawnSync } from 'node:child_process';
-import { expect } from 'chai';
-import { PROGRAM } from '../tools/cli/hearsay-process.js';
+import { testSeeds } from './seed-range.js';
 
-const SEEDS = 2000;
-const SEEDS_PER_PROCESS = 100;
-const TIMEOUT_MS = 3_600_000;
-
-describe('the simulator finds no violation', function () {
-  this.timeout(TIMEOUT_MS);
-
-  for (let first = 1; first <= SEEDS; first += SEEDS_PER_PROCESS) {
-    it(`in ${SEEDS_PER_PROCESS} seeds from ${first}`, () => {
-      const line = `sim --seed ${first} --seeds ${SEEDS_PER_PROCESS} --jobs 1`;
-      const { status, stdout, stderr } = spawnSync(
-        process.execPath,
-        [PROGRAM, ...line.split(' ')],
-        { encoding: 'utf8', timeout: TIMEOUT_MS },
-      );
-      expect(status, stdout + stderr).to.equal(0);
-    });
-  }
-});
+describe('the simulator finds no violation', () => testSeeds(2000));

@@ -113,6 +113,30 @@ describe('build and test scripts', () => {
     expect(runs()).to.equal('11');
   });
 
+  it('resume the search in another clone with another manual, but not with other code', async () => {
+    const first = project;
+    const search = async (): Promise<string> => {
+      project.write('test/levels.txt', 'search a/ slices=2');
+      add('a/one', PASSES.repeat(2));
+      const env = { SEARCH_RESULTS: first.path('results') };
+      return (await run('--level search --resume', env)).stdout;
+    };
+    expect(await search()).to.include('Test files: 2\n');
+    project = new ProjectCopy(TOOL_FILES);
+    try {
+      project.linkModules();
+      for (const page of ['README.md', 'docs/picture.svg', 'src/DESIGN.md'])
+        project.write(page, 'new');
+      expect(await search()).to.include('of which 2 have passed before');
+      for (const input of ['src/new.ts', 'db/new.csv', 'package-lock.json']) {
+        project.write(input, '');
+        expect(await search(), input).to.include('Test files: 2\n');
+      }
+    } finally {
+      first.remove();
+    }
+  });
+
   it('fail for a skipped suite only if asked to, also if it was skipped in an earlier run', async () => {
     const skips = `describe('tool', () => { before(function () { this.skip(); }); describe('inner', () => { ${PASSES} }); });`;
     add('a/one', `${PASSES}${skips}`);

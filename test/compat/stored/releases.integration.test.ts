@@ -1,35 +1,3 @@
-/** The data of every release open whole. first-release.integration.test.ts covers the first release. */
+import { testReleaseData } from './release-data.js';
 
-import { expect } from 'chai';
-import { LonePostgres } from '../../../bench/beside/lone-postgres.js';
-import { executablePath } from '../../tools/page/browser.js';
-import { Installation } from '../installation.js';
-import { recorded, RELEASED } from '../releases.js';
-import { fixturesIn, openFixture } from './open-fixture.js';
-
-describe('the data', () => {
-  let installation: Installation;
-  let postgres: LonePostgres | null = null;
-
-  before(() => {
-    installation = new Installation();
-  });
-
-  after(async () => {
-    await installation.close();
-    await postgres?.close();
-  });
-
-  for (const [release] of RELEASED.slice(1)) {
-    const folder = recorded(release);
-    const fixtures = fixturesIn(folder);
-    expect(fixtures, `${release} lacks fixtures: run "npm run record"`).to.have.length.above(5);
-    for (const [name, fixture] of fixtures) {
-      it(`of ${release} open whole: ${name}`, async function () {
-        if (fixture.device?.databases && executablePath === undefined) this.skip();
-        if (fixture.postgres && (postgres ??= await LonePostgres.start()) === null) this.skip();
-        await openFixture({ folder, installation, postgres }, fixture);
-      });
-    }
-  }
-});
+describe('the data', () => testReleaseData('ci'));

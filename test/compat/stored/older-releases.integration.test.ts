@@ -1,0 +1,3 @@
+import { testReleaseData } from './release-data.js';
+
+describe('the further data', () => testReleaseData('full'));
