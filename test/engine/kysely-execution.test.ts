@@ -519,6 +519,64 @@ describe('the rows of typed statements', () => {
     }
   });
 
+  it('give the same rows with -> as with ->>, wherever the path stands', () => {
+    const statementsWith = (arrow: '->' | '->>'): Compilable[] => {
+      const at = (...steps: string[]) => sql<never>`${pathOf('card', arrow, steps)}`;
+      const [number, text, flag] = [at('size'), at('home', 'city'), at('home', 'main')];
+      const from = kysely.selectFrom('people');
+      const ids = people.select('id');
+      const sizes = from.select(['id', number.as('n')]);
+      const inner = kysely.selectFrom(
+        from.select(['id', number.as('n'), text.as('word')]).as('own'),
+      );
+      const orZero = eb.fn<number>('coalesce', [number, eb.val(0)]);
+      return [
+        ids.where(eb.between(pathOf('card', arrow, ['size']), 5, 9)),
+        ids.where(eb.between(eb.val(9), number, 20)),
+        ids.where(flag),
+        ids.where(eb.not(flag)),
+        ids.where(eb.fn('lower', [text]), '=', 'york'),
+        ids.where(text, '=', eb.fn<never>('char', [eb.val(55)])),
+        ids.where(orZero, '>', 9),
+        ids.where('word', 'in', from.select(text.as('v'))),
+        ids.where(eb(eb.refTuple(text, number), '=', eb.tuple('York', 10) as never)),
+        people.select(eb(text, '||', arrow === '->' ? text : eb.parens(text)).as('v')),
+        people.select(eb.fn('length', [text]).as('v')),
+        people.select(eb.fn('nullif', [text, eb.val('York')]).as('v')),
+        people.select(eb.case(text.$castTo<string>()).when('York').then(1).else(2).end().as('v')),
+        people.select(eb.case().when(flag).then(text).end().as('v')),
+        people.select(
+          eb.fn
+            .agg('rank')
+            .over((over) => over.orderBy(number))
+            .as('v'),
+        ),
+        from.select([number, text, flag].map((each, n) => eb.fn.agg('max', [each]).as(`v${n}`))),
+        from.select(eb.fn.agg('sum', [flag]).as('v')),
+        sizes.orderBy('n').orderBy('id'),
+        sizes.unionAll(sizes).orderBy('n').orderBy('id').limit(3),
+        from.select('word').intersect(from.select(text.as('word'))),
+        from.select(text.as('word')).intersect(from.select(sql<never>`word`.as('word'))),
+        inner.selectAll().orderBy('n').orderBy('id'),
+        inner.select('id').where(sql.ref('word'), '=', 'York'),
+        kysely
+          .with('own', () => from.select(orZero.as('n')))
+          .selectFrom('own')
+          .select('n')
+          .where('n', '>', 9),
+      ];
+    };
+    const expected = statementsWith('->>');
+    for (const [at, statement] of statementsWith('->').entries()) {
+      const rows = rowsOf(expected[at] as Compilable);
+      expect(rows).to.not.have.length(0);
+      expect(rowsOf(statement, 'check'), statement.compile().sql).to.deep.equal(rows);
+    }
+    const words = kysely.selectFrom('people').select('word');
+    const cities = kysely.selectFrom('people').select(sql`${city}`.as('word'));
+    expect(() => rowsOf(words.union(cities).orderBy('word'))).to.throw('the path with ->>');
+  });
+
   it('decode a part that z.custom or a transform declares, or fail', () => {
     const own = (pathOf('card', '->>', ['own']) as unknown as ReturnType<typeof sql>).as('v');
     expect(rowsOf(people.select(own))).to.deep.equal(PEOPLE.map(({ card }) => ({ v: card.own })));

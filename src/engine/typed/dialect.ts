@@ -35,18 +35,17 @@ import { isPlainObject } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { orElse } from '../../base/or-else.js';
 import type { SqlValue } from '../../platform/ports/database.js';
-import { isUsedAsValue, keptRowsOf } from './compared-paths.js';
 import type { Defaults } from './declared-defaults.js';
 import { type Encoding, type Form, hasKind, type TableColumns } from './encodings.js';
-import { withOperator } from './mixed-paths.js';
+import { withPathValues } from './path-values.js';
 import { RecordingExecutor } from './plugins.js';
-import { encodingWithin } from './result-columns.js';
+import { encodingWithin, yieldsJson } from './result-columns.js';
 
 /** A statement of another instance of Kysely lacks the optional members. */
 export interface Compiled extends CompiledQuery {
   /** The operands that may be text, and that `in` compares with numbers. In `sql`, no text matches a number. */
   readonly comparedWithNumbers?: Encoding;
-  /** Whether `sql` compares or sorts the JSON text of a `->` path, although the statement means its value. */
+  /** Whether `sql` uses the JSON text of a `->` path, although the statement means its value. */
   readonly comparesJsonText?: boolean;
   /** Compiles a statement without those two mistakes. That is not for `apply` or `seed`. */
   readonly recompile?: (query: RootOperationNode) => Compiled;
@@ -83,7 +82,7 @@ class Compiler extends SqliteQueryCompiler {
   readonly #defaults: Defaults;
   #corrects = false;
   #comparedWithNumbers: Form[] = [];
-  #comparesJsonText = false;
+  #hasJsonPath = false;
 
   constructor(tables: TableColumns, defaults: Defaults) {
     super();
@@ -98,11 +97,13 @@ class Compiler extends SqliteQueryCompiler {
   #compile(query: RootOperationNode, id: QueryId, corrects: boolean): Compiled {
     this.#corrects = corrects;
     this.#comparedWithNumbers = [];
-    this.#comparesJsonText = false;
+    this.#hasJsonPath = false;
+    const corrected = (): RootOperationNode => withPathValues(query, this.#tables);
     return {
-      ...super.compileQuery(query, id),
+      ...super.compileQuery(corrects ? corrected() : query, id),
+      query,
       comparedWithNumbers: this.#comparedWithNumbers,
-      comparesJsonText: this.#comparesJsonText,
+      comparesJsonText: !corrects && this.#hasJsonPath && orElse(() => corrected() !== query, true),
       recompile: (other) => this.#compile(other, id, true),
     };
   }
@@ -119,21 +120,8 @@ class Compiler extends SqliteQueryCompiler {
     return identifier.replaceAll('`', '``');
   }
 
-  /** A corrected comparison keeps the rows that the comparison of JSON text may have meant. */
+  /** Passes the list of `in` as one parameter. Otherwise each length would be another statement to prepare. */
   protected override visitBinaryOperation(node: BinaryOperationNode): void {
-    const kept = this.#corrects ? keptRowsOf(node, (other) => this.#encodingOf(other)) : null;
-    if (kept === null) return this.#visitOperation(node);
-    this.append('(');
-    this.#visitOperation(node);
-    this.append(' or ');
-    this.#corrects = false;
-    this.visitNode(kept);
-    this.#corrects = true;
-    this.append(')');
-  }
-
-  /** Passes the list of `in` as one parameter. Otherwise each length would be another statement, and those are limited. */
-  #visitOperation(node: BinaryOperationNode): void {
     const { leftOperand, operator, rightOperand: list } = node;
     if (comparesWithList(node) && PrimitiveValueListNode.is(list))
       return super.visitBinaryOperation({ ...node, rightOperand: ValueNode.create(list.values) });
@@ -150,14 +138,8 @@ class Compiler extends SqliteQueryCompiler {
   }
 
   protected override visitJSONReference(node: JSONReferenceNode): void {
-    // The order of a union must repeat a selected column.
-    const ordersUnion =
-      this.parentNode?.kind === 'OrderByItemNode' &&
-      this.nodeStack.findLast((each) => SelectQueryNode.is(each))?.setOperations !== undefined;
-    const isValue =
-      !ordersUnion && isUsedAsValue(node, this.parentNode, (other) => this.#encodingOf(other));
-    this.#comparesJsonText ||= isValue;
-    super.visitJSONReference(isValue && this.#corrects ? withOperator(node, '->>') : node);
+    this.#hasJsonPath ||= yieldsJson(node);
+    super.visitJSONReference(node);
   }
 
   /** Accepts no rows, and rows that omit different columns. Kysely would write NULL instead of a column's default. */

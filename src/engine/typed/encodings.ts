@@ -18,7 +18,12 @@ type Kind =
   /** One row or a list of rows as JSON text, whose columns are encoded in turn. */
   | { readonly kind: 'rows'; readonly columns: Columns }
   /** Any value as JSON text, from `->` or a JSON column. `part` is what `->>` would give, and a part of rows is still encoded so. */
-  | { readonly kind: 'extracted'; readonly part: Encoding; readonly isOfRows: boolean };
+  | {
+      readonly kind: 'extracted';
+      readonly part: Encoding;
+      readonly isOfRows: boolean;
+      readonly isPath?: true;
+    };
 
 /** The forms of an expression's alternatives, in their order. NULL has no form. */
 export type Encoding = readonly Form[];

@@ -254,7 +254,7 @@ function isTest(node: OperationNode): boolean {
 }
 
 /** Returns the name of a function or operator, or the empty string. */
-function operationOf(node: OperationNode): string {
+export function operationOf(node: OperationNode): string {
   if (FunctionNode.is(node) || AggregateFunctionNode.is(node)) return node.func.toLowerCase();
   if (BinaryOperationNode.is(node) || UnaryOperationNode.is(node))
     return operationOf(node.operator);
@@ -262,7 +262,10 @@ function operationOf(node: OperationNode): string {
 }
 
 /** Returns the expressions of which `node` yields one. */
-function choicesOf(node: OperationNode, scope: Scope): readonly (OperationNode | undefined)[] {
+export function choicesOf(
+  node: OperationNode,
+  scope: Pick<Reading, 'asReleased'>,
+): readonly (OperationNode | undefined)[] {
   if (CaseNode.is(node)) return [...(node.when ?? []).map(({ result }) => result), node.else];
   if (!FunctionNode.is(node) && !AggregateFunctionNode.is(node)) return [];
   const args = FunctionNode.is(node) ? node.arguments : node.aggregated;
@@ -285,7 +288,7 @@ function encodingOfPath(node: JSONReferenceNode, scope: Scope): Encoding {
     .reduce(scope.asReleased ? releasedEncodingOfPart : encodingOfPart, whole);
   if (!yieldsJson(node)) return part;
   const isOfRows = hasKind(whole, 'rows');
-  if (!scope.isEmbedded) return [{ kind: 'extracted', part, isOfRows }];
+  if (!scope.isEmbedded) return [{ kind: 'extracted', part, isOfRows, isPath: true }];
   return isOfRows ? part : [...part.filter((form) => !needsDecoding(form)), ...UNKNOWN];
 }
 

@@ -62,7 +62,7 @@ function compile(db: Guarded, statement: Compilable): Compiled {
   if (hasKind(comparedWithNumbers, 'text'))
     warn(db, compiled, ['the numbers after "in" match no text: pass them as text']);
   if (comparesJsonText)
-    warn(db, compiled, ['a path with -> is compared or sorted as JSON text: use ->>']);
+    warn(db, compiled, ['a path with -> gives JSON text here, and not its value: use ->>']);
   return compiled;
 }
 
