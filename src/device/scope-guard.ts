@@ -28,7 +28,7 @@ interface Analyses {
 /** All copies with one schema have the same plans. */
 const analyses = new WeakMap<GroupSchema, Analyses>();
 
-/** Starts afresh before the guard's limit, which protects a replica's memory, would fail a query. */
+/** Starts afresh after many statements, to bound the memory of the footprints. */
 function analysesOf({ service, group: { schema } }: ScopedQuery): Analyses {
   const known = analyses.get(schema);
   if (known !== undefined && known.footprints.size < STATEMENTS_MAX) return known;

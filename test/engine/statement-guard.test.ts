@@ -189,9 +189,12 @@ describe('statement guard', () => {
     expect(explained).to.have.length(3);
   });
 
-  it('notices SQL texts with values pasted in', () => {
-    expect(() => {
-      for (let count = 0; count <= 1000; count++) open('read').all(`SELECT ${count}`);
-    }).to.throw(InvariantError, 'sample.doing has made 1000 different statements; pass values');
+  it('runs any number of different statements, and forgets the oldest', () => {
+    const statementOf = (count: number) =>
+      guard.check(open('read') as never, `SELECT ${count}`, []);
+    const statements = Array.from({ length: 1001 }, (_, count) => statementOf(count));
+    expect(statementOf(1000)).to.equal(statements[1000]);
+    expect(statementOf(0)).not.to.equal(statements[0]);
+    expect(open('read').all('SELECT 1001 AS n')).to.deep.equal([{ n: 1001 }]);
   });
 });

@@ -75,7 +75,7 @@ const WAYS_OUT: Readonly<Record<Ordering, string>> = {
     'replicas execute forced updates with different causal ones applied: pass what it needs as an argument, or keep it in a forced table',
 };
 
-/** An operation with more distinct statements than this must be pasting values into SQL. */
+/** The analyses that are kept for one operation. Beyond them, the oldest is dropped. */
 export const STATEMENTS_MAX = 1000;
 
 const USED_LATE = 'an update used the database after it had returned';
@@ -111,8 +111,8 @@ export class StatementGuard {
     seed: new Map(),
     merge: new Map(),
   };
-  /** How many texts of `#allowed` each operation has added. */
-  readonly #added = new Map<string, number>();
+  /** The texts of `#allowed` that each operation has added, from the oldest. */
+  readonly #added = new Map<string, string[]>();
   readonly #guarded = new WeakMap<Database, Readonly<Record<Access, GuardedDatabase>>>();
 
   constructor(
@@ -198,15 +198,10 @@ export class StatementGuard {
     const known = allowed.get(sql);
     if (known !== undefined) return known;
     const key = `${guarded.access} ${guarded.operation}`;
-    const added = this.#added.get(key) ?? 0;
-    // The count differs between replicas, so it must not decide whether an update succeeds.
-    assert(
-      added < STATEMENTS_MAX || RULES[guarded.access].owner !== null,
-      `${guarded.title} has made ${STATEMENTS_MAX} different statements; pass values as parameters, not in the text`,
-    );
     const statement = new Statement(guarded.db, this.#analyse(guarded, sql, params));
-    if (added === STATEMENTS_MAX) return statement;
-    this.#added.set(key, added + 1);
+    const added = this.#added.get(key) ?? [];
+    this.#added.set(key, added);
+    if (added.push(sql) > STATEMENTS_MAX) allowed.delete(added.shift() as string);
     allowed.set(sql, statement);
     return statement;
   }
