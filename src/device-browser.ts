@@ -23,7 +23,7 @@ export const onDevice = (service: Service): OnDevice => withSqlite(service, load
 export const onDeviceWithWasm = (service: Service, url: string | URL): OnDevice =>
   withSqlite(service, () =>
     loadSqliteFrom(url).catch((error: unknown) => {
-      // The next scope repeats a failed download.
+      // Each scope retries a failed download.
       sqlite = undefined;
       throw error;
     }),

@@ -12,6 +12,7 @@ import { ownAnswer } from '../offline/context.js';
 import { type CachedAnswer, settledOf, timestampOf } from '../offline/log/state.js';
 import type { DeviceHost } from '../offline/stored-rows.js';
 import type { Completion, Watch } from '../offline/watch.js';
+import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Answered, Failed } from '../wire/messages.js';
 import { Basis, type Predictor, predictorFor } from './basis.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
@@ -39,6 +40,11 @@ export const FOREIGN = new HearsayError(
 
 /** After so many failures, as for lack of memory, a tab leaves a group's queries to the cluster. */
 const DISCARDS_MAX = 3;
+/** Failures that lie further apart do not add up. */
+const DISCARD_MEMORY_MS = 600_000;
+
+/** The pauses between attempts to load SQLite double within these bounds. */
+const SQLITE_PAUSES_MS = { first: 1000, longest: 30_000 };
 
 class NoSqlite extends Error {}
 
@@ -94,7 +100,8 @@ export class HeldScope {
   /** A refusal deletes the rows from this time on. Infinite once they are deleted. */
   #dropsAtMs = 0;
   #failure: HearsayError | null = null;
-  #discards = 0;
+  #discards = { count: 0, atMs: 0 };
+  #sqliteTimer: TimerHandle | null = null;
   /** Why this tab cannot hold the rows. */
   #incapacity: HearsayError | null = null;
   /** Lets the storage evict the rows. Null until a query reads them. */
@@ -247,6 +254,7 @@ export class HeldScope {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#basis = null;
+    this.#sqliteTimer?.cancel();
     this.#unsubscribe();
     this.#release?.();
     await this.#queue;
@@ -367,12 +375,35 @@ export class HeldScope {
     this.#failure = new HearsayError('UNAVAILABLE', message, { cause });
     this.#basis = null;
     this.#copies.close();
-    if (cause instanceof NoSqlite || ++this.#discards >= DISCARDS_MAX) {
+    if (cause instanceof NoSqlite || this.#countDiscard() >= DISCARDS_MAX) {
       const why = `this device cannot hold rows, so local queries need the network: ${thrownText(cause)}`;
       this.#incapacity = new HearsayError('INVALID', why, { cause });
     }
-    // Another page may have SQLite.
-    if (!(cause instanceof NoSqlite)) await this.#log.drop();
+    // Without SQLite, the rows stay for a later attempt or another page.
+    if (cause instanceof NoSqlite) this.#retrySqlite(SQLITE_PAUSES_MS.first);
+    else await this.#log.drop();
+  }
+
+  #countDiscard(): number {
+    const atMs = this.#device.context.scheduler.monotonicMs();
+    const earlier = atMs - this.#discards.atMs < DISCARD_MEMORY_MS ? this.#discards.count : 0;
+    this.#discards = { count: earlier + 1, atMs };
+    return earlier + 1;
+  }
+
+  /** A failed download may succeed later. Meanwhile the cluster answers the queries. */
+  #retrySqlite(pauseMs: number): void {
+    const { context, sqlite } = this.#device;
+    const resume = (): void => {
+      this.#incapacity = this.#failure = null;
+      this.#searched = { digest: '', atMs: 0 };
+      this.#watch?.onAnswerChanged();
+      context.onChangeSoon();
+    };
+    const retry = (): void => this.#retrySqlite(Math.min(2 * pauseMs, SQLITE_PAUSES_MS.longest));
+    this.#sqliteTimer?.cancel();
+    if (!this.#isClosed)
+      this.#sqliteTimer = context.scheduler.after(pauseMs, () => void sqlite().then(resume, retry));
   }
 
   /** Runs one task at a time. No task rejects. */

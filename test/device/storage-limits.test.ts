@@ -6,7 +6,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import { entryKey, listingOf } from '../../src/device/storage/row-keys.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { DAY_MS } from '../offline/scene.js';
-import { RowScene } from './scene.js';
+import { RowScene, sqlite } from './scene.js';
 
 const MINUTE_MS = 60_000;
 const SPACES = ['a', 'b', 'c', 'd'];
@@ -154,6 +154,21 @@ describe('the limits of a device', function () {
       );
       await rows.update('ban', { ws: 'a', user: 'ann' });
       await rows.scene.becomes('no rows', () => storedIn(rows) === '');
+    }));
+
+  it('hold the rows once a failed download of SQLite succeeds', () =>
+    RowScene.play(async (rows) => {
+      await rows.update('create', { ws: 'a', title: 'First' });
+      let failures = 3;
+      const load = () =>
+        failures-- > 0 ? Promise.reject(new Error('no network')) : Promise.resolve(sqlite);
+      const { store, watch } = await rows.open({ load });
+      await rows.agrees(watch('counts', { ws: 'a' }), 'counts', { ws: 'a' });
+      expect(store.status.get().error?.message).to.include('no network');
+      await rows.scene.becomes(
+        'rows',
+        () => storedIn(rows) === 'a' && store.status.get().error === null,
+      );
     }));
 
   it('leave the queries to the cluster if the rows keep failing, as for lack of memory', () =>
