@@ -1,5 +1,6 @@
 /** The client that programs use. Each method becomes a call of the session, or a question on the link. */
 
+import { makeProxySafe } from '../base/proxy-safe.js';
 import { HearsayError } from '../base/errors.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import type { Inspection } from '../base/inspection.js';
@@ -94,6 +95,7 @@ export class SessionClient implements PageClient, BackupClient {
     session: SessionId,
     options: LoginOptions,
   ) {
+    makeProxySafe(this);
     const defaults = withDefaults(options);
     const driver = new SessionDriver(components, addresses, session, { ...options, ...defaults });
     this.user = defaults.user;

@@ -5,6 +5,7 @@
 
 import { describeBytes } from '../base/bytes.js';
 import { orElse } from '../base/or-else.js';
+import { makeProxySafe } from '../base/proxy-safe.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { newStoreSession } from '../base/session-owner.js';
 import { LIMITS } from '../base/limits.js';
@@ -130,6 +131,7 @@ export class OfflineStore implements Store {
 
   private constructor(init: StoreInit) {
     const { components, addresses, log, openLog, rowPlatform, options, settings, predict } = init;
+    makeProxySafe(this);
     const onChange = (): void => this.#advance();
     const journal = new StoreLog(log, predict, onChange);
     const link = new StoreLink({

@@ -7,6 +7,7 @@
 import { HearsayError, mayRetryRequest } from '../../base/errors.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import { POLL_MS, QueryPace } from './query-pace.js';
+import { makeProxySafe } from '../../base/proxy-safe.js';
 
 export interface ChangingInit<Answer> {
   readonly scheduler: Scheduler;
@@ -37,6 +38,7 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
   #finish: () => void = () => {};
 
   constructor(init: ChangingInit<Answer>) {
+    makeProxySafe(this);
     this.#init = init;
     this.#unfollow = init.follow(() => {
       this.#hasMoved = true;
