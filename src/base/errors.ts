@@ -67,6 +67,25 @@ export type ErrorCode = keyof typeof ERROR_CODES;
 export const mayRetryRequest = (code: ErrorCode): boolean =>
   code === 'VERSION' || ERROR_CODES[code].retriable;
 
+/** One invalid argument, or one invalid part of an argument. */
+export interface ArgumentIssue {
+  /** Such as `['items', 0, 'quantity']`. Empty for a rule about all arguments. */
+  readonly path: readonly (string | number)[];
+  /** The schema's own message, or else the broken rule, such as `must be an e-mail address`. */
+  readonly message: string;
+}
+
+/** Why a request has failed, as plain data. */
+export interface Reason {
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly issues?: readonly ArgumentIssue[];
+}
+
+/** Copies only the reason out of an error or a message. */
+export const reasonOf = ({ code, message, issues }: Reason): Reason =>
+  issues === undefined ? { code, message } : { code, message, issues };
+
 /** An error that names its cause and remedy. Programs should test `code`, which is stable; the message may change. */
 export class HearsayError extends Error {
   override readonly name = 'HearsayError';
@@ -77,6 +96,8 @@ export class HearsayError extends Error {
   readonly retriable: boolean;
   /** For a refused forced update, the timestamp of its position in the total order. Otherwise null. */
   readonly timestamp: Readonly<Record<string, number>> | null;
+  /** Present if the operation's schema has rejected the arguments. */
+  declare readonly issues?: readonly ArgumentIssue[];
 
   constructor(
     code: ErrorCode,
@@ -85,6 +106,7 @@ export class HearsayError extends Error {
       cause?: unknown;
       definite?: boolean;
       retriable?: boolean;
+      issues?: Reason['issues'];
       timestamp?: Readonly<Record<string, number>>;
     } = {},
   ) {
@@ -98,6 +120,7 @@ export class HearsayError extends Error {
     this.definite = options.definite ?? ERROR_CODES[code].definite;
     this.retriable = options.retriable ?? ERROR_CODES[code].retriable;
     this.timestamp = options.timestamp ?? null;
+    if (options.issues !== undefined) this.issues = options.issues;
   }
 
   /** Also matches errors from another copy of this package, which a user's service may import. */

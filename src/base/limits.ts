@@ -16,6 +16,8 @@ export const LIMITS = {
   resultLength: 256 * 1024,
   /** Any text outside arguments, such as a user's name. Beyond: INVALID. */
   stringLength: 1024,
+  /** The `issues` of one INVALID error. Beyond: omitted. */
+  argumentIssues: 64,
   /** A request's timeout. Beyond: INVALID. */
   timeoutMs: 60_000,
   /** A write time's lead over the members' median clock. Beyond: INVALID. */

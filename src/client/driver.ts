@@ -236,10 +236,10 @@ export class SessionDriver {
         return void this.#calls.end(effect.call, reply);
       }
       case 'failed': {
-        const { code, message, definite, timestamp } = effect.error;
+        const { code, message, definite, timestamp, issues } = effect.error;
         const place = timestamp === undefined ? {} : { timestamp: timestamp.toJSON() };
         const retriable = mayRetryRequest(code);
-        const error = new HearsayError(code, message, { definite, retriable, ...place });
+        const error = new HearsayError(code, message, { definite, retriable, issues, ...place });
         const reject = (): void => void this.#calls.end(effect.call, error);
         // Node tracks a promise that is rejected before its caller awaits it, which makes each refusal slow.
         const isEarly = code === 'OVERLOADED' && effect.call === this.#beginning;

@@ -1,7 +1,7 @@
 /** What the package exports both in Node and in browsers. */
 
 export { HearsayError } from '../base/errors.js';
-export type { ErrorCode } from '../base/errors.js';
+export type { ArgumentIssue, ErrorCode } from '../base/errors.js';
 export type { ArgumentDescription, OperationDescription } from '../base/operation-description.js';
 export type { Change, ChangesOptions, WrittenKey } from '../wire/history/change.js';
 export type {

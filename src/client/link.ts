@@ -140,5 +140,5 @@ export class Link {
   }
 }
 
-export const errorOf = ({ code, message, definite }: Failed): HearsayError =>
-  new HearsayError(code, message, { definite });
+export const errorOf = ({ code, message, definite, issues }: Failed): HearsayError =>
+  new HearsayError(code, message, { definite, issues });

@@ -59,7 +59,10 @@ export class Preparer {
       } catch (error) {
         if (!(error instanceof HearsayError)) throw error;
         if (!error.retriable || !isOpen() || leftMs() <= RETRY_MS)
-          throw new HearsayError(error.code, error.message, { definite: true });
+          throw new HearsayError(error.code, error.message, {
+            definite: true,
+            issues: error.issues,
+          });
         await pause(scheduler, RETRY_MS);
       }
     }

@@ -1,7 +1,7 @@
 /** One step of a front end under way: the state, the time, and the effects gathered so far. */
 
 import { bytesOf } from '../base/bytes.js';
-import type { ErrorCode } from '../base/errors.js';
+import { type ErrorCode, reasonOf } from '../base/errors.js';
 import { ERROR_CODES } from '../base/errors.js';
 import { traceRequest } from '../base/followed-requests.js';
 import { compareNames, type Name } from '../base/ids.js';
@@ -161,7 +161,9 @@ export function refuseIfAllDid(turn: Turn, pending: PendingUpdate | PendingForce
     !pending.doubtful &&
     updatesOf(pending).every(({ request }) => request.attempt === 1) &&
     refusals.every(({ code }) => ERROR_CODES[code].definite);
-  fail(turn, pending, first.code, first.message, isCertain);
+  const failure = { definite: isCertain, ...reasonOf(first) };
+  for (const call of updatesOf(pending)) failUpdate(turn, call, failure);
+  conclude(turn, pending);
 }
 
 /** Ends the updates of a request with an error. */

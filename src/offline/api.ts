@@ -2,7 +2,7 @@
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import type { ErrorCode, HearsayError } from '../base/errors.js';
+import type { ErrorCode, HearsayError, ArgumentIssue } from '../base/errors.js';
 import type { ConnectInput, Given, Queries, Updates } from '../client/api.js';
 import type { ReconnectOptions } from '../client/api.js';
 import type { Service, TypedService } from '../engine/contract/define.js';
@@ -143,6 +143,8 @@ export interface Failure {
   readonly outcome: 'refused' | 'unknown';
   readonly code: ErrorCode;
   readonly message: string;
+  /** Present if the operation's schema has rejected the arguments. */
+  readonly issues?: readonly ArgumentIssue[];
   /** The update was done, and then the cluster was restored from a backup that lacks it, or may lack it. */
   readonly isLost?: true;
 }

@@ -58,8 +58,14 @@ function outcomeOf({ done, failed, withdrawn }: StoreState, id: string): Outcome
   const success = done.findLast(({ update }) => update.id === id);
   if (success !== undefined)
     return { outcome: 'done', result: success.result, copies: success.copies };
-  const { outcome, code, message, isLost } =
+  const { outcome, code, message, issues, isLost } =
     failed.findLast((update) => update.id === id) ??
     (withdrawn.includes(id) ? WITHDRAWN : FORGOTTEN);
-  return { outcome, code, message, ...(isLost === true ? { isLost } : {}) };
+  return {
+    outcome,
+    code,
+    message,
+    ...(issues && { issues }),
+    ...(isLost === true ? { isLost } : {}),
+  };
 }

@@ -3,7 +3,7 @@
 import type * as z from 'zod';
 import { isBytes } from '../base/any-realm.js';
 import { assert } from '../base/assert.js';
-import { ERROR_CODES, type ErrorCode } from '../base/errors.js';
+import { ERROR_CODES, type ErrorCode, type ArgumentIssue, type Reason } from '../base/errors.js';
 import {
   isMemberId,
   isName,
@@ -302,13 +302,29 @@ function readOutcome<Bare extends string, Worded extends string, Counted extends
   return { kind } as OutcomeOf<Bare, Worded, Counted>;
 }
 
-const decline = fields({ code, message: longText }, 'declined') as Field<{
-  readonly kind: 'declined';
-  readonly code: ErrorCode;
-  readonly message: string;
-}>;
+const pathStep: Field<string | number> = {
+  encode: unchanged,
+  read: (from) => {
+    const step = from.value();
+    return typeof step === 'string' || typeof step === 'number'
+      ? step
+      : reject('a key or an index', step);
+  },
+};
 
-/** Like `outcome`, or `['declined', [code, message]]`. */
+/** The invalid arguments behind an INVALID error. */
+export const issues = since(
+  10,
+  optional(
+    list(fields<ArgumentIssue>({ path: list(pathStep), message: text() }), LIMITS.argumentIssues),
+  ),
+);
+
+const decline = fields({ code, message: longText, issues }, 'declined') as Field<
+  { readonly kind: 'declined' } & Reason
+>;
+
+/** Like `outcome`, or `['declined', [code, message, issues]]`. */
 export function outcomeOrDecline<
   const Bare extends string,
   const Worded extends string,

@@ -27,6 +27,7 @@ import {
   type Field,
   fields,
   flag,
+  issues,
   list,
   longText,
   name,
@@ -237,6 +238,7 @@ export const MESSAGES = {
     definite: flag,
     /** The position of a refused forced update in the order. The refusal is its final result. */
     timestamp: optional(timestamp),
+    issues,
   }),
 
   /** Fetches outside data before an update gets its number, so that every retry has the same body. */
@@ -490,6 +492,7 @@ export const MESSAGES = {
     requestId,
     code,
     message: longText,
+    issues,
   }),
 
   /** Another replica has answered these queries. */

@@ -91,6 +91,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
     bad: [[null, 'get', {}], [null, 'get', null, 'ann'], null],
   },
   follower: { good: [[2, [0, 0], 'set', {}, 'ann', null]], bad: [[2, [0, 0], 'set', {}], null] },
+  issues: { good: [[], [[['items', 0], 'is required']]], bad: [[[[true], 'no']], [[[]]], null] },
   caller: {
     good: [
       ['{}', null],

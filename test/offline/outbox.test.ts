@@ -38,6 +38,23 @@ describe('the outbox', function () {
       expect(second.failed).to.deep.equal([]);
     }));
 
+  it('works behind a proxy, as in reactive state', () =>
+    Scene.play(async (scene) => {
+      const store = new Proxy((await scene.open()).store, {});
+      const id = await store.update('create', new Proxy({ ...TEA, label: 'a' }, {}));
+      expect(await store.outcome(id)).to.include({ outcome: 'done' });
+    }));
+
+  it('lists the invalid arguments of a failed update, also after a reload', () =>
+    Scene.play(async (scene) => {
+      const first = await scene.open();
+      const issues = [{ path: ['label'], message: 'must be text' }];
+      const id = await first.store.update('create', { ...TEA, label: 7 as never });
+      expect(await first.store.outcome(id)).to.deep.include({ code: 'INVALID', issues });
+      first.crash();
+      expect((await scene.open()).store.status.get().failed[0]).to.deep.include({ issues });
+    }));
+
   it('gives each stored update one effect, at whichever storage step its tab dies', () =>
     Scene.play(async (scene) => {
       for (let fatal = 1, isReached = true; isReached; fatal++) {

@@ -121,6 +121,8 @@ const branchHealth = fc.record({
   failedUpdates: whole,
 });
 
+const issues = maybe(fc.constant([{ path: ['items', 0], message: 'is required' }]));
+
 export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<Kind>> } = {
   hello,
   rejected: of('rejected', { code, message: text }),
@@ -190,6 +192,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     message: text,
     definite: fc.boolean(),
     timestamp: maybe(aTimestamp),
+    issues,
   }),
   'client-lookup': of('client-lookup', {
     requestId,
@@ -368,7 +371,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     epoch: whole,
     tip: aTip,
   }),
-  declined: of('declined', { requestId, code, message: text }),
+  declined: of('declined', { requestId, code, message: text, issues }),
   cancel: of('cancel', { requestIds: fc.array(requestId, { maxLength: 20 }) }),
   'forced-answered': of('forced-answered', {
     requestId,

@@ -90,5 +90,8 @@ export function placeOf(path: readonly PropertyKey[]): string {
   return place;
 }
 
+export const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? '' : 's'}`;
+
 /** Ends the error that a client gets once after its cluster was replaced or restored. */
 export const NOT_SENT = 'this request was not sent, try again';

@@ -1,6 +1,6 @@
 /** Events and effects of a session: input and output of its `step`. */
 
-import type { ErrorCode } from '../../base/errors.js';
+import type { Reason } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import type { Past } from '../../timestamp/past.js';
 import type { Stamp } from '../../timestamp/stamp.js';
@@ -97,9 +97,7 @@ export type SessionEvent = {
   | { readonly kind: 'closed' }
 );
 
-export interface SessionError {
-  readonly code: ErrorCode;
-  readonly message: string;
+export interface SessionError extends Reason {
   readonly definite: boolean;
   /** The position of a refusal in the order of forced operations. */
   readonly timestamp?: VectorTimestamp;

@@ -4,7 +4,7 @@
  */
 
 import { unreachable } from '../../base/assert.js';
-import { ERROR_CODES } from '../../base/errors.js';
+import { ERROR_CODES, reasonOf } from '../../base/errors.js';
 import { learn } from '../../timestamp/past.js';
 import { laterStamp } from '../../timestamp/stamp.js';
 import { learnFrom } from '../../wire/client-update.js';
@@ -225,9 +225,8 @@ function onFailed(turn: Turn, open: OpenRequest, message: Failed): void {
     isLookup(open) ||
     (definite && (open.identity === null || open.unknownAttempts === 0 || timestamp !== undefined));
   const error = {
-    code,
-    message: message.message,
     definite: isDefinite,
+    ...reasonOf(message),
     ...(timestamp === undefined ? {} : { timestamp }),
   };
   if (!definite) {

@@ -4,21 +4,17 @@
  */
 
 import { z } from 'zod';
-import { HearsayError } from '../../base/errors.js';
-import { type ArgumentDescription, descriptionText } from '../../base/operation-description.js';
-import type { Arguments, Json } from './contract.js';
+import { type ArgumentIssue, HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { orElse } from '../../base/or-else.js';
 import { failureText } from '../../base/text/failure-text.js';
-import { hasVaryingDefault } from './generated-values.js';
-import { placeOf, show, unknownArgument } from '../../base/text/phrases.js';
+import { placeOf, shortened, show, unknownArgument } from '../../base/text/phrases.js';
+import { allowedBy, describedRule, type Shape, shapeAt, shapeOf } from './argument-shapes.js';
+import { closestIssues, hasOwnMessage, type Issue, NO_MESSAGE, ruleOf } from './broken-rules.js';
+import type { Arguments } from './contract.js';
 
-/** The part of a zod issue that messages are made from. */
-type Issue = z.core.$ZodIssue;
-
-/** zod's default message for a `refine`. */
-const NO_MESSAGE = 'Invalid input';
-
-const hasOwnMessage = ({ code, message }: Issue): boolean =>
-  code === 'custom' && message !== NO_MESSAGE;
+/** Long keys and messages must not make the error too large to send. */
+const ISSUES_LENGTH_MAX = 8 * LIMITS.stringLength;
 
 export class ArgumentCheck {
   readonly #operation: string;
@@ -45,34 +41,90 @@ export class ArgumentCheck {
   parse(raw: unknown): Arguments {
     const result = safeParse(this.#schema, raw, this.#operation);
     if (result.success) return result.data;
-    const problems = new Map<PropertyKey | undefined, string>();
-    for (const issue of result.error.issues) {
-      // Report only the first problem of each argument.
-      if (!problems.has(issue.path[0])) problems.set(issue.path[0], this.#problem(issue, raw));
+    const sentences = new Map<PropertyKey | undefined, string>();
+    const issues = new Map<string, ArgumentIssue>();
+    let length = 0;
+    for (const issue of issuesOf(this.#schema, raw, result.error)) {
+      const { sentence, message } = this.#problem(issue, raw);
+      // The text has only the first problem of each argument, and the data the first of each path.
+      if (!sentences.has(issue.path[0])) sentences.set(issue.path[0], sentence);
+      const keys = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
+      const path = [...issue.path, ...keys].map((key) =>
+        Number.isSafeInteger(key) ? (key as number) : brief(key),
+      );
+      if (!issues.has(placeOf(path))) issues.set(placeOf(path), { path, message: brief(message) });
+      length += placeOf(path).length + brief(message).length;
+      if (issues.size === LIMITS.argumentIssues || length > ISSUES_LENGTH_MAX) break;
     }
-    throw new HearsayError('INVALID', failureText([...problems.values()].join('; ')));
+    const text = failureText([...sentences.values()].join('; '));
+    throw new HearsayError('INVALID', text, { issues: [...issues.values()] });
   }
 
-  #problem(issue: Issue, raw: unknown): string {
-    const came = valueAt(raw, issue.path);
+  /** The sentence names the argument. The message is for the side of a form's field. */
+  #problem(issue: Issue, raw: unknown): { sentence: string; message: string } {
+    const came = issue.code === 'invalid_key' ? issue.path.at(-1) : valueAt(raw, issue.path);
     const shape = shapeAt(this.shape, issue.path);
     const place = placeOf(issue.path);
+    if (hasOwnMessage(issue))
+      return { sentence: withOwnMessage(place, issue), message: issue.message };
     if (issue.code === 'unrecognized_keys') {
-      const taker = place === '' ? this.#operation : place;
-      return unknownArgument(taker, issue.keys[0] ?? '', Object.keys(shape?.properties ?? {}));
+      const known = [shape, ...(shape?.anyOf ?? shape?.oneOf ?? [])].flatMap((each) =>
+        Object.keys(each?.properties ?? {}),
+      );
+      const sentence = unknownArgument(place || this.#operation, issue.keys[0] ?? '', [
+        ...new Set(known),
+      ]);
+      return { sentence, message: 'is unknown' };
     }
-    if (hasOwnMessage(issue)) return place === '' ? issue.message : `${place} ${issue.message}`;
-    if (place === '') {
-      const rule = issue.code === 'invalid_type' ? 'be an object' : 'satisfy its schema';
-      return `the arguments of ${this.#operation} must ${rule}, not ${show(raw)}`;
-    }
-    const allowed = shape === undefined ? issue.message : allowedBy(shape);
-    if (came === undefined) return `${this.#operation} needs ${place}: ${allowed}`;
-    // The value has the right type, so only a description could explain the failed `refine`.
-    if (issue.code === 'custom' && shape?.description === undefined)
-      return `${place} must satisfy its schema, not ${show(came)}`;
-    return `${place} must be ${allowed}, not ${show(came)}`;
+    const rule = place === '' ? ruleOf(issue, undefined) : ruleWithDescription(issue, shape);
+    if (came === undefined && place !== '')
+      return {
+        sentence: `${this.#operation} needs ${place}: ${rule.replace(/^be /, '')}`,
+        message: 'is required',
+      };
+    const subject = place || `the arguments of ${this.#operation}`;
+    const sentence = `${subject} must ${rule}, not ${show(came)}`;
+    // A description may leave out the rule that the value breaks.
+    const broken =
+      describedRule(shape) === undefined || issue.code === 'custom' ? rule : ruleOf(issue, shape);
+    const addition = isCoveredBy(rule, broken, issue) ? '' : ` (it must ${broken})`;
+    return { sentence: sentence + addition, message: `must ${rule}${addition}` };
   }
+}
+
+/** A pattern says less than its description, and a bound needs no repetition. */
+function isCoveredBy(rule: string, broken: string, issue: Issue): boolean {
+  if (issue.code === 'too_small') return rule.includes(String(issue.minimum)) || rule === broken;
+  if (issue.code === 'too_big') return rule.includes(String(issue.maximum)) || rule === broken;
+  if (issue.code === 'not_multiple_of') return rule.includes(String(issue.divisor));
+  if (issue.code === 'invalid_format' && issue.format === 'regex') return true;
+  return rule === broken || issue.code === 'invalid_type' || issue.code === 'invalid_union';
+}
+
+function ruleWithDescription(issue: Issue, shape: Shape | undefined): string {
+  const described = describedRule(shape);
+  if (described !== undefined) return `be ${described}`;
+  // Only a description can explain a `refine` without a message.
+  const hint =
+    issue.code === 'custom' && shape?.description !== undefined ? ` (${shape.description})` : '';
+  return ruleOf(issue, shape) + hint;
+}
+
+/** The message of a `refine` continues the argument's name, as in "must be even". */
+function withOwnMessage(place: string, { code, message }: Issue): string {
+  if (place === '') return message;
+  const continues = code === 'custom' ? !/^\p{Lu}/u.test(message) : /^must /.test(message);
+  return `${place}${continues ? '' : ':'} ${message}`;
+}
+
+const brief = (text: PropertyKey): string =>
+  shortened(String(text), LIMITS.stringLength - 1).toWellFormed();
+
+/** Parses again to separate the author's messages from zod's. Valid input is spared that option's cost. */
+function issuesOf(schema: z.ZodType, raw: unknown, first: z.ZodError): Issue[] {
+  const error: z.core.$ZodErrorMap = (issue) => z.config().customError?.(issue) ?? NO_MESSAGE;
+  const { issues } = orElse(() => schema.safeParse(raw, { error }).error, undefined) ?? first;
+  return issues.flatMap(closestIssues);
 }
 
 /** Validates the user of a request. The empty string means no user. */
@@ -85,19 +137,21 @@ export class UserCheck {
 
   /** Throws HearsayError INVALID if `user` is missing or invalid. */
   check(operation: string, user: string): void {
-    if (user !== '') {
-      const issue = this.#schema && safeParse(this.#schema, user, 'the user').error?.issues[0];
-      if (issue === undefined) return;
-      if (hasOwnMessage(issue) && this.#schema?.description === undefined)
-        throw new HearsayError('INVALID', failureText(`the user ${issue.message}`));
+    const schema = this.#schema;
+    if (user === '') {
+      const shape = schema && shapeOf(schema);
+      const allowed = shape === undefined ? 'any name' : (describedRule(shape) ?? allowedBy(shape));
+      const message = `${operation} needs a user: give one, ${allowed} (--user, ?user= over HTTP, or the option user of connect or openStore)`;
+      throw new HearsayError('INVALID', message);
     }
-    const allowed = this.#schema === undefined ? 'any name' : allowedBy(shapeOf(this.#schema));
-    throw new HearsayError(
-      'INVALID',
-      user === ''
-        ? `${operation} needs a user: give one, ${allowed} (--user, ?user= over HTTP, or the option user of connect or openStore)`
-        : `the user must be ${allowed}, not ${show(user)}`,
-    );
+    const error = schema && safeParse(schema, user, 'the user').error;
+    if (schema === undefined || error === undefined) return;
+    const issue = issuesOf(schema, user, error)[0] as Issue;
+    const message =
+      hasOwnMessage(issue) && schema.description === undefined
+        ? withOwnMessage('the user', issue)
+        : `the user must ${ruleWithDescription(issue, shapeOf(schema))}, not ${show(user)}`;
+    throw new HearsayError('INVALID', failureText(message));
   }
 }
 
@@ -125,89 +179,4 @@ function valueAt(raw: unknown, path: readonly PropertyKey[]): unknown {
     value = (value as Record<PropertyKey, unknown>)[key];
   }
   return value;
-}
-
-/** The part of JSON Schema that is looked at here. */
-export interface Shape {
-  readonly type?: string;
-  readonly description?: string;
-  readonly title?: string;
-  readonly default?: Json;
-  readonly enum?: readonly Json[];
-  readonly minimum?: number;
-  readonly maximum?: number;
-  readonly multipleOf?: number;
-  readonly minLength?: number;
-  readonly maxLength?: number;
-  readonly properties?: Readonly<Record<string, Shape>>;
-  readonly items?: Shape;
-  readonly required?: readonly string[];
-}
-
-/** Returns the shape of a schema's input, before defaults apply. */
-function shapeOf(schema: z.ZodType): Shape {
-  return z.toJSONSchema(schema, {
-    io: 'input',
-    unrepresentable: 'any',
-    override({ zodSchema, jsonSchema }) {
-      // A form or a generated client would send this one sample with every call.
-      if (hasVaryingDefault(zodSchema)) delete jsonSchema.default;
-    },
-  }) as Shape;
-}
-
-/** The arguments that an object schema takes, in its order. */
-export function describeArguments(object: Shape): ArgumentDescription[] {
-  return Object.entries(object.properties ?? {}).map(([name, shape]) => ({
-    name,
-    reads: readingOf(shape),
-    type: descriptionText(allowedBy(shape)),
-    required: object.required?.includes(name) ?? false,
-    ...(shape.default === undefined ? {} : { default: shape.default }),
-    about: descriptionText(shape.title),
-  }));
-}
-
-/** The shape at a path inside another, as far as it is known. */
-function shapeAt(shape: Shape, path: readonly PropertyKey[]): Shape | undefined {
-  let found: Shape | undefined = shape;
-  for (const key of path) {
-    found = typeof key === 'number' ? found?.items : found?.properties?.[String(key)];
-  }
-  return found;
-}
-
-/** Returns text that completes "must be …", preferring the shape's own description. */
-function allowedBy(shape: Shape): string {
-  if (shape.description !== undefined) return shape.description;
-  if (shape.enum !== undefined)
-    return shape.enum.map((value) => JSON.stringify(value)).join(' or ');
-  switch (shape.type) {
-    case 'string':
-      return `text${rangeOf(shape.minLength, shape.maxLength)}${shape.maxLength === undefined ? '' : ' characters'}`;
-    case 'number':
-      return `a number${rangeOf(shape.minimum, shape.maximum)}`;
-    case 'integer':
-      return `a whole number${rangeOf(shape.minimum, shape.maximum)}`;
-    case 'boolean':
-      return 'true or false';
-    case 'array':
-      return 'a list';
-    case 'object':
-      return 'an object';
-    default:
-      return 'a JSON value';
-  }
-}
-
-function readingOf(shape: Shape): ArgumentDescription['reads'] {
-  if (shape.type === 'string') return 'string';
-  // A schema that says nothing of the type takes any value: text needs no quotes.
-  return shape.type === undefined && shape.enum === undefined ? 'text-or-json' : 'json';
-}
-
-function rangeOf(least: number | undefined, most: number | undefined): string {
-  const above = least === undefined || least <= Number.MIN_SAFE_INTEGER ? '' : ` from ${least}`;
-  const below = most === undefined || most >= Number.MAX_SAFE_INTEGER ? '' : ` up to ${most}`;
-  return above + below;
 }

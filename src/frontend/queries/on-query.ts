@@ -9,7 +9,7 @@
  * group of its own. The check of an update is a query too (rule A9).
  */
 
-import { ERROR_CODES, type ErrorCode } from '../../base/errors.js';
+import { ERROR_CODES, type Reason } from '../../base/errors.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Answer, ClientQuery, Collected, Consistency, Declined } from '../../wire/messages.js';
@@ -100,7 +100,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   const { level, target, answers } = pending;
   const invalid = invalidCheckOf(pending);
   if (invalid !== undefined) {
-    if (awaited(state, pending, nowMs) === 0) failQuery(turn, pending, 'INVALID', invalid.message);
+    if (awaited(state, pending, nowMs) === 0) failQuery(turn, pending, invalid);
     return;
   }
   if (level === 'causal') {
@@ -118,7 +118,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
     if (standby !== undefined) takeOver(turn, pending, standby);
   }
   const refusal = versionRefusal(turn, pending);
-  if (refusal !== null) return failQuery(turn, pending, 'VERSION', refusal);
+  if (refusal !== null) return failQuery(turn, pending, { code: 'VERSION', message: refusal });
   // No replica is left to ask, so `auto` falls back to a causal answer.
   if (
     level === 'auto' &&
@@ -172,7 +172,7 @@ function secondRound(turn: Turn, pending: PendingQuery): void {
     const message =
       `the timestamps of the request and of the replicas have more than ` +
       `${LIMITS.timestampEntries} entries together; connect a new client, or leave Hearsay-Timestamp out`;
-    return failQuery(turn, pending, 'TOO_LARGE', message);
+    return failQuery(turn, pending, { code: 'TOO_LARGE', message });
   }
   askMore(turn, pending, ASKED_AT_ONCE);
 }
@@ -228,7 +228,7 @@ export function onQueryDeclined(
   if (invalidCheckOf(pending) !== undefined) return advanceQuery(turn, pending);
   // Every replica would reject this query in the same way, unless that replica runs a newer service.
   if (!ERROR_CODES[message.code].retriable && message.code !== 'VERSION') {
-    return failQuery(turn, pending, message.code, message.message);
+    return failQuery(turn, pending, message);
   }
   advanceQuery(turn, pending);
 }
@@ -275,7 +275,7 @@ function continueAfter(
 }
 
 /** Ends a lone query with an error. In a larger group the error may be another query's, so each continues alone. */
-function failQuery(turn: Turn, pending: PendingQuery, code: ErrorCode, message: string): void {
+function failQuery(turn: Turn, pending: PendingQuery, reason: Reason): void {
   const isShared = pending.calls.length > 1;
   if (isShared) cancelOutstanding(turn, pending);
   stopAsking(turn, pending);
@@ -287,7 +287,7 @@ function failQuery(turn: Turn, pending: PendingQuery, code: ErrorCode, message: 
       // The event of the failure lacks the operation, and no sent request has named it.
       if (pending.tried.size === 0)
         traceRequest(turn, id, () => ({ event: nameOfRead(call), id: String(id) }));
-      failRead(turn, call, id, code, message);
+      failRead(turn, call, id, reason);
     }
   }
 }
@@ -300,9 +300,9 @@ export function tickQuery(turn: Turn, pending: PendingQuery): void {
     if (given !== null) return finish(turn, pending, given, 'causal');
   }
   if (nowMs >= pending.deadlineMs) {
-    const { code, message } = whyExpired(turn, pending);
+    const reason = whyExpired(turn, pending);
     cancelOutstanding(turn, pending);
-    return failQuery(turn, pending, code, message);
+    return failQuery(turn, pending, reason);
   }
   if (nowMs - pending.roundStartedAtMs >= QUORUM_READ_AGAIN_MS && isStuck(turn, pending)) {
     return restartQuorumRead(turn, pending);

@@ -1,7 +1,7 @@
 /** Ends a query with a reply to its client, and a check with its update (rule A9). */
 
 import { digestOf } from '../../base/digest.js';
-import type { ErrorCode } from '../../base/errors.js';
+import { type ErrorCode, type Reason, reasonOf } from '../../base/errors.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Outcome, RunDetails } from '../../wire/messages.js';
 import type { TrackedFailure } from '../events.js';
@@ -36,7 +36,7 @@ export function deliver(
 ): void {
   if ('message' in outcome) {
     const basis = tables && { tables, timestamp: answer.valueTimestamp };
-    return failRead(turn, call, id, CODES[outcome.kind], outcome.message, basis);
+    return failRead(turn, call, id, { code: CODES[outcome.kind], message: outcome.message }, basis);
   }
   const { client, isCheck, request, startedAtMs } = call;
   closeCall(turn, call);
@@ -85,14 +85,12 @@ export function failRead(
   turn: Turn,
   call: ReadCall,
   id: number,
-  code: ErrorCode,
-  message: string,
+  reason: Reason,
   basis?: TrackedFailure['basis'],
 ): void {
   // Whatever the check of a retry says, an earlier attempt may still take effect.
   const failure = {
-    code,
-    message,
+    ...reasonOf(reason),
     definite: !call.isCheck || call.request.attempt === 1,
     ...(basis && { basis }),
   };

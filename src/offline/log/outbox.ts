@@ -22,6 +22,7 @@ import {
   type StoreState,
 } from './state.js';
 import { isFromOutdatedTab } from './format.js';
+import { reasonOf } from '../../base/errors.js';
 
 /** Returns the id of the new update. */
 export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
@@ -127,22 +128,20 @@ export function report(
 function refuse(
   state: StoreState,
   pending: Pending,
-  { kind, code, message }: Extract<Attempt, { message: string }>,
+  attempt: Extract<Attempt, { message: string }>,
 ): void {
+  const { kind } = attempt;
   const isRefused = kind === 'ordered-refusal' || pending.doubts === 0;
-  const failure = { outcome: isRefused ? 'refused' : 'unknown', code, message } as const;
+  const failure = { outcome: isRefused ? 'refused' : 'unknown', ...reasonOf(attempt) } as const;
   // The id of a forced update keeps its refusal as its result.
   fail(state, pending, failure, kind !== 'ordered-refusal' && isRefused);
 }
 
 /** Another tab's lookup may have succeeded meanwhile. That tab's attempt then decides. */
-export function refuseLookup(
-  state: StoreState,
-  { n, code, message }: EntryOf<'lookup-refused'>,
-): void {
-  const pending = pendingWith(state, n);
+export function refuseLookup(state: StoreState, entry: EntryOf<'lookup-refused'>): void {
+  const pending = pendingWith(state, entry.n);
   if (pending?.body === null && (pending.mayOvertake === true || pending === state.pending[0]))
-    fail(state, pending, { outcome: 'refused', code, message }, true);
+    fail(state, pending, { outcome: 'refused', ...reasonOf(entry) }, true);
 }
 
 /** Lets later updates overtake these updates. */

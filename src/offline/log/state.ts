@@ -5,7 +5,7 @@
 
 import { countBelow } from '../../base/collections/count-below.js';
 import type { Difference } from '../../base/json/difference.js';
-import type { ErrorCode } from '../../base/errors.js';
+import type { Reason } from '../../base/errors.js';
 import type { Origin, SessionId } from '../../base/ids.js';
 import type { PlainTimestamp } from '../../client/api.js';
 import type { HeldAnswer } from '../../client/held-answer.js';
@@ -224,10 +224,7 @@ export interface Seen extends PlainPast {
   readonly asked?: PlainPast;
 }
 
-export interface Reason {
-  readonly code: ErrorCode;
-  readonly message: string;
-}
+export type { Reason };
 
 /** Why an update has to wait. */
 export interface Obstacle extends Reason {

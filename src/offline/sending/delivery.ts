@@ -1,6 +1,6 @@
 /** Sends one batch (rule A29). The tab stamps the batch, stores its claim, sends each update once, and stores the replies. */
 
-import { HearsayError, mayRetryRequest } from '../../base/errors.js';
+import { HearsayError, mayRetryRequest, reasonOf } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { isSame } from '../../base/json/same-values.js';
 import { errorOf } from '../../client/link.js';
@@ -210,9 +210,10 @@ export class Delivery {
     return this.#refuse(failed);
   }
 
-  async #refuse({ code, message }: Reason): Promise<Setback | null> {
-    if (this.#passes) return this.#wait({ code, message });
-    await this.#context.journal.append({ kind: 'lookup-refused', n: this.#first.n, code, message });
+  async #refuse(failed: Reason): Promise<Setback | null> {
+    const reason = reasonOf(failed);
+    if (this.#passes) return this.#wait(reason);
+    await this.#context.journal.append({ kind: 'lookup-refused', n: this.#first.n, ...reason });
     return null;
   }
 
@@ -384,7 +385,7 @@ function failedAttempt(n: number, failed: Failed): Attempt {
   const { code, message, definite, timestamp } = failed;
   if (timestamp === undefined) {
     const kind = mayRetryRequest(code) || isLackOfRoom(failed) ? 'interrupted' : 'rejected';
-    return { kind, n, code, message, hadNoEffect: definite };
+    return { kind, n, ...reasonOf(failed), hadNoEffect: definite };
   }
   const seen = { ...plainPast({ prev: timestamp, alternative: timestamp }), latest: ZERO_STAMP };
   return { kind: 'ordered-refusal', n, code, message, seen };

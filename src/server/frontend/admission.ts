@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../base/assert.js';
-import { HearsayError } from '../../base/errors.js';
+import { HearsayError, reasonOf } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
 import { ROWS } from '../../base/rows/rows-query.js';
 import { SQL } from '../../base/sql-query.js';
@@ -35,11 +35,10 @@ export interface Sender extends Requester {
 export type ClientAnswer = Updated | Answered | LookedUp | Failed | Restamp;
 
 /** The answer to a request that was sent to no replica. */
-export const refusalOf = (requestId: number, { code, message }: HearsayError): Failed => ({
+export const refusalOf = (requestId: number, error: HearsayError): Failed => ({
   kind: 'failed',
   requestId,
-  code,
-  message,
+  ...reasonOf(error),
   definite: true,
 });
 

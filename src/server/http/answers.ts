@@ -1,6 +1,6 @@
 /** Writes HTTP responses: JSON, errors and event streams. */
 
-import { type ErrorCode, HearsayError, mayRetryRequest } from '../../base/errors.js';
+import { type ErrorCode, HearsayError, mayRetryRequest, type Reason } from '../../base/errors.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
 
 export const STATUS_OF: Readonly<Record<ErrorCode, number>> = {
@@ -28,12 +28,16 @@ export const jsonAnswer = (
 
 /** `definite` means that the request has had no effect, and will have none. */
 export function errorAnswer(
-  { code, message, definite }: Pick<HearsayError, 'code' | 'message' | 'definite'>,
+  { code, message, definite, issues }: Reason & Pick<HearsayError, 'definite'>,
   headers: Readonly<Record<string, string>> = {},
   status = STATUS_OF[code],
 ): HttpAnswer {
   const later = mayRetryRequest(code) ? { 'Retry-After': '1' } : {};
-  return jsonAnswer({ error: { code, message, definite } }, { ...later, ...headers }, status);
+  return jsonAnswer(
+    { error: { code, message, definite, issues } },
+    { ...later, ...headers },
+    status,
+  );
 }
 
 /** Server-sent events. A browser's EventSource reconnects after a stream ends, but never after a status other than 200. */

@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../base/assert.js';
-import { HearsayError } from '../../base/errors.js';
+import { HearsayError, type Reason } from '../../base/errors.js';
 import { NOW, type OperationDescription } from '../../base/operation-description.js';
 import { expectOwnSession } from '../../base/session-owner.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
@@ -98,7 +98,10 @@ export class Calls {
       ask: async (waitedMs) => {
         const answer = await this.#read(call, seen, { id, waitedMs });
         if (answer.kind === 'answered') return answer.body;
-        throw new HearsayError(answer.code, answer.message, { definite: answer.definite });
+        throw new HearsayError(answer.code, answer.message, {
+          definite: answer.definite,
+          issues: answer.issues,
+        });
       },
     });
     this.#watched.add(answers);
@@ -218,7 +221,7 @@ export class Calls {
     if (lack === null) return { kind: 'looked-up', args: call.args };
     if (key !== null) {
       const remedy = `with a key, send ${name} the result of POST /v1/lookup/${name}, so that every retry has the same arguments`;
-      throw new HearsayError('INVALID', `${lack}; ${remedy}`);
+      throw new HearsayError('INVALID', `${lack.message}; ${remedy}`, { issues: lack.issues });
     }
     const found = await this.#ask(call, { kind: 'client-lookup', requestId, ...asked(call) });
     assert(found.kind === 'failed' || found.kind === 'looked-up', `${found.kind} for a lookup`);
@@ -226,16 +229,22 @@ export class Calls {
   }
 
   /** Says what the arguments lack, or returns null if they are complete. */
-  #lackOf({ operation: { name, onlyGenerates }, args, user }: HttpCall): string | null {
+  #lackOf({
+    operation: { name, onlyGenerates },
+    args,
+    user,
+  }: HttpCall): Omit<Reason, 'code'> | null {
     const { service } = this.#init;
     try {
       service.parse('update', name, args, user);
     } catch (error) {
       if (!(error instanceof HearsayError) || onlyGenerates === true) throw error;
-      return error.message;
+      return error;
     }
     const generated = service.generatedArgument(name, args);
-    return generated === undefined ? null : `${name} generates a value for ${generated}`;
+    return generated === undefined
+      ? null
+      : { message: `${name} generates a value for ${generated}` };
   }
 
   #ask({ request }: HttpCall, asked: ClientRequest): Promise<ClientAnswer> {

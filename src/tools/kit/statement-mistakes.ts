@@ -2,7 +2,7 @@
 
 import { getHeapStatistics } from 'node:v8';
 import { NO_CLAIMS } from '../../base/claims.js';
-import type { Shape } from '../../engine/contract/argument-check.js';
+import type { Shape } from '../../engine/contract/argument-shapes.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
 import { containLeftovers } from '../../engine/environment/leftovers.js';

@@ -270,6 +270,10 @@ describe('the HTTP service of a front end', () => {
     const refused = await ask(apiOf('kv'), '/v1/update/set', { body: { key: 'k', value: 1 } });
     expect(errorOf(refused)).to.equal('409 REFUSED: no');
     expect(after(refused)['hearsay-timestamp']).to.include('rm-1.ab~cd:1');
+    const issues = [{ path: ['key'], message: 'is required' }];
+    frontend.answers = () => ({ ...failure, code: 'INVALID', issues });
+    const invalid = await ask(apiOf('kv'), '/v1/query/get', { body: {} });
+    expect(JSON.parse(invalid.body as string)).to.have.deep.nested.property('error.issues', issues);
     frontend.answers = () => ({ ...failure, code: 'UNAVAILABLE', definite: false });
     const away = await ask(apiOf('kv'), '/v1/query/get', { body: { key: 'k' } });
     expect([away.status, away.headers?.['Retry-After']]).to.deep.equal([503, '1']);

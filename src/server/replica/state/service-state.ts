@@ -403,9 +403,10 @@ export class ServiceState {
   }
 }
 
-export const declined = (requestId: number, { code, message }: HearsayError): Declined => ({
+export const declined = (requestId: number, { code, message, issues }: HearsayError): Declined => ({
   kind: 'declined',
   requestId,
   code,
   message: failureText(message),
+  ...(issues && { issues }),
 });

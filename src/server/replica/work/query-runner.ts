@@ -1,7 +1,7 @@
 /** Answers queries and checks within their limits (rule A25). */
 
 import { bytesOf } from '../../../base/bytes.js';
-import { HearsayError } from '../../../base/errors.js';
+import { HearsayError, reasonOf } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { SQL } from '../../../base/sql-query.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
@@ -28,10 +28,10 @@ const NO_VALUE: CallOutcome = { kind: 'value', value: null };
 
 const NO_DETAILS: RunDetails = {};
 
-const declinedCall = ({ code, message }: HearsayError): CallOutcome => ({
+const declinedCall = (error: HearsayError): CallOutcome => ({
   kind: 'declined',
-  code,
-  message: failureText(message),
+  ...reasonOf(error),
+  message: failureText(error.message),
 });
 
 /** A group that is running, with its results so far. */
