@@ -158,7 +158,7 @@ describe('the limits of a device', function () {
 
   it('hold the rows once a failed download of SQLite succeeds', () =>
     RowScene.play(async (rows) => {
-      await rows.update('create', { ws: 'a', title: 'First' });
+      await rows.update('create', { ws: 'a', title: 'In a.' });
       let failures = 3;
       const load = () =>
         failures-- > 0 ? Promise.reject(new Error('no network')) : Promise.resolve(sqlite);
