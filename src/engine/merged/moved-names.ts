@@ -8,20 +8,40 @@ import { statementsIn, wordsOf } from '../sql/schema.js';
 export const markOfName = (table: string, column?: string): string =>
   digestOf((column === undefined ? table : `${table}.${column}`).toLowerCase()).slice(0, 8);
 
-export function nameHistoryOf(
-  version: number,
-  migrations: Readonly<Record<number, string>> = {},
-): NameHistory {
-  const moved: Record<string, number> = {};
-  let knownAfter = version;
-  while (typeof migrations[knownAfter] === 'string') knownAfter--;
-  for (let to = knownAfter + 1; to <= version; to++)
-    for (const mark of statementsIn(migrations[to] ?? '').flatMap(marksMovedBy)) moved[mark] = to;
-  return { knownAfter, moved };
+/** A rename or a drop, with names in lower case. */
+export interface NameMove {
+  readonly version: number;
+  readonly table: string;
+  /** Absent if the table itself moves. */
+  readonly column?: string;
+  /** Null for a drop. */
+  readonly to: string | null;
 }
 
-/** Returns the names that a statement drops, renames or gives. */
-function marksMovedBy(statement: string): string[] {
+type MigrationTexts = Readonly<Record<number, string>>;
+
+const oldestOf = (version: number, migrations: MigrationTexts): number =>
+  typeof migrations[version] === 'string' ? oldestOf(version - 1, migrations) : version;
+
+/** Returns all moves, in their order. */
+export function movesIn(version: number, migrations: MigrationTexts = {}): NameMove[] {
+  const moves: NameMove[] = [];
+  for (let to = oldestOf(version, migrations) + 1; to <= version; to++)
+    moves.push(...statementsIn(migrations[to] ?? '').flatMap((each) => movesBy(each, to)));
+  return moves;
+}
+
+export function nameHistoryOf(version: number, migrations: MigrationTexts = {}): NameHistory {
+  const moved: Record<string, number> = {};
+  for (const { table, column, to, ...move } of movesIn(version, migrations)) {
+    moved[markOfName(table, column)] = move.version;
+    if (to !== null)
+      moved[column === undefined ? markOfName(to) : markOfName(table, to)] = move.version;
+  }
+  return { knownAfter: oldestOf(version, migrations), moved };
+}
+
+function movesBy(statement: string, version: number): NameMove[] {
   const words = wordsOf(statement).map((word) => word.toLowerCase().replace(/^'(.*)'$/, '$1'));
   const skips = (...wanted: string[]): boolean =>
     wanted.every((word, at) => words[at] === word) && words.splice(0, wanted.length).length > 0;
@@ -30,10 +50,10 @@ function marksMovedBy(statement: string): string[] {
   skips('if', 'exists');
   skips('main', '.');
   const table = words.shift() ?? '';
-  if (isDrop) return [markOfName(table)];
-  if (skips('rename', 'to')) return [table, words[0] ?? ''].map((name) => markOfName(name));
+  if (isDrop) return [{ version, table, to: null }];
+  if (skips('rename', 'to')) return [{ version, table, to: words[0] ?? '' }];
   if (!skips('rename') && !skips('drop')) return [];
   skips('column');
-  const [from = '', , to = from] = words;
-  return [from, to].map((column) => markOfName(table, column));
+  const [column = '', , to = null] = words;
+  return [{ version, table, column, to }];
 }
