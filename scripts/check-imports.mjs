@@ -57,10 +57,19 @@ const MAY_IMPORT = {
   client: `${CLIENT} jose`,
   offline: `${CLIENT} client node`,
   device: `${CLIENT} offline engine sql.js`,
+  'compat/device': `${CLIENT} offline engine device`,
 
   tools: `${FORMATS} platform engine services server client device browser node computed blessed esbuild preact`,
   // The checker judges what clients saw, so it must not know the protocol.
   'lab/check': 'base zod',
+};
+
+/**
+ * These folders hold the guesses and forms of earlier editions and releases. Code outside such a folder may import only the
+ * listed entries, and only from the listed modules.
+ */
+const FENCES = {
+  'compat/device': { guesses: 'device/local-service' },
 };
 
 /** The package's entry points and the rest of the laboratory may import anything. */
@@ -78,6 +87,12 @@ function targetOf(path, specifier) {
   return specifier.replace('node:', 'node/');
 }
 
+function crossesFence(module, target) {
+  const fence = Object.keys(FENCES).find((folder) => isWithin(target, folder));
+  if (fence === undefined || isWithin(module, fence)) return false;
+  return !FENCES[fence][target.slice(fence.length + 1)]?.split(' ').includes(module);
+}
+
 function* faultsIn(path, text) {
   const module = moduleAt(path);
   const folders = Object.keys(MAY_IMPORT).filter((folder) => isWithin(module, folder));
@@ -91,7 +106,8 @@ function* faultsIn(path, text) {
     const [, isType, specifier = 'computed'] = match;
     const target = targetOf(path, specifier);
     const names = isType ? [target, `type:${target}`] : [target];
-    if (allowed.some((entry) => names.some((name) => isWithin(name, entry)))) continue;
+    const isAllowed = allowed.some((entry) => names.some((name) => isWithin(name, entry)));
+    if (isAllowed && !crossesFence(module, target)) continue;
     const line = text.slice(0, match.index).split('\n').length;
     yield `${path}:${line}: ${folder} may not import '${specifier}'`;
   }

@@ -5,7 +5,7 @@ import type { defineService } from '../../src/engine/contract/define.js';
 import type { openStore, Store } from '../../src/offline-browser.js';
 import { trackerOf } from './tracker.js';
 
-interface Package {
+export interface Package {
   readonly defineService: typeof defineService;
   readonly onDevice: typeof onDevice;
   readonly openStore: typeof openStore;

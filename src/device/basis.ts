@@ -2,62 +2,44 @@
 
 import { isSame } from '../base/json/same-values.js';
 import { asSent, doneAfter, serialOf } from '../offline/log/done.js';
-import type { Drafts } from '../offline/drafts.js';
 import type { CachedAnswer, StoreState } from '../offline/log/state.js';
 import type { Sent } from '../offline/sending/update-judge.js';
 import type { Group } from './group.js';
+import { isSamePrediction, type Prediction, shownIn, writesIn } from './prediction/prediction.js';
+import type { TabContext } from '../offline/context.js';
 import type { LocalService } from './local-service.js';
-import { type Prediction, shownIn, writesIn } from './prediction/prediction.js';
-import { type Queued, QueuedWrites } from './prediction/queued-writes.js';
+import type { QueuedWrites } from './prediction/queued-writes.js';
 
-/** Predicts the writes to one group. */
-export interface Predictor {
-  readonly writesOf: (sent: Sent) => Prediction;
-  /** Returns the same list while the queue stays the same. */
-  readonly queued: (state: StoreState, drafts: Drafts) => readonly Omit<Queued, 'at'>[];
+interface Device {
+  readonly service: LocalService;
+  readonly context: TabContext;
+  readonly queued: QueuedWrites;
 }
 
-export function predictorFor(service: LocalService, group: Group, user: string): Predictor {
-  const inGroup = new WeakMap<Prediction, Prediction>();
-  const ownOf = (all: Prediction): Prediction => {
-    const own = inGroup.get(all) ?? writesIn(all, group);
-    inGroup.set(all, own);
-    return own;
-  };
-  let last: { readonly writes: QueuedWrites; readonly own: Omit<Queued, 'at'>[] } | null = null;
-  return {
-    writesOf({ update, stamp, args }) {
-      const called = shownIn(service.predict(update, user, { args }));
-      const final = shownIn(service.predict(update, user, { args, stamp }));
-      // Another prediction undoes and repeats all later ones, so the real stamp counts only if it changes a key.
-      const keysOf = (writes: Prediction): unknown => writes.map(({ key }) => key);
-      return ownOf(isSame(keysOf(called), keysOf(final)) ? called : final);
-    },
-    queued(state, drafts) {
-      const writes = QueuedWrites.of(service, user, state, drafts);
-      if (last?.writes === writes) return last.own;
-      const own = writes
-        .near(group)
-        .map(({ n, prediction }) => ({ n, prediction: ownOf(prediction) }));
-      return (last = { writes, own }).own;
-    },
-  };
+/** The predictions that `Basis` has returned, up to the update or draft with the number `last`. */
+interface Listed {
+  readonly generation: number;
+  readonly all: Prediction[];
+  readonly byNumber: Map<number, Prediction>;
+  last: number;
 }
 
 export class Basis {
   readonly answer: CachedAnswer;
   readonly era: number;
-  readonly #predict: Predictor;
+  readonly #device: Device;
+  readonly #group: Group;
   readonly #ahead: ReadonlySet<number>;
   /** The acknowledged updates that write the group, and that the answer lacks. The store's list of them is bounded. */
   readonly #done: Prediction[] = [];
   #doneUpTo: number;
-  #last: { readonly queued: unknown; readonly all: Prediction[] } | null = null;
+  #listed: Listed | null = null;
 
-  constructor(answer: CachedAnswer, era: number, predict: Predictor) {
+  constructor(answer: CachedAnswer, era: number, device: Device, group: Group) {
     this.answer = answer;
     this.era = era;
-    this.#predict = predict;
+    this.#device = device;
+    this.#group = group;
     this.#ahead = new Set(answer.ahead);
     this.#doneUpTo = answer.includes;
   }
@@ -71,22 +53,40 @@ export class Basis {
   follow(state: StoreState): boolean {
     if (this.#doneUpTo < state.forgotten) return false;
     for (const done of doneAfter(state, this.#doneUpTo)) {
-      const prediction = this.#ahead.has(done.n) ? [] : this.#predict.writesOf(asSent(done));
+      const prediction = this.#ahead.has(done.n) ? [] : this.#writesOf(asSent(done));
       if (prediction.length > 0) this.#done.push(prediction);
+      if (!isSamePrediction(prediction, this.#listed?.byNumber.get(done.n) ?? []))
+        this.#listed = null;
       this.#doneUpTo = serialOf(done);
     }
     return true;
   }
 
-  /** Returns the same list while the queue stays the same. Call `follow` first. */
-  predictions(state: StoreState, drafts: Drafts): readonly Prediction[] {
-    const queued = this.#predict.queued(state, drafts);
-    if (this.#last?.queued === queued) return this.#last.all;
-    const open = queued.filter(
-      ({ n, prediction }) => prediction.length > 0 && (n === null || !this.#ahead.has(n)),
-    );
-    const all = [...this.#done, ...open.map(({ prediction }) => prediction)];
-    this.#last = { queued, all };
-    return all;
+  /** Appends to the list of the last call, unless an earlier prediction has changed. Call `follow` first. */
+  predictions(): readonly Prediction[] {
+    const { queued } = this.#device;
+    queued.follow();
+    const { generation, last } = queued;
+    if (this.#listed?.generation !== generation)
+      this.#listed = { generation, all: [...this.#done], byNumber: new Map(), last: 0 };
+    const listed = this.#listed;
+    if (listed.last === last) return listed.all;
+    for (const { n, prediction } of queued.near(this.#group, listed.last)) {
+      const own = writesIn(prediction, this.#group);
+      if (own.length === 0 || this.#ahead.has(n)) continue;
+      listed.all.push(own);
+      listed.byNumber.set(n, own);
+    }
+    listed.last = last;
+    return listed.all;
+  }
+
+  #writesOf({ update, stamp, args }: Sent): Prediction {
+    const { service, context } = this.#device;
+    const called = shownIn(service.predict(update, context.options.user, { args }));
+    const final = shownIn(service.predict(update, context.options.user, { args, stamp }));
+    // Another prediction undoes and repeats all later ones, so the real stamp counts only if it changes a key.
+    const keysOf = (writes: Prediction): unknown => writes.map(({ key }) => key);
+    return writesIn(isSame(keysOf(called), keysOf(final)) ? called : final, this.#group);
   }
 }

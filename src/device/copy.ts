@@ -2,11 +2,10 @@
 
 import { NO_ROWS, RowSet } from '../base/rows/row-set.js';
 import type { RowChanges } from '../base/rows/rows-query.js';
-import { isSameJson } from '../base/json/same-values.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import { DeviceDatabase } from './device-database.js';
 import { type Group, joinDigests } from './group.js';
-import { type Prediction, runWrite } from './prediction/prediction.js';
+import { isSamePrediction, type Prediction, runWrite } from './prediction/prediction.js';
 import {
   changesIn,
   idLine,
@@ -33,8 +32,9 @@ export class Copy {
   #ids: readonly RowSet[] | string;
   /** Null if it must be computed from the ids. */
   #digest: string | null;
-  /** The predictions in the open transaction. */
+  /** The first `#applied` of these predictions are in the open transaction. The list's owner may append to it. */
   #predicted: readonly Prediction[] = [];
+  #applied = 0;
   readonly #predictedTables = new Set<string>();
   readonly #changedAt = new Map<string, number>();
 
@@ -120,13 +120,16 @@ export class Copy {
 
   /** Makes the tables show exactly these predictions. A further prediction costs only its own writes. */
   predict(wanted: readonly Prediction[]): void {
-    const continues = this.#predicted.every(
-      (known, at) => known === wanted[at] || isSameJson(known, wanted[at]),
-    );
+    const continues =
+      wanted === this.#predicted ||
+      this.#predicted.every(
+        (known, at) => at >= this.#applied || isSamePrediction(known, wanted[at]),
+      );
     if (!continues) this.#undoPredictions();
-    if (this.#predicted.length === 0 && wanted.length > 0) this.db.exec('BEGIN');
-    const added = wanted.slice(this.#predicted.length);
+    if (this.#applied === 0 && wanted.length > 0) this.db.exec('BEGIN');
+    const added = wanted.slice(this.#applied);
     this.#predicted = wanted;
+    this.#applied = wanted.length;
     for (const write of added.flat()) {
       runWrite(this.db, this.#group.schema.tables, write);
       this.#predictedTables.add(write.table);
@@ -153,8 +156,9 @@ export class Copy {
   }
 
   #undoPredictions(): void {
-    if (this.#predicted.length > 0) this.db.exec('ROLLBACK');
+    if (this.#applied > 0) this.db.exec('ROLLBACK');
     this.#predicted = [];
+    this.#applied = 0;
     for (const table of this.#predictedTables) this.#changedAt.set(table, ++this.version);
     this.#predictedTables.clear();
   }

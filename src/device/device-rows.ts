@@ -8,18 +8,17 @@ import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.j
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
-import { ROWS } from '../base/rows/rows-query.js';
 import { Eviction } from './storage/eviction.js';
 import type { Group } from './group.js';
 import { type Device, FOREIGN, HeldScope, withoutSqlite } from './held-scope.js';
 import { LocalQuery, withoutAnswer } from './local-query.js';
 import { type LocalCall, LocalService } from './local-service.js';
-import { RowRenewal } from './row-renewal.js';
 import { RowStorage } from './storage/row-storage.js';
 import { visitUnknownGroup } from './unknown-group.js';
 import { PageJudge } from './prediction/page-judge.js';
 import { type Visit, Visits } from './visits.js';
-import type { CachedRows } from './storage/lenders.js';
+import type { TabGuard } from './edition.js';
+import { QueuedWrites } from './prediction/queued-writes.js';
 
 /** A group stays in memory for this long after its last query, so that the next screen answers at once. */
 const LINGER_MS = 60_000;
@@ -45,7 +44,7 @@ class TabRows implements DeviceRows {
   /** The open groups without a holder, oldest first. */
   readonly #lingering = new Set<Open>();
   readonly #visits: Visits;
-  readonly #renewal: RowRenewal;
+  readonly #guard: TabGuard | undefined;
   /** Each subscribes a local query at the cluster while the device cannot answer that query. */
   readonly #fallbacks = new Set<() => void>();
   /** The subscribed queries that have met other tables at the cluster. */
@@ -57,19 +56,22 @@ class TabRows implements DeviceRows {
   constructor(host: DeviceHost, service: LocalService, load: () => Promise<SqlJs>) {
     const storage = new RowStorage(host);
     const eviction = new Eviction(host.context, storage);
+    this.#guard = service.edition.guardOf?.({
+      service,
+      context: host.context,
+      covers: (table, key) => [...this.#open.values()].some(({ held }) => held.covers(table, key)),
+      isStored: (table, key) => this.#isStored(table, key),
+      hold: (group) => this.#hold(group),
+    });
     this.#device = {
       ...host,
       service,
+      queued: new QueuedWrites(service, host.context, this.#guard),
       sqlite: () => load().catch(withoutSqlite),
       storage,
       eviction,
     };
-    this.updates = new PageJudge(service, host.context, {
-      covers: (table, key) => [...this.#open.values()].some(({ held }) => held.covers(table, key)),
-      isStored: (table, key) => this.#isStored(table, key),
-      renew: (rows) => this.#renewal.renew(rows),
-    });
-    this.#renewal = new RowRenewal(this.#device, (group) => this.#hold(group));
+    this.updates = new PageJudge(service, host.context, this.#guard);
     this.#visits = new Visits(this.#device, (name) => this.#visit(name));
   }
 
@@ -112,25 +114,13 @@ class TabRows implements DeviceRows {
 
   complete(operation: string, args: Arguments): Arguments {
     const { service, context } = this.#device;
-    const call = { operation, args, timeMs: context.scheduler.wallMs() };
-    const { journal, link, options } = context;
-    const isCached = (test: (rows: CachedRows) => boolean | undefined): boolean =>
-      [...journal.state.answers.values()].some(
-        (answer) => answer.operation === ROWS.name && test(answer.value as CachedRows),
-      );
-    return service.complete(call, options.user, {
-      acceptsMark: () => isCached((rows) => rows.acceptsMark),
-      hasIdPatterns: (digest) =>
-        link.frontend === null
-          ? isCached((rows) => rows.idPatterns?.includes(digest))
-          : link.frontend.idPatterns?.includes(digest) === true,
-    });
+    return service.complete({ operation, args, timeMs: context.scheduler.wallMs() }, context);
   }
 
   advance(): void {
     for (const { held } of this.#open.values()) held.advance();
     for (const follow of this.#fallbacks) follow();
-    this.#renewal.advance();
+    this.#guard?.advance();
     this.updates.advance();
     this.#visits.advance();
     this.#device.eviction.advance();
@@ -147,7 +137,7 @@ class TabRows implements DeviceRows {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#renewal.close();
+    this.#guard?.close();
     this.#visits.close();
     for (const open of this.#open.values()) this.#close(open);
     await Promise.all([...this.#closing, this.#device.eviction.close()]);

@@ -14,7 +14,7 @@ import type { DeviceHost } from '../offline/stored-rows.js';
 import type { Completion, Watch } from '../offline/watch.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Answered, Failed } from '../wire/messages.js';
-import { Basis, type Predictor, predictorFor } from './basis.js';
+import { Basis } from './basis.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import type { Copy } from './copy.js';
 import type { Eviction } from './storage/eviction.js';
@@ -26,6 +26,7 @@ import type { Gap } from './row-gaps.js';
 import { RowLog } from './storage/row-log.js';
 import type { RowStorage } from './storage/row-storage.js';
 import { digestIn, ScopeCopies } from './scope-copies.js';
+import type { QueuedWrites } from './prediction/queued-writes.js';
 
 /** A scope's answer is renewed after so many acknowledged updates, long before the store forgets them. */
 export const RENEWAL_UPDATES = 32;
@@ -54,6 +55,7 @@ export function withoutSqlite(cause: unknown): never {
 
 export interface Device extends DeviceHost {
   readonly service: LocalService;
+  readonly queued: QueuedWrites;
   readonly storage: RowStorage;
   readonly eviction: Eviction;
   /** Rejects with `withoutSqlite`. */
@@ -84,7 +86,6 @@ export class HeldScope {
   readonly #key: string;
   readonly #log: RowLog;
   readonly #copies: ScopeCopies;
-  readonly #predict: Predictor;
   readonly #unsubscribe: () => void;
   /** Stands in until the group has an answer. It never advances, because the group's first answer could then be older. */
   #loan: Loan | undefined;
@@ -109,7 +110,7 @@ export class HeldScope {
   #isClosed = false;
 
   constructor(device: Device, group: Group) {
-    const { context, watches, cacheVersion: version, service, storage, sqlite } = device;
+    const { context, watches, cacheVersion: version, storage, sqlite } = device;
     const lenders = new Lenders(context, group, (...log) => new RowLog(storage, ...log));
     this.name = group.name;
     this.#device = device;
@@ -118,7 +119,6 @@ export class HeldScope {
     this.#key = keyOf(ROWS.name, { group: group.name }, undefined);
     this.#loan = this.#ownAnswer === undefined ? lenders.loan() : undefined;
     this.#log = new RowLog(storage, this.name);
-    this.#predict = predictorFor(service, group, context.options.user);
     this.#copies = new ScopeCopies({
       ...{ group, lenders, sqlite, log: this.#log, onProgress: context.onChangeSoon },
       pause: (ms = 0) => new Promise((resolve) => void context.scheduler.after(ms, resolve)),
@@ -188,14 +188,14 @@ export class HeldScope {
   }
 
   view(): View | null {
-    const { state, drafts } = this.#device.context.journal;
+    const { state } = this.#device.context.journal;
     const [basis, copy] = [this.#basis, this.#copies.shown];
     if (this.#needsNoRows && basis === null) return copy && { copy, answer: null, isLive: false };
     const isValid = basis?.era === state.era && this.#answer !== undefined;
     if (!isValid || copy === null || !basis.follow(state)) return null;
     try {
       copy.db.expectSound();
-      copy.predict(basis.predictions(state, drafts));
+      copy.predict(basis.predictions());
       return { copy, answer: basis.answer, isLive: this.isLive };
     } catch (error) {
       // An error must not reach the store, which calls this while it writes updates.
@@ -273,7 +273,7 @@ export class HeldScope {
     // A summary of the store's log makes a new object of the same answer.
     const known = this.#basis?.answer;
     if (known?.position !== answer.position || known.ahead.length !== answer.ahead.length) {
-      this.#basis = new Basis(answer, era, this.#predict);
+      this.#basis = new Basis(answer, era, this.#device, this.#group);
       this.gaps = this.#group.gapsIn(layouts);
       this.isBehind = this.#group.isBehind(layouts);
     }

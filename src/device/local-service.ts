@@ -26,9 +26,12 @@ import type { Stamp } from '../timestamp/stamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { GroupSchema } from './group-schema.js';
 import { Group, partNamesIn, scopeNameOf } from './group.js';
-import { type ClusterTraits, LocalUpdate } from './prediction/local-update.js';
+import { LocalUpdate } from './prediction/local-update.js';
 import { NO_WRITES, type Recording } from './prediction/prediction.js';
 import type { ScopedQuery, ScopeGuard } from './scope-guard.js';
+import { GUESSES } from '../compat/device/guesses.js';
+import type { TabContext } from '../offline/context.js';
+import type { DeviceEdition, UpdateInputs } from './edition.js';
 
 const PREDICTIONS_KEPT = 4;
 
@@ -39,6 +42,7 @@ export interface LocalCall extends ScopedQuery {
 }
 
 export class LocalService {
+  readonly edition: DeviceEdition = GUESSES;
   /** The tables that a scope lists. */
   readonly heldTables: readonly string[];
   readonly #scopes: ReadonlyMap<string, Scope>;
@@ -48,6 +52,7 @@ export class LocalService {
   readonly #schemas = new Map<string, GroupSchema>();
   readonly #checks = new Map<string, ArgumentCheck>();
   readonly #updates = new Map<string, LocalUpdate>();
+  readonly #inputs = new Map<LocalUpdate, UpdateInputs>();
   /** By the arguments of each update, and then by its id and stamp. */
   readonly #predictions = new WeakMap<Arguments, Map<string, Recording>>();
   readonly #asCalled = new WeakMap<QueuedUpdate, Recording>();
@@ -138,7 +143,6 @@ export class LocalService {
   predict(update: QueuedUpdate, user: string, { stamp, args }: KnownBody = {}): Recording {
     if (stamp !== undefined || args !== undefined)
       return this.#predictWith(update, user, stamp, args);
-    // Each new update looks at the whole queue.
     let recording = this.#asCalled.get(update);
     if (recording === undefined)
       this.#asCalled.set(update, (recording = this.#predictWith(update, user)));
@@ -152,7 +156,8 @@ export class LocalService {
     const known = this.#predictions.get(given) ?? new Map<string, Recording>();
     // The id of a draft can still change.
     const key = `${update.id} ${stamp?.physicalMs} ${stamp?.logical}`;
-    const recording = known.get(key) ?? local.predict({ ...update, args: given }, user, stamp);
+    const recording =
+      known.get(key) ?? this.#inputsOf(local).predict({ ...update, args: given }, user, stamp);
     // A waiting update gets a new stamp at each attempt.
     if (known.size > PREDICTIONS_KEPT && !known.has(key))
       known.delete([...known.keys()].at(-1) ?? '');
@@ -171,10 +176,16 @@ export class LocalService {
     return this.#objections.get(update.args);
   }
 
-  /** Returns the arguments of a new update, with the random ids and the mark that make its writes final. */
-  complete(call: Omit<QueuedUpdate, 'id'>, user: string, cluster: ClusterTraits): Arguments {
+  /** Returns the arguments of a new update, with the values that make its writes final. */
+  complete(call: Omit<QueuedUpdate, 'id'>, context: TabContext): Arguments {
     const local = this.#updateOf(call.operation);
-    return local?.complete(call, user, cluster) ?? call.args;
+    return local === null ? call.args : this.#inputsOf(local).complete(call, context);
+  }
+
+  #inputsOf(local: LocalUpdate): UpdateInputs {
+    const inputs = this.#inputs.get(local) ?? this.edition.inputsOf(local);
+    this.#inputs.set(local, inputs);
+    return inputs;
   }
 
   #updateOf(operation: string): LocalUpdate | null {

@@ -195,6 +195,11 @@ export interface QueueOptions {
   readonly dependsOn?: string;
   /** Names what the update edits, such as a row. The update never wins over a later update with the same name. */
   readonly edits?: string;
+  /**
+   * Names the field that the update overwrites. If the queue's last update is unsent, and has the same operation and this
+   * name, the new update takes its place. The id of the replaced update then has the new update's outcome.
+   */
+  readonly replaces?: string;
 }
 
 declare const resultType: unique symbol;

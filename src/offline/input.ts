@@ -81,9 +81,9 @@ export function argumentsOf(operation: string, given: Arguments): Arguments {
   );
 }
 
-export function expectEdits(edits: unknown): void {
-  if (typeof edits !== 'string' || edits.length > LIMITS.stringLength)
-    throw wrong('edits', `a text of at most ${LIMITS.stringLength} characters`, edits);
+export function expectName(option: string, name: unknown): void {
+  if (name !== undefined && (typeof name !== 'string' || name.length > LIMITS.stringLength))
+    throw wrong(option, `a text of at most ${LIMITS.stringLength} characters`, name);
 }
 
 export function expectId(name: string, id: unknown): void {

@@ -8,7 +8,7 @@ import { withoutMark } from '../wire/random-mark.js';
 import type { Predict } from './log/answers.js';
 import type { Optimistic, StoreOptions } from './api.js';
 import type { Drafts } from './drafts.js';
-import type { CachedAnswer, StoreState } from './log/state.js';
+import { type CachedAnswer, pendingAfter, type StoreState } from './log/state.js';
 
 /** The returned function throws HearsayError INVALID if an optimistic function fails. */
 export function predictorOf(
@@ -74,7 +74,7 @@ export function misnamedIn(
 }
 
 /** A cached answer with the pending updates and the drafts applied. */
-export interface Projection {
+interface Applied {
   readonly position: number;
   readonly rollbacks: number;
   /** What the ids of the applied drafts rest on. Null without a draft. */
@@ -86,14 +86,42 @@ export interface Projection {
   readonly error: HearsayError | null;
 }
 
-/** Continues from `earlier` if it can, so that a further update costs one call however long the queue is. */
+export interface Projection extends Applied {
+  /** The id of the latest update that has replaced another. */
+  readonly replacer: string | undefined;
+  /** Has only updates that no later update can replace. */
+  readonly firm: Applied | null;
+}
+
+type Queue = { readonly state: StoreState; readonly drafts: Drafts };
+
+/** Continues from `earlier` if it can, so that a further update costs few calls however long the queue is. */
 export function project(
-  { state, drafts }: { readonly state: StoreState; readonly drafts: Drafts },
+  queue: Queue,
   answer: CachedAnswer,
   earlier: Projection | null,
   predict: Predict,
 ): Projection {
-  const { pending, rollbacks } = state;
+  const { replaced, n } = queue.state;
+  const replacer = replaced.at(-1)?.by;
+  if (earlier === null || earlier.replacer === replacer)
+    return {
+      replacer,
+      firm: earlier?.firm ?? null,
+      ...applyUpTo(Infinity, queue, answer, earlier, predict),
+    };
+  const firm = applyUpTo(n - 1, queue, answer, earlier.firm, predict);
+  return { replacer, firm, ...applyUpTo(Infinity, queue, answer, firm, predict) };
+}
+
+function applyUpTo(
+  last: number,
+  { state, drafts }: Queue,
+  answer: CachedAnswer,
+  earlier: Applied | null,
+  predict: Predict,
+): Applied {
+  const { rollbacks } = state;
   const { position, ahead } = answer;
   const assumed = drafts.assumption(state);
   const isUsable =
@@ -103,11 +131,11 @@ export function project(
     (earlier.assumption ?? assumed) === assumed;
   const start = isUsable ? earlier : { ...answer, n: 0, error: null };
   let { value, error } = start;
-  const stored = pending.slice(pending.findLastIndex((each) => each.n <= start.n) + 1);
+  const stored = pendingAfter(state, start.n);
   const drafted = drafts.after(start.n, state);
   const included = new Set(ahead);
   for (const next of [...stored, ...drafted]) {
-    if (included.has(next.n)) continue;
+    if (included.has(next.n) || next.n > last) continue;
     try {
       value = predict(answer, value, next.update);
     } catch (thrown) {
@@ -116,7 +144,7 @@ export function project(
     }
   }
   const isOptimistic = start.isOptimistic || value !== start.value;
-  const n = drafted.at(-1)?.n ?? Math.max(start.n, state.n);
+  const n = Math.min(last, drafted.at(-1)?.n ?? Math.max(start.n, state.n));
   const assumption = n > state.n ? assumed : null;
   return { position, rollbacks, assumption, n, value, isOptimistic, error };
 }

@@ -18,6 +18,7 @@ import { keyOf, type Predict } from './log/answers.js';
 import type {
   Outcome,
   QueryState,
+  QueuedUpdate,
   QueueOptions,
   Readable,
   Store,
@@ -32,13 +33,13 @@ import { NEWEST_FORMAT } from './log/format.js';
 import { StoreLog } from './log/journal.js';
 import { StoreLink } from './link.js';
 import { misnamedIn, predictorOf, project, type Projection } from './optimistic.js';
-import { argumentsOf, expectEdits, expectId, settingsOf } from './input.js';
+import { argumentsOf, expectId, expectName, settingsOf } from './input.js';
 import { Outcomes } from './outcomes.js';
 import { Readables } from './readables.js';
 import { LossCheck } from './sending/loss-check.js';
 import { followsLaterUpdate, hasLostItsBasis } from './log/retry.js';
 import { Sender } from './sending/sender.js';
-import { numberIn, type Pending, sizeOf } from './log/state.js';
+import { type EntryOf, numberIn, type Pending, sizeOf } from './log/state.js';
 import {
   clearRows,
   type DeviceHost,
@@ -50,6 +51,9 @@ import {
 } from './stored-rows.js';
 import { UpdateLists } from './update-lists.js';
 import { Watches } from './watches.js';
+import { digestOf } from '../base/digest.js';
+import type { OperationDescription } from '../base/operation-description.js';
+import { successorOf } from './log/replacements.js';
 
 /** A tab reads the log this often, because another tab may die before it has announced an entry. */
 const REFRESH_MS = 5000;
@@ -97,6 +101,8 @@ export class OfflineStore implements Store {
   #isAdopting = false;
   #isAdvanceDue = false;
   #misnamed: HearsayError | null = null;
+  /** The operations of the latest front end. */
+  #operations: readonly OperationDescription[] = [];
   #refreshTimer: TimerHandle | null = null;
   #closing: Promise<void> | null = null;
 
@@ -139,7 +145,10 @@ export class OfflineStore implements Store {
       addresses,
       options: { ...options, user: settings.user, timeoutMs: settings.timeoutMs },
       ownClusterId: () => journal.state.clusterId,
-      onHello: ({ operations }) => (this.#misnamed = misnamedIn(options, operations)),
+      onHello: ({ operations }) => {
+        this.#operations = operations;
+        this.#misnamed = misnamedIn(options, operations);
+      },
       onChange,
       onAnswerChanged: (id) => this.#watches.onAnswerChanged(id),
     });
@@ -228,14 +237,15 @@ export class OfflineStore implements Store {
     options: QueueOptions = {},
   ): Promise<UpdateId> {
     const { scheduler, journal } = this.#context;
-    const { dependsOn = null, edits } = options;
+    const { dependsOn = null, edits, replaces } = options;
     const checked = argumentsOf(operation, given);
     const completed = this.#rows?.complete(operation, checked) ?? checked;
     // If the generated values exceed a limit, the front end fills them in.
     const args =
       completed === checked ? checked : orElse(() => argumentsOf(operation, completed), checked);
     if (dependsOn !== null) expectId('dependsOn', dependsOn);
-    if (edits !== undefined) expectEdits(edits);
+    expectName('edits', edits);
+    expectName('replaces', replaces);
     this.#expectOpen();
     const bytes = sizeOf({ args });
     this.#expectRoom(bytes);
@@ -243,7 +253,14 @@ export class OfflineStore implements Store {
     this.#storing.bytes += bytes;
     try {
       const timeMs = scheduler.wallMs();
-      const newKeys = this.#rows?.updates.keysNeededBy({ operation, args, timeMs }) ?? [];
+      const { state, drafts } = journal;
+      const call = {
+        id: `${state.session}:${state.n + drafts.length + 1}`,
+        operation,
+        args,
+        timeMs,
+      };
+      const newKeys = this.#rows?.updates.guard?.keysNeededBy(call) ?? [];
       const stored = journal.append({
         kind: 'queue',
         operation,
@@ -251,8 +268,9 @@ export class OfflineStore implements Store {
         timeMs,
         dependsOn,
         ...(dependsOn !== null &&
-          isOldFailure(journal.state, dependsOn) && { dependsOnFailure: true }),
+          isOldFailure(state, successorOf(state, dependsOn)) && { dependsOnFailure: true }),
         edits,
+        ...(replaces !== undefined && this.#replacing(call, replaces)),
         ...(newKeys.length > 0 && { newKeys }),
         reads: NEWEST_FORMAT,
         ...this.#order,
@@ -289,7 +307,7 @@ export class OfflineStore implements Store {
     this.#expectOpen();
     const { journal } = this.#context;
     if (hasLostItsBasis(journal.state, id)) return null;
-    const creates = this.#rows?.updates.creates;
+    const creates = this.#rows?.updates.guard?.creates;
     const goesLast = creates !== undefined && followsLaterUpdate(journal.state, id, creates);
     const applied = await journal.append({
       kind: 'retry',
@@ -379,6 +397,17 @@ export class OfflineStore implements Store {
         () => (this.#adopted = 0),
       );
     }
+  }
+
+  /** Returns nothing for a call that is known to do more than overwrite its fields. */
+  #replacing(call: QueuedUpdate, name: string): Pick<EntryOf<'queue'>, 'replaces' | 'keepsLast'> {
+    const { operation, args } = call;
+    const cells = this.#rows?.updates.cellsOf(call);
+    const described = this.#operations.find((each) => each.name === operation);
+    if (cells === null || described?.ordering === 'forced') return {};
+    const replaces = digestOf(JSON.stringify([name, operation, Object.keys(args).sort(), cells]));
+    const keepsLast = this.#sender.sendsLatest || this.#waitingSender.sendsLatest;
+    return { replaces, ...(keepsLast && { keepsLast }) };
   }
 
   get #order(): Pick<Pending, 'mayOvertake'> {

@@ -3,7 +3,8 @@
 import { HearsayError } from '../base/errors.js';
 import { isMarked, withoutMark } from '../wire/random-mark.js';
 import type { QueuedUpdate, StoreStatus } from './api.js';
-import { frozen, type StoreState } from './log/state.js';
+import { frozen, pendingWith, pendingWithId, type StoreState } from './log/state.js';
+import { QueueCursor } from './log/queue-cursor.js';
 
 type Lists = Pick<StoreStatus, 'pending' | 'waiting' | 'failed' | 'lost'>;
 
@@ -11,6 +12,8 @@ const asCalled = <Update extends QueuedUpdate>(update: Update): Update =>
   isMarked(update.args) ? frozen({ ...update, args: withoutMark(update.args) }) : update;
 
 export class UpdateLists {
+  readonly #cursor = new QueueCursor();
+  #pending: QueuedUpdate[] = [];
   #changes = 0;
   #lists: Lists = { pending: [], waiting: [], failed: [], lost: [] };
   #error: HearsayError | null = null;
@@ -20,15 +23,19 @@ export class UpdateLists {
     return this.#error;
   }
 
-  of({ changes, pending, waiting, failed, lost }: StoreState): Lists {
+  of(state: StoreState): Lists {
+    const { changes, waiting, failed, lost } = state;
     if (changes === this.#changes) return this.#lists;
     this.#changes = changes;
-    const withReasons = (waiting.size === 0 ? [] : pending).flatMap(({ update, n }) => {
-      const reason = waiting.get(n);
-      return reason === undefined ? [] : [Object.freeze({ ...asCalled(update), ...reason })];
-    });
+    const withReasons = [...waiting]
+      .sort(([one], [other]) => one - other)
+      .flatMap(([n, reason]) => {
+        const update = pendingWith(state, n)?.update;
+        return update === undefined ? [] : [Object.freeze({ ...asCalled(update), ...reason })];
+      });
+    this.#followQueue(state);
     this.#lists = {
-      pending: Object.freeze(pending.map(({ update }) => asCalled(update))),
+      pending: Object.freeze(this.#pending.slice()),
       waiting: Object.freeze(withReasons),
       failed: Object.freeze(failed.map(asCalled)),
       lost: frozen([...lost]),
@@ -38,5 +45,14 @@ export class UpdateLists {
     if (count === 0) this.#error = null;
     else if (message !== this.#error?.message) this.#error = new HearsayError('EXPIRED', message);
     return this.#lists;
+  }
+
+  #followQueue(state: StoreState): void {
+    const { added, isAnew } = this.#cursor.advance(state);
+    const last = this.#pending.at(-1);
+    if (isAnew) this.#pending = [];
+    else if (last !== undefined && pendingWithId(state, last.id) === undefined) this.#pending.pop();
+    for (const { update } of added) this.#pending.push(asCalled(update));
+    this.#pending.splice(0, this.#pending.length - state.pending.length);
   }
 }

@@ -9,7 +9,7 @@ import { shownIn } from '../../src/device/prediction/prediction.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
-import { RowScene } from './scene.js';
+import { recordWarnings, RowScene } from './scene.js';
 
 /** One way to generate a value. */
 interface Way {
@@ -189,6 +189,7 @@ const serviceOf = (ways: [string, Way][]): Service =>
 const service = serviceOf(WAYS);
 
 describe('an update that generates values', () => {
+  const warnings = recordWarnings();
   it('shows at once, and the cluster keeps its random ids and generates the other values', () =>
     RowScene.playIn({ service }, async (rows) => {
       const { tab, store, watch } = await rows.open({ service });
@@ -226,6 +227,8 @@ describe('an update that generates values', () => {
         await rows.drained(store);
         await rows.agrees(shown, 'list');
         expect(shown.at(-1)?.value).to.have.nested.property('[0].id').that.includes('berlin-');
+        const hidden = warnings.filter((each) => /only once it is done.*edition 3/.test(each));
+        expect(hidden).to.have.length(site === 'berlin-' ? 0 : 1);
       });
     });
   }

@@ -9,7 +9,7 @@ import { defineService, type Service } from '../../src/engine/contract/define.js
 import type { Store } from '../../src/offline/api.js';
 import { DAY_MS } from '../offline/scene.js';
 import { backUp } from '../../lab/sim/restore.js';
-import { RowScene, type RowTab } from './scene.js';
+import { recordWarnings, RowScene, type RowTab } from './scene.js';
 
 const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
 const key = { ws: text, id: text };
@@ -33,10 +33,16 @@ const reportsOf = (version: number, hasUrgent = version > 1): Service =>
     ...{ name: 'reports', edition: 2, version, migrations: version > 1 ? { 2: '' } : {} },
     tables: {
       reports: { key, columns: { notes: text.max(20).default('') } },
+      cards: { key, counters: ['points'] },
       photos: { key, columns: { link: text } },
     },
     scopes: {
-      workspace: { by: ['ws'], tables: ['reports', 'photos'], queries: ['all'], allow: () => true },
+      workspace: {
+        by: ['ws'],
+        tables: ['reports', 'photos', 'cards'],
+        queries: ['all'],
+        allow: () => true,
+      },
     },
     queries: {
       all: {
@@ -85,6 +91,23 @@ const reportsOf = (version: number, hasUrgent = version > 1): Service =>
         ...{ about, ordering, args: z.object({ ws: text, notes: text }) },
         apply: (db, { ws, notes }, context) =>
           db.patch('reports', { ws, id: KEYS['day']?.(context) ?? '' }, { notes }),
+      },
+      register: {
+        about,
+        ordering,
+        check,
+        args: z.object(key),
+        apply: (db, card) => db.put('cards', card),
+      },
+      sell: {
+        ...{ about, ordering, args: z.object(key) },
+        apply(db, { ws, id }, context) {
+          const card = { ws, id: KEYS[id]?.(context) ?? id };
+          db.put('reports', { ws, id: context.id, notes: 'sold' });
+          if (id === 'day') db.ensure('cards', card);
+          if (id === 'patched') db.patch('reports', card, { notes: 'seen' });
+          else db.add('cards', card, { points: 1 });
+        },
       },
       drop: {
         ...{ about, ordering, args: z.object(key) },
@@ -163,6 +186,8 @@ async function storedNotes({ rows }: Sender): Promise<string[]> {
 }
 
 describe('the edit of a row that a pending update creates', () => {
+  recordWarnings();
+
   for (const order of [undefined, 'dependencies'] as const) {
     for (const creator of ['start', 'book']) {
       it(`is listed with a refused ${creator}, and a retry restores the row (order ${order})`, () =>
@@ -514,6 +539,77 @@ describe('the edit of a row that a pending update creates', () => {
         expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['tiles']]);
       },
     ));
+});
+
+describe('a sale whose customer is refused', () => {
+  it('counts if it only adds to that customer', () =>
+    play({}, async (page) => {
+      await page.call('register', { id: 'card' });
+      await page.call('sell', { id: 'card' });
+      isClosed = true;
+      await send(page);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([
+        ['register'],
+        ['sold'],
+      ]);
+    }));
+
+  it('is listed if it patches that customer, and counts at a retry after the dismissal', () =>
+    play({}, async (page) => {
+      const customer = await page.call('start', { id: 'patched' });
+      await page.call('sell', { id: 'patched' });
+      isClosed = true;
+      await send(page);
+      await retryAll(page);
+      expect(failedOf(page.store)).to.deep.equal(['start', 'sell']);
+      await page.store.dismiss(customer);
+      await retryAll(page);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['sold']]);
+    }));
+});
+
+describe('rows whose keys come from the time', () => {
+  const warnings = recordWarnings();
+  const startDay = (notes: string) => async (page: Page) =>
+    void (await page.call('start', { id: 'day', notes }));
+
+  it('stay apart if their keys have milliseconds, and cause one warning', async () => {
+    await play({}, async (page) => {
+      for (const notes of 'abc') {
+        await page.call('start', { id: 'time', notes });
+        await page.call('attach', { id: notes, link: '' });
+        await page.rows.scene.world.pause(300);
+      }
+      await send(page);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['a', 'b', 'c']]);
+    });
+    expect(warnings).to.have.length(1);
+    expect(warnings[0]).to.match(/start takes a row's key from the time.*edition 3/);
+  });
+
+  it('merge only at the retry of a listed update', () =>
+    play({}, startDay('Monday'), DAY_MS, startDay('Tuesday'), async (page) => {
+      await send(page);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([
+        ['start'],
+        ['Monday'],
+      ]);
+      await retryAll(page);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['Tuesday']]);
+    }));
+
+  it('are overwritten by a call that has seen the final key', () =>
+    play({}, startDay('Monday'), DAY_MS, send, startDay('Tuesday'), async (page) => {
+      await send(page);
+      expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['Tuesday']]);
+    }));
+
+  it("hold back no sale if they are only a day's totals", () => {
+    const sell = async (page: Page) => void (await page.call('sell', { id: 'day' }));
+    return play({}, sell, DAY_MS, sell, send, async (page) => {
+      expect(await storedNotes(page)).to.deep.equal(['sold', 'sold']);
+    });
+  });
 });
 
 describe('an update of a page that has shipped before its cluster', () => {

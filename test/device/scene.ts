@@ -183,3 +183,15 @@ export class RowScene {
     return this.logs.rowTexts.some((each) => each.includes(text));
   }
 }
+
+/** Returns a list with what the running test of this suite writes to `console.warn`. */
+export function recordWarnings(): string[] {
+  const { warn } = console;
+  const warnings: string[] = [];
+  beforeEach(() => {
+    warnings.length = 0;
+    Object.assign(console, { warn: (text: string) => warnings.push(text) });
+  });
+  afterEach(() => void Object.assign(console, { warn }));
+  return warnings;
+}

@@ -78,6 +78,30 @@ describe('an update that is being stored', function () {
       expect(shown.at(-1)?.value?.label).to.equal(` ${[...ids, await next].join(' ')}`);
     }));
 
+  it('undoes the update that it replaces, and does not apply the earlier updates again', () =>
+    Scene.play(async (scene) => {
+      let calls = 0;
+      const tab = await scene.open({
+        options: {
+          optimistic: {
+            item: {
+              sell: (value, { count = 1 }) => (calls++, { ...value, sold: value.sold + count }),
+            },
+          },
+        },
+      });
+      const shown = await watchOffline(scene, tab);
+      await Promise.all(Array.from({ length: 100 }, () => tab.store.update('sell', TEA)));
+      for (let count = 1; count <= 50; count++) {
+        await tab.store.update('sell', { ...TEA, count }, { replaces: 'basket' });
+        expect(shown.at(-1)?.value?.sold).to.equal(100 + count);
+      }
+      expect(calls).to.be.below(400);
+      tab.goOnline();
+      await scene.drained(tab);
+      expect((await scene.item()).sold).to.equal(150);
+    }));
+
   it('calls no listener from within a listener', () =>
     Scene.play(async (scene) => {
       const tab = await scene.open();

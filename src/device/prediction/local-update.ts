@@ -1,68 +1,25 @@
-/** Runs one of the service's updates on a device, to learn its writes before the cluster executes it (rule A43). */
+/** One of the service's updates on a device, which runs it to learn its writes before the cluster does (rule A43). */
 
 import { HearsayError } from '../../base/errors.js';
-import { isSame } from '../../base/json/same-values.js';
-import { applyContextOf, seedOf } from '../../engine/contract/apply-context.js';
 import { ArgumentCheck } from '../../engine/contract/argument-check.js';
-import type { Arguments, Update } from '../../engine/contract/contract.js';
-import { GeneratedValues } from '../../engine/contract/generated-values.js';
-import { atTime, hasDrawn, presentAsText } from '../../engine/environment/update-time.js';
+import type { Update } from '../../engine/contract/contract.js';
+import { atTime } from '../../engine/environment/update-time.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import type { QueuedUpdate } from '../../offline/api.js';
-import { numberIn, sessionIn } from '../../offline/log/state.js';
-import { type Stamp, stampText } from '../../timestamp/stamp.js';
 import { copyArguments } from '../../wire/arguments.js';
-import { bodyDigest } from '../../wire/digest.js';
-import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
-import { isTime } from './distinctive.js';
-import { GeneratedArguments } from './generated-arguments.js';
-import {
-  creates,
-  NO_WRITES,
-  type Prediction,
-  type Recording,
-  recordWrites,
-  type Write,
-} from './prediction.js';
-
-/**
- * A key that is a time shows this much before the call. No later call reads that time from the clock, so an argument with
- * that value is a link to the row. The odd number avoids the periods of timers.
- */
-const BEFORE_CALL_MS = 1013;
-
-/** Stands in until the update is sent. The number keeps the calls of one millisecond apart. */
-const provisionalStampOf = ({ id, timeMs }: QueuedUpdate): string =>
-  stampText({ physicalMs: timeMs, logical: numberIn(id) }, sessionIn(id), '');
-
-/** The digest covers the parsed arguments, which the cluster logs. */
-function stampTextOf(update: QueuedUpdate, parsed: Arguments, user: string, sent: Stamp): string {
-  const logged = copyArguments(isMarked(update.args) ? withMark(parsed) : parsed);
-  const session = sessionIn(update.id);
-  return stampText(sent, session, bodyDigest(update.operation, logged, user, sent, session));
-}
-
-const haveSameKeys = (writes: Prediction, others: Prediction): boolean =>
-  writes.every(({ key }, at) => isSame(key, others[at]?.key));
-
-/** An update can show without these writes, which only keep counts beside its rows. */
-const isTally = ({ method }: Write): boolean => method === 'ensure' || method === 'add';
-
-/** What the cluster has last reported to the device. */
-export interface ClusterTraits {
-  acceptsMark(): boolean;
-  hasIdPatterns(digest: string): boolean;
-}
+import { withoutMark } from '../../wire/random-mark.js';
+import type { Prediction, Recording } from './prediction.js';
 
 export class LocalUpdate {
+  readonly operation: string;
+  readonly definition: Update;
+  readonly tables: MergedTables;
   readonly hasLookup: boolean;
-  readonly #definition: Update;
-  readonly #tables: MergedTables;
+  /** Has the arguments of the call, and those of the lookup. */
+  readonly schema: Update['args'];
+  readonly check: ArgumentCheck;
   readonly #heldTables: readonly string[];
-  /** Checks the arguments of a call, which lack those of the lookup. */
   readonly #callCheck: ArgumentCheck;
-  readonly #check: ArgumentCheck;
-  readonly #generated: GeneratedArguments;
 
   constructor(
     operation: string,
@@ -71,16 +28,14 @@ export class LocalUpdate {
     heldTables: readonly string[],
   ) {
     const { args, lookup } = definition;
-    const schema = lookup === undefined ? args : args.safeExtend(lookup.found.shape);
+    this.operation = operation;
+    this.definition = definition;
+    this.tables = tables;
     this.hasLookup = lookup !== undefined;
-    this.#definition = definition;
-    this.#tables = tables;
+    this.schema = lookup === undefined ? args : args.safeExtend(lookup.found.shape);
+    this.check = new ArgumentCheck(operation, this.schema);
     this.#heldTables = heldTables;
     this.#callCheck = new ArgumentCheck(operation, args);
-    this.#check = new ArgumentCheck(operation, schema);
-    this.#generated = new GeneratedArguments(
-      new GeneratedValues(schema, (raw) => this.#check.parse(raw)),
-    );
   }
 
   /** Returns why the schema rejects a call, or null. */
@@ -95,80 +50,8 @@ export class LocalUpdate {
     }
   }
 
-  /** Returns the writes with the stamp `sent`, or else at the time of the call. There are none if that does not determine their keys. */
-  predict(update: QueuedUpdate, user: string, sent?: Stamp): Recording {
-    const recording = this.#run(update, user, sent);
-    const { writes } = recording;
-    if (writes.length === 0) return recording;
-    // In a page, code can keep `Math.random` and `Date.now` from before the run, which then cannot replace them.
-    const [held, again] = [
-      this.#heldIn(recording),
-      this.#heldIn(this.#run(update, user, sent, true)),
-    ];
-    const guessed = this.#generated.wereGuessed(update.args)
-      ? held.filter((write, at) => !isSame(write, again[at]))
-      : [];
-    if (guessed.length > 0 && guessed.every(isTally))
-      return { ...recording, writes: writes.filter((write) => !guessed.includes(write)) };
-    if (!haveSameKeys(held, again) || this.#isKeyedByRealClock(update, user, writes))
-      return NO_WRITES;
-    // A user might pass on a shown code, which the front end would then replace.
-    if (guessed.length > 0) return { ...recording, isHidden: true };
-    if (sent || !writes.some((write) => creates(write) && write.key.some(isTime))) return recording;
-    const earlier = this.#run({ ...update, timeMs: update.timeMs - BEFORE_CALL_MS }, user);
-    return haveSameKeys(writes, earlier.writes) ? recording : earlier;
-  }
-
-  /** Makes the random ids and the random numbers of an update final, if it writes to a held table. */
-  complete(call: Omit<QueuedUpdate, 'id'>, user: string, cluster: ClusterTraits): Arguments {
-    if (this.#definition.ordering !== 'causal' || this.hasLookup) return call.args;
-    const trial = (args: Arguments): Recording => this.#run({ ...call, args, id: 'trial:1' }, user);
-    const isShared = (digest: string): boolean => cluster.hasIdPatterns(digest);
-    const filled = this.#generated.withIds(call, isShared, (args) =>
-      this.#heldIn(trial(args))
-        .flatMap(({ key, values }) => [...key, ...Object.values(values)])
-        .join(),
-    );
-    const recording = trial(filled);
-    const needsMark = recording.isHidden === true && this.#heldIn(recording).length > 0;
-    return needsMark && cluster.acceptsMark() ? withMark(filled) : filled;
-  }
-
-  #heldIn({ writes }: Recording): Prediction {
+  /** Returns the writes to the tables that a scope lists. */
+  heldIn({ writes }: Recording): Prediction {
     return writes.filter(({ table }) => this.#heldTables.includes(table));
-  }
-
-  /** Whether a key has the present time, although the run had another time and the arguments have none. */
-  #isKeyedByRealClock(update: QueuedUpdate, user: string, writes: Prediction): boolean {
-    const readings = presentAsText();
-    const hasReading = (value: unknown): boolean => {
-      const text = JSON.stringify(value);
-      return readings.some((reading) => text.includes(reading));
-    };
-    const hasReadingInKey = (all: Prediction): boolean => hasReading(all.map(({ key }) => key));
-    if (!hasReadingInKey(writes) || hasReading([update.id, update.args])) return false;
-    return hasReadingInKey(this.#run({ ...update, timeMs: 0 }, user).writes);
-  }
-
-  #run(update: QueuedUpdate, user: string, sent?: Stamp, isRedrawn = false): Recording {
-    const { id } = update;
-    const timeMs = sent?.physicalMs ?? Math.floor(update.timeMs);
-    let isRandom = false;
-    const recording = recordWrites(this.#tables, (db) => {
-      const raw = this.#generated.guess(update.args, timeMs, isRedrawn);
-      // A replica seeds the schema with the id alone, so those random numbers are final.
-      const args = atTime(timeMs, id, () => this.#check.parse(raw));
-      const stamp = sent ? stampTextOf(update, args, user, sent) : provisionalStampOf(update);
-      const run = { user, stamp, id, isMarked: isMarked(update.args) };
-      const context = applyContextOf(run);
-      const random = (): number => ((isRandom = true), context.random());
-      return atTime(timeMs, seedOf(run), () => {
-        const returned: unknown = this.#definition.apply(db, args, { ...context, random });
-        isRandom ||= hasDrawn();
-        return returned;
-      });
-    });
-    const isFinal = !isRandom || sent !== undefined || isMarked(update.args);
-    return { ...recording, isHidden: this.#definition.ordering !== 'causal' || !isFinal };
   }
 }

@@ -4,11 +4,12 @@ import { HearsayError } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { TabContext } from '../../offline/context.js';
-import { asSent, isInRun } from '../../offline/log/done.js';
-import type { UpdateJudge } from '../../offline/sending/update-judge.js';
+import type { RowGuard, UpdateJudge } from '../../offline/sending/update-judge.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import type { LocalService } from '../local-service.js';
-import { type HeldRows, NewRows } from './new-rows.js';
+import { QueueCursor } from '../../offline/log/queue-cursor.js';
+import { pendingWithId } from '../../offline/log/state.js';
+import { patchedCellsOf, shownIn, valuesIn } from './prediction.js';
 
 const namesOf = (operation: string, args: readonly string[]): string[] => [
   operation,
@@ -25,61 +26,38 @@ const namesDescribed = (operation: OperationDescription): string[] =>
   );
 
 export class PageJudge implements UpdateJudge {
+  readonly guard: RowGuard | undefined;
   readonly #service: LocalService;
   readonly #context: TabContext;
-  readonly #rows: NewRows;
-  readonly #held: HeldRows;
   /** The operations and arguments that any front end has described to this tab. */
   readonly #described = new Set<string>();
   #connection = 0;
-  #invalid = { changes: 0, error: null as HearsayError | null };
+  readonly #validated = new QueueCursor();
+  #invalid: QueuedUpdate[] = [];
+  #error: HearsayError | null = null;
 
-  constructor(service: LocalService, context: TabContext, held: HeldRows) {
+  constructor(service: LocalService, context: TabContext, guard: RowGuard | undefined) {
     this.#service = service;
     this.#context = context;
-    this.#held = held;
-    this.#rows = new NewRows(service, context.options.user, held);
+    this.guard = guard;
   }
 
-  readonly rowsOf: UpdateJudge['rowsOf'] = (pending) => this.#rows.rowsOf(pending);
+  /** Additions to counters commute, so their rows do not count. */
+  readonly rowsOf: UpdateJudge['rowsOf'] = ({ update }) => {
+    const { writes } = this.#service.predict(update, this.#context.options.user);
+    if (writes.length === 0) return [update.id, ...valuesIn(update.args)];
+    return writes.flatMap(({ method, key }) => (method === 'add' ? [] : key.slice(-1)));
+  };
 
   readonly hasKnownRows: UpdateJudge['hasKnownRows'] = ({ update }) =>
     this.#service.predict(update, this.#context.options.user).writes.length > 0;
 
-  readonly creates: UpdateJudge['creates'] = (...given) => this.#rows.creates(...given);
+  cellsOf(call: QueuedUpdate): string | null {
+    return patchedCellsOf(shownIn(this.#service.predict(call, this.#context.options.user)));
+  }
 
-  readonly judge: UpdateJudge['judge'] = (edit, body, earlier) => {
-    const { state } = this.#context.journal;
-    const known = [...this.#rows.forgottenCreators(state).map(asSent), ...earlier];
-    return this.#rows.judge(edit, body, known, (id) => {
-      if (state.doneRuns.some((run) => isInRun(run, id))) return 'forgotten';
-      const open = [...state.failed, ...state.pending.map(({ update }) => update)];
-      return open.some((update) => update.id === id) ? 'open' : 'gone';
-    });
-  };
-
-  readonly renewRowsOf: UpdateJudge['renewRowsOf'] = (edit) => {
-    const { done, doneRuns, pending } = this.#context.journal.state;
-    const rows = this.#rows.orphanedRowsOf(
-      edit,
-      (id) =>
-        [...done, ...pending].some(({ update }) => update.id === id) ||
-        doneRuns.some((run) => isInRun(run, id)),
-    );
-    return rows.length === 0 ? null : this.#held.renew(rows);
-  };
-
-  readonly keysNeededBy: UpdateJudge['keysNeededBy'] = (call) => {
-    const { state, drafts } = this.#context.journal;
-    const id = `${state.session}:${state.n + drafts.length + 1}`;
-    return this.#rows.keysNeededBy({ ...call, id }, state, drafts);
-  };
-
-  /** Follows the store's queue and connection. */
+  /** Follows the store's connection. */
   advance(): void {
-    const { state } = this.#context.journal;
-    // A page that only reads need not run the done updates.
-    if (state.pending.length > 0) this.#rows.follow(state);
     const { frontend, connections } = this.#context.link;
     if (frontend === null || connections === this.#connection) return;
     this.#connection = connections;
@@ -104,21 +82,19 @@ export class PageJudge implements UpdateJudge {
 
   /** Reports the oldest pending update that the page's service rejects. It stays queued, because only the cluster can refuse it. */
   get error(): HearsayError | null {
-    const { changes, pending } = this.#context.journal.state;
-    if (changes === this.#invalid.changes) return this.#invalid.error;
+    const { state } = this.#context.journal;
     const { user } = this.#context.options;
-    const invalid = pending.find(({ update }) => this.#service.objectionTo(update, user))?.update;
+    const { added, isAnew } = this.#validated.advance(state);
+    if (isAnew) this.#invalid = [];
+    for (const { update } of added)
+      if (this.#service.objectionTo(update, user)) this.#invalid.push(update);
+    while (this.#invalid[0] && !pendingWithId(state, this.#invalid[0].id)) this.#invalid.shift();
+    const [invalid] = this.#invalid;
     const message =
       invalid &&
       `the pending update ${invalid.operation} (${invalid.id}) is invalid: ${this.#service.objectionTo(invalid, user)}; withdraw it, and enter it again`;
-    const { error } = this.#invalid;
-    const current =
-      message === error?.message
-        ? error
-        : message === undefined
-          ? null
-          : new HearsayError('INVALID', message);
-    this.#invalid = { changes, error: current };
-    return current;
+    if (message !== this.#error?.message)
+      this.#error = message === undefined ? null : new HearsayError('INVALID', message);
+    return this.#error;
   }
 }

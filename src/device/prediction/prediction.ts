@@ -9,6 +9,7 @@ import type { Fields, MergedTable, RowKey } from '../../engine/merged/table.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import type { Group } from '../group.js';
+import { isContainer, isSameJson } from '../../base/json/same-values.js';
 
 export interface Write {
   readonly method: 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'removeAll';
@@ -32,7 +33,21 @@ export interface Recording {
 export const shownIn = ({ writes, isHidden }: Recording): Prediction =>
   isHidden === true ? NO_WRITES.writes : writes;
 
+export const isSamePrediction = (one: Prediction, other: Prediction | undefined): boolean =>
+  one === other || isSameJson(one, other);
+
 export const creates = ({ method }: Write): boolean => method === 'put' || method === 'ensure';
+
+export const valuesIn = (value: unknown): unknown[] =>
+  isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
+
+/** Names the rows and columns of writes that only patch. Later writes with the same name leave nothing of the earlier ones. */
+export const patchedCellsOf = (writes: Prediction): string | null =>
+  writes.length > 0 && writes.every(({ method }) => method === 'patch')
+    ? JSON.stringify(
+        writes.map(({ table, key, values }) => [table, key, Object.keys(values).sort()]),
+      )
+    : null;
 
 export const NO_WRITES: Recording = { writes: [], rejection: null };
 
@@ -50,13 +65,15 @@ export function recordWrites(tables: MergedTables, apply: (db: Database) => unkn
   }
 }
 
-/** Returns the writes to one group. */
-export const writesIn = (prediction: Prediction, group: Group): Prediction =>
-  prediction.filter(({ table, key }) =>
+/** Returns the writes to one group. If that is all of them, it returns the same list, which compares faster. */
+export function writesIn(prediction: Prediction, group: Group): Prediction {
+  const own = prediction.filter(({ table, key }) =>
     group
       .prefixesOf(table)
       .some((prefix) => prefix.every((value, at) => at >= key.length || key[at] === value)),
   );
+  return own.length === prediction.length ? prediction : own;
+}
 
 /** A pending update is later than all writes that the device has seen, so plain writes give the merged result. */
 export function runWrite(db: Database, tables: MergedTables, write: Write): void {

@@ -3,104 +3,150 @@
  * edit does not cost each group a pass over the queue.
  */
 
-import { isSame } from '../../base/json/same-values.js';
-import type { Drafts } from '../../offline/drafts.js';
-import { asSent } from '../../offline/log/done.js';
-import type { Done, NewKey, StoreState } from '../../offline/log/state.js';
+import { claimedOf, type Pending, pendingAfter, pendingWith } from '../../offline/log/state.js';
 import type { Arguments } from '../../wire/arguments.js';
 import type { Group } from '../group.js';
 import type { LocalService } from '../local-service.js';
-import { isDistinctive } from './distinctive.js';
-import { withMoves } from './key-moves.js';
-import { creates, type Prediction, shownIn } from './prediction.js';
+import { isSamePrediction, patchedCellsOf, type Prediction, shownIn } from './prediction.js';
+import { countBelow } from '../../base/collections/count-below.js';
+import type { QueuedUpdate } from '../../offline/api.js';
+import type { TabContext } from '../../offline/context.js';
+import { QueueCursor } from '../../offline/log/queue-cursor.js';
+import type { TabGuard } from '../edition.js';
 
-export interface Queued {
-  /** The position in the queue. */
-  readonly at: number;
-  /** The update's number, unless the update is still being stored. */
-  readonly n: number | null;
+/** The list begins anew once it is this much longer than the queue, because it keeps done and replaced updates. */
+const SLACK = 1.25;
+
+interface Queued {
+  readonly n: number;
   readonly prediction: Prediction;
 }
 
-type Move = readonly [provisional: unknown, final: unknown];
+const numberOf = ({ n }: Queued): number => n;
 
 export class QueuedWrites {
-  readonly #all: readonly Queued[];
+  /** Stays equal while the list only grows at its end. */
+  generation = 0;
+  readonly #service: LocalService;
+  readonly #context: TabContext;
+  readonly #guard: TabGuard | undefined;
+  readonly #cursor = new QueueCursor();
+  /** Ordered by number. */
+  #all: Queued[] = [];
   /** A `removeAll` without a key is under `undefined`. */
   readonly #byFirstValue = new Map<unknown, Queued[]>();
+  #mayMove = false;
+  #seen = { n: 0, assumption: '', claims: 0, changes: 0, settled: 0 };
 
-  /** Returns the same object while the queue stays the same. */
-  static of(service: LocalService, user: string, state: StoreState, drafts: Drafts): QueuedWrites {
-    const mark = `${state.changes} ${state.claims} ${drafts.assumption(state)} ${drafts.length}`;
-    const known = latest.get(state);
-    if (known?.mark === mark) return known.writes;
-    // A pending row keeps the key of its call, because each attempt may have another stamp and other generated values. So do its edits, until that row is done.
-    let done: Map<string | undefined, Done> | undefined;
-    const movesFor = (newKey: NewKey): Move[] => {
-      if (newKey.isProvisional !== true) return [];
-      done ??= new Map(state.done.map((each) => [each.update.id, each]));
-      const creator = done.get(newKey.creator);
-      return creator === undefined ? [] : movesOf(service, user, newKey, creator);
-    };
-    const stored = state.pending.map(({ n, update, body, completed, newKeys }) => {
-      const shown = (args?: Arguments): Prediction =>
-        shownIn(service.predict(update, user, { args }));
-      if (newKeys === undefined) {
-        const asCalled = shown();
-        return { n, prediction: asCalled.length > 0 ? asCalled : shown(body?.args ?? completed) };
-      }
-      const prediction = shown(completed);
-      if (!newKeys.some(({ isProvisional }) => isProvisional)) return { n, prediction };
-      const moves = new Map(newKeys.flatMap(movesFor));
-      return {
-        n,
-        prediction: moves.size === 0 ? prediction : (withMoves(prediction, moves) as Prediction),
-      };
-    });
-    const drafted = drafts
-      .after(0, state)
-      .map(({ update }) => ({ n: null, prediction: shownIn(service.predict(update, user)) }));
-    const writes = new QueuedWrites(
-      [...stored, ...drafted].map(({ n, prediction }, at) => ({ at, n, prediction })),
-    );
-    latest.set(state, { mark, writes });
-    return writes;
+  constructor(service: LocalService, context: TabContext, guard: TabGuard | undefined) {
+    this.#service = service;
+    this.#context = context;
+    this.#guard = guard;
   }
 
-  private constructor(all: readonly Queued[]) {
-    this.#all = all;
-    for (const queued of all)
+  /** The number of the last update or draft. */
+  get last(): number {
+    return this.#all.at(-1)?.n ?? 0;
+  }
+
+  /** Follows the store's queue and drafts. */
+  follow(): void {
+    const { state, drafts } = this.#context.journal;
+    const { isAnew } = this.#cursor.advance(state);
+    const { n, claims, changes, settled, pending } = state;
+    const [seen, assumption] = [this.#seen, drafts.assumption(state)];
+    this.#seen = { n, assumption, claims, changes, settled };
+    if (!isAnew) this.#append();
+    const continues =
+      !isAnew &&
+      this.#all.length <= SLACK * (pending.length + drafts.length) &&
+      ((n === seen.n && assumption === seen.assumption) || this.#holdsFrom(seen.n)) &&
+      (settled === seen.settled || !this.#mayMove) &&
+      ((claims === seen.claims && changes === seen.changes) || this.#holdsForClaimed());
+    if (continues) return;
+    this.generation++;
+    this.#all = [];
+    this.#byFirstValue.clear();
+    this.#mayMove = false;
+    this.#append();
+  }
+
+  /** Returns the pending updates and drafts above the number `after` that may write to a group, in their order. */
+  near({ parts }: Group, after: number): readonly Queued[] {
+    const { state } = this.#context.journal;
+    const lists = parts.some(({ prefix }) => prefix.length === 0)
+      ? [this.#all]
+      : [undefined, ...parts.map(({ prefix }) => prefix[0])].map(
+          (value) => this.#byFirstValue.get(value) ?? [],
+        );
+    const found = new Set(
+      lists.flatMap((list) => list.slice(countBelow(list, after + 1, numberOf))),
+    );
+    return [...found]
+      .filter(({ n }) => n > state.n || pendingWith(state, n) !== undefined)
+      .sort((one, other) => one.n - other.n);
+  }
+
+  #append(): void {
+    for (const queued of this.#predictAfter(this.last)) {
+      this.#all.push(queued);
       for (const { key } of queued.prediction) {
         const list = this.#byFirstValue.get(key[0]);
         if (list === undefined) this.#byFirstValue.set(key[0], [queued]);
         else if (list.at(-1) !== queued) list.push(queued);
       }
+    }
   }
 
-  /** Returns the updates that may write to a group, in their order. */
-  near({ parts }: Group): readonly Queued[] {
-    if (parts.some(({ prefix }) => prefix.length === 0)) return this.#all;
-    const values = [undefined, ...parts.map(({ prefix }) => prefix[0])];
-    const found = new Set(values.flatMap((value) => this.#byFirstValue.get(value) ?? []));
-    return [...found].sort((one, other) => one.at - other.at);
+  /** Whether the list is right from this number on, where drafts were stored. A replaced update may stay under its successor. */
+  #holdsFrom(first: number): boolean {
+    const current = new Map(
+      this.#predictAfter(first - 1).map(({ n, prediction }) => [n, prediction]),
+    );
+    return this.#all
+      .slice(countBelow(this.#all, first, numberOf))
+      .every(({ n, prediction }, at, all) => {
+        if (current.has(n)) return isSamePrediction(prediction, current.get(n));
+        const cells = patchedCellsOf(prediction);
+        return cells !== null && cells === patchedCellsOf(all[at + 1]?.prediction ?? []);
+      });
+  }
+
+  /** Whether the list is right for the claimed updates, whose arguments a lookup may have completed. */
+  #holdsForClaimed(): boolean {
+    return claimedOf(this.#context.journal.state).every((pending) =>
+      isSamePrediction(
+        this.#predict(pending),
+        this.#all[countBelow(this.#all, pending.n, numberOf)]?.prediction,
+      ),
+    );
+  }
+
+  #predictAfter(last: number): Queued[] {
+    const { state, drafts } = this.#context.journal;
+    return [
+      ...pendingAfter(state, last).map((pending) => ({
+        n: pending.n,
+        prediction: this.#predict(pending),
+      })),
+      ...drafts.after(last, state).map(({ n, update }) => ({ n, prediction: this.#shown(update) })),
+    ];
+  }
+
+  /** A pending row keeps the key of its call, because each attempt may have another stamp and other generated values. So do its edits, until that row is done. */
+  #predict(pending: Pending): Prediction {
+    const { update, body, completed, newKeys } = pending;
+    if (newKeys === undefined) {
+      const asCalled = this.#shown(update);
+      return asCalled.length > 0 ? asCalled : this.#shown(update, body?.args ?? completed);
+    }
+    const prediction = this.#shown(update, completed);
+    if (this.#guard?.mayMove(pending) !== true) return prediction;
+    this.#mayMove = true;
+    return this.#guard.moved(pending, prediction);
+  }
+
+  #shown(update: QueuedUpdate, args?: Arguments): Prediction {
+    return shownIn(this.#service.predict(update, this.#context.options.user, { args }));
   }
 }
-
-/** Returns the values of a provisional key that its done creator has changed. An edit of a short key will be listed instead. */
-function movesOf(
-  service: LocalService,
-  user: string,
-  { key, calledAs }: NewKey,
-  creator: Done,
-): Move[] {
-  const { update, ...body } = asSent(creator);
-  const called = service.predict(calledAs ? { ...update, id: calledAs } : update, user).writes;
-  const final = service.predict(update, user, body).writes;
-  const at = called.findIndex((write) => creates(write) && isSame(write.key, key));
-  const finalKey = final.length === called.length ? final[at]?.key : undefined;
-  return (finalKey ?? []).flatMap((value, part) =>
-    value !== key[part] && isDistinctive(key[part]) ? [[key[part], value] as const] : [],
-  );
-}
-
-const latest = new WeakMap<StoreState, { readonly mark: string; readonly writes: QueuedWrites }>();

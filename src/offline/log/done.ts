@@ -12,8 +12,9 @@ import {
   type EntryOf,
   frozen,
   MEMORY_MS,
-  type Pending,
   numberIn,
+  type Pending,
+  pendingWith,
   pendingWithId,
   sessionIn,
   settledOf,
@@ -21,6 +22,7 @@ import {
   type StoreState,
 } from './state.js';
 import type { Sent } from '../sending/update-judge.js';
+import { QueueCursor } from './queue-cursor.js';
 
 /** So many updates stay however old they are, for `outcome` and `dependsOn`. */
 const LATEST_UPDATES = 256;
@@ -80,12 +82,23 @@ const isOverfull = ({ done, doneBytes }: StoreState, nowMs: number): boolean =>
   (done.length > LATEST_UPDATES && (done[0]?.stampMs ?? 0) < nowMs - MEMORY_MS);
 
 /** Only a done update shows the final key of its row, so the done updates may grow by one outbox while an edit or link waits (rule A47). */
-const isNeededForKeys = ({ done, doneBytes, pending }: StoreState): boolean =>
-  done.length <= LIMITS.doneUpdates + LIMITS.outboxUpdates &&
-  doneBytes <= LIMITS.doneBytes + LIMITS.outboxBytes &&
-  pending.some(({ newKeys }) =>
-    newKeys?.some(({ creator, isProvisional }) => isProvisional || creator === undefined),
-  );
+function isNeededForKeys(state: StoreState): boolean {
+  if (state.done.length > LIMITS.doneUpdates + LIMITS.outboxUpdates) return false;
+  if (state.doneBytes > LIMITS.doneBytes + LIMITS.outboxBytes) return false;
+  const search = keySearches.get(state) ?? { cursor: new QueueCursor(), found: [] };
+  keySearches.set(state, search);
+  const { added, isAnew } = search.cursor.advance(state);
+  if (isAnew) search.found = [];
+  for (const { n, newKeys = [] } of added)
+    if (newKeys.some(({ creator, isProvisional }) => isProvisional || creator === undefined))
+      search.found.push(n);
+  const { found } = search;
+  while (found[0] !== undefined && pendingWith(state, found[0]) === undefined) found.shift();
+  return found.length > 0;
+}
+
+/** The numbers of such edits and links, so that a done update costs no pass over the queue. */
+const keySearches = new WeakMap<StoreState, { readonly cursor: QueueCursor; found: number[] }>();
 
 /** Keeps enough of a done update to notice its loss, and nothing of its contents. */
 function keepId({ doneRuns }: StoreState, { update, n, stampMs = 0 }: Done): void {

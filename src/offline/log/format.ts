@@ -21,11 +21,12 @@ import {
   type StoreState,
 } from './state.js';
 
-export const NEWEST_FORMAT = 5;
+export const NEWEST_FORMAT = 6;
 
-/** Release 3ff2e899 reads format 1, 0.2.0 format 2, 0.3.0 format 3, and 0.4.0 format 4. Their tabs work until an entry needs more, and then ask for a reload. */
+/** Release 3ff2e899 reads format 1, 0.2.0 format 2, 0.3.0 format 3, 0.4.0 format 4, and 0.5.0 format 5. Their tabs work until an entry needs more, and then ask for a reload. */
 function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'summary') return entry.format ?? 1;
+  if (entry.kind === 'queue' && entry.replaces !== undefined) return 6;
   if (entry.kind === 'retry' && entry.goesLast === true) return 5;
   if (entry.kind === 'resend') return 4;
   if ('passes' in entry || (entry.kind === 'lost' && entry.runs?.[0] !== undefined)) return 3;
@@ -56,6 +57,7 @@ type LaterField =
   | 'isRestored'
   | 'hasUsedBranch'
   | 'withdrawn'
+  | 'replaced'
   | 'settled'
   | 'doneRuns'
   | 'lost';
@@ -132,7 +134,7 @@ export function readEntry(text: string): (Entry | Summary) & Authorship {
       'the offline storage is damaged: save a copy, then delete the storage, which loses its unsent updates';
     throw new HearsayError('UNAVAILABLE', message, { cause, retriable: false });
   }
-  if ([1, 2, 3, 4, NEWEST_FORMAT].includes(format as number)) {
+  if ([1, 2, 3, 4, 5, NEWEST_FORMAT].includes(format as number)) {
     const isFromOlderTab = writer === undefined && entry.kind !== 'summary';
     return isFromOlderTab ? { ...entry, isFromOlderTab } : (difference ?? entry);
   }

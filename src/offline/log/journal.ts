@@ -6,8 +6,9 @@ import { keepUnstored, type Predict } from './answers.js';
 import { appendOnce, asDefinite } from './append-once.js';
 import { Drafts } from '../drafts.js';
 import { entryText, readEntry, stateOf, summaryText } from './format.js';
-import { emptyStore, type Entry, type EntryOf, type StoreState } from './state.js';
+import { emptyStore, type Entry, type EntryOf, pendingWithId, type StoreState } from './state.js';
 import { type Applied, stepStore } from './step.js';
+import { successorOf } from './replacements.js';
 
 /** The log is summarized once it has grown by the size of its last summary, and at least by this much. */
 const GROWTH_LENGTH = 256 * 1024;
@@ -165,11 +166,14 @@ export class StoreLog {
     if (added.length > 0) {
       this.#error = null;
       this.#ownPosition ||= this.#position;
-      const ids = new Set(results.slice(-added.length));
-      const latest = this.#state.pending.slice(-added.length);
+      const hasJoined = (id: Applied): boolean =>
+        typeof id === 'string' &&
+        pendingWithId(this.#state, successorOf(this.#state, id)) !== undefined;
+      const own = results.slice(-added.length);
+      const kinds = writes.flatMap(({ entry }) => entry?.kind ?? []);
       this.drafts.remove(
         writes.map(({ entry }) => entry),
-        latest.filter(({ update }) => ids.has(update.id)).length,
+        own.filter((id, at) => kinds[at] === 'queue' && hasJoined(id)).length,
       );
     }
     this.#onChange();

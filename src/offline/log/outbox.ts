@@ -18,18 +18,22 @@ import {
   type Pending,
   pendingWith,
   see,
+  settledOf,
   sizeOf,
   type StoreState,
 } from './state.js';
 import { isFromOutdatedTab } from './format.js';
 import { reasonOf } from '../../base/errors.js';
+import { dropIfReplaced, successorOf } from './replacements.js';
 
 /** Returns the id of the new update. */
 export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
-  const { operation, args, timeMs, dependsOn, mayOvertake, edits, newKeys } = entry;
+  const { operation, args, timeMs, mayOvertake, edits, replaces, newKeys } = entry;
+  const dependsOn = entry.dependsOn && successorOf(state, entry.dependsOn);
   const isOrphan = isFromOutdatedTab(state, entry) || undefined;
   const { session } = state;
   assert(session !== null, 'an update was queued before its store was opened');
+  const settledAtCall = settledOf(state);
   const n = ++state.n;
   const update: QueuedUpdate = frozen({ id: `${session}:${n}`, operation, args, timeMs });
   state.bytes += sizeOf(update);
@@ -37,18 +41,23 @@ export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): 
   const cause = describeIfFailed(state, dependsOn, entry.dependsOnFailure);
   if (cause !== null)
     list(state, update, failureOfDependant(cause), { dependsOn, edits, newKeys, keepsId: true });
-  else
-    state.pending.push({
+  else {
+    const pending: Pending = {
       update,
       session,
       n,
       dependsOn,
       mayOvertake,
       edits,
+      replaces,
       newKeys,
       isOrphan,
+      settledAtCall,
       ...UNSENT,
-    });
+    };
+    if (entry.keepsLast !== true) dropIfReplaced(state, pending);
+    state.pending.push(pending);
+  }
   return update.id;
 }
 

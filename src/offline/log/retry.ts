@@ -17,7 +17,7 @@ import {
   sizeOf,
   type StoreState,
 } from './state.js';
-import type { UpdateJudge } from '../sending/update-judge.js';
+import type { RowGuard } from '../sending/update-judge.js';
 
 /** An earlier release has listed the update, and has not recorded whether its id is unused. */
 const UNRECORDED: Repeat = { dependsOn: null, keepsId: false };
@@ -41,7 +41,7 @@ export function hasLostItsBasis(state: StoreState, id: string): boolean {
 export function followsLaterUpdate(
   { repeats, pending }: StoreState,
   id: string,
-  creates: UpdateJudge['creates'],
+  creates: RowGuard['creates'],
 ): boolean {
   const { newKeys = [] } = repeats.get(id) ?? {};
   return newKeys.some((key) => (pending.find((each) => creates(each, key))?.n ?? 0) > numberIn(id));
@@ -78,6 +78,7 @@ export function retry(
       newKeys,
       rank,
       ...(rank === undefined && { calledAfter: state.n }),
+      settledAtCall: state.settled,
       renewedAt: state.claims,
       isOvertaken: true,
     });

@@ -54,11 +54,15 @@ export interface Pending {
   readonly n: number;
   readonly dependsOn: string | null;
   readonly edits?: string | undefined;
+  /** The next update takes this update's place if it has the same text here. */
+  readonly replaces?: string | undefined;
   /** Only the sender reads this, so tabs of earlier releases may ignore it. */
   newKeys?: readonly NewKey[] | undefined;
   rank?: Rank | undefined;
   /** The retry of a refusal counts as a call after the update with this number. */
   readonly calledAfter?: number;
+  /** The value of `settledOf` at the call, or at its retry. Earlier releases omit it. */
+  readonly settledAtCall?: number;
   /** The update's tab could not read the log, so its call was rejected. */
   readonly isOrphan?: true | undefined;
   /** The claims up to this one had an earlier body, so their reports do not count. */
@@ -162,7 +166,7 @@ export interface CachedAnswer {
 
 export interface StoreState {
   /** The highest format among the entries so far. */
-  format: 1 | 2 | 3 | 4 | 5;
+  format: 1 | 2 | 3 | 4 | 5 | 6;
   clusterId: string | null;
   /** Counts changes of the cluster. Replies from an earlier cluster are ignored. */
   era: number;
@@ -183,11 +187,13 @@ export interface StoreState {
   repeats: Map<string, Repeat>;
   /** The ids of the latest withdrawn updates. */
   withdrawn: string[];
+  /** Ordered by number. All updates from `first` up to the update `by` were replaced, each by the next. */
+  replaced: { readonly first: number; by: string }[];
   /** The size of the arguments in `pending` and `failed`. */
   bytes: number;
   /** Counts the changes of `pending`, `waiting` and `failed`. */
   changes: number;
-  /** Counts the changes of `pending`, except new updates and the success of the first update. */
+  /** Counts the changes of `pending`, except new updates, replacements and the success of the first update. */
   rollbacks: number;
   /** The latest acknowledged updates, in the order of their serials. */
   done: Done[];
@@ -266,7 +272,9 @@ export type Entry =
       readonly reads?: number;
       /** `dependsOn` names a failed update, which its number alone would not show after its dismissal. */
       readonly dependsOnFailure?: true;
-    } & Pick<Pending, 'dependsOn' | 'mayOvertake' | 'edits' | 'newKeys'> &
+      /** The tab is about to send the last update, which therefore stays despite `replaces`. */
+      readonly keepsLast?: true;
+    } & Pick<Pending, 'dependsOn' | 'mayOvertake' | 'edits' | 'replaces' | 'newKeys'> &
       Omit<QueuedUpdate, 'id'>)
   /** A tab may send these updates once, if no other claim came first. */
   | {
@@ -355,6 +363,7 @@ export const emptyStore = (): StoreState => ({
   failed: [],
   repeats: new Map(),
   withdrawn: [],
+  replaced: [],
   bytes: 0,
   changes: 0,
   rollbacks: 0,
@@ -387,6 +396,9 @@ export function pendingWith({ pending }: StoreState, n: number): Pending | undef
   const found = pending[countBelow(pending, n, (each) => each.n)];
   return found?.n === n ? found : undefined;
 }
+
+export const pendingAfter = ({ pending }: StoreState, n: number): Pending[] =>
+  pending.slice(countBelow(pending, n + 1, (each) => each.n));
 
 export function pendingWithId(state: StoreState, id: string): Pending | undefined {
   const found = pendingWith(state, numberIn(id));

@@ -18,7 +18,6 @@ import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { blocksEdits, type Passing } from './batches.js';
 import { BEHIND_RIVAL, stampsFor, SUPERSEDED } from './call-order.js';
 import { asksOutside, operationOf, seenIn, type TabContext } from '../context.js';
-import { asSent } from '../log/done.js';
 import { withReceipts } from './receipts.js';
 import {
   type Attempt,
@@ -32,7 +31,7 @@ import {
   type Reason,
   type StoreState,
 } from '../log/state.js';
-import type { UpdateJudge } from './update-judge.js';
+import type { Sent, UpdateJudge } from './update-judge.js';
 
 /** Why the batch's first update has to be sent again later. */
 export interface Setback {
@@ -98,7 +97,7 @@ export class Delivery {
       await this.#context.journal.append({ kind: 'withdraw', id: update.id });
       return null;
     }
-    const renewal = this.#judge?.renewRowsOf(this.#first) ?? null;
+    const renewal = this.#judge?.guard?.renewRowsOf(this.#first) ?? null;
     if (renewal !== null && !(await renewal.then(() => this.isConnected))) return null;
     const isRetry = body !== null;
     const lookups = isRetry ? [] : await Promise.all(this.#batch.map((each) => this.#lookUp(each)));
@@ -129,17 +128,16 @@ export class Delivery {
 
   /** Returns the leading bodies that reach their new rows, or why the first body does not (rule A47). */
   #withNewRows(stamped: readonly Body[]): { bodies: readonly Body[]; refusal?: Reason } {
-    const judge = this.#judge;
-    if (judge === undefined || this.#batch.every(({ newKeys }) => newKeys === undefined))
-      return { bodies: stamped };
+    const guard = this.#judge?.guard;
+    if (guard === undefined) return { bodies: stamped };
     // A follower never takes effect without its predecessors (rule A27).
-    const earlier = this.#context.journal.state.done.map(asSent);
+    const earlier: Sent[] = [];
     const bodies: Body[] = [];
     for (const [at, body] of stamped.entries()) {
       const pending = this.#batch[at] as Pending;
-      const { update, newKeys } = pending;
+      const { update } = pending;
       const { args = update.args } = body;
-      let verdict = newKeys === undefined ? { args } : judge.judge(pending, body, earlier);
+      let verdict = guard.judge(pending, body, earlier);
       if ('args' in verdict && pending.body !== null && !isSame(verdict.args, args))
         verdict = OUTDATED_KEY;
       if (!('args' in verdict)) return at === 0 ? { bodies, refusal: verdict } : { bodies };

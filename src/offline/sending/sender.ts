@@ -40,6 +40,8 @@ export class Sender {
   readonly #probed = { last: 0, ever: 0 };
   #batchSize: number = LIMITS.outboxBatch;
   #sending: Promise<void> | null = null;
+  /** The number of the open batch's last update. */
+  #sendsUpTo = 0;
   #timer: TimerHandle | null = null;
   #notBeforeMs = 0;
   #mayMoveAtMs = 0;
@@ -62,6 +64,11 @@ export class Sender {
   /** Why the sender pauses although the tab is connected. */
   get error(): HearsayError | null {
     return isConnected(this.#context) ? this.#error : null;
+  }
+
+  /** Whether the open batch has the store's latest update. Replacing that update would restart the batch, perhaps for ever. */
+  get sendsLatest(): boolean {
+    return this.#sending !== null && this.#sendsUpTo === this.#context.journal.state.n;
   }
 
   /** Sends the next batch if it is due. */
@@ -177,6 +184,7 @@ export class Sender {
   }
 
   async #send(batch: readonly Pending[]): Promise<void> {
+    this.#sendsUpTo = batch.at(-1)?.n ?? 0;
     const delivery = new Delivery(this.#context, batch, 'none', this.#judge);
     const setback = await setbackOf(delivery);
     if (setback === null) {

@@ -13,23 +13,30 @@ export interface KnownBody {
 
 export type Sent = KnownBody & { readonly update: QueuedUpdate };
 
-export interface UpdateJudge {
+/** Keeps an edit from reaching a cluster that lacks its row, and would ignore the edit. */
+export interface RowGuard {
   /** Returns the keys of the new rows that a call needs. */
-  keysNeededBy(call: Omit<QueuedUpdate, 'id'>): readonly NewKey[];
-  /** Names each row that an update may write, by the last value of its key. */
-  readonly rowsOf: (pending: Pending) => readonly unknown[];
-  /** Whether the device can run an update, so that `rowsOf` is no guess. */
-  readonly hasKnownRows: (pending: Pending) => boolean;
+  keysNeededBy(call: QueuedUpdate): readonly NewKey[];
   /** Whether an update may create the row with this key. */
   readonly creates: (pending: Pending, key: NewKey) => boolean;
   /** Fetches the rows that an update needs, if their creating update has failed. Returns null if it needs no such row. */
   renewRowsOf(pending: Pending): Promise<void> | null;
-  /** Returns the arguments with which an update reaches its new rows after the `earlier` updates, or why it cannot. */
+  /** Returns the arguments with which an update reaches its new rows after the `earlier` updates of its batch, or why it cannot. */
   judge(
     pending: Pending,
     body: KnownBody,
     earlier: readonly Sent[],
   ): { readonly args: Arguments } | Reason;
+}
+
+export interface UpdateJudge {
+  readonly guard: RowGuard | undefined;
+  /** Names the rows and columns that a call patches. Returns null unless the call is valid, shows at once, and only patches. */
+  cellsOf(call: QueuedUpdate): string | null;
+  /** Names each row that an update may write, by the last value of its key. */
+  readonly rowsOf: (pending: Pending) => readonly unknown[];
+  /** Whether the device can run an update, so that `rowsOf` is no guess. */
+  readonly hasKnownRows: (pending: Pending) => boolean;
   /** Whether the page's service accepts the update, and the front end in use runs an older service. */
   isAhead(update: QueuedUpdate): boolean;
 }

@@ -46,7 +46,10 @@ export function outlineAfter(before: Outline, position: number, text: string): O
   const next = { ...before, position };
   if (entry === null) return next;
   if (entry.kind === 'open') return { ...next, session: entry.session };
-  if (entry.kind === 'queue') return { ...next, updates: next.updates + 1 };
+  if (entry.kind === 'queue') {
+    const decisions = next.decisions + (entry.replaces === undefined ? 0 : 1);
+    return { ...next, updates: next.updates + 1, decisions };
+  }
   if (entry.kind === 'summary') {
     const updates = entry.pending.length + entry.failed.length;
     return { ...next, session: entry.session, updates, renumberings: next.renumberings + 1 };

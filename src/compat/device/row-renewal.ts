@@ -3,26 +3,22 @@
  * row is often refused because another user has just created that row.
  */
 
-import { ROWS } from '../base/rows/rows-query.js';
-import { isConnected } from '../offline/context.js';
-import type { Group } from './group.js';
-import type { Device, HeldScope } from './held-scope.js';
-import type { Orphan } from './prediction/new-rows.js';
-import { namesOf } from './storage/lenders.js';
-
-type Hold = (group: Group) => { readonly held: HeldScope; readonly release: () => void };
+import { ROWS } from '../../base/rows/rows-query.js';
+import { isConnected } from '../../offline/context.js';
+import type { Group } from '../../device/group.js';
+import type { Orphan } from './new-rows.js';
+import { namesOf } from '../../device/storage/lenders.js';
+import type { GuardedTab, RenewableRows } from '../../device/edition.js';
 
 export class RowRenewal {
-  readonly #device: Device;
-  readonly #hold: Hold;
+  readonly #tab: GuardedTab;
   /** The connection and the failed updates of each group's latest renewal, which serves all edits of their rows. */
-  readonly #occasions = new WeakMap<HeldScope, string>();
+  readonly #occasions = new WeakMap<RenewableRows, string>();
   /** One function for each open renewal. It resolves that renewal if the rows have arrived, or if `givesUp` is true. */
   readonly #waits = new Set<(givesUp: boolean) => void>();
 
-  constructor(device: Device, hold: Hold) {
-    this.#device = device;
-    this.#hold = hold;
+  constructor(tab: GuardedTab) {
+    this.#tab = tab;
   }
 
   /** Resolves once the stored groups with these rows are current, or cannot be renewed in time. */
@@ -31,14 +27,14 @@ export class RowRenewal {
       rows.some(({ table, key }) => group.indexOfPartWith(table, key) >= 0),
     );
     const occasion = [
-      this.#device.context.link.connections,
+      this.#tab.context.link.connections,
       ...rows.map(({ creator }) => creator),
     ].join();
     await Promise.all(groups.map((group) => this.#renewGroup(group, occasion)));
   }
 
   advance(): void {
-    for (const look of this.#waits) look(!isConnected(this.#device.context));
+    for (const look of this.#waits) look(!isConnected(this.#tab.context));
   }
 
   close(): void {
@@ -46,15 +42,15 @@ export class RowRenewal {
   }
 
   #storedGroups(): Group[] {
-    const { context, service } = this.#device;
+    const { context, service } = this.#tab;
     return [...context.journal.state.answers.values()]
       .filter(({ operation }) => operation === ROWS.name)
       .flatMap((answer) => service.groupNamed(namesOf(answer).name) ?? []);
   }
 
   #renewGroup(group: Group, occasion: string): Promise<void> {
-    const { scheduler, options } = this.#device.context;
-    const { held, release } = this.#hold(group);
+    const { scheduler, options } = this.#tab.context;
+    const { held, release } = this.#tab.hold(group);
     if (this.#occasions.get(held) === occasion) return Promise.resolve(release());
     held.beginReading();
     const isRenewed = held.renew();

@@ -3,19 +3,34 @@
  * creates it. That update may be refused, or may write another key than the page has shown.
  */
 
-import { isContainer, isSame } from '../../base/json/same-values.js';
+import { isSame } from '../../base/json/same-values.js';
 import type { RowKey } from '../../engine/merged/table.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { Drafts } from '../../offline/drafts.js';
-import { serialOf } from '../../offline/log/done.js';
-import type { Done, NewKey, Pending, Reason, StoreState } from '../../offline/log/state.js';
+import { asSent, isInRun, serialOf } from '../../offline/log/done.js';
+import {
+  type Done,
+  type NewKey,
+  type Pending,
+  pendingWithId,
+  type Reason,
+  type StoreState,
+} from '../../offline/log/state.js';
 import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
 import type { Arguments } from '../../wire/arguments.js';
 import { isDistinctive, isTime } from './distinctive.js';
 import { DoneCreators } from './done-creators.js';
 import { withMoves } from './key-moves.js';
-import type { LocalService } from '../local-service.js';
-import { creates, type Prediction, shownIn, type Write } from './prediction.js';
+import {
+  creates,
+  type Prediction,
+  shownIn,
+  valuesIn,
+  type Write,
+} from '../../device/prediction/prediction.js';
+import type { HeldRows, PageService } from '../../device/edition.js';
+import { DoneUpdates, OpenUpdates } from './indexed-updates.js';
+import { isOn, lastCreationOrRemoval, type Row } from './row-index.js';
 
 /** A page may hold the key of a row that so many done updates ago was still pending. Only a provisional key is sought further back. */
 const DONE_SEARCHED = 256;
@@ -23,34 +38,21 @@ const DONE_SEARCHED = 256;
 /** A stamp that is this much later differs in every unit, from the millisecond to the year. */
 const MUCH_LATER_MS = 400 * 86_400_000 + 3_661_001;
 
-/** What the device's open scopes know of a row. */
-export interface HeldRows {
-  covers(table: string, key: RowKey): boolean;
-  /** Whether the rows from the cluster have this row; undefined if they cannot show that. */
-  isStored(table: string, key: RowKey): boolean | undefined;
-  /** Fetches these rows, as far as the device stores their scopes. */
-  renew(rows: readonly Orphan[]): Promise<void>;
-}
-
 /** An update is `open` while it is pending or listed, and `gone` after its withdrawal or dismissal. Of a `forgotten` done update, only the id is left. */
 type Fate = 'forgotten' | 'open' | 'gone';
 
+function fateIn(state: StoreState, id: string): Fate {
+  if (state.doneRuns.some((run) => isInRun(run, id))) return 'forgotten';
+  return pendingWithId(state, id) || state.failed.some((each) => each.id === id) ? 'open' : 'gone';
+}
+
 type Value = string | number;
-type Row = Pick<Write, 'table' | 'key'>;
 
 /** A row whose creating update has failed, or was withdrawn. */
 export type Orphan = Row & { readonly creator: string | undefined };
 
-const isOn = (write: Write, { table, key }: Row): boolean =>
-  write.table === table &&
-  (write.method === 'removeAll' || write.key.length === key.length) &&
-  write.key.every((value, at) => value === key[at]);
-
 const updatesOf = (entries: readonly Pick<Pending, 'update'>[]): QueuedUpdate[] =>
   entries.map(({ update }) => update);
-
-const valuesIn = (value: unknown): unknown[] =>
-  isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
 
 /** Returns the writes that need a row which the update itself does not create. */
 const editsIn = (writes: Prediction): Write[] =>
@@ -62,13 +64,17 @@ const editsIn = (writes: Prediction): Write[] =>
   );
 
 export class NewRows {
-  readonly #service: LocalService;
+  readonly done = new DoneUpdates(({ update }) => this.#asCalled(update));
+  readonly #service: PageService;
   readonly #user: string;
   readonly #held: HeldRows;
   readonly #linkable = new WeakMap<QueuedUpdate, readonly Value[]>();
-  readonly #creators = new DoneCreators((update) => this.#linkableValuesOf(update).length > 0);
+  readonly #isLinkable = (update: QueuedUpdate): boolean =>
+    this.#linkableValuesOf(update).length > 0;
+  readonly #creators = new DoneCreators(this.#isLinkable);
+  readonly #open = new OpenUpdates((update) => this.#asCalled(update), this.#isLinkable);
 
-  constructor(service: LocalService, user: string, held: HeldRows) {
+  constructor(service: PageService, user: string, held: HeldRows) {
     this.#service = service;
     this.#user = user;
     this.#held = held;
@@ -76,14 +82,10 @@ export class NewRows {
 
   /** Returns the new rows that a call edits, and the provisional keys that its arguments mention. */
   keysNeededBy(call: QueuedUpdate, state: StoreState, drafts: Drafts): NewKey[] {
-    // Each call of a burst passes over the whole queue, and `concat` copies a long list faster than a spread.
-    const earlier = updatesOf(state.done.slice(-DONE_SEARCHED)).concat(
-      state.failed,
-      updatesOf(state.pending),
-      updatesOf(drafts.after(0, state)),
-    );
+    this.#open.follow(state, drafts);
+    const recent = updatesOf(state.done.slice(-DONE_SEARCHED));
     const edited = editsIn(this.#asCalled(call)).flatMap((edit) => {
-      const creator = this.#creatorOf(edit, earlier) ?? this.#earlyCreatorOf(edit, state);
+      const creator = this.#creatorOf(edit, recent) ?? this.#earlyCreatorOf(edit, state);
       if (creator === undefined) return [];
       const isProvisional = this.#provisionalIn(creator, MUCH_LATER_MS).some((value) =>
         edit.key.includes(value),
@@ -95,7 +97,10 @@ export class NewRows {
     });
     const mentioned = new Set<Value>();
     let text: string | undefined;
-    for (const update of updatesOf(this.#creators.follow(state)).concat(earlier))
+    for (const update of updatesOf(this.#creators.follow(state)).concat(
+      recent,
+      this.#open.linkable,
+    ))
       for (const value of this.#linkableValuesOf(update))
         if (
           (text ??= JSON.stringify(call.args)).includes(String(value)) &&
@@ -110,16 +115,18 @@ export class NewRows {
     this.#creators.follow(state);
   }
 
-  /** Returns the updates with provisional keys that the store has forgotten, and that this tab still knows. */
-  forgottenCreators(state: StoreState): Done[] {
-    return this.#creators.follow(state).filter((done) => serialOf(done) <= state.forgotten);
+  /** Whether an update shows a new row whose key depends on the update's stamp. */
+  hasProvisionalKey(update: QueuedUpdate): boolean {
+    const created = this.#asCalled(update).filter(
+      (write) => creates(write) && this.#service.heldTables.includes(write.table),
+    );
+    const values = created.length === 0 ? [] : this.#provisionalIn(update, MUCH_LATER_MS);
+    return created.some(({ key }) => values.some((value) => key.includes(value)));
   }
 
-  /** Returns the last key value of each row that an update may write, apart from the counters that it adds to. */
-  rowsOf({ update }: Pending): readonly unknown[] {
-    const writes = this.#asCalled(update);
-    if (writes.length === 0) return [update.id, ...valuesIn(update.args)];
-    return writes.flatMap(({ method, key }) => (method === 'add' ? [] : key.slice(-1)));
+  /** Returns the updates with provisional keys that the store has forgotten, and that this tab still knows. */
+  #forgottenCreators(state: StoreState): Done[] {
+    return this.#creators.follow(state).filter((done) => serialOf(done) <= state.forgotten);
   }
 
   creates({ update }: Pending, { key, creator }: NewKey): boolean {
@@ -142,26 +149,30 @@ export class NewRows {
   }
 
   /**
-   * Returns the arguments with which an update reaches its new rows, or why it cannot. `earlier` has the updates that take
-   * effect before it, oldest first. `fateOf` also knows the even earlier updates.
+   * Returns the arguments with which an update reaches its new rows, or why it cannot. `batch` has the updates that are
+   * sent before it, oldest first.
    */
   judge(
     { update, newKeys = [], calledAfter }: Pending,
     { args = update.args, stamp }: KnownBody,
-    earlier: readonly Sent[],
-    fateOf: (id: string) => Fate,
+    batch: readonly Sent[],
+    state: StoreState,
   ): { readonly args: Arguments } | Reason {
     const moves = new Map<unknown, unknown>();
     for (const newKey of newKeys) {
-      const rows = this.#rowsWith(newKey, update, earlier);
+      const rows = this.#rowsWith(newKey, update, this.#sentBefore(state, batch));
       const found = rows.flatMap((row) => {
+        // The index lacks the keys that a retried update has shown under its first id.
+        const earlier = this.#sentBefore(state, batch, newKey.calledAs ? undefined : row);
         const final = this.#finalKeyOf(row, newKey, earlier);
         return final === null ? [] : [[row.key, final] as const];
       });
       if (found[0] === undefined) {
-        const fate = newKey.creator === undefined ? undefined : fateOf(newKey.creator);
+        const fate = newKey.creator === undefined ? undefined : fateIn(state, newKey.creator);
         if (fate === 'forgotten' && newKey.isProvisional === true) return UNTRACED;
         if (fate === 'forgotten' || this.#onlyRemoves(update, newKey)) continue;
+        if (this.#countsWithout(update, newKey, fate === 'gone' && calledAfter !== undefined))
+          continue;
         const isUnknown = ({ table, key }: Row): boolean =>
           this.#held.isStored(table, key) === undefined;
         // The page has not shown this edit, and the creating update may have failed because the row exists.
@@ -188,6 +199,27 @@ export class NewRows {
     return this.#service.predict(update, this.#user).writes;
   }
 
+  /** Yields the updates that take effect before the next update of a batch, latest first. With `row`, it may omit those of other rows. */
+  *#sentBefore(state: StoreState, batch: readonly Sent[], row?: Row): Generator<Sent> {
+    if (row === undefined) {
+      yield* batch.toReversed();
+      for (const done of state.done.toReversed()) yield asSent(done);
+    } else yield* this.done.latestFirst(state, batch, row);
+    yield* this.#forgottenCreators(state).map(asSent).reverse();
+  }
+
+  /**
+   * Whether an update is sent without a missing row, like a sale that only adds points to its customer. `isGivenUp`: the
+   * user has dropped the update that creates the row, and retries this update for its other writes.
+   */
+  #countsWithout(update: QueuedUpdate, { key }: NewKey, isGivenUp: boolean): boolean {
+    const writes = this.#asCalled(update);
+    const missed = editsIn(writes).filter((edit) => isSame(edit.key, key));
+    if (missed.length === 0) return false;
+    if (isGivenUp) return missed.length < writes.length;
+    return writes.some(creates) && missed.every(({ method }) => method === 'add');
+  }
+
   /** A removal has its effect also if the row is missing. */
   #onlyRemoves(update: QueuedUpdate, { key }: NewKey): boolean {
     const edits = editsIn(this.#asCalled(update)).filter((edit) => isSame(edit.key, key));
@@ -195,11 +227,14 @@ export class NewRows {
   }
 
   /** Returns the update that creates a row, if the row is new. */
-  #creatorOf(row: Row, earlier: readonly QueuedUpdate[]): QueuedUpdate | undefined {
+  #creatorOf(row: Row, recent: readonly QueuedUpdate[]): QueuedUpdate | undefined {
     if (!this.#service.heldTables.includes(row.table)) return undefined;
     const isStored = this.#held.isStored(row.table, row.key);
+    const removes = (update: QueuedUpdate): boolean =>
+      this.#asCalled(update).some((write) => write.method.startsWith('remove') && isOn(write, row));
+    if (isStored === true && !this.#open.mayRemove(row) && !recent.some(removes)) return undefined;
     let creator: QueuedUpdate | undefined;
-    for (const update of earlier.toReversed()) {
+    for (const update of this.#calledBefore(row, recent)) {
       const writes = this.#asCalled(update);
       const last = lastCreationOrRemoval(writes, row);
       if (last !== undefined && !creates(last)) return creator;
@@ -214,6 +249,11 @@ export class NewRows {
     return undefined;
   }
 
+  *#calledBefore(row: Row, recent: readonly QueuedUpdate[]): Generator<QueuedUpdate> {
+    yield* this.#open.latestFirst(row);
+    yield* recent.toReversed();
+  }
+
   /** Returns the done update that has shown a missing row under this key, before the cluster gave that row another key. */
   #earlyCreatorOf(row: Row, state: StoreState): QueuedUpdate | undefined {
     if (!row.key.some(isDistinctive) || this.#held.isStored(row.table, row.key) !== false)
@@ -221,7 +261,7 @@ export class NewRows {
     const hasShownRow = ({ update }: Done): boolean =>
       this.#asCalled(update).some((write) => creates(write) && isOn(write, row)) &&
       this.#provisionalIn(update, MUCH_LATER_MS).some((value) => row.key.includes(value));
-    const early = [...this.forgottenCreators(state), ...state.done.slice(0, -DONE_SEARCHED)];
+    const early = [...this.#forgottenCreators(state), ...state.done.slice(0, -DONE_SEARCHED)];
     return early.findLast(hasShownRow)?.update;
   }
 
@@ -270,22 +310,25 @@ export class NewRows {
   #rowsWith(
     { key, creator }: NewKey,
     update: QueuedUpdate,
-    earlier: readonly Sent[],
+    earlier: Iterable<Sent>,
   ): readonly Row[] {
     if (creator !== undefined) {
       const edit = editsIn(this.#asCalled(update)).find((each) => isSame(each.key, key));
       return edit ? [edit] : this.#service.heldTables.map((table) => ({ table, key }));
     }
     const [value = ''] = key;
-    const sent = earlier.findLast((each) => this.#linkableValuesOf(each.update).includes(value));
-    const writes = sent === undefined ? [] : this.#asCalled(sent.update);
-    return writes.filter((write) => creates(write) && write.key.includes(value));
+    for (const sent of earlier)
+      if (this.#linkableValuesOf(sent.update).includes(value))
+        return this.#asCalled(sent.update).filter(
+          (write) => creates(write) && write.key.includes(value),
+        );
+    return [];
   }
 
   /** Returns the key that the cluster has given a row, or null if the cluster lacks the row. */
-  #finalKeyOf(row: Row, { creator, calledAs }: NewKey, earlier: readonly Sent[]): RowKey | null {
+  #finalKeyOf(row: Row, { creator, calledAs }: NewKey, earlier: Iterable<Sent>): RowKey | null {
     let named: RowKey | null = null;
-    for (const { update, ...body } of earlier.toReversed()) {
+    for (const { update, ...body } of earlier) {
       const call = update.id === creator && calledAs ? { ...update, id: calledAs } : update;
       const { writes, rejection } = this.#service.predict(call, this.#user);
       const last = lastCreationOrRemoval(writes, row);
@@ -304,11 +347,6 @@ export class NewRows {
     return named ?? (this.#held.isStored(row.table, row.key) === true ? row.key : null);
   }
 }
-
-const lastCreationOrRemoval = (writes: Prediction, row: Row): Write | undefined =>
-  writes.findLast(
-    (write) => write.method !== 'patch' && write.method !== 'add' && isOn(write, row),
-  );
 
 /** The device cannot run some updates, such as those that read a table. Such an update may create each row that it names. */
 function names({ id, args }: QueuedUpdate, { key }: Pick<Write, 'key'>): boolean {

@@ -1,0 +1,13 @@
+/**
+ * A device in edition 2. The cluster chooses an update's time and defaults, and ignores the edit of a missing row. So the
+ * device guesses which values are ids and keys. Released programs rely on these guesses: keep them, and add none.
+ */
+
+import type { DeviceEdition } from '../../device/edition.js';
+import { GuessedUpdate } from './guessed-update.js';
+import { NewRowGuard } from './new-row-guard.js';
+
+export const GUESSES: DeviceEdition = {
+  inputsOf: (update) => new GuessedUpdate(update),
+  guardOf: (tab) => new NewRowGuard(tab),
+};

@@ -1,0 +1,36 @@
+/** Lets a new update take the place of the queue's last update, with the option `replaces` (rule A29). */
+
+import { countBelow } from '../../base/collections/count-below.js';
+import { LIMITS } from '../../base/limits.js';
+import { numberIn, type Pending, pendingWithId, sizeOf, type StoreState } from './state.js';
+
+/** Returns the id of the update that has replaced an update, or else the same id. */
+export function successorOf({ replaced }: StoreState, id: string): string {
+  const n = numberIn(id);
+  const run = replaced[countBelow(replaced, n + 1, ({ first }) => first) - 1];
+  return run !== undefined && n < numberIn(run.by) ? run.by : id;
+}
+
+/** Removes the queue's last update if `next` replaces it. No update has a number between the two, so none depends on it. */
+export function dropIfReplaced(state: StoreState, next: Pending): void {
+  const last = state.pending.at(-1);
+  if (next.replaces === undefined || last?.replaces !== next.replaces || last.n !== next.n - 1)
+    return;
+  const isAlike = last.dependsOn === next.dependsOn && last.edits === next.edits;
+  if (!isAlike || last.body !== null || next.isOrphan === true) return;
+  state.pending.pop();
+  state.waiting.delete(last.n);
+  state.bytes -= sizeOf(last.update);
+  const run = state.replaced.at(-1);
+  if (run?.by === last.update.id) run.by = next.update.id;
+  else state.replaced.push({ first: last.n, by: next.update.id });
+  forgetOldRuns(state);
+}
+
+function forgetOldRuns(state: StoreState): void {
+  const { replaced, forgotten, repeats } = state;
+  const isOver = (id: string): boolean =>
+    replaced.length > LIMITS.outboxUpdates + LIMITS.doneUpdates ||
+    (numberIn(id) <= forgotten && !repeats.has(id) && pendingWithId(state, id) === undefined);
+  while (replaced[0] !== undefined && isOver(replaced[0].by)) replaced.shift();
+}
