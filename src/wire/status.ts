@@ -86,6 +86,8 @@ export interface MemberStatus extends ProcessVersions {
    * following ones are absent if the member cannot be reached or runs an older release.
    */
   readonly differsFrom?: readonly string[];
+  /** For some of those members, the possible causes: another build, time zone or locale. */
+  readonly divergenceCauses?: Readonly<Record<string, string>>;
   /** Replicas that were retired in their absence, and whose updates are not merged yet. */
   readonly awaited?: readonly string[];
   /** The branches whose release keeps the cluster from a higher version, which all members can run. */

@@ -56,6 +56,7 @@ class SlowReplica {
       },
     };
     this.comparison = new StateComparison({
+      builds: { causesAt: () => [] },
       state: state as unknown as ReplicaState,
       service: this,
       definition: definitions[number] ?? '',

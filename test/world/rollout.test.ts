@@ -256,7 +256,7 @@ describe('the roll-out of a service', function () {
     await begin();
     const before = statusTable('till', await world.until((await world.client()).status()));
     expect(before).to.include(`\n\nhearsay ${HEARSAY_VERSION}: everywhere\n`);
-    expect(before).to.match(/\nservice version 1 \(\w{8}\), protocol \d: all processes$/);
+    expect(before).to.match(/\nservice version 1 \(\w{8}\), protocol \d+: all processes$/);
     await run(1, secondTill);
     await world.crash('rm-3');
     await world.run(1000);

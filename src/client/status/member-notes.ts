@@ -164,7 +164,7 @@ function stampsAhead(members: readonly MemberStatus[]): string[] {
 
 export type StateReport = Pick<
   MemberStatus,
-  'name' | 'stateHash' | 'statePosition' | 'differsFrom'
+  'name' | 'stateHash' | 'statePosition' | 'differsFrom' | 'divergenceCauses'
 >;
 
 /** Returns one sentence for each member that stands out, beginning with the member that differs from most others. */
@@ -174,8 +174,10 @@ export function divergences(members: readonly StateReport[]): string[] {
     .toSorted((one, other) => other.others.length - one.others.length);
   if (worst === undefined || worst.others.length === 0) return [];
   const names = worst.others.map(({ name }) => name).join(', ');
+  const causes = worst.others.flatMap(({ name }) => worst.member.divergenceCauses?.[name] ?? []);
+  const explanation = [...new Set(causes)].map((cause) => `; ${cause}`).join('');
   return [
-    `the state of ${worst.member.name} differs from ${names} after the same updates`,
+    `the state of ${worst.member.name} differs from ${names} after the same updates${explanation}`,
     ...divergences(members.filter((member) => member !== worst.member)),
   ];
 }

@@ -38,7 +38,9 @@ import type {
 } from './contract.js';
 import { failureText } from '../../base/text/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
+import { movesIn } from '../merged/moved-names.js';
 import { ignoredNeedsWarnings, isLocal } from '../merged/needs.js';
+import { type ObjectColumn, objectColumnsOf } from '../merged/object-columns.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
 import { RepeatedTransforms } from '../merged/repeated-transforms.js';
 import { type Scope, scopesOf } from '../merged/scope.js';
@@ -145,6 +147,10 @@ export interface Service {
   foundingFaults(): readonly string[];
   /** Returns the files from which all code of the service is imported. Absent if they are unknown. */
   readonly sourceFiles?: () => readonly string[];
+  /** The digest of the service's own files. Its loader sets it. */
+  readonly codeDigest?: string | undefined;
+  /** Absent in a service of 0.5.0 or earlier. */
+  readonly objectColumns?: readonly ObjectColumn[];
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
   /** Absent in a service of 0.2.0 or earlier, whose users share no run. */
@@ -426,6 +432,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       ...repeated.warnings,
     ],
     sourceFiles: noteCallers(defineService),
+    objectColumns: objectColumnsOf(merged, movesIn(version, definition.migrations)),
     foundingFaults: () => repeated.proven(),
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) =>

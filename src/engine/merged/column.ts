@@ -34,6 +34,8 @@ export class Column {
   readonly constantDefault: SqlValue | undefined;
   /** Whether the schema lists all its values, as a boolean or an enum does. */
   readonly isChoice: boolean;
+  /** The JSON Schema of a column of objects or lists. Null for other columns. */
+  readonly objectShape: object | null;
   readonly #title: string;
   readonly #schema: z.ZodType;
 
@@ -54,6 +56,7 @@ export class Column {
       `${this.#title} must have one type: text, number, boolean, array or object; store a date as a number`,
     );
     this.type = type;
+    this.objectShape = type === JSON_TEXT ? shape : null;
     assert(
       ![...schemasIn(schema).keys()].some(generatesValues),
       `the default of ${this.#title} would differ between replicas: write () => Date.now() or () => Math.random(), ` +

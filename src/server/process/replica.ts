@@ -22,6 +22,7 @@ import { spaceOfReplica } from '../../platform/files/disk-space.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { warmUpSqlite } from '../../engine/sqlite/warm-up.js';
 import { Arithmetic } from '../../engine/environment/arithmetic.js';
+import { buildOf } from './own-build.js';
 import { isBuiltIn } from '../../services/registry.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
@@ -124,6 +125,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         service,
         watchdog: threadWatchdog(),
         arithmetic: isBuiltIn(options.service) ? undefined : new Arithmetic(service),
+        build: isBuiltIn(options.service) ? undefined : buildOf(service),
         loopDelayMs: () => loopDelay.sampleMs(),
         ...(options.followDisturbance === undefined
           ? {}

@@ -30,6 +30,7 @@ import { Rejections } from './rejections.js';
 import type { Rollout } from './rollout.js';
 import { withFailures } from '../../engine/execution/failed-updates.js';
 import type { SlowOperations } from '../../engine/limits/slow-operations.js';
+import type { Builds } from './state/builds.js';
 import type { MathWarnings } from './state/math-warnings.js';
 import { Quota } from './state/quota.js';
 import { StateComparison } from './state/comparison.js';
@@ -47,6 +48,7 @@ export interface Recovery {
   readonly standings: Standings;
   readonly rollout: Rollout;
   readonly math: MathWarnings;
+  readonly builds: Builds;
   readonly history: RecoveredHistory;
   readonly reports: StoredReports;
 }
@@ -64,7 +66,7 @@ export type Assembly = ReturnType<typeof assemble>;
 export function assemble(
   components: ReplicaComponents,
   context: ReplicaContext,
-  { recovered, backlog, standings, rollout, math, history, reports }: Recovery,
+  { recovered, backlog, standings, rollout, math, builds, history, reports }: Recovery,
   { troubles, operations, address, report }: Driver,
 ) {
   const { init, state, service, loop, links, scheduler, sink } = context;
@@ -79,6 +81,7 @@ export function assemble(
       initialHash: init.initialHash,
       zone: init.zone,
       arithmetic: components.arithmetic?.own,
+      build: components.build,
       address,
       starts: init.starts ?? [],
       signatures: (role) => rollout.peers.introductionFor(role),
@@ -130,7 +133,7 @@ export function assemble(
   const eventRelay = new EventRelay({ ...context, host: init.name });
   const { schemaHash, visibleStatements } = components.service;
   const definition = JSON.stringify([schemaHash, visibleStatements]);
-  const comparison = new StateComparison({ ...context, definition });
+  const comparison = new StateComparison({ ...context, definition, builds });
   const notices = new TableNotices({
     ...context,
     tracking: components.database.tracking,
@@ -186,6 +189,7 @@ export function assemble(
     branchQuestions,
     rollout.peers,
     math,
+    builds,
     eventLog,
     eventRelay,
     { eachSecond: () => clockWarning.check(clockAheadMs(state)) },
@@ -202,6 +206,7 @@ export function assemble(
       updates,
       rollout,
       math,
+      builds,
     },
     ...{ admission, work, peerConnections, disk, feed, status, comparison, notices, wholeTables },
     ...{ branchGuard, rebuilder, rejections, unsettled, losses, eventLog },

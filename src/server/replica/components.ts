@@ -16,6 +16,7 @@ import type { MetadataEntry } from '../../platform/ports/replica-storage.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
 import type { Arithmetic } from '../../engine/environment/arithmetic.js';
+import type { ServiceBuild } from '../../engine/environment/build.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
 import { isBranch, isMember } from '../../replica/questions.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
@@ -64,6 +65,8 @@ export interface ReplicaComponents {
   readonly watchdog?: Watchdog | undefined;
   /** @default the service uses no function that machines round differently */
   readonly arithmetic?: Arithmetic | undefined;
+  /** Absent for a built-in service, whose updates have the same effects in every build, time zone and locale. */
+  readonly build?: ServiceBuild | undefined;
   /** Absent if metrics are off. */
   readonly meter?: ReplicaMeter;
 }

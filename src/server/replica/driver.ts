@@ -55,8 +55,10 @@ import {
 } from './components.js';
 import { isForCore, refusalOfMessage } from './messages.js';
 import { obstacleOf, type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
-import { Rollout } from './rollout.js';
+import { replayedBodies, Rollout } from './rollout.js';
 import { SlowOperations } from '../../engine/limits/slow-operations.js';
+import { Builds } from './state/builds.js';
+import { migrateTables } from './state/table-changes.js';
 import { MathWarnings } from './state/math-warnings.js';
 import { ServiceState } from './state/service-state.js';
 import { Standings } from './work/standings.js';
@@ -84,7 +86,7 @@ export class ReplicaDriver {
       components.loading,
       init.branch === true,
     );
-    components.service.bringForward(database);
+    const noteColumns = await migrateTables(components);
     await database.recovery?.prepare();
     const standings = await Standings.read(journal);
     const backlog = await recoverBacklog(components, recovered.snapshot);
@@ -106,13 +108,16 @@ export class ReplicaDriver {
     expectRole(state);
     const history = await recoverHistory(components, init, state, recovered.snapshot);
     const rollout = await Rollout.open(components, state, effects);
+    await noteColumns();
+    const builds = new Builds(components);
+    await builds.onStart(() => replayedBodies(state, effects));
     const math = new MathWarnings(components);
     const hasForced = state.forced.log.op > state.forced.executed;
     await math.onStart(
       hasForced || effects.some(({ kind }) => kind === 'apply' || kind === 'execute'),
     );
     const reports = await readBranchReports(journal);
-    const recovery = { recovered, backlog, standings, rollout, math, history, reports };
+    const recovery = { recovered, backlog, standings, rollout, math, builds, history, reports };
     const driver = new ReplicaDriver(components, init, state, recovery);
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
@@ -401,7 +406,10 @@ export class ReplicaDriver {
     if (refusal === null) branchGuard.onHello(link, hello);
     if (refusal === null && hello.role === 'joiner') disk.onJoiner(link, hello.name);
     if (refusal === null) rollout.peers.onHello(link, hello);
-    if (refusal === null) this.#replica.math.onHello(link, hello);
+    if (refusal === null) {
+      this.#replica.math.onHello(link, hello);
+      this.#replica.builds.onHello(link, hello);
+    }
     reviewRollout(this.#replica);
     return refusal;
   }

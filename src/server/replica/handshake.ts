@@ -36,6 +36,7 @@ export interface ReplicaIntroduction extends OwnPast {
   readonly zone?: string | undefined;
   /** How this machine rounds (rule A35). */
   readonly arithmetic?: string | undefined;
+  readonly build?: ReplicaHello['build'];
   /** The founders in `--members`, or empty. */
   readonly listed: readonly MemberAddress[];
   /** The advertised address. */
@@ -50,7 +51,7 @@ export interface ReplicaIntroduction extends OwnPast {
 
 /** `answered` is the hello of the peer that has dialled. */
 export function replicaHello(introduction: ReplicaIntroduction, answered?: Hello): ReplicaHello {
-  const { state, cluster, initialHash, listed, address, zone, arithmetic } = introduction;
+  const { state, cluster, initialHash, listed, address, zone, arithmetic, build } = introduction;
   const { name, memberId, origin, boot, versions, joins, branch } = state.self;
   const witness = branch === undefined ? undefined : witnessOf(state);
   const lastRecords = lastRecordsFor(state, answered);
@@ -63,6 +64,7 @@ export function replicaHello(introduction: ReplicaIntroduction, answered?: Hello
     address: address(),
     ...(zone === undefined ? {} : { zone }),
     ...(arithmetic === undefined ? {} : { arithmetic }),
+    ...(build === undefined ? {} : { build }),
     cluster: { ...cluster, generation: state.membership.generation, epoch: state.label.epoch },
     plan: state.membership.plan,
     members: state.membership.isForming ? listed : membersOf(state),

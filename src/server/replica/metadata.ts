@@ -24,6 +24,10 @@ const SCHEMAS = {
   'state-kept-in': z.string(),
   /** How the machine of the latest start rounds (rule A35). */
   arithmetic: z.string(),
+  /** The service's code at the latest start, and when a start last had other code than its predecessor (rule A35). */
+  code: z.object({ digest: z.string(), changedAtMs: z.number().nullable() }),
+  /** The JSON Schema of each object column at the latest start, by `table.column` of that version (rule A35). */
+  'object-columns': z.object({ version: z.number(), shapes: z.record(z.string(), z.string()) }),
   /** The donor of a rebuild. Without it, a crash would turn the rebuild into a retirement (rule C6). */
   'rebuild-from': z.custom<MemberId>((raw) => typeof raw === 'string'),
   /** The older cluster of a founder, until an operator chooses between the two (rule C1). */

@@ -52,6 +52,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): MemberRepor
     stateHash: withHash ? service.hash : null,
     statePosition: comparison.position,
     differsFrom: comparison.members.filter(({ differs }) => differs).map(({ name }) => name),
+    divergenceCauses: comparison.causes,
     hearsayVersion: HEARSAY_VERSION,
     serviceVersion: service.engine.service.version,
     editionDiffersFrom: rollout.peers.membersOfOtherEdition,

@@ -44,11 +44,7 @@ export class Rollout {
     const { name } = state.self;
     const peers = await PeerVersions.load(components, state);
     const rollout = new Rollout(peers, components.service, state);
-    const { log, executed } = state.forced;
-    const what = rollout.#firstObstacle(peers.previous, () => [
-      ...replay.flatMap((effect) => (effect.kind === 'apply' ? [effect.body] : [])),
-      ...bodiesIn(log.slice(executed + 1, log.op)),
-    ]);
+    const what = rollout.#firstObstacle(peers.previous, () => replayedBodies(state, replay));
     if (what !== null) {
       const cause = `the log of ${name} holds ${what}, which this code of the service cannot execute`;
       throw new FatalError(
@@ -226,6 +222,18 @@ export class Rollout {
     }
     return null;
   }
+}
+
+/** Returns the updates that a start with these effects executes from its logs. */
+export function replayedBodies(
+  state: ReplicaState,
+  replay: readonly ReplicaEffect[],
+): UpdateBody[] {
+  const { log, executed } = state.forced;
+  return [
+    ...replay.flatMap((effect) => (effect.kind === 'apply' ? [effect.body] : [])),
+    ...bodiesIn(log.slice(executed + 1, log.op)),
+  ];
 }
 
 /** Returns the cluster version that an entry puts in force, or 0. */

@@ -20,6 +20,7 @@ import { guardProcess } from '../../engine/environment/process-guard.js';
 import { expectNodeForServers } from '../../platform/transport/bun.js';
 import { firstPortsOf, PortClaims } from '../cli/ports.js';
 import type { Cluster, ClusterOptions } from './api.js';
+import { digestOfCode, isOfPackage, readOwnFiles } from '../service-file/own-files.js';
 import { LocalCluster } from './local-cluster.js';
 import { FRONTENDS_MAX, lockDataFolder, planCluster, REPLICAS_MAX } from './plan.js';
 import type { ProcessFlags, ProcessSpec, Runner } from './runner.js';
@@ -41,7 +42,7 @@ export async function startInProcess(
     importDir: importFrom = null,
     ...shared
   } = options;
-  const service = upgradeService(given);
+  const service = data === null ? upgradeService(given) : withCodeDigest(upgradeService(given));
   expectNodeForServers();
   expectState(options);
   expectHistory(options);
@@ -219,4 +220,11 @@ class InProcessRunner implements Runner {
     };
     return runReplica({ ...withDefaults(REPLICA_FLAGS, flags), service }, { onHalt, onRemoved });
   }
+}
+
+/** Identifies the build by the file that calls `defineService`, and by that file's own imports. */
+function withCodeDigest(service: Service): Service {
+  const [file] = service.sourceFiles?.() ?? [];
+  if (service.codeDigest !== undefined || file === undefined || isOfPackage(file)) return service;
+  return { ...service, codeDigest: digestOfCode(readOwnFiles(file)) };
 }

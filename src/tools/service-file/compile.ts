@@ -3,6 +3,7 @@
  * the module, so that the service shares them with other code.
  */
 
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, extname, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -19,9 +20,10 @@ import {
   stop,
   transform,
 } from 'esbuild';
+import { orElse } from '../../base/or-else.js';
 import { PACKAGE } from '../cli/package.js';
 import { type CompiledService, positionText } from './compiled.js';
-import { isOfPackage, PROVIDED, SCRIPT } from './own-files.js';
+import { digestOfCode, isOfPackage, PROVIDED, SCRIPT } from './own-files.js';
 
 /** The result of one compilation. A problem is text for the user. */
 export type Compilation = { readonly compiled: CompiledService } | { readonly problem: string };
@@ -45,8 +47,20 @@ export async function compileService(
   file: string,
   onRead: OnRead = () => {},
 ): Promise<Compilation> {
+  const files = new Map<string, string>();
+  const options = optionsFor(file, (path) => {
+    onRead(path);
+    // The compiler reports an unreadable file.
+    files.set(
+      path,
+      orElse(() => readFileSync(path, 'utf8'), ''),
+    );
+  });
   try {
-    return compilationOf(file, await withCompiler(() => build(optionsFor(file, onRead))));
+    const result = compilationOf(file, await withCompiler(() => build(options)));
+    return 'problem' in result
+      ? result
+      : { compiled: { ...result.compiled, codeDigest: digestOfCode(files) } };
   } catch (error) {
     if (!isBuildFailure(error)) throw error;
     return compilationOf(file, error);

@@ -14,6 +14,8 @@ export interface CompiledService {
   readonly map: string;
   /** The digest of the user's files that this version was made from. Absent for TypeScript. */
   readonly sources?: string;
+  /** See `Service.codeDigest`. */
+  readonly codeDigest?: string;
 }
 
 /** Stands for JavaScript that the compiler rejects. Node.js may still load its files, and otherwise this fails. */

@@ -53,3 +53,12 @@ export function readOwnFiles(file: string): OwnFiles {
 
 export const digestOfFiles = (files: OwnFiles): string =>
   digestOf([...files].map(([path, text]) => `${path} ${digestOf(text)}`).join('\n'));
+
+/** Identifies a build on any machine, so paths and line endings do not count. */
+export const digestOfCode = (files: OwnFiles): string =>
+  digestOf(
+    [...files.values()]
+      .map((text) => digestOf(text.replaceAll('\r\n', '\n')))
+      .sort()
+      .join(),
+  );

@@ -17,7 +17,7 @@ import { COMMONJS_NAMES, usesCommonJsNames } from './commonjs-names.js';
 import type { Compilation } from './compile.js';
 import { COMPILED_ENDING, type CompiledService, moduleUrlOf, positionText } from './compiled.js';
 import { LoadError } from './load-error.js';
-import { digestOfFiles, isTypeScript, readOwnFiles } from './own-files.js';
+import { digestOfCode, digestOfFiles, isTypeScript, readOwnFiles } from './own-files.js';
 
 /** Limits a top-level await in the module. */
 export const LOAD_LIMIT_MS = 20_000;
@@ -35,7 +35,13 @@ const COMPILER_HELPS: readonly unknown[] = [
 ];
 
 const MEMBERS: Readonly<
-  Record<Exclude<keyof ReleasedService, 'permissions' | 'sourceFiles' | 'scopes'>, string>
+  Record<
+    Exclude<
+      keyof ReleasedService,
+      'permissions' | 'sourceFiles' | 'codeDigest' | 'objectColumns' | 'scopes'
+    >,
+    string
+  >
 > = {
   name: 'string',
   version: 'number',
@@ -95,7 +101,8 @@ export async function loadCompiled(compiled: CompiledService): Promise<Service> 
 
 /** Every command loads a service like this: Node.js imports the file as it is, unless it needs the compiler. */
 async function loadFile(file: string, compile: () => Promise<CompiledService>): Promise<Service> {
-  const asWritten = (): Promise<Service> => load(pathToFileURL(file).href, file);
+  const asWritten = (): Promise<Service> =>
+    load(pathToFileURL(file).href, file, firstReadingOf(file).codeDigest);
   const asBundle = async (): Promise<Service> => loadBundle(await compile());
   if (isTypeScript(file)) return asBundle();
   if (await firstReadingOf(file).usesCommonJsNames) {
@@ -112,10 +119,11 @@ async function loadFile(file: string, compile: () => Promise<CompiledService>): 
 }
 
 const loadBundle = (compiled: CompiledService): Promise<Service> =>
-  load(moduleUrlOf(compiled), compiled.file);
+  load(moduleUrlOf(compiled), compiled.file, compiled.codeDigest);
 
 interface Reading {
   readonly digest: string;
+  readonly codeDigest: string;
   readonly usesCommonJsNames: Promise<boolean>;
 }
 
@@ -126,7 +134,11 @@ function firstReadingOf(file: string): Reading {
   const known = readings.get(file);
   if (known !== undefined) return known;
   const files = readOwnFiles(file);
-  const reading = { digest: digestOfFiles(files), usesCommonJsNames: usesCommonJsNames(files) };
+  const reading = {
+    digest: digestOfFiles(files),
+    codeDigest: digestOfCode(files),
+    usesCommonJsNames: usesCommonJsNames(files),
+  };
   readings.set(file, reading);
   return reading;
 }
@@ -169,14 +181,14 @@ function needsCompiler(error: unknown): boolean {
   return cause instanceof Error && 'code' in cause && COMPILER_HELPS.includes(cause.code);
 }
 
-async function load(url: string, file: string): Promise<Service> {
+async function load(url: string, file: string, codeDigest: string | undefined): Promise<Service> {
   const service = exportedService(await importModule(url, file), file);
   if (services.has(service.name)) {
     throw invalid(
       `the service in ${file} is called ${service.name}, like a built-in service: rename it`,
     );
   }
-  return withLoggedLeftovers({ ...service, sourceFiles: () => [file] });
+  return withLoggedLeftovers({ ...service, codeDigest, sourceFiles: () => [file] });
 }
 
 async function importModule(url: string, file: string): Promise<Readonly<Record<string, unknown>>> {

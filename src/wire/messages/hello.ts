@@ -195,6 +195,8 @@ const replica = z.object({
   known: knownSignatures.optional(),
   /** How the sender's machine rounds (rule A35). */
   arithmetic: text.optional(),
+  /** The possible causes of a divergence (rule A35). */
+  build: z.object({ code: text.nullable(), timeZone: text, locale: text }).optional(),
   /** An index into the frame's table of timestamps. */
   replicaTimestamp: whole,
 });

@@ -202,5 +202,6 @@ export class Migrations {
   }
 }
 
-const notedIn = (db: StateDatabase): number =>
+/** Returns the version of the service that has written these data, or 0 if they record none. */
+export const notedIn = (db: StateDatabase): number =>
   db.get<{ user_version: number }>('PRAGMA user_version')?.user_version ?? 0;

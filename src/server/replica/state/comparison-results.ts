@@ -5,6 +5,7 @@ import { LIMITS } from '../../../base/limits.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { Peer } from '../../../replica/questions.js';
+import type { Builds } from './builds.js';
 import type { Hashed } from './state-readings.js';
 
 /** Begins the log line that reports a divergence. */
@@ -38,6 +39,7 @@ interface ComparisonResultsInit {
   readonly name: Name;
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly sink: Pick<EventSink, 'say'>;
+  readonly builds: Pick<Builds, 'causesAt'>;
 }
 
 /** Keeps a few hashes, because a slow member may finish one when the others have finished later ones. */
@@ -73,8 +75,9 @@ export class ComparisonResults {
       const theirs = result.hashes.find(({ position }) => position === own.position);
       if (theirs === undefined || own.hash === null) continue;
       const differs = own.hash !== theirs.hash;
-      if (differs !== result.differs) this.#report(peer, own, theirs);
+      const hasChanged = differs !== result.differs;
       result.differs = differs;
+      if (hasChanged) this.#report(peer, own, theirs);
       result.position = own.position;
       result.currentAtMs = Math.max(result.currentAtMs, own.currentAtMs);
       return;
@@ -88,14 +91,20 @@ export class ComparisonResults {
     return { name: peer.name, differs, uncomparedMs };
   }
 
+  /** Returns the possible causes if the peer's state differs, and otherwise an empty text. */
+  causeOn(peer: Peer): string {
+    return this.#resultOn(peer).differs ? this.#init.builds.causesAt(peer.link).join('; ') : '';
+  }
+
   #report(peer: Peer, own: Hashed, theirs: Hashed): void {
     const { name, sink } = this.#init;
     const both = `${name} and ${peer.name}`;
     if (own.hash === theirs.hash) return sink.say('info', `${both} have the same state again`);
+    const remedy = this.causeOn(peer) || 'fix the service';
     sink.say(
       'error',
       `${DIVERGED}: ${both} executed the same updates and have different states (${own.hash}, ` +
-        `${theirs.hash}); fix the service, then run: hearsay rebuild NAME --from PEER`,
+        `${theirs.hash}); ${remedy}, then run: hearsay rebuild NAME --from PEER`,
     );
   }
 

@@ -17,6 +17,7 @@ import {
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { StateCheck, StateCut } from '../../../wire/messages.js';
+import type { Builds } from './builds.js';
 import { CutRound } from './cut-round.js';
 import { CopyFailure } from '../../../engine/state-copy.js';
 import {
@@ -54,6 +55,7 @@ const BUSY_TICKS = 2;
 export interface StateComparisonInit extends ReadingContext {
   readonly scheduler: Scheduler;
   readonly sink: Pick<EventSink, 'say'>;
+  readonly builds: Pick<Builds, 'causesAt'>;
   readonly links: {
     send(link: LinkId, message: StateCheck | StateCut): void;
     supports(link: LinkId, capability: 'stateCuts'): boolean;
@@ -114,6 +116,14 @@ export class StateComparison implements DriverPart {
     return this.#otherMembers()
       .map((peer) => this.#results.on(peer, position))
       .sort((one, other) => compareNames(one.name, other.name));
+  }
+
+  /** The possible causes for each member whose state differs. */
+  get causes(): Record<string, string> {
+    const causes = this.#otherMembers().map(
+      (peer) => [peer.name, this.#results.causeOn(peer)] as const,
+    );
+    return Object.fromEntries(causes.filter(([, cause]) => cause !== ''));
   }
 
   /** The branches whose states differed at their latest comparison. */

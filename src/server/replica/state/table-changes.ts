@@ -1,0 +1,89 @@
+/** Migrates the tables at a start, and reports the changes that stored rows or other builds may not satisfy (rule A35). */
+
+import { FatalError } from '../../../base/errors.js';
+import type { ObjectColumn } from '../../../engine/merged/object-columns.js';
+import { addedConstraints, constraintsIn } from '../../../engine/sql/migrations/constraints.js';
+import { notedIn } from '../../../engine/sql/migrations/migrations.js';
+import { quoted } from '../../../engine/sql/schema.js';
+import { SCHEMA, type Schema } from '../../shared/signatures/schema.js';
+import type { ReplicaComponents } from '../components.js';
+import { readMetadata, writeMetadata } from '../metadata.js';
+import { narrowing, valueChecker } from './object-shapes.js';
+
+type Init = Pick<ReplicaComponents, 'database' | 'journal' | 'service' | 'sink'>;
+
+const OBJECT_REMEDY =
+  'keep the earlier fields and values, and make each new field .optional(), or add a new column';
+
+/**
+ * Rejects with FatalError if the start is refused. Resolves with a function that stores this build's columns. Call that
+ * function once nothing else can refuse the start, because the earlier build must be able to start again.
+ */
+export async function migrateTables(init: Init): Promise<() => Promise<void>> {
+  const { database, service, sink } = init;
+  const migrates = (notedIn(database) || service.oldestVersion) < service.version;
+  const before = migrates ? constraintsIn(database) : null;
+  service.bringForward(database);
+  const noteColumns = await reviewObjectColumns(init, migrates);
+  for (const constraint of before === null
+    ? []
+    : addedConstraints(before, constraintsIn(database))) {
+    sink.say(
+      'warn',
+      `NEW CONSTRAINT: version ${service.version} adds ${constraint}; an earlier version may accept an update that fails here, ` +
+        'and then cannot migrate; send no update that violates the constraint until every replica is upgraded',
+    );
+  }
+  return noteColumns;
+}
+
+async function reviewObjectColumns(init: Init, migrates: boolean): Promise<() => Promise<void>> {
+  const { journal, service } = init;
+  const { version, edition, objectColumns = [] } = service;
+  const previous = await readMetadata(journal, 'object-columns');
+  const shapes: Record<string, string> = {};
+  for (const column of objectColumns) {
+    const title = `${column.table}.${column.column}`;
+    const next = SCHEMA.parse(column.shape);
+    const text = (shapes[title.toLowerCase()] = JSON.stringify(next));
+    const stored = previous?.shapes[column.nameAt(previous.version) ?? ''];
+    // A joiner, a restore and the data of earlier releases have no stored shape, so only their rows can show a change.
+    if (stored === text || (stored === undefined && !migrates)) continue;
+    const old = stored === undefined ? null : SCHEMA.parse(JSON.parse(stored));
+    // Where replicas run `apply` themselves, only the earlier build stores a removed field.
+    const change =
+      (old && narrowing(next, old, title, edition <= 2)) ?? misfitIn(init, column, next, old ?? {});
+    if (change !== null) reportChange(init, change);
+  }
+  const present = objectColumns.length === 0 ? null : { version, shapes };
+  return async () => {
+    if (JSON.stringify(present) !== JSON.stringify(previous))
+      await writeMetadata(journal, 'object-columns', present);
+  };
+}
+
+function misfitIn(
+  { database }: Init,
+  { table, column }: ObjectColumn,
+  next: Schema,
+  old: Schema,
+): string | null {
+  const check = valueChecker(next, old);
+  let found: string | null = null;
+  database.scan(
+    `SELECT ${quoted(column)} FROM ${quoted(table)} WHERE json_valid(${quoted(column)})`,
+    ([text]) => {
+      const part = check(JSON.parse(String(text)));
+      if (part !== null) found = `${table}.${column} rejects a stored row with ${part}`;
+      return part === null;
+    },
+  );
+  return found;
+}
+
+function reportChange({ service, sink }: Init, change: string): void {
+  const cause = `CHANGED COLUMN: ${change}, but stored rows and the writes of earlier builds keep their form`;
+  if (service.edition > 2)
+    throw new FatalError(`${cause}; the data are unchanged: ${OBJECT_REMEDY}`);
+  sink.say('warn', `${cause}, and replicas may diverge; ${OBJECT_REMEDY}`);
+}
