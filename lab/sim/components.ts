@@ -14,11 +14,16 @@ import { withTenants } from './tenants.js';
 import { service as boards } from './workloads/boards-service.js';
 import { hungryOutside, hungrySource } from './workloads/hungry.js';
 import { movieSource } from './workloads/movies.js';
+import type { WorldComponents } from './world.js';
+
+export const WORLD_COMPONENTS: WorldComponents = {
+  openDatabase: (_machine, _member, edition = 1) => openSqlDatabase({ edition }),
+  settled: () => new Promise((resolve) => setImmediate(resolve)),
+};
 
 export async function makeComponents(): Promise<PlayComponents> {
   return {
-    openDatabase: (_machine, _member, edition = 1) => openSqlDatabase({ edition }),
-    settled: () => new Promise((resolve) => setImmediate(resolve)),
+    ...WORLD_COMPONENTS,
     deviceSqlite: await loadSqlJsModule(2),
     services: {
       kv: await simulated(kv, NO_SOURCE),

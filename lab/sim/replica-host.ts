@@ -262,6 +262,9 @@ export class ReplicaHost extends Host {
         measureDisk: () => this.space,
         ...this.#stateStorage(process),
         service,
+        ...(service.codeDigest !== undefined && {
+          build: { code: service.codeDigest, timeZone: 'UTC+0', locale: 'en' },
+        }),
         sink: sinkOf(name),
         watchdog: new SimulatedWatchdog(this),
         loopDelayMs: () => 0,

@@ -19,7 +19,11 @@ export const objectColumnsOf = (tables: MergedTables, moves: readonly NameMove[]
   [...tables.values()].flatMap(({ name: table, columns }) =>
     columns.flatMap(({ name: column, objectShape: shape }) => {
       const nameAt = (version: number): string | null =>
-        nameBefore(moves.filter((move) => move.version > version), table, column);
+        nameBefore(
+          moves.filter((move) => move.version > version),
+          table,
+          column,
+        );
       return shape === null ? [] : { table, column, shape, nameAt };
     }),
   );

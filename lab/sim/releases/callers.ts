@@ -1,0 +1,152 @@
+/** The clients of a run: a till at each site, a till that moves among the members, and senders of prepared updates. */
+
+import type { Random } from '../../../src/base/random.js';
+import type { PreparedUpdate } from '../../../src/client/api.js';
+import type { ClientHost } from '../client-host.js';
+import type { World } from '../world.js';
+import type { Call, Ledger } from './ledger.js';
+import { USUAL_SIZE } from './till-service.js';
+
+/** Outlasts a whole rollout. */
+const PATIENT_MS = 60_000;
+const HASTY_MS = 3000;
+const ITEMS = [' Tea ', ' Tea ', 'Cake', 'milk'];
+/** The prepared calls that are sent once more at the end. */
+const LAST_RETRIES = 6;
+
+interface Till {
+  readonly host: ClientHost;
+  readonly sites: readonly string[];
+  isBusy: boolean;
+}
+
+export class Callers {
+  readonly #world: World;
+  readonly #ledger: Ledger;
+  readonly #random: Random;
+  readonly #hasForced: boolean;
+  readonly #members: readonly string[];
+  /** With few seats, a unique index meets duplicates. */
+  readonly #seats: number;
+  readonly #tills: readonly Till[];
+  readonly #prepared: { readonly call: Call; readonly update: PreparedUpdate }[] = [];
+  readonly #work: Promise<unknown>[] = [];
+
+  constructor(world: World, ledger: Ledger, hasForced: boolean) {
+    this.#world = world;
+    this.#ledger = ledger;
+    this.#hasForced = hasForced;
+    this.#random = world.random.child('callers');
+    this.#seats = this.#random.pick([10, 60, 1000]);
+    this.#members = world.replicas.map(({ name }) => name);
+    this.#tills = [...world.sites.map(({ name }) => [name]), this.#members].map((sites) =>
+      this.#newTill(sites, PATIENT_MS),
+    );
+  }
+
+  /** Starts some calls and retries, and waits for none of them. */
+  fire(): void {
+    const random = this.#random;
+    for (const till of this.#tills)
+      if (!till.isBusy && random.chance(1, 2)) this.#work.push(this.#update(till));
+    if (random.chance(1, 3)) this.#work.push(this.#prepare());
+    if (this.#prepared.length === 0 || !random.chance(1, 3)) return;
+    const { call, update } = random.pick(this.#prepared.slice(-3));
+    this.#work.push(this.#send(call, update, random.pick(this.#world.sites).name));
+  }
+
+  async finish(): Promise<void> {
+    await Promise.all(this.#work);
+  }
+
+  /** Describes the failure if this site does not acknowledge a sale now. */
+  async expectSaleAt(site: string): Promise<string[]> {
+    const { call, args } = this.#newCall('sell', USUAL_SIZE, false);
+    const { host, sites } = this.#newTill([site], 15_000);
+    const error = await this.#ledger.attempt(call, sites, host.client.update('sell', args));
+    host.vanish();
+    return error === null ? [] : [`STOPPED: ${site} does not sell: ${error.message}`];
+  }
+
+  /** Repeats calls that all sites have executed. An error would invite the caller to make a second call. */
+  async expectRetries(isExecuted: (call: Call) => boolean): Promise<string[]> {
+    const violations: string[] = [];
+    const executed = this.#prepared.filter(({ call }) => isExecuted(call));
+    for (const { call, update } of executed.slice(0, LAST_RETRIES)) {
+      // The cluster knows this call, so a further build excuses no second body.
+      const retry = { ...call, builds: new Set(call.builds) };
+      const error = await this.#send(retry, update, this.#random.pick(this.#members), PATIENT_MS);
+      if (error !== null)
+        violations.push(`RETRY: ${call.id} took effect, and its retry fails: ${error.message}`);
+    }
+    return violations;
+  }
+
+  async #update(till: Till): Promise<void> {
+    const { call, args } = this.#drawCall(till.sites, true);
+    till.isBusy = true;
+    await this.#ledger.attempt(call, till.sites, till.host.client.update(call.operation, args));
+    till.isBusy = false;
+  }
+
+  async #prepare(): Promise<void> {
+    const { name } = this.#random.pick(this.#world.sites);
+    const { host, sites } = this.#newTill([name], HASTY_MS);
+    const { call, args } = this.#drawCall(sites, false);
+    const sending = host.client.ready().then(async () => {
+      const update = await host.client.prepare(call.operation, args);
+      this.#prepared.push({ call, update });
+      return host.client.send(update);
+    });
+    await this.#ledger.attempt(call, sites, sending);
+    host.vanish();
+  }
+
+  async #send(
+    call: Call,
+    update: PreparedUpdate,
+    site: string,
+    timeoutMs = HASTY_MS,
+  ): Promise<Error | null> {
+    const { host, sites } = this.#newTill([site], timeoutMs);
+    const sending = host.client.ready().then(() => host.client.send(update));
+    const error = await this.#ledger.attempt(call, sites, sending);
+    host.vanish();
+    return error;
+  }
+
+  #drawCall(sites: readonly string[], isPatient: boolean) {
+    const random = this.#random;
+    const mayBook = this.#hasForced && sites.every((site) => this.#members.includes(site));
+    const operation = mayBook && random.chance(1, 3) ? 'book' : 'sell';
+    return this.#newCall(operation, USUAL_SIZE + random.pick([0, 0, 0, 0, 0, 1, 1, 2]), isPatient);
+  }
+
+  #newCall(operation: Call['operation'], size: number, isPatient: boolean) {
+    const id = `${operation}-${this.#ledger.calls.length + 1}`;
+    const item = this.#random.pick(ITEMS);
+    const isOrdinary = isPatient && operation === 'sell' && size === USUAL_SIZE;
+    const call: Call = {
+      id,
+      operation,
+      item,
+      isOrdinary,
+      builds: new Set(),
+      results: [],
+      errors: [],
+    };
+    this.#ledger.calls.push(call);
+    this.#world.note(`${id} begins, with size ${size}`);
+    const seat = this.#random.below(this.#seats);
+    return { call, args: { call: id, item, seat, size, parcels: [{ colour: 'red' }] } };
+  }
+
+  #newTill(sites: readonly string[], timeoutMs: number): Till {
+    const world = this.#world;
+    const host = world.newClient(sites, { user: 'till', timeoutMs });
+    // A client would learn of the other front ends.
+    for (const { name } of world.sites)
+      if (!sites.includes(name)) world.network.cut(host.name, name, { breakAfterMs: 0 });
+    return { host, sites, isBusy: false };
+  }
+}

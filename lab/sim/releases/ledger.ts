@@ -1,0 +1,67 @@
+/** Records the calls of a run, and what each site has shown of them. It knows no update ids or bodies. */
+
+import { HearsayError } from '../../../src/base/errors.js';
+import type { Build } from './edits.js';
+import type { Effect } from './till-service.js';
+
+export interface Call {
+  readonly id: string;
+  readonly operation: 'sell' | 'book';
+  readonly item: string;
+  /** A sale that every build accepts, from a client that outwaits every fault. */
+  readonly isOrdinary: boolean;
+  /** The builds of the front ends that the call could reach. With one build, it has no reason for a second body. */
+  readonly builds: Set<Build>;
+  /** One entry for each acknowledgement. */
+  readonly results: unknown[];
+  readonly errors: HearsayError[];
+}
+
+export function outcomeOf({ results, errors }: Call): 'done' | 'refused' | 'unknown' {
+  if (results.length > 0) return 'done';
+  return errors.every(({ definite }) => definite) ? 'refused' : 'unknown';
+}
+
+export class Ledger {
+  readonly calls: Call[] = [];
+  /** The states that the sites had before their stops. */
+  readonly past: { readonly site: string; readonly effects: ReadonlyMap<string, Effect> }[] = [];
+  /** The build of each site's latest start. */
+  readonly #builds = new Map<string, Build>();
+  readonly #open = new Set<{ readonly call: Call; readonly sites: readonly string[] }>();
+  readonly #first: Build;
+
+  constructor(first: Build) {
+    this.#first = first;
+  }
+
+  buildAt(site: string): Build {
+    return this.#builds.get(site) ?? this.#first;
+  }
+
+  onStart(site: string, build: Build): void {
+    this.#builds.set(site, build);
+    for (const { call, sites } of this.#open) if (sites.includes(site)) call.builds.add(build);
+  }
+
+  /** Records one attempt of a call through these sites. Resolves with its error, or with null. */
+  async attempt(
+    call: Call,
+    sites: readonly string[],
+    answer: Promise<{ readonly result: unknown }>,
+  ): Promise<HearsayError | null> {
+    const attempt = { call, sites };
+    for (const site of sites) call.builds.add(this.buildAt(site));
+    this.#open.add(attempt);
+    try {
+      call.results.push((await answer).result);
+      return null;
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      call.errors.push(error);
+      return error;
+    } finally {
+      this.#open.delete(attempt);
+    }
+  }
+}

@@ -1,0 +1,56 @@
+/** `npm run sim:releases`: plays a range of seeds of the test of releases, and prints the failures and the counts. */
+
+import { HearsayError, thrownText } from '../../../src/base/errors.js';
+import type { Service } from '../../../src/engine/contract/define.js';
+import { helpText } from '../../../src/platform/flags/help.js';
+import { flag, readValues, toggle, type Values } from '../../../src/platform/flags/options.js';
+import { splitWords } from '../../../src/platform/flags/split.js';
+import { seed, wholeNumber } from '../../../src/platform/flags/values.js';
+import { playReleases } from './play-releases.js';
+
+const FLAGS = {
+  edition: flag('--edition N', 'the edition of the service', wholeNumber(1, 3)).default(2),
+  first: flag('--seed N', 'the first seed', seed).default(1),
+  seeds: flag('--seeds N', 'the number of seeds', wholeNumber(1, 1_000_000)).default(1),
+  forced: toggle('--forced', 'add forced updates, with their constraints and migrations'),
+  trace: toggle('--trace', "print each event as JSON, and the servers' logs"),
+};
+
+const HELP = helpText('npm run sim:releases --', FLAGS, [
+  'Rolls out edits of a service in a simulated cluster, during retries, kills and cuts.',
+  'Exit status: 0 all seeds passed, 1 a seed failed, 2 wrong arguments.',
+]);
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
+
+async function run({ first, seeds, forced, trace, ...flags }: Values<typeof FLAGS>): Promise<void> {
+  const edition = flags.edition as Service['edition'];
+  const counts = new Map<string, number>();
+  let failed = 0;
+  for (let seed = first; seed < first + seeds; seed++) {
+    const report = await playReleases({ seed, edition, forced, trace });
+    const { plan, violations, refusals } = report;
+    for (const outcome of report.outcomes) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
+    if (trace)
+      say([...report.events.map((event) => JSON.stringify(event)), ...report.said].join('\n'));
+    if (violations.length > 0) failed++;
+    if (seeds === 1)
+      say([plan, ...refusals.map((text) => `refused start of ${text}`), ...violations].join('\n'));
+    else if (violations.length > 0) say(`seed ${seed} (${plan})\n  ${violations[0]}`);
+  }
+  for (const outcome of [...counts.keys()].sort()) say(`${outcome}: ${counts.get(outcome)}`);
+  const { user, system } = process.cpuUsage();
+  say(
+    `${seeds - failed} passed, ${failed} failed, in ${Math.round((user + system) / 1e6)} s of CPU time`,
+  );
+  if (failed > 0) process.exitCode = 1;
+}
+
+try {
+  const given = splitWords('sim:releases', FLAGS, process.argv.slice(2));
+  if (given.has('--help')) say(HELP);
+  else await run(readValues(FLAGS, given));
+} catch (error) {
+  process.stderr.write(`FAILED ${thrownText(error)}\n`);
+  process.exitCode = error instanceof HearsayError && error.code === 'INVALID' ? 2 : 1;
+}

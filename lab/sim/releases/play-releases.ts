@@ -1,0 +1,171 @@
+/** Plays one seed of the test of releases: members and a branch go through several builds of a service, under faults. */
+
+import { thrownText } from '../../../src/base/errors.js';
+import { SeededRandom } from '../../../src/base/random.js';
+import type { Service } from '../../../src/engine/contract/define.js';
+import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
+import { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
+import { WORLD_COMPONENTS } from '../components.js';
+import { openPages } from '../disk-pages.js';
+import { converge } from '../liveness.js';
+import { World } from '../world.js';
+import { Callers } from './callers.js';
+import { Build, drawReleases, type EditName } from './edits.js';
+import { Ledger, outcomeOf } from './ledger.js';
+import { Rollout } from './rollout.js';
+import { tillService } from './till-service.js';
+import { Verdict } from './verdict.js';
+
+export interface ReleasesOptions {
+  readonly seed: number;
+  readonly edition: Service['edition'];
+  /** Adds forced updates, with their constraints and migrations. */
+  readonly forced?: boolean;
+  /** Whether no report excuses a deviation. @default from edition 3 on */
+  readonly isStrict?: boolean;
+  /** Replaces the drawn edits. */
+  readonly releases?: readonly (readonly EditName[])[];
+  /** Lets a test plant a fault. */
+  readonly serviceOf?: typeof tillService;
+  readonly trace?: boolean;
+}
+
+export interface ReleasesReport extends Pick<World, 'events' | 'said'> {
+  readonly plan: string;
+  readonly violations: readonly string[];
+  readonly refusals: readonly string[];
+  /** One entry for each call, rollout and kind of excuse. */
+  readonly outcomes: readonly string[];
+}
+
+/** Replicas compare their states within this time after a start (rule A17). */
+const COMPARISON_MS = 8000;
+
+export const playReleases = (options: ReleasesOptions): Promise<ReleasesReport> =>
+  new Play(options).run();
+
+class Play {
+  readonly #options: ReleasesOptions;
+  readonly #random: SeededRandom;
+  readonly #world: World;
+  readonly #services = new Map<Build, Service>();
+  readonly #violations: string[] = [];
+  readonly #outcomes: string[] = [];
+  /** The newest build that a member runs. */
+  #newest = new Build();
+  readonly #ledger = new Ledger(this.#newest);
+
+  constructor(options: ReleasesOptions) {
+    const { seed, trace = false } = options;
+    this.#options = options;
+    this.#random = new SeededRandom(seed);
+    const usesPages = this.#random.chance(1, 6);
+    this.#world = new World(
+      {
+        ...{ seed, trace, branches: 1, frontends: 0, serves: true },
+        service: this.#serviceOf(this.#newest),
+        replicas: this.#random.pick([1, 2, 2, 3, 3]),
+        snapshotEvery: this.#random.pick([10, 1000]),
+        ...(usesPages && { usesPages: () => true }),
+      },
+      WORLD_COMPONENTS,
+    );
+  }
+
+  async run(): Promise<ReleasesReport> {
+    const world = this.#world;
+    const {
+      edition,
+      forced = false,
+      releases = drawReleases(this.#random.child('edits'), forced),
+    } = this.#options;
+    // Loading SQLite takes real time, for which virtual time does not wait.
+    (await openSqlDatabase({ edition })).close();
+    (await openPages(new MemoryDisk(), edition)).close();
+    await world.start();
+    const callers = new Callers(world, this.#ledger, forced);
+    const rollout = new Rollout(world, this.#ledger, callers, (build) => this.#serviceOf(build));
+    try {
+      await world.until(this.#release(releases, rollout, callers));
+      await world.until(this.#judge(callers));
+    } catch (error) {
+      this.#violations.push(`STOPPED: ${thrownText(error)}`);
+    }
+    await world.close();
+    return {
+      plan: `members: ${world.replicas.length}, releases: ${releases.map((edits) => edits.join(' + ')).join(', ')}`,
+      violations: [...world.halted, ...this.#violations, ...world.brokenRules()],
+      refusals: rollout.refusals,
+      outcomes: [
+        ...this.#ledger.calls.map((call) => `calls ${outcomeOf(call)}`),
+        ...this.#outcomes,
+      ],
+      events: world.events,
+      said: world.said,
+    };
+  }
+
+  #serviceOf(build: Build): Service {
+    const { edition, serviceOf = tillService } = this.#options;
+    const service = this.#services.get(build) ?? serviceOf(build, edition);
+    this.#services.set(build, service);
+    return service;
+  }
+
+  async #release(
+    releases: readonly (readonly EditName[])[],
+    rollout: Rollout,
+    callers: Callers,
+  ): Promise<void> {
+    const { replicas, branches } = this.#world;
+    let behind = 0;
+    const upgradeBranch = async (): Promise<void> => {
+      if (behind === 0) return;
+      for (const { name } of branches) this.#violations.push(...(await callers.expectSaleAt(name)));
+      if (behind > 1) this.#outcomes.push('branches two or more releases behind');
+      behind = 0;
+      await rollout.upgrade(branches, this.#newest);
+    };
+    await rollout.trade();
+    for (const edits of releases) {
+      const build = this.#newest.with(edits);
+      const upgraded = await rollout.upgrade(replicas, build);
+      const isComplete = upgraded === replicas.length;
+      this.#outcomes.push(
+        `rollouts ${isComplete ? 'complete' : upgraded === 0 ? 'refused' : 'refused halfway'}`,
+      );
+      // The team drops a release that no member has accepted.
+      if (upgraded === 0) continue;
+      this.#newest = build;
+      behind++;
+      if (!isComplete) break;
+      if (this.#random.chance(1, 3)) await upgradeBranch();
+    }
+    await upgradeBranch();
+    await callers.finish();
+  }
+
+  async #judge(callers: Callers): Promise<void> {
+    const settled = await this.#verdictAtRest();
+    this.#violations.push(
+      ...(await callers.expectRetries((call) => settled.isExecutedEverywhere(call))),
+    );
+    let verdict = await this.#verdictAtRest();
+    if (verdict.violations.some((violation) => violation.startsWith('SPLIT'))) {
+      // A running branch would compare again only after minutes.
+      for (const branch of this.#world.branches) await branch.shutDown().then(() => branch.start());
+      await this.#world.pause(COMPARISON_MS);
+      verdict = await this.#verdictAtRest();
+    }
+    this.#violations.unshift(...verdict.violations);
+    this.#outcomes.push(...[...verdict.excuses].map((report) => `seeds with a reported ${report}`));
+  }
+
+  async #verdictAtRest(): Promise<Verdict> {
+    const world = this.#world;
+    const { edition, isStrict = edition > 2 } = this.#options;
+    const { trouble } = await converge(world, world.replicas, { isWhole: true });
+    if (trouble !== null) throw new Error(trouble);
+    return new Verdict(world, this.#ledger, this.#newest, isStrict);
+  }
+}

@@ -1,0 +1,122 @@
+/** Restarts the sites one by one with a new build, amid calls, kills and cuts. */
+
+import { FatalError } from '../../../src/base/errors.js';
+import type { Random } from '../../../src/base/random.js';
+import type { Service } from '../../../src/engine/contract/define.js';
+import { between } from '../../faults/partitions.js';
+import type { ReplicaHost } from '../replica-host.js';
+import type { World } from '../world.js';
+import type { Callers } from './callers.js';
+import type { Build } from './edits.js';
+import type { Ledger } from './ledger.js';
+import { effectsIn } from './till-service.js';
+
+/** A call takes about this long, so a fault within this time meets open calls. */
+const CALL_MS = 15;
+
+export class Rollout {
+  /** The message of each refused start. */
+  readonly refusals: string[] = [];
+  readonly #world: World;
+  readonly #ledger: Ledger;
+  readonly #callers: Callers;
+  readonly #serviceOf: (build: Build) => Service;
+  readonly #random: Random;
+
+  constructor(
+    world: World,
+    ledger: Ledger,
+    callers: Callers,
+    serviceOf: (build: Build) => Service,
+  ) {
+    this.#world = world;
+    this.#ledger = ledger;
+    this.#callers = callers;
+    this.#serviceOf = serviceOf;
+    this.#random = world.random.child('rollout');
+  }
+
+  /** Upgrades these sites in any order until a start is refused. Resolves with the number of upgraded sites. */
+  async upgrade(sites: readonly ReplicaHost[], build: Build): Promise<number> {
+    const random = this.#random;
+    const waiting = [...sites];
+    while (waiting.length > 0) {
+      const site = random.pick(waiting);
+      const cut = random.chance(1, 3) ? this.#cutOff(random.pick(this.#world.sites)) : null;
+      await this.#stop(site, random.chance(1, 2));
+      const [isStarted] = await Promise.all([
+        this.#startOrReturn(site, build),
+        random.chance(1, 6) ? this.#killBeside(site) : null,
+      ]);
+      await this.trade();
+      await cut;
+      if (!isStarted) break;
+      waiting.splice(waiting.indexOf(site), 1);
+    }
+    return sites.length - waiting.length;
+  }
+
+  async trade(): Promise<void> {
+    for (let round = 0; round < 2; round++) {
+      await this.#world.pause(50 + this.#random.below(500));
+      this.#callers.fire();
+    }
+    await this.#world.pause(this.#random.below(200));
+  }
+
+  async #stop(site: ReplicaHost, isKill: boolean): Promise<void> {
+    this.#callers.fire();
+    await this.#world.pause(this.#random.below(CALL_MS));
+    const { name, database } = site;
+    if (database !== null)
+      this.#ledger.past.push({
+        site: name,
+        effects: effectsIn(database, this.#ledger.buildAt(name)),
+      });
+    this.#world.note(`${name} ${isKill ? 'is killed' : 'stops'}`);
+    await (isKill ? site.crash() : site.shutDown());
+    await this.#world.pause(this.#random.below(200));
+  }
+
+  /** After a refusal, the earlier build must start again. */
+  async #startOrReturn(site: ReplicaHost, build: Build): Promise<boolean> {
+    const earlier = this.#ledger.buildAt(site.name);
+    try {
+      await this.#start(site, build);
+      return true;
+    } catch (error) {
+      if (!(error instanceof FatalError)) throw error;
+      this.refusals.push(`${site.name}: ${error.message}`);
+      await this.#start(site, earlier);
+      return false;
+    }
+  }
+
+  #start(site: ReplicaHost, build: Build): Promise<void> {
+    this.#world.note(`${site.name} starts with [${build.edits.join(', ')}]`);
+    this.#ledger.onStart(site.name, build);
+    site.service = this.#serviceOf(build);
+    return site.start();
+  }
+
+  /** Kills the primary, or else any other site, while this site starts and migrates. */
+  async #killBeside(starting: ReplicaHost): Promise<void> {
+    const others = this.#world.sites.filter((site) => site !== starting);
+    await this.#world.pause(this.#random.below(4 * CALL_MS));
+    const primary = others.find(({ driver }) => driver?.report(false).role === 'primary');
+    const victim = primary ?? this.#random.pick(others);
+    await this.#stop(victim, true);
+    await this.#start(victim, this.#ledger.buildAt(victim.name));
+  }
+
+  async #cutOff({ name }: ReplicaHost): Promise<void> {
+    const world = this.#world;
+    const others = world.sites.map((site) => site.name).filter((other) => other !== name);
+    const links = between([name], others);
+    world.note(`${name} is cut off`);
+    for (const [from, to] of links) world.network.cut(from, to, { breakAfterMs: 0 });
+    await world.pause(500 + this.#random.below(2000));
+    for (const [from, to] of links) world.network.mend(from, to);
+    world.note(`${name} is connected again`);
+  }
+}

@@ -1,0 +1,155 @@
+/** A till's service in any build. Each call names itself in an argument, so its effects can be counted. */
+
+import { z } from 'zod';
+import { digestOf } from '../../../src/base/digest.js';
+import { refuse } from '../../../src/base/refusal.js';
+import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { Database } from '../../../src/platform/ports/database.js';
+import { type Build, UNIQUE_SEATS } from './edits.js';
+
+/** Every build accepts this size. Some builds accept up to two sizes more. */
+export const USUAL_SIZE = 1;
+
+const key = { call: z.string() };
+
+export function itemSchemaOf(build: Build): z.ZodType<string> {
+  const text = build.has('trim') ? z.string().trim() : z.string();
+  return build.has('lower-case') ? text.transform((item) => item.toLowerCase()) : text;
+}
+
+function argumentsOf(build: Build) {
+  const furtherSizes = build.has('tighter-bound') ? 0 : build.has('looser-bound') ? 2 : 1;
+  return z.object({
+    ...key,
+    item: itemSchemaOf(build),
+    seat: z.int(),
+    size: z.int().max(USUAL_SIZE + furtherSizes),
+    note: build.has('optional-to-default') ? z.string().default('none') : z.string().optional(),
+    parcels: z.array(
+      z.object({
+        colour: z.string(),
+        ...(build.has('nested-default') && { count: z.int().default(1) }),
+      }),
+    ),
+    ...(build.has('new-default') && { quantity: z.int().default(1) }),
+  });
+}
+
+function tablesOf(
+  build: Build,
+): TableDefinitions & Record<'tallies' | 'totals', { key: z.ZodRawShape; counters: string[] }> {
+  const { sales, item, cents } = build.names;
+  const details = z.object({
+    note: z.string(),
+    ...(build.has('optional-field') && { coupon: z.string().optional() }),
+    ...(build.has('default-field') && { isGift: z.boolean().default(false) }),
+  });
+  const columns = {
+    [item]: z.string(),
+    details,
+    ...(!build.has('drop-column') && { till: z.string() }),
+    ...(build.has('new-column') && { remark: z.string().default('') }),
+    ...(build.has('filled-column') && { tax: z.int().default(0) }),
+  };
+  return {
+    [sales]: { key, columns },
+    tallies: { key, counters: ['runs', cents] },
+    // Two bodies of one call may add to different rows here.
+    totals: { key: { item: z.string() }, counters: ['runs'] },
+    ...(!build.has('drop-table') && { drafts: { key } }),
+  };
+}
+
+const bookingsOf = (build: Build): string =>
+  `CREATE TABLE bookings (position INTEGER PRIMARY KEY, call TEXT NOT NULL, item TEXT NOT NULL, seat INTEGER NOT NULL,
+    cents INTEGER NOT NULL${build.has('forced-column') ? ', block INTEGER' : ''}) WITHOUT ROWID;
+  ${build.has('unique-index') ? UNIQUE_SEATS : ''}`;
+
+export const taxOf = (build: Build): number => (build.has('filled-column') ? 19 : 0);
+
+export function tillService(build: Build, edition: Service['edition']): Service {
+  const { names } = build;
+  const args = argumentsOf(build);
+  // Like a team's code, this relies on its declared defaults.
+  const unitsOf = ({ quantity, parcels }: z.output<typeof args>): number =>
+    (build.has('new-default') ? Number(quantity) : 1) *
+    (build.has('nested-default') ? Number(parcels[0]?.count) : 1);
+  const service = defineService({
+    name: 'till',
+    version: build.migrations.length + 1,
+    migrations: Object.fromEntries(build.migrations.map((sql, index) => [index + 2, sql])),
+    edition,
+    tables: tablesOf(build),
+    schema: { forced: bookingsOf(build) },
+    queries: {},
+    updates: {
+      sell: {
+        about: 'Records a sale',
+        ordering: 'causal',
+        args,
+        apply(db, sale) {
+          const { call, item, note = 'none' } = sale;
+          db.put(names.sales, {
+            call,
+            [names.item]: item,
+            details: { note },
+            ...(!build.has('drop-column') && { till: 'front' }),
+            ...(build.has('filled-column') && { tax: taxOf(build) }),
+          });
+          db.ensure('tallies', { call });
+          db.add(
+            'tallies',
+            { call },
+            { runs: 1, [names.cents]: build.priceBy('price') * unitsOf(sale) },
+          );
+          db.ensure('totals', { item });
+          db.add('totals', { item }, { runs: 1 });
+          if (!build.has('drop-table')) db.put('drafts', { call });
+        },
+      },
+      book: {
+        about: 'Books a seat, and returns its price',
+        ordering: 'forced',
+        args,
+        apply(db, booking) {
+          const { call, item, seat } = booking;
+          if (seat === 0) return refuse('this seat is not for sale');
+          const cents = build.priceBy('forced-price') * unitsOf(booking);
+          db.run(
+            'INSERT INTO bookings (position, call, item, seat, cents) VALUES ((SELECT count(*) FROM bookings), ?, ?, ?, ?)',
+            [call, item, seat, cents],
+          );
+          if (build.has('forced-column'))
+            db.run('UPDATE bookings SET block = seat / 10 WHERE call = ?', [call]);
+          return cents;
+        },
+      },
+    },
+  });
+  return { ...service, codeDigest: digestOf(build.edits.join()) };
+}
+
+/** What one call has left in a state, under the names of the first build. */
+export interface Effect {
+  readonly call: string;
+  readonly runs: number;
+  readonly cents: number;
+  readonly item: string | null;
+  readonly tax: number | null;
+}
+
+export function effectsIn(database: Database, build: Build): Map<string, Effect> {
+  const { sales, item, cents } = build.names;
+  const effects = database.all<Effect>(`
+    SELECT call, runs, ${cents} AS cents, ${item} AS item, ${build.has('filled-column') ? 'tax' : '0 AS tax'}
+      FROM tallies LEFT JOIN ${sales} USING (call)
+    UNION ALL SELECT call, count(*), sum(cents), min(item), 0 FROM bookings GROUP BY call ORDER BY call`);
+  return new Map(effects.map((effect) => [effect.call, effect]));
+}
+
+/** Returns how many more sales the totals count than the calls' own rows. */
+export const surplusIn = (database: Database): number =>
+  database.get<{ surplus: number }>(
+    'SELECT (SELECT total(runs) FROM totals) - (SELECT total(runs) FROM tallies) AS surplus',
+  )?.surplus ?? 0;

@@ -1,0 +1,122 @@
+/**
+ * Judges the final states by the ledger. In edition 3, each call takes effect once or is refused, the states are
+ * equal, and the past is unchanged. An earlier edition may deviate only if the run has a cause and a replica reports it.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import { assert } from '../../../src/base/assert.js';
+import type { ReplicaHost } from '../replica-host.js';
+import type { World } from '../world.js';
+import type { Build } from './edits.js';
+import { type Call, type Ledger, outcomeOf } from './ledger.js';
+import { type Effect, effectsIn, itemSchemaOf, surplusIn, taxOf } from './till-service.js';
+
+/** The log lines that report a deviation. */
+const REPORTS = {
+  'second body': /second body/i,
+  divergence: /DIVERGED.*build/,
+  replay: /CODE CHANGED/,
+  constraint: /NEW CONSTRAINT/,
+};
+
+type Report = keyof typeof REPORTS;
+
+export class Verdict {
+  readonly violations: string[] = [];
+  /** The reports that have excused a deviation. */
+  readonly excuses = new Set<Report>();
+  readonly #world: World;
+  readonly #ledger: Ledger;
+  readonly #newest: Build;
+  readonly #isStrict: boolean;
+  readonly #states = new Map<string, ReadonlyMap<string, Effect>>();
+
+  constructor(world: World, ledger: Ledger, newest: Build, isStrict: boolean) {
+    this.#world = world;
+    this.#ledger = ledger;
+    this.#newest = newest;
+    this.#isStrict = isStrict;
+    for (const site of world.sites) this.#judgeSite(site);
+    this.#judgePast();
+    this.#judgeEquality();
+    for (const { id, isOrdinary, errors } of isStrict ? ledger.calls : [])
+      if (isOrdinary && errors[0]) this.violations.push(`FAILED CALL: ${id}: ${errors[0].message}`);
+  }
+
+  isExecutedEverywhere({ id }: Call): boolean {
+    return [...this.#states.values()].every((effects) => effects.has(id));
+  }
+
+  /** `excuse` is false if the run has no cause for this deviation. If `site` is given, that site must have reported it. */
+  #deviation(text: string, excuse: Report | false, site = ''): void {
+    if (this.#isStrict || excuse === false) return void this.violations.push(text);
+    const isReport = (line: string): boolean =>
+      line.includes(`${site}: `) && REPORTS[excuse].test(line);
+    if (this.#world.said.some(isReport)) this.excuses.add(excuse);
+    else this.violations.push(`${text}, without a report`);
+  }
+
+  #judgeSite({ name, database }: ReplicaHost): void {
+    assert(database !== null, `${name} does not run`);
+    const effects = effectsIn(database, this.#ledger.buildAt(name));
+    this.#states.set(name, effects);
+    for (const call of this.#ledger.calls) {
+      const effect = effects.get(call.id);
+      this.#judgeCount(name, call, effect?.runs ?? 0);
+      if (effect?.runs === 1 && !this.#isRight(call, effect))
+        this.violations.push(`WRONG: ${name} has ${JSON.stringify(effect)}`);
+    }
+    const surplus = surplusIn(database);
+    if (surplus !== 0) this.violations.push(`WRONG: the totals of ${name} are off by ${surplus}`);
+  }
+
+  #judgeCount(site: string, call: Call, runs: number): void {
+    const outcome = outcomeOf(call);
+    const text = `${site} counts the ${outcome} call ${call.id} ${runs} times`;
+    const isForced = call.operation === 'book';
+    const constraint = isForced && this.#newest.has('unique-index') && 'constraint';
+    if (runs > 1)
+      this.#deviation(`DOUBLED: ${text}`, !isForced && runs <= call.builds.size && 'second body');
+    if (runs === 0 && outcome === 'done') this.#deviation(`LOST: ${text}`, constraint, site);
+    if (runs > 0 && outcome === 'refused')
+      this.#deviation(`NOT REFUSED: ${text}, after "${call.errors.at(-1)?.message}"`, constraint);
+  }
+
+  /** Whether the values are those of one build that the call has met, or those that the caller was told. */
+  #isRight({ operation, item, builds, results }: Call, effect: Effect): boolean {
+    const isExact = this.#isStrict || !this.#newest.changesEffects;
+    if (operation === 'book')
+      return !isExact || results.every((cents) => cents === null || cents === effect.cents);
+    return [...builds].some(
+      (build) =>
+        effect.item === itemSchemaOf(build).parse(item) &&
+        (!isExact || (effect.cents === build.priceBy('price') && effect.tax === taxOf(build))),
+    );
+  }
+
+  #judgePast(): void {
+    for (const { site, effects } of this.#ledger.past) {
+      for (const { id, operation, builds } of this.#ledger.calls) {
+        const [before, now] = [effects.get(id), this.#states.get(site)?.get(id)];
+        if (before === undefined || isDeepStrictEqual(before, now)) continue;
+        // A second body may have arrived since.
+        if (now !== undefined && operation === 'sell' && builds.size > 1) continue;
+        const text = `PAST CHANGED: ${site} had ${JSON.stringify(before)}, and has ${JSON.stringify(now)}`;
+        this.#deviation(text, this.#newest.changesEffects && 'replay', site);
+      }
+    }
+  }
+
+  #judgeEquality(): void {
+    const { sites } = this.#world;
+    // A refused start may have left two versions, whose hashes no replica can compare.
+    const isMixed = new Set(sites.map(({ service }) => service.version)).size > 1;
+    const states = sites.map((site) =>
+      isMixed ? JSON.stringify([...(this.#states.get(site.name) ?? [])]) : site.stateHash(),
+    );
+    const other = sites.find((_, index) => states[index] !== states[0]);
+    if (other === undefined) return;
+    const excuse = this.#newest.changesEffects && (isMixed ? 'constraint' : 'divergence');
+    this.#deviation(`SPLIT: ${other.name} has another state than ${sites[0]?.name}`, excuse);
+  }
+}
