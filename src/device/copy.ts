@@ -17,6 +17,9 @@ import {
   type Step,
 } from './storage/row-changes.js';
 import { RowWriter } from './row-writer.js';
+import { isSameJson } from '../base/json/same-values.js';
+import { renamed, type Renames } from './renames.js';
+import { changesInImage } from './storage/image-rows.js';
 
 /** A replica's changes of each part. */
 export type GroupChanges = readonly (RowChanges | undefined)[];
@@ -37,6 +40,7 @@ export class Copy {
   #applied = 0;
   readonly #predictedTables = new Set<string>();
   readonly #changedAt = new Map<string, number>();
+  #renamed: { readonly copy: Copy; renames: Renames } | null = null;
 
   /** The image must have the group's schema. */
   constructor(sqlite: SqlJs, group: Group, image: Image | null) {
@@ -116,6 +120,26 @@ export class Copy {
       }
     }
     this.db.exec('COMMIT');
+    const other = this.#renamed;
+    other?.copy.write(changes.map((each) => renamed(each, other.renames)));
+  }
+
+  /** Returns a copy with other names, which follows this copy. The stored rows keep the cluster's names, for all builds. */
+  under(renames: Renames | null): Copy {
+    const known = this.#renamed;
+    if (known && renames && (known.renames === renames || isSameJson(known.renames, renames))) {
+      known.renames = renames;
+      return known.copy;
+    }
+    known?.copy.close();
+    this.#renamed = null;
+    if (renames === null) return this;
+    const copy = new Copy(this.#sqlite, this.#group, null);
+    this.#renamed = { copy, renames };
+    const moves = new Map(this.#group.parts.map((_, at) => [at, at]));
+    for (const changes of changesInImage(this.#sqlite, this.image(), this.#group, moves))
+      copy.write([renamed(changes, renames)]);
+    return copy;
   }
 
   /** Makes the tables show exactly these predictions. A further prediction costs only its own writes. */
@@ -152,6 +176,7 @@ export class Copy {
   }
 
   close(): void {
+    this.#renamed?.copy.close();
     this.db.close();
   }
 

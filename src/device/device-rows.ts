@@ -3,7 +3,7 @@
 import { HearsayError } from '../base/errors.js';
 import type { Service } from '../engine/contract/define.js';
 import type { RowKey } from '../engine/merged/table.js';
-import type { OnDevice, QueryState } from '../offline/api.js';
+import type { OnDevice } from '../offline/api.js';
 import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Arguments } from '../wire/arguments.js';
@@ -104,7 +104,7 @@ class TabRows implements DeviceRows {
     return {
       read: () => {
         const held = this.#open.get(group.name)?.held;
-        const state = stateOf(held, local, remote);
+        const state = local.read(held, remote);
         const isBlank = state.value === undefined && state.error === null;
         return { ...state, isMissing: isBlank && held?.isStranded === true };
       },
@@ -212,25 +212,6 @@ class TabRows implements DeviceRows {
     this.#closing.add(closing);
   }
 }
-
-/** Without a network, stored rows go before the cluster's cached answer, because only they show pending updates. */
-function stateOf(held: HeldScope | undefined, local: LocalQuery, remote: LiveQuery): QueryState {
-  const own = local.read(held);
-  const isBlank = own.value === undefined && own.error === null;
-  const isRemote =
-    local.gapsRead(held).length > 0 || (held?.isStranded === true ? isBlank : held?.isForeign);
-  const theirs = isRemote ? remote.read() : null;
-  if (theirs === null || (theirs.value === undefined && theirs.error === null)) return own;
-  if (theirs.value === undefined || local.accepts(theirs, held))
-    return { ...theirs, progress: null };
-  const isCurrent = held?.isLive === true && theirs.guarantee !== 'cached';
-  return isCurrent ? withoutAnswer(OTHER_COLUMNS, null) : own;
-}
-
-const OTHER_COLUMNS = new HearsayError(
-  'VERSION',
-  'the query reads a column or table that has another name or meaning at the cluster: reload the page, or upgrade the cluster',
-);
 
 const NEWER_TABLES = new HearsayError(
   'VERSION',

@@ -10,11 +10,14 @@ import type { TabContext } from '../offline/context.js';
 import type { Group } from './group.js';
 import type { LocalUpdate } from './prediction/local-update.js';
 import type { Prediction, Recording } from './prediction/prediction.js';
+import type { Gap, OwnRun } from './row-gaps.js';
 
 export interface DeviceEdition {
   inputsOf(update: LocalUpdate): UpdateInputs;
   /** Absent if the cluster refuses the edit of a missing row. */
   guardOf?(tab: GuardedTab): TabGuard;
+  /** Whether the cluster's answer may show in place of a run that has read dropped names. If absent, it never does. */
+  canStandIn?(answer: unknown, run: OwnRun, gaps: readonly Gap[]): boolean;
 }
 
 /** Chooses the time, the random numbers and the defaults with which one operation runs on a device. */

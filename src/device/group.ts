@@ -9,6 +9,7 @@ import type { RowKey } from '../engine/merged/table.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { GroupSchema } from './group-schema.js';
 import { type Gap, gapsIn } from './row-gaps.js';
+import { type Renames, translationOf } from './renames.js';
 
 const partName = ({ scope, prefix }: Part): string => JSON.stringify([scope.name, ...prefix]);
 
@@ -37,6 +38,16 @@ export const joinDigests = (digests: readonly string[]): string =>
   digests.every((digest) => digest === NO_ROWS) ? NO_ROWS : digests.join(' ');
 
 export const digestAt = (joined: string, at: number): string => joined.split(' ')[at] ?? NO_ROWS;
+
+/** How a page reads the rows of some version of its service (rule A44). */
+export interface Reading {
+  /** What the rows cannot fill. */
+  readonly gaps: readonly Gap[];
+  /** What they could not fill without `renames`. The cluster's answers have no such translation. */
+  readonly moved: readonly Gap[];
+  /** Null if the rows need no other names. */
+  readonly renames: Renames | null;
+}
 
 export class Group {
   readonly name: string;
@@ -77,9 +88,14 @@ export class Group {
     );
   }
 
-  /** Returns the tables and columns that rows with these layouts cannot fill (rule A44). */
-  gapsIn(layouts: ScopeLayouts): Gap[] {
-    return this.scopes.flatMap(({ name, layout }) => gapsIn(layout, layouts[name] ?? layout));
+  readingOf(layouts: ScopeLayouts): Reading {
+    const pairs = this.scopes.map(({ name, layout }) => [layout, layouts[name] ?? layout] as const);
+    const all = pairs.flatMap((pair) => translationOf(...pair) ?? []);
+    const moved = pairs.flatMap((pair) => gapsIn(...pair));
+    if (all.length < pairs.length) return { gaps: moved, moved, renames: null };
+    const renames = Object.fromEntries(all.flatMap((each) => Object.entries(each.renames)));
+    const isNeeded = all.some((each) => each.isNeeded);
+    return { gaps: all.flatMap(({ gaps }) => gaps), moved, renames: isNeeded ? renames : null };
   }
 
   /** Whether a later version has other tables or columns in these scopes. */

@@ -18,11 +18,10 @@ import { Basis } from './basis.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import type { Copy } from './copy.js';
 import type { Eviction } from './storage/eviction.js';
-import type { Group } from './group.js';
+import type { Group, Reading } from './group.js';
 import { type CachedRows, Lenders, type Loan } from './storage/lenders.js';
 import type { LocalService } from './local-service.js';
 import { forgetParts } from './refusals.js';
-import type { Gap } from './row-gaps.js';
 import { RowLog } from './storage/row-log.js';
 import type { RowStorage } from './storage/row-storage.js';
 import { digestIn, ScopeCopies } from './scope-copies.js';
@@ -75,8 +74,8 @@ const rowsIn = (answer: CachedAnswer | undefined): CachedRows | undefined =>
 
 export class HeldScope {
   readonly name: string;
-  /** What the shown rows cannot fill, because those rows belong to another version of the service. */
-  gaps: readonly Gap[] = [];
+  /** The shown rows may belong to another version of the service. */
+  reading: Reading = { gaps: [], moved: [], renames: null };
   /** The shown rows have the tables of a later version. */
   isBehind = false;
   /** The storage was searched, and no front end is reachable. A repeated search does not end this state. */
@@ -194,9 +193,10 @@ export class HeldScope {
     const isValid = basis?.era === state.era && this.#answer !== undefined;
     if (!isValid || copy === null || !basis.follow(state)) return null;
     try {
-      copy.db.expectSound();
-      copy.predict(basis.predictions());
-      return { copy, answer: basis.answer, isLive: this.isLive };
+      const own = copy.under(this.reading.renames);
+      own.db.expectSound();
+      own.predict(basis.predictions());
+      return { copy: own, answer: basis.answer, isLive: this.isLive };
     } catch (error) {
       // An error must not reach the store, which calls this while it writes updates.
       this.#discardSoon(error);
@@ -211,11 +211,15 @@ export class HeldScope {
   /** Whether the rows from the cluster have this row; undefined if they do not cover its key. */
   isStored(table: string, key: RowKey): boolean | undefined {
     const at = this.#group.indexOfPartWith(table, key);
-    const isFilled = !this.gaps.some((gap) => gap.table === table && gap.column === null);
+    const isFilled = !this.reading.gaps.some((gap) => gap.table === table && gap.column === null);
     const [part, copy] = [this.#group.parts[at], this.#copies.shown];
     if (part === undefined || copy === null || this.#basis === null || !isFilled) return undefined;
+    const { renames } = this.reading;
+    const name = renames
+      ? Object.keys(renames).find((each) => renames[each]?.table === table)
+      : table;
     return (
-      copy.ids[at]?.idOf(JSON.stringify([table, ...key.slice(part.prefix.length)])) !== undefined
+      copy.ids[at]?.idOf(JSON.stringify([name, ...key.slice(part.prefix.length)])) !== undefined
     );
   }
 
@@ -274,7 +278,7 @@ export class HeldScope {
     const known = this.#basis?.answer;
     if (known?.position !== answer.position || known.ahead.length !== answer.ahead.length) {
       this.#basis = new Basis(answer, era, this.#device, this.#group);
-      this.gaps = this.#group.gapsIn(layouts);
+      this.reading = this.#group.readingOf(layouts);
       this.isBehind = this.#group.isBehind(layouts);
     }
     const copy = copies.shown as Copy;

@@ -7,8 +7,9 @@ import { frozen } from '../offline/log/state.js';
 import type { Copy } from './copy.js';
 import type { HeldScope } from './held-scope.js';
 import type { LocalCall, LocalService } from './local-service.js';
-import { canStandIn, type Gap, mayRead } from './row-gaps.js';
+import { type Gap, mayRead } from './row-gaps.js';
 import { ScopeGuard } from './scope-guard.js';
+import type { LiveQuery } from '../offline/stored-rows.js';
 
 interface Run {
   readonly copy: Copy;
@@ -28,11 +29,23 @@ export const withoutAnswer = (error: HearsayError | null, progress: number | nul
   progress,
 });
 
+const OTHER_COLUMNS = new HearsayError(
+  'VERSION',
+  'the query reads a column or table that the cluster lacks, or defines otherwise: reload the page, or upgrade the cluster',
+);
+
+const readBy = ({ statements }: Run, gaps: readonly Gap[]): Gap[] =>
+  gaps.filter((gap) =>
+    [...statements].some(([sql, tables]) => tables.includes(gap.table) && mayRead(sql, gap)),
+  );
+
 export class LocalQuery {
   readonly #service: LocalService;
   readonly #call: LocalCall;
   readonly #user: string;
   #last: Run | null = null;
+  /** The latest state with a value, while the device may show the rows. */
+  #shown: QueryState | null = null;
   #accepted: unknown;
   /** The cluster's answer that was judged last. A page reads its queries far more often than they change. */
   #judged: { value?: unknown; gaps?: readonly Gap[] } = {};
@@ -44,7 +57,33 @@ export class LocalQuery {
     this.#user = user;
   }
 
-  read(held: HeldScope | undefined): QueryState {
+  /** A query that loses a column keeps its last value, so that a release closes no open form. */
+  read(held: HeldScope | undefined, remote: LiveQuery): QueryState {
+    const state = this.#readEither(held, remote);
+    if (state.value !== undefined) return (this.#shown = state);
+    const isRefused = state.error?.code === 'UNAUTHORIZED' || state.error?.code === 'REFUSED';
+    if (isRefused || this.gapsRead(held).length === 0) this.#shown = null;
+    if (this.#shown === null) return state;
+    // With a connection, the cluster's answer may still stand in.
+    const error = state.error ?? (held?.isLive === true ? null : OTHER_COLUMNS);
+    return { ...this.#shown, guarantee: 'cached', error };
+  }
+
+  /** Without a network, stored rows go before the cluster's cached answer, because only they show pending updates. */
+  #readEither(held: HeldScope | undefined, remote: LiveQuery): QueryState {
+    const own = this.#readOwn(held);
+    const isBlank = own.value === undefined && own.error === null;
+    const isRemote =
+      this.gapsRead(held).length > 0 || (held?.isStranded === true ? isBlank : held?.isForeign);
+    const theirs = isRemote ? remote.read() : null;
+    if (theirs === null || (theirs.value === undefined && theirs.error === null)) return own;
+    if (theirs.value === undefined || this.#accepts(theirs, held))
+      return { ...theirs, progress: null };
+    const isCurrent = held?.isLive === true && theirs.guarantee !== 'cached';
+    return isCurrent ? withoutAnswer(OTHER_COLUMNS, null) : own;
+  }
+
+  #readOwn(held: HeldScope | undefined): QueryState {
     const view = held?.view() ?? null;
     const failure = held?.isForeign === false ? held.error : null;
     if (view === null) {
@@ -66,29 +105,32 @@ export class LocalQuery {
 
   /** Returns what the query reads and the rows cannot fill. If there is any, only the cluster can answer (rule A44). */
   gapsRead(held: HeldScope | undefined): readonly Gap[] {
-    const view = held !== undefined && held.gaps.length > 0 ? held.view() : null;
+    const view = held !== undefined && held.reading.gaps.length > 0 ? held.view() : null;
     if (held === undefined || view === null) return [];
-    const [run, { gaps }] = [this.#currentRun(view.copy), held];
+    const [run, { gaps }] = [this.#currentRun(view.copy), held.reading];
     if (this.#gapsRead?.run === run && this.#gapsRead.gaps === gaps) return this.#gapsRead.read;
-    const read = gaps.filter((gap) =>
-      [...run.statements].some(([sql, tables]) => tables.includes(gap.table) && mayRead(sql, gap)),
-    );
+    const read = readBy(run, gaps);
     this.#gapsRead = { run, gaps, read };
     return read;
   }
 
   /** Whether the cluster's answer is what this page's query would return. */
-  accepts({ value, guarantee }: QueryState, held: HeldScope | undefined): boolean {
+  #accepts({ value, guarantee }: QueryState, held: HeldScope | undefined): boolean {
     const gaps = this.gapsRead(held);
-    if (gaps.every(({ cause }) => cause === 'unlisted')) return true;
-    // A cached answer may stem from another version than the rows, which have shown the gaps.
-    if (guarantee === 'cached' || held?.isLive !== true) return value === this.#accepted;
+    if (held === undefined || gaps.length === 0) return true;
     if (value === this.#judged.value && gaps === this.#judged.gaps) return value === this.#accepted;
     // `gapsRead` has made this run.
-    const { copy, statements, value: own } = this.#last as Run;
+    const run = this.#last as Run;
+    const moved = [...gaps, ...readBy(run, held.reading.moved)];
+    if (moved.every(({ cause }) => cause === 'unlisted')) return true;
+    // A cached answer may stem from another version than the rows, which have shown the gaps.
+    if (guarantee === 'cached' || !held.isLive) return value === this.#accepted;
+    const { copy, statements, value: own } = run;
     const selections = Array.from(statements.keys(), (sql) => copy.db.columnsOf(sql));
     this.#judged = { value, gaps };
-    this.#accepted = canStandIn(value, { value: own, selections }, gaps) ? value : undefined;
+    this.#accepted = this.#service.edition.canStandIn?.(value, { value: own, selections }, moved)
+      ? value
+      : undefined;
     return this.#accepted !== undefined;
   }
 

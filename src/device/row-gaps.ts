@@ -1,7 +1,7 @@
-/** Decides what a page may read of the rows of another version, and whether the cluster's answer can stand in (rule A44). */
+/** Decides what a page may read of the rows of another version under their own names (rule A44). */
 
 import type { ScopeLayout, TableLayout } from '../base/rows/rows-query.js';
-import { isContainer, isSameJson } from '../base/json/same-values.js';
+import { isSameJson } from '../base/json/same-values.js';
 import { markOf } from '../engine/merged/layout.js';
 import { markOfName } from '../engine/merged/moved-names.js';
 import { wordsOf } from '../engine/sql/schema.js';
@@ -73,21 +73,4 @@ export interface OwnRun {
   readonly value: unknown;
   /** The columns of each of its statements. They stand for the fields of the rows that the run has not found. */
   readonly selections: readonly (readonly string[])[];
-}
-
-/** Whether the cluster's answer can stand in for a run that has read these gaps. Its query may have other fields than the page's. */
-export function canStandIn(answer: unknown, run: OwnRun, gaps: readonly Gap[]): boolean {
-  const isSelected = (row: object): boolean =>
-    run.selections.some((columns) => isSameJson(columns.toSorted(), Object.keys(row).sort()));
-
-  function hasFieldsOf(own: unknown, found: unknown): boolean {
-    if (!isContainer(found)) return found !== undefined && (found === null || !isContainer(own));
-    if (own === undefined || own === null) return isSelected(found);
-    if (!isContainer(own) || Array.isArray(own) !== Array.isArray(found)) return false;
-    if (Array.isArray(found))
-      return found.every((item, at) => hasFieldsOf(own[at] ?? own[0], item));
-    return Object.keys(own).every((field) => hasFieldsOf(own[field], found[field]));
-  }
-
-  return gaps.every(({ cause }) => cause !== 'reused') && hasFieldsOf(run.value, answer);
 }

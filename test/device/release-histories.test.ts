@@ -255,10 +255,18 @@ class History {
 
   #check({ value = [], error }: QueryState, table: Table, read: readonly Named[]): void {
     if (error?.code === 'VERSION') this.counts.hidden++;
+    const lasting = this.#tablesAt(VERSIONS - 1).find(({ id }) => id === table.id)?.columns;
+    const isKept =
+      table.id === 'first' &&
+      lasting &&
+      read.every(({ id }) => lasting.some((each) => each.id === id));
+    if (isKept && error?.message.startsWith('the query reads'))
+      this.#faults.push(`the page of ${JSON.stringify(this.#at)} fails at a mere rename`);
     for (const row of value as Row[]) {
       const id = row['id'] ?? '';
       const isOwn = (column: Named): boolean =>
-        ['', valueOf(id, column.id)].includes(row[column.name] ?? '?');
+        row[column.name] === valueOf(id, column.id) ||
+        (row[column.name] === '' && (id !== 'first 0' || column.id !== 'firsta'));
       this.counts.values += read.filter(({ name }) => row[name] !== '').length;
       if (!id.startsWith(`${table.id} `) || !read.every(isOwn))
         this.#faults.push(

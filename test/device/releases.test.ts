@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
-import type { TableDefinitions } from '../../src/engine/merged/definition.js';
+import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
 import type { QueryState } from '../../src/offline/api.js';
 import type { Message } from '../../src/wire/messages.js';
 import { type RowTab, RowScene } from './scene.js';
@@ -16,6 +16,8 @@ interface Release {
   readonly tables?: TableDefinitions;
   readonly listed?: readonly string[];
   readonly migration?: string;
+  /** Version 3 follows, with an empty migration. */
+  readonly isThird?: true;
   /** The columns of the query `titles`. */
   readonly select?: string;
   /** The name of the column `title`. */
@@ -25,8 +27,8 @@ interface Release {
 /** Without a release, returns version 1. */
 const todoOf = (release?: Release): Service =>
   defineService({
-    ...{ name: 'todo', edition: 2, version: release ? 2 : 1 },
-    migrations: release ? { 2: release.migration ?? '' } : {},
+    ...{ name: 'todo', edition: 2, version: release?.isThird ? 3 : release ? 2 : 1 },
+    migrations: release ? { 2: release.migration ?? '', ...(release.isThird && { 3: '' }) } : {},
     tables: { tasks: TASKS, tags: { key }, unlisted: { key }, ...release?.tables },
     scopes: {
       workspace: {
@@ -191,14 +193,124 @@ describe('the rows on a device, after a release', function () {
   };
   const renamed = todoOf(RENAMING);
 
-  it('never stand in for a renamed column, but still serve the other tables', () =>
+  const CHANGES: Record<string, Release> = {
+    'a column': RENAMING,
+    'a column whose name is used again': {
+      ...RENAMING,
+      isThird: true,
+      tables: { tasks: { key, columns: { ...TASKS.columns, name: text.default('') } } },
+    },
+  };
+  for (const [form, titleLength] of Object.entries({ steps: 1, 'an image': 10_000 }))
+    for (const [what, release] of Object.entries(CHANGES))
+      it(`serve both pages before and after the rename of ${what}, from ${form}`, () =>
+        play(async (rows) => {
+          const next = todoOf(release);
+          await fill(rows, titleLength);
+          await visit(rows, {});
+          const [before, early] = [await rows.query('all'), await offline(rows, next)];
+          const { store, watch } = await rows.open({ service: FIRST });
+          const shown = watch('all');
+          await rows.answered(shown);
+          const answered = shown.length;
+          await rows.release(next);
+          await rows.scene.becomes('a notice', () => store.status.get().error?.code === 'VERSION');
+          expect(early).to.deep.equal(await rows.query('all'));
+          for (const { value, error } of shown.slice(answered))
+            expect([value, error?.code === 'VERSION']).to.deep.equal([before, false]);
+          await rows.update('put', { rows: [{ id: 'a', name: 'later' }] });
+          const { value } = await rows.becomes(shown, 'the new row', (state) =>
+            asText(state.value).includes('"title":"later"'),
+          );
+          await store.close();
+          expect(await offline(rows, FIRST)).to.deep.equal(value);
+          expect(await offline(rows, next)).to.deep.equal(await rows.query('all'));
+        }));
+
+  /** Version 2 renames the table, its key and its counter. */
+  function tallyOf(version: number): Service {
+    const [table, id, n] = version === 1 ? ['tallies', 'id', 'n'] : ['counts', 'code', 'total'];
+    const renames = ['id TO code', 'n TO total', 'TO counts'].map(
+      (each) => `ALTER TABLE tallies RENAME ${each}`,
+    );
+    const update = (method: 'put' | 'add' | 'remove') => ({
+      ...{ about, ordering, args: z.object(key) },
+      apply: (db: MergedDatabase<TableDefinitions>, args: { id: string }) =>
+        db[method](table, { ws: 'w', [id]: args.id }, { [n]: 1 } as never),
+    });
+    return defineService({
+      ...{
+        name: 'tally',
+        edition: 2,
+        version,
+        migrations: version > 1 ? { 2: renames.join(';') } : {},
+      },
+      tables: { [table]: { key: { ws: text, [id]: text }, counters: [n] } } as TableDefinitions,
+      scopes: { workspace: { by: ['ws'], tables: [table], queries: ['all'], allow: () => true } },
+      queries: {
+        all: {
+          about,
+          args: z.object({ ws: text }),
+          run: (db, { ws }) => db.all(`SELECT ${id}, ${n} FROM ${table} WHERE ws = ?`, [ws]),
+        },
+      },
+      updates: { put: update('put'), add: update('add'), remove: update('remove') },
+    });
+  }
+
+  for (const [page, cluster, row] of [
+    [1, 2, { id: 'a', n: 2 }],
+    [2, 1, { code: 'a', total: 2 }],
+  ] as const)
+    it(`show removals and pending updates in a renamed table, to the page of version ${page}`, () =>
+      RowScene.playIn({ service: tallyOf(cluster) }, async (rows) => {
+        for (const id of 'ab') await rows.update('put', { id });
+        await rows.update('add', { id: 'a' });
+        const { tab, store, watch } = await rows.open({ service: tallyOf(page) });
+        const shown = watch('all');
+        expect((await rows.answered(shown)).value).to.have.length(2);
+        await rows.update('remove', { id: 'b' });
+        await rows.becomes(shown, 'one row', ({ value }) => (value as object[]).length === 1);
+        tab.goOffline();
+        await store.update('add', { ws: 'w', id: 'a' });
+        expect(shown.at(-1)?.value).to.deep.equal([row]);
+      }));
+
+  it('leave the last value to a query that loses a column, beside the error', () =>
+    play(async (rows) => {
+      await fill(rows, 1);
+      const { watch } = await rows.open();
+      const [shown, titles] = [watch('all'), watch('titles')];
+      const [{ value }, titled] = [await rows.answered(shown), await rows.answered(titles)];
+      const answered = shown.length;
+      await rows.release(
+        todoOf({
+          tables: { tasks: { key, columns: { name: text.default('') } } },
+          migration: `${RENAMING.migration}; ALTER TABLE tasks DROP COLUMN done`,
+        }),
+      );
+      await rows.becomes(shown, 'an error', ({ error }) => error?.code === 'VERSION');
+      for (const state of shown.slice(answered)) expect(state.value).to.equal(value);
+      expect(titles.at(-1)).to.deep.include({ value: titled.value, error: null });
+    }));
+
+  /** A replica of release 0.5.0 reports that a name has moved, but not where. */
+  function withoutSteps(message: Message): Message {
+    if (message.kind !== 'answered' || !asText(message.value ?? null).includes('"steps"'))
+      return message;
+    const text = asText(message.value, (name, part: unknown) =>
+      name === 'steps' ? undefined : part,
+    );
+    return { ...message, value: JSON.parse(text) as never };
+  }
+  const OLD_PAGE = { service: FIRST, change: withoutSteps };
+
+  it('never stand in for a renamed column whose new name is unknown, but still serve the other columns', () =>
     play(async (rows) => {
       await fill(rows, 1);
       await visit(rows, {});
-      expect(await offline(rows, renamed)).to.equal('missing');
-      expect(await offline(rows, renamed, 'tags')).to.deep.equal([]);
       await rows.release(renamed);
-      const { store, watch } = await rows.open({ service: FIRST });
+      const { store, watch } = await rows.open(OLD_PAGE);
       const shown = watch('all');
       await rows.becomes(shown, 'an error', ({ error }) => error?.code === 'VERSION');
       expect(shown.filter(({ value }) => asText(value ?? '').includes('"name"'))).to.deep.equal([]);
@@ -213,7 +325,7 @@ describe('the rows on a device, after a release', function () {
     play(async (rows) => {
       await fill(rows, 1);
       await rows.release(todoOf({ ...RENAMING, select: 'id, name AS title' }));
-      await rows.agrees((await rows.open({ service: FIRST })).watch('titles'), 'titles');
+      await rows.agrees((await rows.open(OLD_PAGE)).watch('titles'), 'titles');
     }));
 
   it("give way to the cluster's answer, if only its condition reads a renamed column", () =>
@@ -221,7 +333,7 @@ describe('the rows on a device, after a release', function () {
       await fill(rows, 1);
       await rows.release(todoOf({ ...RENAMING, title: 'name' }));
       expect(await rows.query('titled')).not.to.deep.equal([]);
-      await rows.agrees((await rows.open({ service: FIRST })).watch('titled'), 'titled');
+      await rows.agrees((await rows.open(OLD_PAGE)).watch('titled'), 'titled');
     }));
 
   it('answer an old page, which learns of the release', () =>

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { canStandIn, type Gap, mayRead } from '../../src/device/row-gaps.js';
+import { canStandIn } from '../../src/compat/device/stand-in.js';
+import { type Gap, mayRead } from '../../src/device/row-gaps.js';
 import { markOfName, nameHistoryOf } from '../../src/engine/merged/moved-names.js';
 
 const GAP: Gap = { table: 'tasks', column: 'dueAt', cause: 'missing' };
@@ -16,7 +17,8 @@ describe('the gaps in the rows of another version', () => {
       const [table = '', column] = name.split(' ');
       return [markOfName(table, column), version] as const;
     });
-    expect(history).to.deep.equal({ knownAfter: 2, moved: Object.fromEntries(marks) });
+    expect(history.steps).to.have.length(5);
+    expect(history).to.deep.include({ knownAfter: 2, moved: Object.fromEntries(marks) });
   });
 
   it('concern a statement that names the column, or takes all columns', () => {

@@ -277,10 +277,11 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
         nameHistoryOf: (original) => (version, migrations) => ({
           ...original(version, migrations),
           moved: {},
+          steps: [],
         }),
       }),
     ],
-    test: inFile('release-histories', 'or lists each edit (seed 8)'),
+    test: inFile('releases', 'whose name is used again, from steps'),
   },
   {
     id: 'old-page-drops-new-scope',

@@ -79,7 +79,17 @@ export type NameHistory = {
   readonly knownAfter: number;
   /** By a short digest of a table's or column's name, the last version that has dropped, renamed or given that name. */
   readonly moved: Readonly<Record<string, number>>;
+  /** In their order. Release 0.5.0 omits this. */
+  readonly steps?: readonly NameStep[];
 };
+
+/** A rename or a drop, with a short digest of each name. `column` is null if the table moves, and `to` is null for a drop. */
+export type NameStep = readonly [
+  version: number,
+  table: string,
+  column: string | null,
+  to: string | null,
+];
 
 /** By the name of each scope. */
 export type ScopeLayouts = Readonly<Record<string, ScopeLayout>>;

@@ -6,8 +6,10 @@
 import type { DeviceEdition } from '../../device/edition.js';
 import { GuessedUpdate } from './guessed-update.js';
 import { NewRowGuard } from './new-row-guard.js';
+import { canStandIn } from './stand-in.js';
 
 export const GUESSES: DeviceEdition = {
   inputsOf: (update) => new GuessedUpdate(update),
   guardOf: (tab) => new NewRowGuard(tab),
+  canStandIn,
 };

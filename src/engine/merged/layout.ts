@@ -61,9 +61,13 @@ export function valueNamer(
   };
 }
 
+/** A row's key has no names, so a renamed key column changes nothing. */
+export const haveLikeKeys = (one: TableLayout, other: TableLayout): boolean =>
+  isSameJson(Object.values(one.key), Object.values(other.key));
+
 /** Whether a name means something else in the two tables. That needs a drop, and a later version that reuses the name. */
 export const isRedefined = (one: TableLayout, other: TableLayout): boolean =>
-  JSON.stringify(one.key) !== JSON.stringify(other.key) ||
+  !haveLikeKeys(one, other) ||
   Object.entries(one.columns).some(
     ([name, column]) => !isSameJson(column, other.columns[name] ?? column),
   );

@@ -1,7 +1,7 @@
 /** Reads from a service's migrations which names have changed their meaning, and when (rule A44). */
 
 import { digestOf } from '../../base/digest.js';
-import type { NameHistory } from '../../base/rows/rows-query.js';
+import type { NameHistory, NameStep } from '../../base/rows/rows-query.js';
 import { statementsIn, wordsOf } from '../sql/schema.js';
 
 /** A device needs no names of the tables outside its scopes. SQL ignores the case of a name. */
@@ -33,12 +33,19 @@ export function movesIn(version: number, migrations: MigrationTexts = {}): NameM
 
 export function nameHistoryOf(version: number, migrations: MigrationTexts = {}): NameHistory {
   const moved: Record<string, number> = {};
+  const steps: NameStep[] = [];
   for (const { table, column, to, ...move } of movesIn(version, migrations)) {
+    steps.push([
+      move.version,
+      markOfName(table),
+      column ? markOfName(column) : null,
+      to && markOfName(to),
+    ]);
     moved[markOfName(table, column)] = move.version;
     if (to !== null)
       moved[column === undefined ? markOfName(to) : markOfName(table, to)] = move.version;
   }
-  return { knownAfter: oldestOf(version, migrations), moved };
+  return { knownAfter: oldestOf(version, migrations), moved, steps };
 }
 
 function movesBy(statement: string, version: number): NameMove[] {
