@@ -80,7 +80,11 @@ describe('the tables of a service', () => {
   ];
   for (const [service, { causal = '', forced = '' }, hash] of released) {
     it(`of ${service.name} keep their hash when their text is written anew`, () => {
-      expect(service.schemaHash).to.equal(hash);
+      const first =
+        service.version === 1
+          ? service.schemaHash
+          : schemaHashOf(service.name, 1, { causal, forced });
+      expect(first).to.equal(hash);
       const spaced = { causal: causal.replaceAll(',\n', ' ,\n\n'), forced: `-- tables\n${forced}` };
       expect(schemaHashOf(service.name, 1, spaced)).to.equal(hash);
       const changed = { causal: causal.replace('TEXT', 'BLOB'), forced };

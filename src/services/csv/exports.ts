@@ -24,6 +24,11 @@ const HUNGRY = {
      ORDER BY order_id, line`,
 };
 
+const CHECKOUTS = {
+  'checkouts.csv':
+    'SELECT order_id AS number, placed_at AS placedAt, address, postcode FROM checkouts ORDER BY order_id',
+};
+
 const KV = {
   'values.csv': 'SELECT key, value FROM entries WHERE value IS NOT NULL ORDER BY key',
   'counters.csv':
@@ -39,12 +44,17 @@ const EXPORTS = new Map<string, Readonly<Record<string, string>>>([
 ]);
 
 /** SELECT statements by the names of their files; `tables` are those that the database has. */
-export const exportsOf = (
+export function exportsOf(
   service: string,
   tables: readonly string[],
-): Readonly<Record<string, string>> =>
-  EXPORTS.get(service) ??
-  Object.fromEntries(tables.map((table) => [`${table}.csv`, `SELECT * FROM "${table}"`]));
+): Readonly<Record<string, string>> {
+  // A backup of version 1 lacks this table.
+  if (service === 'hungry' && tables.includes('checkouts')) return { ...HUNGRY, ...CHECKOUTS };
+  return (
+    EXPORTS.get(service) ??
+    Object.fromEntries(tables.map((table) => [`${table}.csv`, `SELECT * FROM "${table}"`]))
+  );
+}
 
 /** Whether `hearsay import` reads this service's files, and repairs their text. */
 export const isImportable = (service: string): boolean => ['movies', 'hungry'].includes(service);

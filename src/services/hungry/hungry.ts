@@ -7,14 +7,21 @@ import { STANDARD_LIMITS } from '../../base/service-limits.js';
 import { defineService } from '../../engine/contract/define.js';
 import { USER } from './forms.js';
 import * as queries from './queries.js';
-import { CAUSAL_SCHEMA, FORCED_SCHEMA, seedHungry, VISIBLE_STATE } from './schema.js';
+import {
+  CAUSAL_SCHEMA,
+  CHECKOUTS_SCHEMA,
+  FORCED_SCHEMA,
+  seedHungry,
+  VISIBLE_STATE,
+} from './schema.js';
 import * as updates from './updates.js';
 
 export const hungry = defineService({
   name: 'hungry',
-  version: 1,
+  version: 2,
+  migrations: { 2: CHECKOUTS_SCHEMA },
   limits: STANDARD_LIMITS,
-  schema: { causal: CAUSAL_SCHEMA, forced: FORCED_SCHEMA },
+  schema: { causal: CAUSAL_SCHEMA, forced: FORCED_SCHEMA + CHECKOUTS_SCHEMA },
   visibleState: VISIBLE_STATE,
   user: USER,
   settings: {
@@ -43,5 +50,6 @@ export const hungry = defineService({
     cancel: updates.cancel,
     setMotd: updates.setMotd,
     setItem: updates.setItem,
+    checkout: updates.checkout,
   },
 });

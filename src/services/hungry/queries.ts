@@ -16,6 +16,8 @@ import { DELIVERY, ITEMS, ORDER_ID, TIP } from './forms.js';
 /** Orders and their lines in one answer: some 100 bytes each, well below what one message holds. */
 const ORDERS_MAX = 1000;
 const LINES_MAX = 5000;
+/** A long address takes the room of so many lines. */
+const LINES_OF_CHECKOUT = 4;
 
 export const motd = defineQuery({
   about: 'The message of the day',
@@ -95,7 +97,8 @@ function ordersOf(db: Database, { user, status, limit, before }: Wanted) {
   let lineCount = 0;
   for (const { orderId, status, delivery, deliveryPrice, tip, total } of rows) {
     const items = linesOf(db, orderId);
-    lineCount += items.length;
+    const checkout = checkoutOf(db, orderId);
+    lineCount += items.length + (checkout === undefined ? 0 : LINES_OF_CHECKOUT);
     if (lineCount > LINES_MAX) break;
     orders.push({
       orderId,
@@ -104,10 +107,23 @@ function ordersOf(db: Database, { user, status, limit, before }: Wanted) {
       delivery: { ...deliveryNamed(delivery), price: deliveryPrice },
       tip,
       total,
+      ...checkout,
     });
   }
   return orders;
 }
+
+type Checkout = {
+  readonly placedAt: string;
+  readonly address: string | null;
+  readonly postcode: string | null;
+};
+
+const checkoutOf = (db: Database, orderId: number): Checkout | undefined =>
+  db.get<Checkout>(
+    'SELECT placed_at AS placedAt, address, postcode FROM checkouts WHERE order_id = ?',
+    [orderId],
+  );
 
 const linesOf = (db: Database, orderId: number): OrderLine[] =>
   db.all<OrderLine>(

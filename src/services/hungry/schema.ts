@@ -74,6 +74,16 @@ export const FORCED_SCHEMA = `
   ) WITHOUT ROWID;
 `;
 
+/** Version 2 adds this forced table. An order that `order` has placed has no row here. */
+export const CHECKOUTS_SCHEMA = `
+  CREATE TABLE checkouts (
+    order_id INTEGER PRIMARY KEY,
+    placed_at TEXT NOT NULL,      -- ISO 8601, in UTC
+    address TEXT,                 -- both null if the customer collects the order
+    postcode TEXT
+  ) WITHOUT ROWID;
+`;
+
 export const VISIBLE_STATE = [
   `SELECT user, first, last, phone, postcode, address, latitude, longitude FROM details
    ORDER BY user`,
@@ -82,6 +92,7 @@ export const VISIBLE_STATE = [
   `SELECT order_id, user, status, delivery, delivery_price, tip, total FROM orders
    ORDER BY order_id`,
   `SELECT order_id, line, item, name, price, quantity FROM order_lines ORDER BY order_id, line`,
+  'SELECT order_id, placed_at, address, postcode FROM checkouts ORDER BY order_id',
 ];
 
 /** Reads menu.csv and motd.csv (see db/hungry/README.md). Throws HearsayError INVALID with file and line. */

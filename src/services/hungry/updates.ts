@@ -4,9 +4,10 @@
  */
 
 import { z } from 'zod';
-import { isRefusal, refuse } from '../../base/refusal.js';
+import { isRefusal, type Refusal, refuse } from '../../base/refusal.js';
 import { defineUpdate } from '../../engine/contract/contract.js';
-import { priceCart, type Shortage } from './cart.js';
+import type { Database } from '../../platform/ports/database.js';
+import { type Cart, priceCart, type Shortage } from './cart.js';
 import {
   ADDRESS,
   DELIVERY,
@@ -63,40 +64,89 @@ export const setMotd = defineUpdate({
 });
 
 // Updates that change stock are forced, so all replicas return the same result. Each decides before it writes, and
-// reads only forced tables. For that reason an order cannot check whether the customer is registered.
+// reads only forced tables. For that reason an order carries its address as arguments.
 
 /** The course for dishes that `setItem` adds. */
 const NEW_COURSE = 'Specials';
 
-export const order = defineUpdate({
-  about: 'Order dishes, all or nothing; returns the order number and the total in pence',
-  ordering: 'forced',
-  args: z.object({ items: ITEMS, delivery: DELIVERY, tip: TIP }),
-  /** Takes from stock only when there is enough of everything, so stock is never negative. */
-  apply(db, cart, { user }) {
-    const priced = priceCart(db, cart);
-    if (isRefusal(priced)) return priced;
-    const { lines, short, deliveryPrice, total } = priced;
-    if (short.length > 0) return refuse(`not enough left: ${short.map(shortageWords).join('; ')}`);
+const CART = z.object({ items: ITEMS, delivery: DELIVERY, tip: TIP });
 
-    const last = db.get<{ orderId: number | null }>('SELECT max(order_id) AS orderId FROM orders');
-    const orderId = (last?.orderId ?? 0) + 1;
-    db.run(
-      `INSERT INTO orders (order_id, user, status, delivery, delivery_price, tip, total)
-       VALUES (?, ?, 'placed', ?, ?, ?, ?)`,
-      [orderId, user, cart.delivery, deliveryPrice, cart.tip, total],
+export const checkout = defineUpdate({
+  about:
+    'Order dishes to your address, or to collect; returns the order number and the total in pence',
+  ordering: 'forced',
+  args: CART.extend({ postcode: POSTCODE.optional(), address: ADDRESS.optional() }).superRefine(
+    (args, context) => {
+      for (const name of ['postcode', 'address'] as const) {
+        if (args.delivery !== 'collect' && args[name] === undefined)
+          context.addIssue({
+            code: 'custom',
+            path: [name],
+            message: 'is required, unless you collect',
+          });
+      }
+    },
+  ),
+  /** `register` has looked the postcode up, so orders do not depend on the postcode services. */
+  check(db, { postcode }, { user }) {
+    if (postcode === undefined) return undefined;
+    const saved = db.get<{ postcode: string }>('SELECT postcode FROM details WHERE user = ?', [
+      user,
+    ]);
+    if (saved?.postcode === postcode) return undefined;
+    return refuse(
+      `${postcode} is not your saved postcode: save it with register, which checks that it exists`,
     );
-    for (const [place, { item, name, price, quantity }] of lines.entries()) {
-      db.run(
-        `INSERT INTO order_lines (order_id, line, item, name, price, quantity)
-         VALUES (?, ?, ?, ?, ?, ?)`,
-        [orderId, place, item, name, price, quantity],
-      );
-      db.run('UPDATE items SET stock = stock - ? WHERE item = ?', [quantity, item]);
-    }
-    return { orderId, total };
+  },
+  apply(db, { postcode = null, address = null, ...cart }, { user, timeMs }) {
+    const placed = placeOrder(db, cart, user);
+    if (isRefusal(placed)) return placed;
+    const destination = cart.delivery === 'collect' ? [null, null] : [address, postcode];
+    db.run('INSERT INTO checkouts (order_id, placed_at, address, postcode) VALUES (?, ?, ?, ?)', [
+      placed.orderId,
+      new Date(timeMs).toISOString(),
+      ...destination,
+    ]);
+    return placed;
   },
 });
+
+/** Released programs call this update, and logs contain it, so its effect never changes. */
+export const order = defineUpdate({
+  about: 'Like checkout, but stores neither address nor time',
+  ordering: 'forced',
+  args: CART,
+  apply: (db, cart, { user }) => placeOrder(db, cart, user),
+});
+
+/** Takes from stock only when there is enough of everything, so stock is never negative. */
+function placeOrder(
+  db: Database,
+  cart: Cart,
+  user: string,
+): { orderId: number; total: number } | Refusal {
+  const priced = priceCart(db, cart);
+  if (isRefusal(priced)) return priced;
+  const { lines, short, deliveryPrice, total } = priced;
+  if (short.length > 0) return refuse(`not enough left: ${short.map(shortageWords).join('; ')}`);
+
+  const last = db.get<{ orderId: number | null }>('SELECT max(order_id) AS orderId FROM orders');
+  const orderId = (last?.orderId ?? 0) + 1;
+  db.run(
+    `INSERT INTO orders (order_id, user, status, delivery, delivery_price, tip, total)
+       VALUES (?, ?, 'placed', ?, ?, ?, ?)`,
+    [orderId, user, cart.delivery, deliveryPrice, cart.tip, total],
+  );
+  for (const [place, { item, name, price, quantity }] of lines.entries()) {
+    db.run(
+      `INSERT INTO order_lines (order_id, line, item, name, price, quantity)
+         VALUES (?, ?, ?, ?, ?, ?)`,
+      [orderId, place, item, name, price, quantity],
+    );
+    db.run('UPDATE items SET stock = stock - ? WHERE item = ?', [quantity, item]);
+  }
+  return { orderId, total };
+}
 
 const shortageWords = ({ item, left, wanted }: Shortage): string =>
   left === 0 ? `${item} is sold out` : `${item} has ${left} left, not ${wanted}`;

@@ -42,6 +42,11 @@ export interface Cost extends Bill {
 export interface Order extends Bill {
   readonly orderId: number;
   readonly status: string;
+  /** Absent, like the address, unless `checkout` has placed the order. */
+  readonly placedAt?: string | undefined;
+  /** Null if the customer collects the order. */
+  readonly address?: string | null | undefined;
+  readonly postcode?: string | null | undefined;
 }
 
 export interface Details {
@@ -102,6 +107,7 @@ const BILL = {
   tip: isWhole,
   total: isWhole,
 };
+const isOptionalText = maybe(undefined, maybe(null, isText));
 const isCoordinate = maybe(null, (value): value is number => typeof value === 'number');
 
 const SHAPES: { readonly [Name in Question]: Guard<Answers[Name]> } = {
@@ -121,7 +127,16 @@ const SHAPES: { readonly [Name in Question]: Guard<Answers[Name]> } = {
     ...BILL,
     short: listOf(shapeOf<Cost['short'][number]>({ item: isText, left: isWhole })),
   }),
-  orders: listOf(shapeOf<Order>({ ...BILL, orderId: isWhole, status: isText })),
+  orders: listOf(
+    shapeOf<Order>({
+      ...BILL,
+      orderId: isWhole,
+      status: isText,
+      placedAt: maybe(undefined, isText),
+      address: isOptionalText,
+      postcode: isOptionalText,
+    }),
+  ),
   details: maybe(
     null,
     shapeOf<Details>({

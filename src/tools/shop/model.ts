@@ -51,13 +51,22 @@ export function shopOperations(operations: readonly OperationDescription[]): Sho
     operations.find((operation) => operation.name === name && operation.kind === kind),
   ]);
   if (found.some(([, operation]) => operation === undefined)) return null;
-  return Object.fromEntries(found) as ShopOperations;
+  const shop = Object.fromEntries(found) as ShopOperations;
+  // The service of an earlier release has only `order`.
+  const checkout = operations.find(({ name, kind }) => name === 'checkout' && kind === 'update');
+  return { ...shop, order: checkout ?? shop.order };
 }
+
+/** Leaves out the address for an operation that takes none. */
+export const argumentsFor = (operation: OperationDescription, args: Arguments): Arguments =>
+  Object.fromEntries(
+    Object.entries(args).filter(([key]) => operation.arguments.some(({ name }) => name === key)),
+  );
 
 /** Quantities by item, all above 0, in the order in which the user added them. */
 export type Cart = ReadonlyMap<string, number>;
 
-/** An update, with the data needed to handle its reply. `kind` is the name of the operation. */
+/** An update, with the data needed to handle its reply. `kind` is its key in `ShopOperations`. */
 export type ShopUpdate =
   /** `arrival` says where and when the user gets the food. */
   | { readonly kind: 'order'; readonly cart: Cart; readonly arrival: string }
@@ -193,15 +202,28 @@ export function checkoutOf(shop: ShopModel): Checkout {
   const bill = billOf(shop);
   const args = orderArguments(shop);
   if (bill === null || args === null) return { kind: 'no-price' };
-  const ready = (how: string): Checkout => {
+  const ready = (how: string, destination = {}): Checkout => {
     const arrival = `${how} in about ${bill.delivery.minutes} min.`;
-    return { kind: 'ready', update: { kind: 'order', cart: shop.cart, arrival }, args };
+    return {
+      kind: 'ready',
+      update: { kind: 'order', cart: shop.cart, arrival },
+      args: { ...args, ...destination },
+    };
   };
   if (!needsAddress(bill.delivery)) return ready('Collect it');
   const { details } = shop.answers;
   if (details === undefined) return { kind: 'address-loading' };
   if (details === null) return { kind: 'no-address' };
-  return ready(`It arrives at ${details.address}, ${details.postcode}`);
+  const { address, postcode } = details;
+  return ready(`It arrives at ${address}, ${postcode}`, { postcode, address });
+}
+
+/** Says when an order was placed and where it goes, as far as the order has stored that. */
+export function orderFacts({ placedAt, address, postcode }: Partial<Order>): string[] {
+  const time =
+    placedAt &&
+    new Date(placedAt).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+  return [...(time ? [time] : []), ...(address ? [`to ${address}, ${postcode}`] : [])];
 }
 
 // Queries

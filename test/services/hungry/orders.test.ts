@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { itemsOf, type OpenShop, openShop, type Outcome, value, type Wanted } from './open-shop.js';
+import { ALICE, OXFORD } from './small-data.js';
 
 const refused = (message: string): Outcome => ({ kind: 'refused', message });
 
@@ -19,6 +20,30 @@ describe('orders of hungry', () => {
     expect(shop.stock()).to.deep.equal({ soup: 7, toast: 2, pie: 0, cake: 0 });
     expect(shop.numbers('orders')).to.deep.equal([3, 1]);
     expect(shop.numbers('orders', 'bob')).to.deep.equal([2]);
+  });
+
+  it('keeps the time and the address of a checkout, whatever the customer saves later', () => {
+    const { opened } = shop;
+    const cart = { items: itemsOf({ soup: 1 }), delivery: 'express' };
+    const destination = { postcode: ALICE.postcode, address: '1 High St' };
+    const checkout = (args: object) => () =>
+      opened.update('checkout', { ...cart, ...args }, 'alice');
+    expect(checkout({})).to.throw('postcode is required, unless you collect; address is required');
+    const refusalOf = (postcode: string) =>
+      opened.refusal('checkout', { ...cart, ...destination, postcode }, 'alice');
+    expect(refusalOf(ALICE.postcode)).to.include('not your saved postcode');
+    opened.update('register', { ...ALICE, ...OXFORD }, 'alice');
+    expect(refusalOf(ALICE.postcode)).to.equal(undefined);
+    expect(refusalOf('ZZ9 9ZZ')).to.include('not your saved postcode');
+    expect(checkout(destination)()).to.deep.equal({ orderId: 1, total: 450 + 549 });
+    opened.update('register', { ...ALICE, ...OXFORD, postcode: 'SW1A 2AA' }, 'alice');
+    checkout({ delivery: 'collect' })();
+    const [collected, delivered] = opened.query('orders', {}, 'alice') as unknown as object[];
+    expect(collected).to.include({ address: null, postcode: null });
+    expect(delivered)
+      .to.include(destination)
+      .and.have.property('placedAt')
+      .match(/^\d{4}-.*Z$/);
   });
 
   it('adds delivery and tip', () => {

@@ -4,6 +4,7 @@ import { HearsayError, type PageClient } from '../../../browser.js';
 import type { Question } from '../../shop/answers.js';
 import { followShop } from '../../shop/follow.js';
 import {
+  argumentsFor,
   EMPTY_SHOP,
   type Failure,
   finishQuery,
@@ -12,6 +13,8 @@ import {
   questionOf,
   type Reply,
   type ShopModel,
+  type ShopOperations,
+  shopOperations,
   type ShopUpdate,
   STALE_AFTER,
   startQuery,
@@ -34,11 +37,14 @@ export interface PageShop extends ShopModel {
 export class ShopDriver {
   shop: PageShop = { ...EMPTY_SHOP, tipText: '', isNoticeAtDetails: false };
   readonly #client: PageClient;
+  readonly #operations: ShopOperations;
   readonly #onChange: () => void;
   #nextId = 1;
 
   constructor(client: PageClient, onChange: () => void) {
     this.#client = client;
+    // The page shows the shop only for a service that has these operations.
+    this.#operations = shopOperations(client.operations) as ShopOperations;
     this.#onChange = onChange;
   }
 
@@ -62,6 +68,7 @@ export class ShopDriver {
 
   /** Sends an update, unless another is in progress. Returns whether it succeeded, once the answers show it. */
   async send(update: ShopUpdate, args: Arguments): Promise<boolean> {
+    const operation = this.#operations[update.kind];
     if (this.shop.sent !== null) return false;
     this.#apply({
       ...startUpdate(update, this.#nextId++),
@@ -69,7 +76,7 @@ export class ShopDriver {
     });
     const timer = setInterval(() => this.#countSecond(), 1000);
     const reply = await this.#client
-      .update(update.kind, args)
+      .update(operation.name, argumentsFor(operation, args))
       .then(({ result }): Reply => ({ kind: 'done', result }), failureOf)
       .finally(() => clearInterval(timer));
     this.#apply(finishUpdate(this.shop, update, reply, INSTRUCTIONS));

@@ -11,7 +11,9 @@ import {
   chosenDelivery,
   dishCount,
   INVALID_TIP,
+  needsAddress,
   noticeOf,
+  orderFacts,
   quantityOf,
   shortageText,
   withQuantity,
@@ -24,16 +26,24 @@ export function ShopView({ client }: { client: PageClient }) {
   const driver = useMemo(() => new ShopDriver(client, () => redraw(null)), [client]);
   useEffect(() => driver.start(), [driver]);
   const { answers, isNoticeAtDetails } = driver.shop;
+  // The form follows the saved details until the user types.
+  const [typed, setTyped] = useState<Texts | null>(null);
+  useEffect(() => setTyped(null), [client.user]);
+  const saved = answers.details ? pick(answers.details) : NO_TEXTS;
+  const texts = typed ?? saved;
+  const save = async (): Promise<void> => {
+    if (await driver.send({ kind: 'register' }, texts))
+      setTyped((now) => (now === typed ? null : now));
+  };
   return (
     <div class="shop">
       <MenuView driver={driver} />
       <div class="side">
-        <CheckoutView driver={driver} />
-        <DetailsView
-          key={client.user}
-          details={answers.details ?? null}
-          onSave={(details) => driver.send({ kind: 'register' }, details)}
-        >
+        <CheckoutView
+          driver={driver}
+          isUnsaved={FIELDS.some(([name]) => texts[name] !== saved[name])}
+        />
+        <DetailsView texts={texts} onInput={setTyped} onSave={save}>
           {isNoticeAtDetails ? <NoticeView driver={driver} /> : null}
         </DetailsView>
         <OrdersView driver={driver} />
@@ -91,13 +101,15 @@ function MenuView({ driver }: { driver: ShopDriver }) {
   );
 }
 
-function CheckoutView({ driver }: { driver: ShopDriver }) {
+function CheckoutView({ driver, isUnsaved }: { driver: ShopDriver; isUnsaved: boolean }) {
   const { shop } = driver;
   const { cart } = shop;
   const { menu = [], deliveries = [], cost } = shop.answers;
   const delivery = chosenDelivery(shop);
   const bill = billOf(shop);
   const checkout = checkoutOf(shop);
+  const recipient = delivery !== null && needsAddress(delivery) ? shop.answers.details : null;
+  const awaitsSave = isUnsaved && recipient != null;
   return (
     <section class="card cart" id="order" aria-label="Cart">
       <header>
@@ -110,7 +122,8 @@ function CheckoutView({ driver }: { driver: ShopDriver }) {
         <form
           onSubmit={(event) => {
             event.preventDefault();
-            if (checkout.kind === 'ready') void driver.send(checkout.update, checkout.args);
+            if (checkout.kind === 'ready' && !awaitsSave)
+              void driver.send(checkout.update, checkout.args);
           }}
         >
           <table>
@@ -165,7 +178,19 @@ function CheckoutView({ driver }: { driver: ShopDriver }) {
               Delivery needs an address. Save your details below, or choose collect.
             </p>
           ) : null}
-          <button type="submit" class="main" disabled={checkout.kind !== 'ready'}>
+          {awaitsSave ? (
+            <p class="trouble">Your details have changed. Save them below before you order.</p>
+          ) : null}
+          {recipient == null || awaitsSave ? null : (
+            <p>
+              To{' '}
+              <b>
+                {recipient.first} {recipient.last}
+              </b>
+              , {recipient.address}, {recipient.postcode}
+            </p>
+          )}
+          <button type="submit" class="main" disabled={checkout.kind !== 'ready' || awaitsSave}>
             Order{bill === null ? '' : ` for ${pounds(bill.total)}`}
           </button>
         </form>
@@ -197,7 +222,7 @@ function OrdersView({ driver }: { driver: ShopDriver }) {
       </header>
       {orders?.length === 0 ? <p class="hint">None yet.</p> : null}
       <ul>
-        {orders?.map(({ orderId, status, items: dishes, tip, total }) => (
+        {orders?.map(({ orderId, status, items: dishes, delivery, tip, total, ...stored }) => (
           <li key={orderId} class={status === 'cancelled' ? 'gone' : ''}>
             <div>
               <b>Order {orderId}</b> {status}
@@ -205,6 +230,7 @@ function OrdersView({ driver }: { driver: ShopDriver }) {
                 {dishes.map(({ name, quantity }) => `${quantity} × ${name}`).join(', ')}
                 {tip > 0 ? `, and a tip of ${pounds(tip)}` : ''}
               </small>
+              <small>{[delivery.delivery, ...orderFacts(stored)].join(' · ')}</small>
             </div>
             <span class="price">{pounds(total)}</span>
             {status === 'placed' ? (
@@ -286,21 +312,17 @@ type Texts = Readonly<Record<(typeof FIELDS)[number][0], string>>;
 const NO_TEXTS: Texts = { first: '', last: '', phone: '', postcode: '', address: '' };
 
 function DetailsView({
-  details,
+  texts,
+  onInput,
   onSave,
   children,
 }: {
-  details: Details | null;
-  onSave: (details: Texts) => Promise<boolean>;
+  texts: Texts;
+  onInput: (texts: Texts) => void;
+  onSave: () => Promise<void>;
   /** The result of saving. */
   children: ComponentChildren;
 }) {
-  // The form follows the saved details until the user types.
-  const [typed, setTyped] = useState<Texts | null>(null);
-  const texts = typed ?? (details === null ? NO_TEXTS : pick(details));
-  const save = async (): Promise<void> => {
-    if (await onSave(texts)) setTyped((now) => (now === typed ? null : now));
-  };
   return (
     <section class="card details" aria-label="Your details">
       <header>
@@ -309,7 +331,7 @@ function DetailsView({
       <form
         onSubmit={(event) => {
           event.preventDefault();
-          void save();
+          void onSave();
         }}
       >
         {FIELDS.map(([name, label, autocomplete]) => (
@@ -320,7 +342,7 @@ function DetailsView({
               autocomplete={autocomplete}
               required
               value={texts[name]}
-              onInput={(event) => setTyped({ ...texts, [name]: event.currentTarget.value })}
+              onInput={(event) => onInput({ ...texts, [name]: event.currentTarget.value })}
             />
           </label>
         ))}

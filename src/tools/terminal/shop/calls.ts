@@ -3,6 +3,7 @@
 import type { Arguments } from '../../../wire/messages.js';
 import { type Details, isPlaced, type Question } from '../../shop/answers.js';
 import {
+  argumentsFor,
   cancelQuestion,
   checkoutOf,
   type Failure,
@@ -139,7 +140,8 @@ export function saveDetails(state: State, shop: Shop): Step {
   return { state: withShop(next, { ...started, uneditedDetails }), requests };
 }
 
-function send(state: State, { operations }: Shop, update: ShopUpdate, args: Arguments): Step {
+function send(state: State, { operations }: Shop, update: ShopUpdate, given: Arguments): Step {
+  const args = argumentsFor(operations[update.kind], given);
   const pairs = Object.entries(args).map(
     ([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value)] as const,
   );

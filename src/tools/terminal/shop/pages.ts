@@ -8,6 +8,7 @@ import {
   chosenDelivery,
   dishCount,
   needsAddress,
+  orderFacts,
   quantityOf,
   shortageText,
 } from '../../shop/model.js';
@@ -272,11 +273,17 @@ function billPanel(shop: Shop, { columns, rows }: Size): Line[] {
 
 export const ordersPage: DrawPage = (_state, shop, left, right) => {
   const order = chosenOrder(shop);
+  const facts = (order === null ? [] : orderFacts(order)).flatMap((fact) =>
+    wrap(fact, right.columns, 'faint'),
+  );
   return {
     left: { title: 'my orders', lines: orderLines(shop, left) },
     right: {
       title: order === null ? 'order' : `order ${order.orderId}, ${order.status}`,
-      lines: order === null ? [] : billLines(order, right.columns, right.rows, new Map()),
+      lines:
+        order === null
+          ? []
+          : [...facts, ...billLines(order, right.columns, right.rows - facts.length, new Map())],
     },
   };
 };

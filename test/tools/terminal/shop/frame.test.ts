@@ -111,16 +111,19 @@ const ORDERING = `
  user alice │ level auto → fresh │ copies 2 │ seen forced:3 rm-1:2
  Enter choose  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
 
+/** The test's stamps are at time 0, which the screen shows in the local zone. */
+const PLACED_AT = new Date(0).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+
 const ORDERS = `
  We are open
   1 menu   2 checkout   3 my orders   4 my details            the cart is empty
 ┌─ 3 my orders ────────────────────────────────┐┌─ order 2, placed ────────────┐
-│ ▸ 2      placed     1 dish         £9.99     ││1 × Tomato Soup          £4.50│
-│   1      cancelled  6 dishes      £61.44     ││delivery: express        £5.49│
+│ ▸ 2      placed     1 dish         £9.99     ││${PLACED_AT.padEnd(30)}│
+│   1      cancelled  6 dishes      £61.44     ││to The Deanery, Oxford, OX1   │
+│                                              ││1DP                           │
+│                                              ││1 × Tomato Soup          £4.50│
+│                                              ││delivery: express        £5.49│
 │                                              ││total                    £9.99│
-│                                              ││                              │
-│                                              ││                              │
-│                                              ││                              │
 │                                              ││                              │
 │                                              ││                              │
 │                                              ││                              │

@@ -14,11 +14,13 @@ describe('an order', () => {
     const customer = await readyToOrder();
     customer.isHeld = true;
     customer.press('enter', 'enter', 'enter');
-    expect(customer.waiting).to.deep.equal(['order']);
-    expect(customer.argumentsOf('order')).to.deep.equal({
+    expect(customer.waiting).to.deep.equal(['checkout']);
+    expect(customer.argumentsOf('checkout')).to.deep.equal({
       items: [{ item: 'soup', quantity: 2 }],
       delivery: 'standard',
       tip: 0,
+      postcode: 'OX1 1DP',
+      address: 'The Deanery, Oxford',
     });
     customer.answer();
     expect(customer.screen).to.include('Order 1 is placed: £11.99 in total.');
@@ -30,7 +32,7 @@ describe('an order', () => {
       .to.match(/orderId +1/)
       .and.match(/total +1199/);
     expect(customer.state.exchanges[0]?.request).to.equal(
-      `order items='[{"item":"soup","quantity":2}]' delivery=standard tip=0`,
+      `checkout items='[{"item":"soup","quantity":2}]' delivery=standard tip=0 postcode='OX1 1DP' address='The Deanery, Oxford'`,
     );
   });
 
@@ -66,7 +68,7 @@ describe('an order', () => {
     const customer = await readyToOrder();
     customer.isHeld = true;
     customer.press('enter');
-    customer.fail('order', TIMEOUT);
+    customer.fail('checkout', TIMEOUT);
     expect(customer.screen).to.include('It is not known whether the order was placed: press 3');
     expect(cartOf(customer)).to.deep.equal({ soup: 2 });
     expect(customer.waiting).to.deep.equal(['menu', 'orders', 'cost']);
@@ -78,7 +80,7 @@ describe('an order', () => {
     const customer = await readyToOrder();
     customer.isHeld = true;
     customer.press('enter');
-    for (const name of ['order', 'menu', 'orders', 'cost']) customer.fail(name, TIMEOUT);
+    for (const name of ['checkout', 'menu', 'orders', 'cost']) customer.fail(name, TIMEOUT);
     expect(customer.screen).to.include('It is not known whether the order was placed');
   });
 });
