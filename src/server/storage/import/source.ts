@@ -6,6 +6,7 @@ import type { Edition } from '../../../platform/ports/database.js';
 import type { Source, SourceRow } from '../../../platform/ports/source.js';
 import type { FoundFiles } from './files.js';
 import { filesOfFolder } from './find.js';
+import { notingOddRows } from './odd-rows.js';
 import { sqliteRows } from './sqlite-rows.js';
 import { type ImportSummary, tableIn } from './summary.js';
 import { tableRows } from './table-rows.js';
@@ -32,7 +33,8 @@ export async function importSourceOf(
   return {
     ...text,
     notice,
-    rows: (file, ...rest) => summary.counted(file, text.rows(file, ...rest), 1),
+    rows: (file, ...rest) =>
+      summary.counted(file, notingOddRows(file, text.rows(file, ...rest), notice), 1),
     plainRows: (file, separator) => summary.counted(file, text.plainRows(file, separator)),
     sqliteRows(file, table) {
       const onTables = (tables: readonly string[]): void => summary.noteTables(file, tables);
