@@ -134,6 +134,13 @@ describe('mistakes in docs/reference/errors.md', () => {
     expect(logOf('lookOutside')).to.equal('');
   });
 
+  it('names the right form of a schema that is a string', () => {
+    const schema = 'CREATE TABLE notes (id TEXT PRIMARY KEY) WITHOUT ROWID';
+    const tables = { items: { key: { id: z.string() } } };
+    expect(serviceWith({ schema, tables }).warnings.join()).to.include('write schema: { forced:');
+    expect(() => serviceWith({ schema, tables: {} })).to.throw('write schema: { forced:');
+  });
+
   it('warns of operations that cannot run', () => {
     const updates = { b: { ...OPERATION, ordring: 'causal', apply: () => {} }, c: CAUSAL };
     expect(serviceWith({ queries: { a: OPERATION }, updates }).warnings).to.deep.equal([

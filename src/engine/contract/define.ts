@@ -84,7 +84,7 @@ import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
 import { ForeignKeys } from '../sql/foreign-keys.js';
 import { Migrations } from '../sql/migrations/migrations.js';
 import { quotedTextInSchema } from '../sql/mistakes.js';
-import { schemaHashOf, tablesOf } from '../sql/schema.js';
+import { SCHEMA_AS_TEXT, schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { StatementGuard } from '../sql/statement-guard.js';
 import { tieWarner } from '../sql/tied-rows.js';
@@ -424,6 +424,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       ...foreignKeys.warnings,
       ...edition.warnings,
       ...limits.warnings,
+      ...(typeof definition.schema === 'string' ? [SCHEMA_AS_TEXT] : []),
       ...incompleteWarnings(queries, updates),
       ...ignoredRuleWarnings(definition),
       ...ignoredNeedsWarnings(definition, scopesByName),

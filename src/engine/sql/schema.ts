@@ -45,7 +45,9 @@ export function tablesOf(
   }
   assert(
     tables.size > 0,
-    `the schema of ${service} makes no table: give it \`causal\` or \`forced\` or both, or declare \`tables\``,
+    typeof schema === 'string'
+      ? SCHEMA_AS_TEXT
+      : `the schema of ${service} makes no table: give it \`causal\` or \`forced\` or both, or declare \`tables\``,
   );
   return tables;
 }
@@ -175,3 +177,6 @@ export function schemaHashOf(
   const hash = digestOf(new TextEncoder().encode(JSON.stringify([name, version, ...made])));
   return OF_FIRST_RELEASE.get(hash) ?? hash;
 }
+
+export const SCHEMA_AS_TEXT =
+  "`schema` is a string, which creates no table: write schema: { forced: 'CREATE TABLE …' }, or { causal: … } for the tables of causal updates";
