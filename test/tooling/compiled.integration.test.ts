@@ -1,6 +1,6 @@
 /** The command starts with what V8 made of it when it was built, and without. */
 
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Finished, PROJECT, ProjectCopy } from './project-copy.js';
@@ -41,6 +41,10 @@ describe('the compiled command', () => {
     };
     // V8 refuses what was made with other flags as it refuses what another version made.
     await expectRefused(['--no-opt']);
+    for (const file of compiled.map((name) => copy.path(`${PROGRAM}/${name}`)))
+      writeFileSync(file, readFileSync(file).fill(0, 20 * 4096, 21 * 4096));
+    await expectRefused();
+    expect((await run([], ['--version'], 'expect')).status, 'the run has replaced it').to.equal(0);
     for (const name of compiled) copy.write(`${PROGRAM}/${name}`, 'not what V8 made');
     await expectRefused();
     for (const name of compiled) rmSync(copy.path(`${PROGRAM}/${name}`));

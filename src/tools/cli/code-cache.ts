@@ -5,8 +5,9 @@
 
 import { accessSync, constants, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { cachedDataVersionTag } from 'node:v8';
+import { cachedDataVersionTag, setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
+import { crc32 } from 'node:zlib';
 
 /** Each kind of process runs other code. Until it has its own cache, it uses the next cache of its list. */
 const KINDS_BY_COMMAND = new Map([
@@ -31,7 +32,7 @@ export class CachedBundle {
   constructor(file: string, command: string) {
     const kinds = KINDS_BY_COMMAND.get(command) ?? ['client'];
     const files = kinds.map((kind) => `${file}.${kind}.${this.#tag}.${process.version}`);
-    const [found, cachedData] = firstReadable(files);
+    const [found, cachedData] = firstIntact(files);
     // The build escapes all that is not ASCII (scripts/bundle-checks.mjs). Decoding UTF-8 would take 20 ms longer.
     this.script = new Script(readFileSync(file, 'latin1'), {
       filename: file,
@@ -53,19 +54,34 @@ export class CachedBundle {
       return;
     }
     try {
-      // V8 verifies no checksum, so a power cut must not leave a file with holes.
-      writeFileSync(unfinished, this.script.createCachedData(), { flush: true });
+      const content = this.script.createCachedData();
+      writeFileSync(unfinished, Buffer.concat([content, checksumOf(content)]));
       renameSync(unfinished, this.#ownFile);
     } catch {
       rmSync(unfinished, { force: true });
     }
   }
+
+  /** From Node.js 24 on, `usePortablePowers` changes the tag. Only at the exit is it safe to undo that flag. */
+  saveAtExit(): void {
+    const hasPowerFlag = Number.parseInt(process.versions.node, 10) >= 24;
+    if (!this.#hasOwnCache && hasPowerFlag && currentTag() !== this.#tag)
+      setFlagsFromString('--use-std-math-pow');
+    this.save();
+  }
 }
 
-function firstReadable(files: readonly string[]): readonly [file?: string, content?: Buffer] {
+const CHECKSUM_BYTES = 4;
+
+/** V8 verifies no checksum, and crashes on a damaged cache. */
+const checksumOf = (content: Buffer): Buffer => Buffer.from(Uint32Array.of(crc32(content)).buffer);
+
+function firstIntact(files: readonly string[]): readonly [file?: string, content?: Buffer] {
   for (const file of files) {
     try {
-      return [file, readFileSync(file)];
+      const bytes = readFileSync(file);
+      const content = bytes.subarray(0, -CHECKSUM_BYTES);
+      if (checksumOf(content).equals(bytes.subarray(-CHECKSUM_BYTES))) return [file, content];
     } catch {
       continue;
     }

@@ -78,7 +78,7 @@ const optimize = (): void => {
 if (cacheMode !== 'keep') afterWarmUp(bundle.isServer, optimize);
 process.once('exit', (code) => {
   const hasRun = code === 0 && (!bundle.isServer || performance.now() > SERVER_RUN_MS);
-  if (hasRun || cacheMode === 'keep') bundle.save();
+  if (hasRun || cacheMode === 'keep') bundle.saveAtExit();
 });
 
 type ImportHere = (name: string) => Promise<unknown>;
