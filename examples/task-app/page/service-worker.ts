@@ -6,7 +6,7 @@ import { NavigationRoute, registerRoute } from 'workbox-routing';
 import { StaleWhileRevalidate } from 'workbox-strategies';
 
 declare const self: {
-  __WB_MANIFEST: { url: string; revision: string; isPublic: boolean }[];
+  __WB_MANIFEST: { url: string; revision: string; isPublic: boolean; stamp?: string }[];
   skipWaiting(): Promise<void>;
 };
 
@@ -21,20 +21,14 @@ const files = self.__WB_MANIFEST.map((file) => ({ ...file, url: encodeURI(`/${fi
 const builtFiles = files.filter(({ isPublic }) => !isPublic);
 const fileAt = (path: string) => files.find(({ url }) => url === path);
 
-/** Whether an index.html loads this build's script, and no file of another build. */
-function isOwnPage(html: string) {
-  const assets = html.match(/(?<=["'=])\/assets\/[^"'\s>?#]+/g) ?? [];
-  const scripts = builtFiles.filter(({ url }) => url.endsWith('.js'));
-  return assets.every(fileAt) && scripts.some(({ url }) => html.includes(url));
-}
-
 /**
  * Rejects an old page, and a page in place of a missing file. Workbox would keep either for good.
  * A hash would reject too much, because hosts recompress images and stamp scripts.
  */
 async function isOfThisBuild(path: string, response: Response) {
   if (!response.ok) return false;
-  if (path === '/index.html') return isOwnPage(await response.clone().text());
+  const stamp = fileAt(path)?.stamp;
+  if (stamp !== undefined) return (await response.clone().text()).includes(stamp);
   if (path.endsWith('.html') || !response.headers.get('content-type')?.includes('html'))
     return true;
   // Some hosts call every unknown type HTML.
