@@ -14,7 +14,8 @@ jobs:
     # .ci/run installs Debian's packages. Ubuntu has no package of Chromium.
     container:
       image: node:20-bookworm
-      options: --init --shm-size=8g
+      # Docker's own /dev/shm forbids programs, so .ci/run would not use it.
+      options: --init --tmpfs /dev/shm:rw,exec,size=8g
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
