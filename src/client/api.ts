@@ -322,7 +322,10 @@ export interface BackupClient extends InspectingClient {
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
   failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
   /** Enrols the branch `name` with this public key, or with null revokes its credential. */
-  setCredential(name: string, publicKey: string | null): Promise<MembersChange>;
+  setCredential(
+    name: string,
+    publicKey: string | null,
+  ): Promise<MembersChange & { readonly revokedKeys?: readonly string[] }>;
   /** Lists, resubmits or discards unsettled updates at the replica `name`. */
   unsettledAt(
     name: string,

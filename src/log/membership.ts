@@ -241,6 +241,12 @@ export class Membership {
     return this.#revoked.find((each) => each.publicKey === publicKey)?.name ?? null;
   }
 
+  revokedKeysOf(branch: Name): string[] {
+    return this.#revoked.flatMap(({ name, publicKey }) =>
+      name === branch ? (publicKey ?? []) : [],
+    );
+  }
+
   /** Recovery generation: 0 until a majority was lost for good (rules F). */
   get generation(): number {
     return this.#generations.length - 1;

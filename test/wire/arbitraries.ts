@@ -622,7 +622,12 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     name,
     force: fc.boolean(),
   }),
-  'members-changed': of('members-changed', { requestId, epoch: positive, message: text }),
+  'members-changed': of('members-changed', {
+    requestId,
+    epoch: positive,
+    message: text,
+    revokedKeys: maybe(fc.constant(['k'.repeat(43)])),
+  }),
   frontends: of('frontends', { frontends: addresses }),
 };
 

@@ -56,6 +56,9 @@ function isAnswered(turn: MembersTurn, { link, message, deadlineMs }: Credential
     requestId,
     epoch: membership.configuration.epoch,
     message: words,
+    ...(publicKey === null && {
+      revokedKeys: membership.revokedKeysOf(name).slice(-LIMITS.credentials),
+    }),
   });
   return true;
 }

@@ -14,6 +14,7 @@ import {
   nullable,
   oneOf,
   optional,
+  publicKey,
   requestId,
   since,
   text,
@@ -113,7 +114,13 @@ export const MEMBERSHIP_MESSAGES = {
   'set-credential': message(190, RELAYED_REQUEST, { requestId, ...CREDENTIAL }, { since: 8 }),
 
   /** The change is in force. An impossible change is declined like any other request. */
-  'members-changed': message(26, RELAYED_REPLY, { requestId, epoch: whole(1), message: longText }),
+  'members-changed': message(26, RELAYED_REPLY, {
+    requestId,
+    epoch: whole(1),
+    message: longText,
+    /** After a revocation: the newest revoked keys of that branch (rule M6). */
+    revokedKeys: since(10, optional(list(publicKey, LIMITS.credentials))),
+  }),
 
   /** Asks the replica `name` to replace its state with the state of `from` (rule C6). */
   rebuild: message(106, RELAYED_REQUEST, { requestId, name, from: name }, { since: 4 }),

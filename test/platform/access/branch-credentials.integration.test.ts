@@ -148,8 +148,8 @@ describe('a shop with a credential', function () {
 
   it('stays revoked in a restored cluster, which keeps the other credentials', async () => {
     await enrol('shop-2', path('shop-2.key'));
-    expect(await administer('retire', 'shop-1', '--revoke')).to.equal(
-      'the branch shop-1 is revoked and retired\n',
+    expect(await administer('retire', 'shop-1', '--revoke')).to.match(
+      /^the branch shop-1 is revoked and retired\n.*--cluster-key FILE.*\n# revoked branch shop-1 \S{43}\n$/,
     );
     await shop.untilSaid(/credential of shop-1 is revoked/);
     await administer('backup', path('backup'));
@@ -178,5 +178,27 @@ describe('a shop with a credential', function () {
     expect(await administer('enrol', 'shop-3', '--public-key=short')).to.include('43 characters');
     expect(await administer('enrol', 'shop-3', `--public-key=${publicKey}`)).to.include('enrolled');
     await untilSold(3);
+  });
+
+  it('stays out after the restore of a backup from before its revocation', async () => {
+    await administer('backup', path('before-theft'));
+    await stop(shop);
+    await administer('retire', 'shop-3', '--revoke', '--cluster-key', path('missing.key'));
+    const said = await administer('retire', 'shop-3', '--revoke', '--cluster-key', clusterKey);
+    expect(said).to.include('copy it to all voting members');
+    await stop(office);
+    await runCommand('restore', path('before-theft'), '--data', path('earlier'));
+    await openOffice('earlier');
+    shop = await serve(
+      'shop-3',
+      'shop-3',
+      path('shop-3.key'),
+      '--branch',
+      '--join',
+      peers,
+      '--client-listen',
+      atShop,
+    );
+    await shop.untilSaid(/credential of shop-3 is revoked/);
   });
 });

@@ -43,7 +43,11 @@ export class BranchDoor {
     const credentials = this.#init.credentials();
     if (credentials === null)
       return refuse(new HearsayError('UNAVAILABLE', `${own.name} does not serve yet`));
-    if (credentials.get(branch) !== publicKey) return refuse(notEnrolled(branch, publicKey));
+    if (
+      credentials.get(branch) !== publicKey ||
+      this.#init.announcement().revokedKeys.includes(publicKey)
+    )
+      return refuse(notEnrolled(branch, publicKey));
     connection.send(branchChallengeFrame(own));
     connection.onFrame = (frame) => {
       const knownDigest = readBranchProof(frame, ends, publicKey);
@@ -52,10 +56,13 @@ export class BranchDoor {
           unauthorized(`the peer names the credential of ${branch}, and does not have it`),
         );
       const sent = this.#init.announcement();
+      if (sent.revokedKeys.includes(publicKey)) return refuse(notEnrolled(branch, publicKey));
       connection.send(welcomeFrame(ends, sent, knownDigest));
       // The branch dials again, and gets the new keys.
-      const bound = this.#check.bind(connection, ({ text }) =>
-        text === sent.text ? null : 'the keys or the revoked tokens have changed',
+      const bound = this.#check.bind(connection, ({ text, revokedKeys }) =>
+        text === sent.text && !revokedKeys.includes(publicKey)
+          ? null
+          : 'the keys or the revoked tokens have changed',
       );
       onAdmitted(new BranchConnection(bound, { branch, publicKey }));
     };

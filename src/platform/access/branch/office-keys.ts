@@ -6,6 +6,7 @@ import type { KeptText } from '../../ports/kept-text.js';
 import type { BranchCredential } from './credential.js';
 import { derivedPair, KEY_FORM, type KeyPair } from '../key-pairs.js';
 import { readSuccessions, type Succession } from './key-succession.js';
+import { readRevokedKeys } from './revoked-keys.js';
 import { readKeys } from '../shared-keys.js';
 import type { TokenKeys } from '../tokens.js';
 
@@ -30,6 +31,7 @@ export type OfficeKeys = z.output<typeof officeKeys>;
 export interface OfficeIdentity {
   readonly pairs: readonly KeyPair[];
   readonly successions: readonly Succession[];
+  readonly revokedKeys: readonly string[];
 }
 
 export interface Announcement extends OfficeIdentity {
@@ -40,6 +42,7 @@ export interface Announcement extends OfficeIdentity {
 export const readOfficeIdentity = (text: string, place: string): OfficeIdentity => ({
   pairs: readKeys(text, place).map((key) => derivedPair(key, 'office')),
   successions: readSuccessions(text),
+  revokedKeys: readRevokedKeys(text),
 });
 
 /** Returns a getter, whose value stays the same object until one of its sources changes. */

@@ -2,12 +2,13 @@ import { HearsayError } from '../../../base/errors.js';
 import type { BackupClient, ClusterStatus, MembersChange } from '../../../client/api.js';
 import { awaitedNote } from '../../../client/status/member-notes.js';
 import { printable } from '../../../base/text/printable.js';
-import { argument, toggle } from '../../../platform/flags/options.js';
+import { argument, flag, toggle } from '../../../platform/flags/options.js';
 import { processName } from '../../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../../cli/command.js';
 import { changeMembers, CLUSTER } from '../../cli/reach.js';
 import type { Surroundings } from '../../cli/surroundings.js';
 import { isConfirmed } from '../confirmation.js';
+import { noteRevocation } from './note-revocation.js';
 
 export const retireCommand = command({
   about: 'removes a running or dead replica or branch from the cluster for good',
@@ -26,13 +27,17 @@ export const retireCommand = command({
       '--revoke',
       "first revoke the branch's credential, for a stolen branch; implies --force",
     ),
+    clusterKey: flag(
+      '--cluster-key FILE',
+      'with --revoke: the key file of the voting members, which then keeps the branch out after a restore too',
+    ).defaultFrom('HEARSAY_CLUSTER_KEY'),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
   },
 
-  run({ name, force, revoke, cluster, json }, surroundings) {
+  run({ name, force, revoke, clusterKey, cluster, json }, surroundings) {
     return changeMembers({ cluster, json }, surroundings, async (client) => {
-      if (revoke) return revokeBranch(client, name, surroundings);
+      if (revoke) return revokeBranch(client, name, clusterKey, surroundings);
       const before = await client.status();
       await checkHeldUpdates(client, before, name, surroundings);
       const warning = lastCopyWarning(before, name);
@@ -59,19 +64,18 @@ export const retireCommand = command({
 async function revokeBranch(
   client: BackupClient,
   name: string,
-  { stderr }: Surroundings,
+  keyFile: string | null,
+  surroundings: Surroundings,
 ): Promise<MembersChange> {
-  const revocation = await client.setCredential(name, null);
+  const { stderr } = surroundings;
+  const { revokedKeys = [], ...revocation } = await client.setCredential(name, null);
+  for (const line of await noteRevocation(name, revokedKeys, keyFile, surroundings))
+    stderr.write(`${printable(line)}\n`);
   const { members } = await client.status();
   const away = members.filter(({ id }) => id === null).map((member) => member.name);
   if (away.length > 0)
     stderr.write(
       `warning: ${away.join(', ')} did not answer, and may admit ${name} until they reach the other members again\n`,
-    );
-  // A script may compare the whole output.
-  if (stderr.isTTY === true)
-    stderr.write(
-      `take a new backup, because an office that is restored from an earlier one admits ${name}\n`,
     );
   try {
     const retirement = await client.retire(name, { force: true });
