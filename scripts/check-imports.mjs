@@ -43,7 +43,8 @@ const MAY_IMPORT = {
 
   engine: `${FORMATS} platform node zod sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string`,
   // Kysely is optional, so only `hearsay/kysely` may load it.
-  'engine/typed': 'base platform/ports engine zod kysely',
+  'engine/typed': 'base platform/ports engine compat/typed zod kysely',
+  'compat/typed': 'base engine kysely',
   // The compiler loads only if two machines round differently.
   'engine/environment/math-uses': 'engine node esbuild',
   services: 'base platform/ports engine zod postcode',
@@ -70,6 +71,7 @@ const MAY_IMPORT = {
  */
 const FENCES = {
   'compat/device': { guesses: 'device/local-service' },
+  'compat/typed': { 'released-writers': 'engine/typed/run', 'plugin-trials': 'engine/typed/run' },
 };
 
 /** The package's entry points and the rest of the laboratory may import anything. */

@@ -16,6 +16,7 @@ import { changeRows, readRows } from './engine/typed/run.js';
 import type { KyselyTables } from './engine/typed/table-types.js';
 import type { Database } from './platform/ports/database.js';
 
+export { keepsRows } from './engine/typed/plugins.js';
 export type { KyselyTables };
 
 export interface TypedTables<Tables extends TableDefinitions, Sql extends Schema> {
@@ -53,12 +54,9 @@ export function withKysely<
     schema,
     kysely: newKysely(declared, declaredDefaults(schema)),
     all: <Row>(db: Database, statement: Compilable<Row>) =>
-      readRows(db, statement, declared, (sql, values) => db.all(sql, values)) as Simplify<Row>[],
+      readRows(db, statement, declared, 'all') as Simplify<Row>[],
     get: <Row>(db: Database, statement: Compilable<Row>) =>
-      readRows(db, statement, declared, (sql, values) => {
-        const row = db.get(sql, values);
-        return row === undefined ? [] : [row];
-      })[0] as Simplify<Row> | undefined,
+      readRows(db, statement, declared, 'first')[0] as Simplify<Row> | undefined,
     run: changeRows,
   };
 }

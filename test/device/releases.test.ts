@@ -245,7 +245,7 @@ describe('the rows on a device, after a release', function () {
         version,
         migrations: version > 1 ? { 2: renames.join(';') } : {},
       },
-      tables: { [table]: { key: { ws: text, [id]: text }, counters: [n] } } as TableDefinitions,
+      tables: { [table]: { key: { ws: text, [id]: text }, counters: [n] } },
       scopes: { workspace: { by: ['ws'], tables: [table], queries: ['all'], allow: () => true } },
       queries: {
         all: {

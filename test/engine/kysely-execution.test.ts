@@ -21,8 +21,9 @@ import { z } from 'zod';
 import { defineService } from '../../src/engine/contract/define.js';
 import { countStoppedCall } from '../../src/engine/environment/stopped-calls.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { withKysely } from '../../src/kysely.js';
+import { keepsRows, withKysely } from '../../src/kysely.js';
 import type { Database, SqlValue } from '../../src/platform/ports/database.js';
+import { collectingConditions, type Condition } from '../../src/engine/sql/running-calls.js';
 
 const tree = z.object({
   open: z.boolean(),
@@ -368,7 +369,22 @@ describe('the rows of typed statements', () => {
     }
   });
 
-  it('fail a check if a plugin might have changed them, and still answer a query', () => {
+  /** Runs a check as a replica does, and resolves with its rows or its error's message. */
+  async function decidedOn(statement: Compilable): Promise<unknown> {
+    const conditions: Condition[] = [];
+    try {
+      const rows = collectingConditions(
+        (each) => void conditions.push(each),
+        () => rowsOf(statement, 'check'),
+      );
+      for (const condition of conditions) await condition();
+      return rows;
+    } catch (error) {
+      return String(error);
+    }
+  }
+
+  it('fail a check if a plugin changes them, and still answer a query', async () => {
     const pluginOf = (transformResult: KyselyPlugin['transformResult']): KyselyPlugin => ({
       transformQuery: ({ node }) => node,
       transformResult,
@@ -428,16 +444,15 @@ describe('the rows of typed statements', () => {
     ];
     const logger = pluginOf(async (args) => {
       log.push(args.queryId, args.result.rows.length, JSON.stringify(args.result.rows));
-      console.debug('rows', args.result.rows);
       return args.result;
     });
     const words = people.select('word');
     for (const plugin of changing) {
-      expect(() => rowsOf(words.withPlugin(plugin), 'check')).to.throw(
-        'transformResult does not run',
+      expect(await decidedOn(words.withPlugin(plugin))).to.include(
+        'change the rows in the service',
       );
       expect(rowsOf(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
-      expect(rowsOf(words.where('id', '=', '').withPlugin(plugin), 'check')).to.deep.equal([]);
+      expect(await decidedOn(words.where('id', '=', '').withPlugin(plugin))).to.deep.equal([]);
       expect(rowsOf(seats.select('n').withPlugin(plugin), 'apply')).to.deep.equal([{ n: 15 }]);
     }
     const measure = (rows: readonly object[]) => log.push(rows.flatMap(Object.keys).length);
@@ -468,20 +483,18 @@ describe('the rows of typed statements', () => {
         await Promise.resolve(log.push(args.result.rows.length));
         return { ...args.result };
       }),
-    ];
-    for (const plugin of harmless)
-      expect(rowsOf(words.withPlugin(plugin), 'check')).to.deep.equal(rowsOf(words));
-    const undecidable = [
       pluginOf(async ({ result }) => {
         await Promise.resolve(measure(result.rows));
         return result;
       }),
       pluginOf(async (args) => await logger.transformResult(args)),
     ];
-    for (const plugin of undecidable) {
-      expect(() => rowsOf(words.withPlugin(plugin), 'check')).to.throw('does not run');
-      expect(rowsOf(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
-    }
+    for (const plugin of harmless)
+      expect(await decidedOn(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
+    expect(() => rowsOf(words.withPlugin(logger), 'check'), 'a host that cannot wait').to.throw(
+      'keepsRows',
+    );
+    expect(rowsOf(words.withPlugin(keepsRows(logger)), 'check')).to.deep.equal(rowsOf(words));
   });
 
   const city = pathOf('card', '->', ['home', 'city']);

@@ -375,8 +375,13 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     claims: Claims | undefined,
   ): CallerContext {
     if (permissions === null) return { user, claims: NO_CLAIMS };
-    const readable = guard.openToDecide(db, 'authorize');
-    return { user, claims: permissions.admit(readable, { operation, kind, args, user }, claims) };
+    const call = { operation, kind, args, user };
+    return {
+      user,
+      claims: guard.decide(db, 'authorize', (readable) =>
+        permissions.admit(readable, call, claims),
+      ),
+    };
   }
 
   function answerOf(
@@ -403,7 +408,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
         users.check(scope.name, user);
       const args = scope.fieldsOf(prefix);
       const context = admitted(db, { name: scope.name, kind: 'query' }, args, user, claims);
-      const verdict = scope.allow(guard.openToDecide(db, `allow of ${scope.name}`), args, context);
+      const verdict = guard.decide(db, `allow of ${scope.name}`, (readable) =>
+        scope.allow(readable, args, context),
+      );
       expectAllowed(scope.name, verdict);
       // A rule may change a query's arguments, but the device would get the rows of the unchanged prefix.
       assert(
@@ -482,7 +489,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     check(db, operation, args, user, claims) {
       const { definition: update, description } = known(updates, operation);
       const context = admitted(db, description, args, user, claims);
-      const refusal = update.check?.(guard.openToDecide(db, operation), args, context);
+      const refusal = guard.decide(db, operation, (readable) =>
+        update.check?.(readable, args, context),
+      );
       if (refusal === undefined) return undefined;
       expectSynchronous(operation, refusal);
       assert(

@@ -37,7 +37,7 @@ import {
   unsettledCall,
 } from './functions.js';
 import { explain, functionOf, type Instruction } from './program.js';
-import { runAsWriter } from './running-writer.js';
+import { runAsDecider, runAsWriter } from './running-calls.js';
 import type { ServiceTables } from './schema.js';
 import {
   type Analysis,
@@ -135,10 +135,10 @@ export class StatementGuard {
   }
 
   /** Like `open` for reading, for a function that admits or refuses a request. */
-  openToDecide(db: Database, operation: string): Required<Database> {
+  decide<Result>(db: Database, operation: string, use: (guarded: Database) => Result): Result {
     const guarded = this.#open(db, 'read', operation);
     guarded.decides = true;
-    return guarded;
+    return runAsDecider(guarded, () => use(guarded));
   }
 
   /**

@@ -125,19 +125,7 @@ function decodedText(
   return stored;
 }
 
-/** Decodes a row as release 0.3.0 did, by the first encoded alternative of each column. Logged updates replay through this. */
-export function decodeRowAsReleased(row: Row, columns: Columns): void {
-  for (const [name, encoding] of columns) {
-    const [form, stored] = [encoding.find(isEncoded), row[name]];
-    if (form === undefined || stored === null || stored === undefined) continue;
-    if (form.kind === 'boolean') row[name] = Boolean(stored);
-    else if (typeof stored === 'string') row[name] = parsed(name, stored);
-    if (form.kind !== 'rows') continue;
-    for (const inner of [row[name]].flat()) decodeRowAsReleased(inner as Row, form.columns);
-  }
-}
-
-function parsed(column: string, stored: string): unknown {
+export function parsed(column: string, stored: string): unknown {
   const value = jsonIn(stored);
   if (value !== undefined) return value;
   throw new InvariantError(

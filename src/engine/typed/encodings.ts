@@ -124,15 +124,6 @@ export const encodingOfPart = (whole: Encoding, step: string): Encoding =>
     });
   });
 
-/** Release 0.3.0 decoded only a declared part whose alternatives are all booleans, or all arrays and objects. */
-export function releasedEncodingOfPart(whole: Encoding, step: string): Encoding {
-  const part = encodingOfPart(
-    whole.filter(({ kind }) => kind === 'json'),
-    step,
-  );
-  return part.every(({ kind }) => kind === part[0]?.kind) ? part : UNKNOWN;
-}
-
 function partsOf(shape: JsonShape, step: string): (JsonShape | boolean | undefined)[] {
   const { properties = {}, patternProperties = {}, prefixItems = [], items } = shape;
   if (shape.type === 'array') {

@@ -179,7 +179,7 @@ class PathValues {
     const name = operationOf(node);
     if (name.startsWith('json')) return this.#children(node, 'json');
     if (use === 'value' || !this.#hasPath(node)) return this.#children(node, 'value');
-    const choices = choicesOf(node, {});
+    const choices = choicesOf(node);
     const parts = partsOf(this.#encodingOf(node));
     const isQuotable = parts.every(({ kind }) => ['number', 'text', 'unknown'].includes(kind));
     if (/^(?:min|max)$/.test(name) && isQuotable)

@@ -3,8 +3,10 @@
 import {
   CamelCasePlugin,
   type ConnectionProvider,
+  DeduplicateJoinsPlugin,
   DefaultQueryExecutor,
   type DialectAdapter,
+  HandleEmptyInListsPlugin,
   type KyselyPlugin,
   type OperationNode,
   ParseJSONResultsPlugin,
@@ -12,12 +14,13 @@ import {
   type QueryId,
   type RootOperationNode,
   type UnknownRow,
+  WithSchemaPlugin,
 } from 'kysely';
-import { jsonIn, orElse } from '../../base/or-else.js';
-import { isContainer, isSame } from '../../base/json/same-values.js';
+import { jsonIn } from '../../base/or-else.js';
+import { isContainer } from '../../base/json/same-values.js';
 import { type Columns, nestedColumnsOf, type TableColumns } from './encodings.js';
-import { continuesLater, onlyObserves, onlyReturnsResult, sourceOf } from './plugin-source.js';
 import { resultColumnsOf } from './result-columns.js';
+import { assert } from '../../base/assert.js';
 
 interface Transformation {
   readonly written: OperationNode;
@@ -95,58 +98,50 @@ const lostNames = (written: Columns, returned: Columns): string[] =>
 export const SKIPPED_PLUGIN =
   "a plugin's transformResult does not run: remove it, and change the rows in the service";
 
-const skippedPluginsOf = (statement: OperationNode): KyselyPlugin[] =>
-  (transformations?.get(statement)?.plugins ?? []).filter(
+export const UNDECLARED_PLUGIN =
+  "a plugin's transformResult cannot change rows in a service: pass the plugin through keepsRows of 'hearsay/kysely' if it changes none, or else change them in the service";
+
+const declared = new WeakSet<KyselyPlugin>();
+
+/** Declares that a plugin's `transformResult` leaves the rows as they are, and returns the plugin. A service then skips that function. */
+export function keepsRows<Plugin extends KyselyPlugin>(plugin: Plugin): Plugin {
+  assert(typeof plugin?.transformQuery === 'function', 'keepsRows takes a plugin of Kysely');
+  declared.add(plugin);
+  return plugin;
+}
+
+const isOneOf = (plugin: KyselyPlugin, ...known: { prototype: KyselyPlugin }[]): boolean =>
+  known.some(({ prototype }) => plugin.transformResult === prototype.transformResult);
+
+/** The plugins of a statement that may change its rows. */
+export interface ResultPlugins {
+  readonly queryId: QueryId;
+  readonly known: readonly KyselyPlugin[];
+  readonly unknown: readonly KyselyPlugin[];
+}
+
+export function resultPluginsOf(statement: OperationNode): ResultPlugins | undefined {
+  const transformation = transformations?.get(statement);
+  if (transformation === undefined) return undefined;
+  const all = transformation.plugins.filter(
     (plugin) =>
-      typeof plugin.transformResult === 'function' && !onlyReturnsResult(sourceOf(plugin)),
+      typeof plugin.transformResult === 'function' &&
+      !declared.has(plugin) &&
+      !isOneOf(plugin, DeduplicateJoinsPlugin, HandleEmptyInListsPlugin, WithSchemaPlugin),
   );
+  const known = all.filter((plugin) => isOneOf(plugin, CamelCasePlugin, ParseJSONResultsPlugin));
+  return {
+    queryId: transformation.queryId,
+    known,
+    unknown: all.filter((plugin) => !known.includes(plugin)),
+  };
+}
 
-/** Whether a plugin of the statement does anything with its result. */
-export const skipsPlugin = (statement: OperationNode): boolean =>
-  skippedPluginsOf(statement).length > 0;
-
-/** Returns false only if the statement's plugins would have left these decoded rows as they are. */
-export const pluginsMayChange = (statement: OperationNode, rows: readonly UnknownRow[]): boolean =>
-  rows.length > 0 && skippedPluginsOf(statement).some((each) => mayChange(each, statement, rows));
-
-function mayChange(
-  plugin: KyselyPlugin,
-  statement: OperationNode,
+/** `renamingIn` finds what `CamelCasePlugin` would change. */
+export const knownPluginsChange = (
+  { known }: ResultPlugins,
   rows: readonly UnknownRow[],
-): boolean {
-  const isInheritedFrom = ({ prototype }: { prototype: KyselyPlugin }): boolean =>
-    plugin.transformResult === prototype.transformResult;
-  // `renamingIn` finds what this plugin would change.
-  if (isInheritedFrom(CamelCasePlugin)) return false;
-  if (isInheritedFrom(ParseJSONResultsPlugin)) return hasJsonText(rows);
-  const source = sourceOf(plugin);
-  if (onlyObserves(source)) return false;
-  const queryId = transformations?.get(statement)?.queryId;
-  return queryId === undefined || continuesLater(source) || !keepsRows(plugin, queryId, rows);
-}
-
-/** Runs a plugin on a copy of the rows. Its promise cannot be read in time, so the trial compares the lists that it derives. */
-function keepsRows(plugin: KyselyPlugin, queryId: QueryId, rows: readonly UnknownRow[]): boolean {
-  const derived: UnknownRow[][] = [];
-  // `map`, `filter` and their like construct their result with the list's own class.
-  class TracedRows extends Array<UnknownRow> {
-    constructor(length = 0) {
-      super(length);
-      derived.push(this);
-    }
-  }
-  const result = { rows: TracedRows.from(structuredClone(rows)) };
-  let isReturned = false;
-  // A promise reads `then` of its value at once. Nothing else shows that value without waiting.
-  // oxlint-disable-next-line unicorn/no-thenable -- the getter returns undefined
-  Object.defineProperty(result, 'then', { get: () => void (isReturned = true) });
-  derived.length = 0;
-  const returned: unknown = orElse(() => plugin.transformResult({ queryId, result }), null);
-  const isKept = (list: readonly UnknownRow[]): boolean => isSame(Array.from(list), rows);
-  if (isReturned || returned === result) return isKept(result.rows);
-  Promise.resolve(returned).catch(() => {});
-  return derived.length > 0 && [result.rows, ...derived].every(isKept);
-}
+): boolean => known.some((plugin) => isOneOf(plugin, ParseJSONResultsPlugin)) && hasJsonText(rows);
 
 const hasJsonText = (value: unknown): boolean =>
   typeof value === 'string'

@@ -42,7 +42,6 @@ import {
   hasKind,
   needsDecoding,
   NUMBER,
-  releasedEncodingOfPart,
   type TableColumns,
   TEXT,
   UNKNOWN,
@@ -61,16 +60,44 @@ interface Source {
   readonly columns: Columns;
 }
 
+/** The steps in which `apply` and `seed` of earlier editions trace a column differently. */
+export interface Tracing {
+  /** Whether the right side of this set operation supplies values. */
+  readonly suppliesValues: (operator: string) => boolean;
+  readonly followsRecursion: boolean;
+  /** Narrows the arguments of a function that returns one of them. */
+  readonly choicesAmong: (args: readonly OperationNode[], name: string) => readonly OperationNode[];
+  readonly encodingOfPart: typeof encodingOfPart;
+  /** Returns the encoding of a path with `->`. */
+  readonly encodingOfJson: (whole: Encoding, part: Encoding, isEmbedded: boolean) => Encoding;
+  /** Whether `json_object` embeds the JSON of this argument. */
+  readonly embeds: (value: OperationNode) => boolean;
+}
+
+const EXACT: Tracing = {
+  suppliesValues: (operator) => operator === 'union',
+  followsRecursion: true,
+  choicesAmong: (args, name) =>
+    args.filter((_, at) => CHOOSING_FUNCTIONS.get(name)?.(at, args.length)),
+  encodingOfPart,
+  encodingOfJson(whole, part, isEmbedded) {
+    const isOfRows = hasKind(whole, 'rows');
+    if (!isEmbedded) return [{ kind: 'extracted', part, isOfRows, isPath: true }];
+    return isOfRows ? part : [...part.filter((form) => !needsDecoding(form)), ...UNKNOWN];
+  },
+  embeds: () => true,
+};
+
 interface Reading {
   /** The declared tables and the common table expressions. */
   readonly tables: TableColumns;
-  /** Finds the encodings that release 0.3.0 found, for `apply` and `seed`. */
-  readonly asReleased?: boolean;
+  readonly tracing?: Tracing;
   /** Returns a statement or subquery as it was before the plugins. */
   readonly writtenOf?: (statement: OperationNode) => OperationNode;
 }
 
 interface Scope extends Reading {
+  readonly tracing: Tracing;
   /** The sources of the innermost statement come first. */
   readonly sources: readonly Source[];
   /** The expression is an argument of `json_object`, which embeds the result of `->` as a value. */
@@ -106,7 +133,7 @@ const NESTED_ROWS = /^\(select (?:coalesce\(json_group_array\()?json_object\($/;
 
 /** Throws InvariantError if two columns have the same name. */
 export function resultColumnsOf(statement: OperationNode, reading: Reading): Columns {
-  return columnsOf(statement, { ...reading, sources: [] }, true);
+  return columnsOf(statement, { tracing: EXACT, ...reading, sources: [] }, true);
 }
 
 /** Returns the encoding of an expression anywhere in a statement. `ancestors` begins with that statement. */
@@ -115,7 +142,7 @@ export function encodingWithin(
   node: OperationNode,
   tables: TableColumns,
 ): Encoding {
-  let scope: Scope = { tables, sources: [] };
+  let scope: Scope = { tables, tracing: EXACT, sources: [] };
   for (const ancestor of ancestors) {
     if (!QueryNode.is(ancestor)) continue;
     const statement = ancestor as Clauses;
@@ -135,7 +162,7 @@ function columnsOf(node: OperationNode, outer: Scope, isReturned = false): Colum
     selectedBy(selection, own, scope),
   );
   for (const { operator, expression } of setOperations) {
-    if (operator !== 'union' && !scope.asReleased) continue;
+    if (!scope.tracing.suppliesValues(operator)) continue;
     const others = columnsOf(expression, around);
     columns = columns.map(([name, encoding], at) => [
       name,
@@ -176,7 +203,7 @@ function withCommonTables(statement: Clauses, outer: Scope): Scope {
   };
   for (const common of statement.with.expressions) {
     const { expression } = common;
-    if (statement.with.recursive !== true || scope.asReleased) {
+    if (statement.with.recursive !== true || !scope.tracing.followsRecursion) {
       define(common, expression);
       continue;
     }
@@ -226,7 +253,7 @@ function encodingOf(node: OperationNode, scope: Scope): Encoding {
   if (isTest(node)) return BOOLEAN;
   if (CastNode.is(node) && DataTypeNode.is(node.dataType))
     return encodingOfType(node.dataType.dataType);
-  const choices = choicesOf(node, scope);
+  const choices = choicesOf(node, scope.tracing);
   if (choices.length === 0) return RESULTS.get(operationOf(node)) ?? UNKNOWN;
   return choices.flatMap((choice) => (choice === undefined ? [] : encodingOf(choice, scope)));
 }
@@ -264,32 +291,26 @@ export function operationOf(node: OperationNode): string {
 /** Returns the expressions of which `node` yields one. */
 export function choicesOf(
   node: OperationNode,
-  scope: Pick<Reading, 'asReleased'>,
+  tracing = EXACT,
 ): readonly (OperationNode | undefined)[] {
   if (CaseNode.is(node)) return [...(node.when ?? []).map(({ result }) => result), node.else];
   if (!FunctionNode.is(node) && !AggregateFunctionNode.is(node)) return [];
   const args = FunctionNode.is(node) ? node.arguments : node.aggregated;
-  const isChoice = CHOOSING_FUNCTIONS.get(operationOf(node));
-  if (isChoice === undefined) return [];
-  if (scope.asReleased) return args.slice(operationOf(node) === 'iif' ? 1 : 0);
-  return args.filter((_, at) => isChoice(at, args.length));
+  const name = operationOf(node);
+  return CHOOSING_FUNCTIONS.has(name) ? tracing.choicesAmong(args, name) : [];
 }
 
 export const yieldsJson = ({ traversal }: JSONReferenceNode): boolean =>
   (JSONPathNode.is(traversal) ? traversal.inOperator : traversal.operator)?.operator === '->';
 
 function encodingOfPath(node: JSONReferenceNode, scope: Scope): Encoding {
-  if (scope.asReleased && yieldsJson(node)) return scope.isEmbedded ? UNKNOWN : ANY_JSON;
   const { reference, traversal } = node;
   const steps = JSONPathNode.is(traversal) ? traversal.pathLegs : traversal.values;
   const whole = encodingOf(reference, scope);
-  const part = steps
-    .map(({ value }) => String(value))
-    .reduce(scope.asReleased ? releasedEncodingOfPart : encodingOfPart, whole);
-  if (!yieldsJson(node)) return part;
-  const isOfRows = hasKind(whole, 'rows');
-  if (!scope.isEmbedded) return [{ kind: 'extracted', part, isOfRows, isPath: true }];
-  return isOfRows ? part : [...part.filter((form) => !needsDecoding(form)), ...UNKNOWN];
+  const part = steps.map(({ value }) => String(value)).reduce(scope.tracing.encodingOfPart, whole);
+  return yieldsJson(node)
+    ? scope.tracing.encodingOfJson(whole, part, scope.isEmbedded === true)
+    : part;
 }
 
 /** Recognizes `sql.ref`, `sql.lit` and the helpers for nested rows. Other raw SQL stays as SQLite returns it. */
@@ -312,7 +333,7 @@ function builtColumnsOf({ parameters }: RawNode, scope: Scope): Columns {
     const literal = at % 4 === 0 && RawNode.is(key) ? key.parameters[0] : undefined;
     const value = parameters[at + 2];
     if (literal === undefined || value === undefined || !ValueNode.is(literal)) return [];
-    const isEmbedded = !scope.asReleased || JSONReferenceNode.is(value);
+    const isEmbedded = scope.tracing.embeds(value);
     return [[String(literal.value), encodingOf(value, { ...scope, isEmbedded })]];
   });
 }

@@ -101,6 +101,7 @@ export function assemble(
   });
   const updates = { executed: 0 };
   const work = serviceWork(context, {
+    troubles,
     operations,
     standings,
     peers: rollout.peers,

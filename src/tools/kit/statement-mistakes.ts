@@ -16,6 +16,7 @@ import type { RandomUpdate } from './convergence/kit.js';
 import type { ProcessEnvironment } from './environment.js';
 import { clearTimers } from './leftover-trap.js';
 import { endsWithin } from './time-limit.js';
+import { ignoringConditions } from '../../engine/sql/running-calls.js';
 
 /** The latest updates lend their callers and arguments to the queries. */
 const LENDERS = 24;
@@ -103,7 +104,9 @@ function answers(
   try {
     const sample = sampleOf(service.schemaOf(query) ?? {}, args);
     const ask = () =>
-      service.query(database, query, service.parse('query', query, sample, user), user, claims);
+      ignoringConditions(() =>
+        service.query(database, query, service.parse('query', query, sample, user), user, claims),
+      );
     // The number may be a time. An array with an element for each second since then would be one step that nothing stops.
     if (hasGuessedNumber(sample)) atTime(GUESSED_NUMBER, query, ask);
     else ask();

@@ -1,12 +1,11 @@
 /** Answers queries and checks within their limits (rule A25). */
 
 import { bytesOf } from '../../../base/bytes.js';
-import { HearsayError, reasonOf } from '../../../base/errors.js';
+import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { SQL } from '../../../base/sql-query.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
-import { failureText } from '../../../base/text/failure-text.js';
 import { queryMsWithin } from '../../../base/service-limits.js';
 import type {
   Answer,
@@ -19,6 +18,8 @@ import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';
 import { DryRuns, type DryRunsInit } from './dry-runs.js';
 import { WatchBudget } from './watch-budget.js';
+import { collectingConditions, type Condition } from '../../../engine/sql/running-calls.js';
+import { declinedCall, HeldAnswers, type HeldAnswersInit } from './held-answers.js';
 
 type Read = Extract<ReplicaEffect, { kind: 'read' }>;
 
@@ -27,12 +28,6 @@ const EXECUTED: CallOutcome = { kind: 'executed' };
 const NO_VALUE: CallOutcome = { kind: 'value', value: null };
 
 const NO_DETAILS: RunDetails = {};
-
-const declinedCall = (error: HearsayError): CallOutcome => ({
-  kind: 'declined',
-  ...reasonOf(error),
-  message: failureText(error.message),
-});
 
 /** A group that is running, with its results so far. */
 interface RunningGroup {
@@ -68,7 +63,8 @@ function addWatched(group: RunningGroup, outcome: Outcome, details: RunDetails):
   addResult(group, outcome, details);
 }
 
-export interface QueryRunnerInit extends DryRunsInit {
+export interface QueryRunnerInit extends DryRunsInit, HeldAnswersInit {
+  readonly scheduler: HeldAnswersInit['scheduler'];
   readonly name: string;
   readonly service: Pick<
     ServiceState,
@@ -92,12 +88,14 @@ export class QueryRunner {
   #beganMs = 0;
   #group: RunningGroup | null = null;
   readonly #dryRuns: DryRuns;
+  readonly #answers: HeldAnswers;
   /** The answer to the check whose followers are in a dry run. */
   #held: Answer | null = null;
 
   constructor(init: QueryRunnerInit) {
     this.#init = init;
     this.#dryRuns = new DryRuns(init);
+    this.#answers = new HeldAnswers(init);
   }
 
   get #probation(): Probation {
@@ -108,12 +106,34 @@ export class QueryRunner {
   }
 
   run(read: Read): void {
-    const { service, links } = this.#init;
+    collectingConditions(
+      (condition) => this.#addCondition(read, condition),
+      () => this.#run(read),
+    );
+  }
+
+  #addCondition(read: Read, condition: Condition): void {
+    const at = this.#group?.read === read ? this.#group.outcomes.length : undefined;
+    const { operation } = read.query.calls?.[at ?? 0] ?? read.query;
+    this.#answers.add({
+      part: at ?? (this.#held === null ? 'whole' : 'followers'),
+      operation,
+      condition,
+    });
+  }
+
+  #run(read: Read): void {
+    const { service } = this.#init;
     const { link, query, basis } = read;
     if (query.calls !== undefined) return this.#runGroup(read, query.calls);
     const outcome = this.#postponementOf(link, query);
     if (outcome !== null)
-      return links.send(link, { kind: 'answer', requestId: query.requestId, outcome, ...basis });
+      return this.#answers.send(link, {
+        kind: 'answer',
+        requestId: query.requestId,
+        outcome,
+        ...basis,
+      });
     const refusal = this.#begin(link, query, query.timeoutMs);
     if (refusal !== null) return this.decline(read, refusal);
     if (query.burst !== undefined) return this.#checkBurst(read);
@@ -121,17 +141,17 @@ export class QueryRunner {
       const [answer, details] = service.watched(query.operation, () =>
         service.answer(query, basis),
       );
-      links.send(link, answer.kind === 'answer' ? Object.assign(answer, details) : answer);
-    } else links.send(link, service.answer(query, basis));
+      this.#answers.send(link, answer.kind === 'answer' ? Object.assign(answer, details) : answer);
+    } else this.#answers.send(link, service.answer(query, basis));
     this.#end(link, query);
   }
 
   #checkBurst({ link, query, basis, areExecuted = [] }: Read): void {
-    const { service, links } = this.#init;
+    const { service } = this.#init;
     const [answer, dependsOnState] = service.withDependence(() => service.answer(query, basis));
     this.#end(link, query);
     if (answer.kind !== 'answer' || answer.outcome.kind !== 'holds')
-      return links.send(link, answer);
+      return this.#answers.send(link, answer);
     this.#held = answer;
     this.#dryRuns.run(query, [...areExecuted, true].indexOf(true), dependsOnState);
     this.#sendHeld(link, answer);
@@ -139,12 +159,12 @@ export class QueryRunner {
 
   #sendHeld(link: LinkId, answer: Answer): void {
     this.#held = null;
-    this.#init.links.send(link, { cleared: this.#dryRuns.cleared, ...answer });
+    this.#answers.send(link, { cleared: this.#dryRuns.cleared, ...answer });
   }
 
   /** Runs each query of a group within its own limits. After an overrun, continues with the next query. */
   #runGroup(read: Read, calls: readonly QueryCall[]): void {
-    const { service, links } = this.#init;
+    const { service } = this.#init;
     const { link, query, basis, areExecuted } = read;
     if (this.#group?.read !== read) this.#group = startGroup(read, calls);
     const group = this.#group;
@@ -159,7 +179,7 @@ export class QueryRunner {
     this.#group = null;
     const answer = service.answer(query, basis);
     const results = details === null ? { outcomes } : { outcomes, details };
-    links.send(link, answer.kind === 'answer' ? Object.assign(answer, results) : answer);
+    this.#answers.send(link, answer.kind === 'answer' ? Object.assign(answer, results) : answer);
   }
 
   #call(group: RunningGroup, call: QueryCall, timeoutMs: number): void {
@@ -257,7 +277,7 @@ export class QueryRunner {
       : line;
     this.#probation.onOverrun(call, message, nowMs);
     const error = new HearsayError('TOO_LARGE', message);
-    if (group === null) this.decline(read, error);
+    if (group === null) this.#answers.send(read.link, declined(read.query.requestId, error));
     else addResult(group, declinedCall(error));
     return group === null;
   }
@@ -268,6 +288,7 @@ export class QueryRunner {
 
   /** A shared run serves only the requests that had arrived when it began, like a run of their own. */
   onQueueRun(): void {
+    this.#answers.start();
     this.#init.service.engine.sharedRuns.clear();
     this.#init.service.engine.scopes?.onTurnEnded();
     if (this.#slow.length > 0) this.#slow = [];

@@ -19,6 +19,7 @@ import type { History, HistoryUpdate, Order } from './history.js';
 import { brokenPromise, type Promises } from './promises.js';
 import { describeResult, describeVerdict, type Mistake, type Stage } from './report.js';
 import { changesGlobals, type Environment, plainEnvironment, type Variation } from './variation.js';
+import { ignoringConditions } from '../../../engine/sql/running-calls.js';
 
 export interface ReplicaInit {
   readonly database: StateDatabase;
@@ -250,7 +251,7 @@ function mistakeIn(
 /** A `check` may also refuse by throwing a HearsayError, which reaches the client as it is. */
 function verdictOf(engine: Engine, check: QueryCall): Outcome['kind'] {
   try {
-    return engine.read(check).kind;
+    return ignoringConditions(() => engine.read(check)).kind;
   } catch (error) {
     if (error instanceof HearsayError) return 'refused';
     throw error;

@@ -1,0 +1,72 @@
+/** Compiles a typed statement, and decodes its rows to the values that its type promises. */
+
+import { InvariantError } from '../../base/assert.js';
+import { LIMITS } from '../../base/limits.js';
+import { shortened } from '../../base/text/phrases.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
+import { runningWriter } from '../sql/running-calls.js';
+import type { Caller } from '../sql/statement.js';
+import { decodeRow, isOpaqueText, mixturesIn, type Row } from './decode.js';
+import { type Compiled, storedValuesOf } from './dialect.js';
+import { type Columns, needsDecoding, type TableColumns } from './encodings.js';
+import { adoptTwins, withTwins } from './mixed-paths.js';
+import { renamingIn } from './plugins.js';
+import { resultColumnsOf } from './result-columns.js';
+
+/** The statement guard's database has these members. A wrapper or a test's plain database lacks them. */
+export type Guarded = Database & Partial<Caller>;
+
+export type Read = (sql: string, parameters: readonly SqlValue[]) => Row[];
+
+/** Gives a statement its SQL and its rows. */
+export interface Decoder {
+  readonly corrected: (db: Guarded, compiled: Compiled) => Compiled;
+  readonly rows: (db: Guarded, compiled: Compiled, tables: TableColumns, read: Read) => Row[];
+}
+
+export const TYPED: Decoder = {
+  corrected(_, compiled) {
+    const { comparedWithNumbers = [], comparesJsonText = false } = compiled;
+    if (comparedWithNumbers.length === 0 && !comparesJsonText) return compiled;
+    return compiled.recompile?.(compiled.query) ?? compiled;
+  },
+  rows: typedRows,
+};
+
+function typedRows(db: Guarded, compiled: Compiled, tables: TableColumns, read: Read): Row[] {
+  const selected = resultColumnsOf(compiled.query, { tables });
+  const renaming = renamingIn(compiled.query, selected, tables);
+  if (renaming !== undefined) throw new InvariantError(renaming);
+  const { query, twinned } = withTwins(compiled.query, selected);
+  const extended = twinned.length === 0 ? undefined : compiled.recompile?.(query);
+  const columns =
+    extended === undefined
+      ? selected
+      : resultColumnsOf(query, { tables }).filter(([name]) => !twinned.includes(name));
+  warn(db, compiled, mixturesIn(columns));
+  const { sql, parameters } = extended ?? compiled;
+  const rows = read(sql, storedValuesOf(parameters));
+  const [encoded, mistakes] = [encodedAmong(columns), new Set<string>()];
+  for (const row of rows) {
+    decodeRow(row, encoded, mistakes);
+    if (extended !== undefined) adoptTwins(row, twinned);
+  }
+  // A rule or check must not decide on a row that may be wrong.
+  if (db.decides === true) {
+    const opaque = [...mistakes].find(isOpaqueText);
+    if (opaque !== undefined) throw new InvariantError(opaque);
+  }
+  warn(db, compiled, mistakes);
+  return rows;
+}
+
+export const encodedAmong = (columns: Columns): Columns =>
+  columns.filter(([, encoding]) => encoding.some(needsDecoding));
+
+export function warn(db: Guarded, { sql }: Compiled, mistakes: Iterable<string>): void {
+  const caller = runningWriter() ?? db;
+  for (const mistake of mistakes)
+    caller.db?.onMistake?.(
+      `in ${caller.title}, ${mistake}; in SQL: ${shortened(sql, LIMITS.stringLength)}`,
+    );
+}

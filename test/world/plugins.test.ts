@@ -1,0 +1,129 @@
+/** A rule's verdict counts only once the undeclared plugins of its statements have left their rows unchanged. */
+
+import { expect } from 'chai';
+import type { KyselyPlugin } from 'kysely';
+import { z } from 'zod';
+import type { HearsayError } from '../../src/base/errors.js';
+import { refuse } from '../../src/base/refusal.js';
+import { ROWS } from '../../src/base/rows/rows-query.js';
+import { defineService } from '../../src/engine/contract/define.js';
+import { withKysely } from '../../src/kysely.js';
+import type { Database } from '../../src/platform/ports/database.js';
+import { checkConvergence } from '../../src/testing.js';
+import { startWorld, type World } from './world.js';
+
+const [about, id] = ['A test', z.string()];
+const { tables, kysely, get } = withKysely({
+  tables: { people: { key: { id } }, notes: { key: { id } } },
+});
+
+/** Treats the rows by the name of their first person. */
+const plugin: KyselyPlugin = {
+  transformQuery: ({ node }) => node,
+  async transformResult({ result }) {
+    const name = await Promise.resolve(result.rows[0]?.['id']);
+    if (name === 'hanging') await new Promise(() => {});
+    if (name === 'throwing') throw new Error('the audit log is down');
+    if (name === 'reordered') return { rows: result.rows.toReversed() };
+    return name === 'barred' ? { rows: [] } : result;
+  },
+};
+
+const UNFIT = ['barred', 'hanging', 'reordered', 'throwing'];
+
+function verdictOn(db: Database, name: string, used = plugin) {
+  // A wrapper hides which function is running.
+  const wrapper: Database = { all: db.all.bind(db), get: db.get.bind(db), run: db.run.bind(db) };
+  const people = kysely.withPlugin(used).selectFrom('people').select('id');
+  return get(wrapper, people.where('id', '>=', name).orderBy('id')) ? undefined : refuse('unknown');
+}
+
+const service = defineService({
+  ...{ name: 'notes', version: 1, edition: 2, tables },
+  authorize: (db, { user, operation }) => (operation === 'enrol' ? undefined : verdictOn(db, user)),
+  scopes: {
+    all: { by: [], tables: ['notes'], queries: [], allow: (db) => !verdictOn(db, 'barred') },
+  },
+  queries: {
+    list: {
+      about,
+      sameForAllUsers: true,
+      args: z.object({}),
+      run: (db) => db.all('SELECT id FROM notes'),
+    },
+  },
+  updates: {
+    enrol: {
+      about,
+      ordering: 'causal',
+      args: z.object({ id }),
+      apply: (db, row) => db.put('people', row),
+    },
+    note: {
+      ...{ about, ordering: 'causal', args: z.object({ id }) },
+      check: (db, args) => verdictOn(db, args.id),
+      apply: (db, row) => db.put('notes', row),
+    },
+  },
+});
+
+const endOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'ok',
+    ({ code }: HearsayError) => code,
+  );
+
+describe('an undeclared plugin in a rule or check', function () {
+  this.timeout(30_000);
+  let world: World;
+  before(async () => {
+    world = await startWorld({ service, replicas: 2, frontends: 1 });
+    const ann = await clientOf('ann');
+    for (const name of ['ann', ...UNFIT]) await world.until(ann.update('enrol', { id: name }));
+  });
+  after(() => world.close());
+  const clientOf = (user: string) => world.client([], { user, timeoutMs: 60_000 });
+
+  for (const user of UNFIT)
+    it(`fails only the queries of the user ${user}, alone, in a group and in a shared run`, async () => {
+      const [unfit, ann] = [await clientOf(user), await clientOf('ann')];
+      expect(await world.until(endOf(unfit.query('list', {})))).to.equal('INVALID');
+      const clients = [unfit, ann, unfit, ann];
+      const ends = Promise.all(clients.map((client) => endOf(client.query('list', {}))));
+      expect(await world.until(ends)).to.deep.equal(['INVALID', 'ok', 'INVALID', 'ok']);
+      const [failed, answered] = await world.until(
+        Promise.all([
+          endOf(unfit.watchQuery('list', {}).next()),
+          ann.watchQuery('list', {}).next(),
+        ]),
+      );
+      expect(failed).to.equal('INVALID');
+      expect(answered).to.have.deep.nested.property('value.value', []);
+    });
+
+  it('fails an update within a burst', async () => {
+    const ann = await clientOf('ann');
+    const ends = ['a', 'aa', 'ab', 'barred'].map((name) => endOf(ann.update('note', { id: name })));
+    expect(await world.until(Promise.all(ends))).to.deep.equal(['ok', 'ok', 'ok', 'INVALID']);
+    expect((await world.until(ann.query('list', {}))).value).to.have.length(3);
+  });
+
+  it('gives a device no rows', async () => {
+    const asked = (await clientOf('ann')).query(ROWS.name, {
+      scope: 'all',
+      prefix: [],
+      layouts: {},
+    });
+    expect(await world.until(asked.catch(String))).to.include('a plugin changes the rows');
+  });
+
+  it('passes the test of convergence', () =>
+    checkConvergence(service, {
+      histories: 3,
+      makeUpdate: (random) => ({
+        operation: random.below(2) === 0 ? 'enrol' : 'note',
+        args: { id: 'ann' },
+        user: random.below(2) === 0 ? 'al' : 'ann',
+      }),
+    }));
+});
