@@ -58,6 +58,7 @@ const MAY_IMPORT = {
   client: `${CLIENT} jose`,
   offline: `${CLIENT} client node`,
   device: `${CLIENT} offline engine sql.js`,
+  'compat/rows': `${CLIENT} offline engine device`,
   'compat/device': `${CLIENT} offline engine device`,
 
   tools: `${FORMATS} platform engine services server client device browser node computed blessed esbuild preact`,
@@ -70,7 +71,15 @@ const MAY_IMPORT = {
  * listed entries, and only from the listed modules.
  */
 const FENCES = {
-  'compat/device': { guesses: 'device/local-service' },
+  'compat/device': {
+    guesses: 'device/local-service',
+    'id-patterns': 'engine/contract/generated-values',
+  },
+  'compat/rows': {
+    'earlier-shapes': 'engine/merged/scope',
+    'positional-rows': 'device/scope-copies device/storage/lenders',
+    'row-slots': 'device/storage/row-storage',
+  },
   'compat/typed': { 'released-writers': 'engine/typed/run', 'plugin-trials': 'engine/typed/run' },
 };
 

@@ -5,8 +5,8 @@ import { ID_DIGITS } from '../../base/rows/row-set.js';
 import type { PositionalRow, RowValue } from '../../base/rows/rows-query.js';
 import { valueNamer } from '../../engine/merged/layout.js';
 import type { Scope, ScopeTable } from '../../engine/merged/scope.js';
-import type { ImageSchema } from '../group-schema.js';
-import { type Image, keyInGroup, type Step } from './row-changes.js';
+import type { ImageSchema } from '../../device/group-schema.js';
+import { type Image, keyInGroup, type Step } from '../../device/storage/row-changes.js';
 
 const POSITIONAL = /^\[\["[\da-f]+",\d/;
 
