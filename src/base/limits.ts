@@ -8,6 +8,8 @@ export const LIMITS = {
 
   /** Encoded arguments of one operation. Beyond: TOO_LARGE. */
   argumentBytes: 128 * 1024,
+  /** The encoded arguments and recorded writes of one update. Beyond: TOO_LARGE. */
+  recordedBytes: 440 * 1024,
   /** Depth of lists and maps in arguments. Beyond: TOO_LARGE. */
   nesting: 64,
   /** One encoded message, such as a query's answer. Beyond: TOO_LARGE. */
@@ -284,6 +286,8 @@ export const LIMITS = {
   /** One gossip or fetch message. Beyond: another message. */
   gossipRecords: 2000,
   gossipBytes: 448 * 1024,
+  /** Second bodies that a replica's status lists. Beyond: only its log names the older ones. */
+  listedSecondBodies: 100,
   /** Unsettled updates in one message. Beyond: another message. */
   unsettledBatch: 1000,
   /** One piece of a snapshot. Beyond: another message. */

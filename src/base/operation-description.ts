@@ -3,6 +3,8 @@
 import { LIMITS } from './limits.js';
 import { shortened } from './text/phrases.js';
 
+export const OPERATION_NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
+
 export interface ArgumentDescription {
   readonly name: string;
   /** How typed text is parsed: `string` keeps it, `json` requires JSON, and `text-or-json` tries JSON first. */

@@ -39,6 +39,9 @@ const PATIENCE_ALONE_MS = 5000;
 /** A move to a nearer front end waits this long for a moment without open requests. */
 const MOVE_PATIENCE_MS = 2000;
 
+/** A client that all front ends have sent on tries them again after this time. */
+const OTHER_BUILD_MS = 2000;
+
 const DONE: CloseReason = { kind: 'normal', message: 'the client was closed' };
 
 export interface ClientComponents {
@@ -77,6 +80,8 @@ export class FrontendConnection {
   #search: TimerHandle | null = null;
   /** The front end that the client dials next. */
   #move: { readonly to: string; readonly overdueAtMs: number } | null = null;
+  /** When each front end last sent this client on. */
+  readonly #sentOnAtMs = new Map<string, number>();
   readonly #giveUpMs: number;
   #giveUpTimer: TimerHandle | null = null;
   /** The address dialled last. */
@@ -170,7 +175,7 @@ export class FrontendConnection {
   }
 
   /** Moves to the next front end that answers a hello. Keeps the connection if none does. */
-  leaveIfPossible(): void {
+  leaveIfPossible(why = 'requests got no answer'): void {
     if (this.#search !== null || this.#address === null) return;
     const all = this.#book.addresses();
     const at = all.indexOf(this.#dialled);
@@ -180,7 +185,7 @@ export class FrontendConnection {
       this.#search = null;
       if (to === null) return;
       this.#move = { to, overdueAtMs: 0 };
-      this.leave('requests got no answer');
+      this.leave(why);
     });
   }
 
@@ -201,6 +206,16 @@ export class FrontendConnection {
       if (this.#link === null) resolve();
       else this.#links.close(this.#link, DONE);
     });
+  }
+
+  /** Looks for a front end whose writes all members can store (rule N4). */
+  #tryOtherBuild(): void {
+    const nowMs = this.#components.scheduler.monotonicMs();
+    for (const [address, atMs] of this.#sentOnAtMs)
+      if (nowMs - atMs >= OTHER_BUILD_MS) this.#sentOnAtMs.delete(address);
+    if (!this.hasOthers || this.#sentOnAtMs.has(this.#dialled)) return;
+    this.#sentOnAtMs.set(this.#dialled, nowMs);
+    this.leaveIfPossible('a release is under way');
   }
 
   #moveIfIdle(): void {
@@ -277,6 +292,7 @@ export class FrontendConnection {
       if (message.kind === 'quiet') return this.#allowQuiet(link, message.quietMs);
       if (message.kind === 'frontends') this.#learn(message.frontends);
       this.#handlers.onMessage(message);
+      if (message.kind === 'failed' && message.suitsOtherBuild === true) this.#tryOtherBuild();
       return this.#moveIfIdle();
     }
     this.#links.close(link, {

@@ -7,7 +7,7 @@
 export const HEARSAY_VERSION = '0.5.0';
 
 /** The oldest and newest cluster version that this program can run (rules I). */
-export const CLUSTER_VERSIONS = [1, 6] as const;
+export const CLUSTER_VERSIONS = [1, 7] as const;
 
 /** The newest versions of each release. A change that needs a higher version adds the row `next`. */
 export const RELEASES = {
@@ -19,7 +19,7 @@ export const RELEASES = {
   '0.3.0': { protocol: 7, cluster: 5 },
   '0.4.0': { protocol: 8, cluster: 6 },
   '0.5.0': { protocol: 9, cluster: 6 },
-  next: { protocol: 10, cluster: 6 },
+  next: { protocol: 10, cluster: 7 },
 } as const;
 
 const CAPABILITIES = {
@@ -50,6 +50,7 @@ const CAPABILITIES = {
     obsoleteUpdates: '0.4.0', // K9
     branchReports: '0.4.0', // K11, K12
     storedAtReplicas: '0.4.0', // A6
+    madeBodies: 'next', // A24
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {
@@ -63,6 +64,7 @@ const CAPABILITIES = {
     seals: '0.3.0', // D11
     branches: '0.3.0', // K1
     credentials: '0.4.0', // M3
+    sentDigests: 'next', // A6
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 

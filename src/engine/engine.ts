@@ -63,7 +63,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   }
 
   /** The causal updates whose `apply` failed on this database. */
-  get failed(): Pick<FailedUpdates, 'count' | 'errorOf' | 'isListed' | 'page'> {
+  get failed(): Pick<FailedUpdates, 'count' | 'errorOf' | 'ofCall' | 'isListed' | 'page'> {
     return this.#writer.failed;
   }
 
@@ -83,7 +83,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   }
 
   /** Validates an update and makes its body (rule A24). Throws HearsayError INVALID. */
-  judge(call: Omit<UpdateBody, 'digest'>, hasPeers = true): UpdateBody {
+  judge(call: UnjudgedUpdate, hasPeers = true): UpdateBody {
     return this.bodies.bodyOf(call, hasPeers);
   }
 

@@ -26,10 +26,13 @@ import type {
   ClientUpdate,
   Consistency,
   Declined,
+  Failed,
+  QueryCall,
   ReplicaStatus,
   Updated,
 } from '../wire/messages.js';
 import { newPaces, type Paces } from './pace.js';
+import type { Reason } from '../base/errors.js';
 
 /** The number that the driver gives a connection; never used twice in a process. */
 export type LinkId = number;
@@ -141,8 +144,24 @@ export interface Asking {
   readonly declined: Map<Name, Declined>;
 }
 
+/** Why this front end makes no body of a call. */
+export type Rejection = Reason & Pick<Failed, 'suitsOtherBuild'>;
+
+/** A client's update, with what the front end has made of it (rule A24). No message of a client has these fields. */
+export type MadeUpdate = ClientUpdate &
+  Pick<QueryCall, 'made' | 'toParse'> & {
+    /** The answer, unless the check fails first or finds the update executed. */
+    readonly rejection?: Rejection;
+    /** The digest of the made body, if the update has a check and may be a retry. */
+    readonly digest?: string;
+    /** The check only asks whether the update has executed. */
+    readonly isProbed?: boolean;
+    /** The call has an idempotency key, so its first attempt here may be a retry. */
+    readonly hasKey?: boolean;
+  };
+
 /** An update that has passed its check, has none, or `repeats` an executed update (rule A9). */
-export type CheckedUpdate = ClientUpdate & {
+export type CheckedUpdate = MadeUpdate & {
   readonly repeats?: string;
   /** The stamp was good when the update arrived and began to wait for its predecessor. */
   readonly hasTimelyStamp?: boolean;
@@ -224,7 +243,7 @@ interface PlainQueryCall extends ReadCallBase {
 /** The check of an update. The front end sends the update if the check holds (rule A9). */
 export interface CheckCall extends ReadCallBase {
   readonly isCheck: true;
-  readonly request: WithCaller<ClientUpdate>;
+  readonly request: WithCaller<MadeUpdate>;
   readonly ordering: 'causal' | 'forced';
   /** The replica checks these too (rule A27). */
   readonly followers: readonly WaitingFollower[];
@@ -272,7 +291,7 @@ export interface ClientUpdateEvent {
   readonly kind: 'client-update';
   readonly nowMs: number;
   readonly client: LinkId;
-  readonly request: WithCaller<ClientUpdate>;
+  readonly request: WithCaller<MadeUpdate>;
   readonly ordering: 'causal' | 'forced';
   /** The operation has a precondition (rule A9). */
   readonly hasPrecondition: boolean;

@@ -8,7 +8,7 @@ import { compareNames, type Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { numberOf } from '../log/record.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { ClientUpdate, Declined, Failed, Trace } from '../wire/messages.js';
+import type { Declined, Failed, Trace } from '../wire/messages.js';
 import { isAtBranch } from './branch.js';
 import type { FrontendEffect } from './events.js';
 import { ASK_AGAIN_MS, isSilent } from './routing.js';
@@ -21,6 +21,7 @@ import {
   isListed,
   isMember,
   type LinkId,
+  type MadeUpdate,
   type Pending,
   type PendingForced,
   type PendingUpdate,
@@ -103,7 +104,7 @@ export const updatesOf = (pending: PendingUpdate | PendingForced): readonly Upda
 export const isOver = ({ state }: Turn, { requestIds: [id] }: Pending): boolean =>
   id === undefined || !state.pending.has(id);
 
-type Requested = WithCaller<Pick<ClientUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs'>>;
+type Requested = WithCaller<Pick<MadeUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs' | 'made'>>;
 
 /** Counts a client's request towards the limits. */
 export function openCall<Kind extends Call['kind'], Request extends Requested>(
@@ -113,8 +114,12 @@ export function openCall<Kind extends Call['kind'], Request extends Requested>(
   request: Request,
   startedAtMs: number,
 ): Call & { readonly kind: Kind; readonly request: Request } {
-  const { prev, args, timeoutMs, caller } = request;
-  const bytes = bytesOf(args) + (caller?.claims.length ?? 0);
+  const { prev, args, timeoutMs, caller, made } = request;
+  const bytes =
+    bytesOf(args) +
+    (caller?.claims.length ?? 0) +
+    (made?.writes?.length ?? 0) +
+    (made?.args ? bytesOf(made.args) : 0);
   const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
   state.paces[kind].underWay++;
   state.pendingBytes += bytes;

@@ -17,20 +17,38 @@ export interface UpdateId {
   readonly digest: string;
 }
 
-/** An update as the client sent it: the same in every record and every retry. */
+/** An update as a front end has made it from a client's call. A retry through the same build makes the same body. */
 export interface UpdateBody extends UpdateId {
   readonly stamp: Stamp;
   readonly operation: string;
-  /** The accepting replica has checked these against the service's schema. */
+  /** The service's schema has parsed these. */
   readonly args: Readonly<Record<string, unknown>>;
   readonly user: string;
+  /** The digest of the call as it was sent, if the schema has changed its arguments. It identifies a retry (rule A6). */
+  readonly sent?: string | undefined;
+  /** The digest that the body would have without its writes. Each receiver computes it. */
+  readonly parsed?: string | undefined;
+  /** What a causal `apply` has written, in the engine's format (rule N2). The digest covers it. */
+  readonly writes?: string | undefined;
 }
+
+/** Returns the digest of the call as its client sent it. All bodies of one call have that in common. */
+export const sentDigest = ({ sent, parsed, digest }: UpdateBody): string =>
+  sent ?? parsed ?? digest;
+
+export const isSameCall = (one: UpdateBody, other: UpdateBody): boolean =>
+  sentDigest(one) === sentDigest(other) ||
+  (one.parsed ?? one.digest) === (other.parsed ?? other.digest);
+
+/** Estimates the memory of an update's arguments and writes. */
+export const bytesOfUpdate = ({ args, writes }: UpdateBody): number =>
+  bytesOf(args) + (writes === undefined ? 0 : bytesOf(writes));
 
 /** Several updates as the body of one record. Its id has the first update's number, and a digest of all ids. */
 export interface UpdateGroup extends UpdateId {
   /** In the order of execution. */
   readonly updates: readonly UpdateBody[];
-  /** The estimated memory of all arguments. */
+  /** The estimated memory of all arguments and writes. */
   readonly bytes: number;
 }
 
@@ -48,16 +66,16 @@ export function bodyOfAll(updates: readonly UpdateBody[]): RecordBody {
   if (updates.length === 1) return first;
   let ids = '';
   let bytes = 0;
-  for (const { n, digest, args } of updates) {
+  for (const update of updates) {
     // An update's digest covers its session.
-    ids += `${n}:${digest} `;
-    bytes += bytesOf(args);
+    ids += `${update.n}:${update.digest} `;
+    bytes += bytesOfUpdate(update);
   }
   return { session: first.session, n: first.n, digest: digestOf(ids), updates, bytes };
 }
 
 export const bytesOfBody = (body: RecordBody): number =>
-  isGroup(body) ? body.bytes : bytesOf(body.args);
+  isGroup(body) ? body.bytes : bytesOfUpdate(body);
 
 /** The physical part of the earliest stamp in a body. */
 export const oldestStampMs = (body: RecordBody): number =>

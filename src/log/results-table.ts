@@ -36,6 +36,8 @@ export interface ForcedAnswer {
 interface KeptResult extends ForcedAnswer {
   outcome: ForcedOutcome;
   readonly digest: string;
+  /** As in the update's body. */
+  readonly sent?: string;
 }
 
 interface Session {
@@ -54,6 +56,7 @@ export type KeptSession = readonly [
     digest: string,
     outcome: ForcedOutcome,
     timestamp: VectorTimestamp,
+    sent?: string,
   ])[],
 ];
 
@@ -92,7 +95,10 @@ export class ResultsTable {
         latest,
         executed: new Intervals(executed),
         results: new Map(
-          results.map(([n, digest, outcome, timestamp]) => [n, { digest, outcome, timestamp }]),
+          results.map(([n, digest, outcome, timestamp, sent]) => [
+            n,
+            { digest, outcome, timestamp, ...(sent && { sent }) },
+          ]),
         ),
       });
     }
@@ -119,7 +125,9 @@ export class ResultsTable {
   find({
     session,
     n,
-  }: Pick<UpdateId, 'session' | 'n'>): (ForcedAnswer & { digest: string | null }) | undefined {
+  }: Pick<UpdateId, 'session' | 'n'>):
+    | (ForcedAnswer & { digest: string | null; sent?: string })
+    | undefined {
     const found = this.#sessions.get(session);
     // An expired session counts as gone even before the sweep, so that all replicas answer alike.
     if (found === undefined || this.isExpired(found.latest)) return undefined;
@@ -144,7 +152,7 @@ export class ResultsTable {
     entry: Pick<Extract<ForcedEntry, { kind: 'update' }>, 'body' | 'answered'>,
     answer: ForcedAnswer,
   ): void {
-    const { session: id, n, stamp, digest } = entry.body;
+    const { session: id, n, stamp, digest, sent } = entry.body;
     if (answer.outcome.kind !== 'expired') {
       let session = this.#sessions.get(id);
       if (session === undefined || this.isExpired(session.latest)) {
@@ -154,7 +162,7 @@ export class ResultsTable {
       }
       session.latest = laterStamp(session.latest, stamp);
       session.executed.add(n);
-      const result = { ...answer, digest };
+      const result = { ...answer, digest, ...(sent && { sent }) };
       session.results.set(n, result);
       // A session of stored updates confirms no result, and may have very many.
       for (const [older, kept] of entry.answered === 0 ? [] : session.results) {
@@ -177,7 +185,11 @@ export class ResultsTable {
         session,
         latest,
         executed.entries(),
-        [...results].map(([n, { digest, outcome, timestamp }]) => [n, digest, outcome, timestamp]),
+        [...results].map(([n, { digest, outcome, timestamp, sent }]) =>
+          sent === undefined
+            ? [n, digest, outcome, timestamp]
+            : [n, digest, outcome, timestamp, sent],
+        ),
       ]),
     };
   }

@@ -436,12 +436,12 @@ export function weightOf(body: RecordBody): number {
   let weight = 0;
   for (const { operation, user, session } of updatesIn(body))
     weight += 64 + UTF8_BYTES_MAX * (operation.length + user.length + session.length);
-  return weight + UTF8_BYTES_MAX * (isGroup(body) ? body.bytes : unitsOf(body.args));
+  return weight + UTF8_BYTES_MAX * (isGroup(body) ? body.bytes : unitsOf(body));
 }
 
 /** A tighter bound than the memory of the arguments, which for one large update could exceed a message. */
-function unitsOf(args: UpdateBody['args']): number {
-  let units = 0;
+function unitsOf({ args, writes }: UpdateBody): number {
+  let units = writes?.length ?? 0;
   for (const value of Object.values(args)) {
     units += 32 + (typeof value === 'string' ? value.length : (JSON.stringify(value) ?? '').length);
   }

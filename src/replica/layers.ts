@@ -26,7 +26,7 @@ import { afterFetched, onFetch, onFetched } from './gossip/on-fetch.js';
 import { onOffer, onPulling, tendPulls } from './gossip/links/pull.js';
 import { onQueryArrival } from './gossip/queries.js';
 import { antiEntropy } from './gossip/links/repair.js';
-import { refuseFalseRepeat } from './gossip/repeats.js';
+import { objectionToRepeat } from './gossip/repeats.js';
 import { resubmit } from './gossip/membership/resubmit.js';
 import { resumeRequest } from './gossip/resume.js';
 import { isBranch } from './gossip/branches/roles.js';
@@ -102,11 +102,12 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       onFlow(turn, event);
       return tendPulls(turn);
     case 'update': {
-      const { link, request, body, objection, mayBeStored = false, wallMs } = event;
+      const { link, request, body, mayBeStored = false, wallMs } = event;
       if (!isTaken(turn, link, request.requestId, 'update')) return;
-      if (refuseFalseRepeat(turn, event)) return;
+      const objection = objectionToRepeat(request, body) ?? event.objection;
       const deadlineMs = nowMs + request.timeoutMs;
-      if (event.ordering === 'forced') return onForcedRequest(turn, { ...event, deadlineMs });
+      if (event.ordering === 'forced')
+        return onForcedRequest(turn, { ...event, objection, deadlineMs });
       const offers = [{ body, objection, mayBeStored }];
       return onUpdates(turn, { link, request, offers, wallMs, deadlineMs });
     }

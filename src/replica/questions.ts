@@ -43,6 +43,7 @@ export {
 } from './gossip/branches/roles.js';
 export { updatesInDoubt } from './gossip/retention/spilled-updates.js';
 export { isWriteAwaited } from './gossip/stability.js';
+export { sentBefore } from './gossip/updates.js';
 export { isDistant, type Peer } from './gossip/state.js';
 export { hearsOfPrimary, strandedRecord } from './members/ending.js';
 export { areBothForming } from './members/fence.js';
@@ -64,4 +65,5 @@ export { waitsFor } from './members/operators.js';
 export { silentIn } from './members/propose.js';
 export type { MemberPeer } from './members/state.js';
 export { releasedEntries } from './order/committed.js';
+export { knownOrderingOf } from './order/pending.js';
 export { isShared } from './shared-records.js';

@@ -9,6 +9,7 @@ import type { SessionId } from '../base/ids.js';
 import type { Stamp } from '../timestamp/stamp.js';
 import type { Arguments } from './arguments.js';
 import { packWellFormed } from './msgpack.js';
+import type { UpdateBody } from '../log/record.js';
 
 export function bodyDigest(
   operation: string,
@@ -21,6 +22,25 @@ export function bodyDigest(
   return digestOf(
     packWellFormed([operation, sortedArgs, user, [stamp.physicalMs, stamp.logical, session]]),
   );
+}
+
+type Call = Omit<UpdateBody, 'digest'>;
+
+export const callDigest = ({ operation, args, user, stamp, session }: Call): string =>
+  bodyDigest(operation, args, user, stamp, session);
+
+/** Completes a body with its digest. A body without `sent` and `writes` has the form of earlier releases. */
+export function bodyFrom(
+  { session, n, stamp, operation, user }: Omit<Call, 'args'>,
+  args: Arguments,
+  writes?: string,
+  sent?: string,
+): UpdateBody {
+  const parsed = bodyDigest(operation, args, user, stamp, session);
+  if ((writes ?? sent) === undefined)
+    return { session, n, digest: parsed, stamp, operation, args, user };
+  const digest = writes === undefined ? parsed : digestOf(parsed + writes);
+  return { session, n, digest, stamp, operation, args, user, sent, parsed, writes };
 }
 
 /** Most arguments are already sorted, and checking is much cheaper than copying. */

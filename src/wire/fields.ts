@@ -199,6 +199,10 @@ export function since<Value>(
   };
 }
 
+/** Whether the receiver's protocol has a field. */
+export const isKnownTo = (to: FrameWriter, { added }: Pick<Field<unknown>, 'added'>): boolean =>
+  added === undefined || to.version >= added.version;
+
 type FieldsOf<Value> = { readonly [Key in keyof Value]-?: Field<Value[Key]> };
 
 export function tuple<Values extends readonly unknown[]>(

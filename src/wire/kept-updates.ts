@@ -23,6 +23,7 @@ const UPDATES = z.array(
     operation: text,
     args: z.record(z.string(), z.unknown()),
     user: text,
+    writes: z.string().max(LIMITS.recordedBytes).optional(),
     isChecked: z.boolean().optional(),
   }),
 );

@@ -14,7 +14,7 @@ import {
   type UpdateGroup,
 } from '../log/record.js';
 import type { ForcedOutcome } from '../log/results-table.js';
-import { bodyDigest } from './digest.js';
+import { bodyFrom } from './digest.js';
 import {
   args,
   ballot,
@@ -22,6 +22,7 @@ import {
   type Field,
   fields,
   flag,
+  isKnownTo,
   list,
   memberId,
   name,
@@ -41,6 +42,7 @@ import {
 import { FrameReader, FrameWriter } from './frame.js';
 import { packWellFormed } from './msgpack.js';
 import { malformed } from './unpack.js';
+import type { Arguments } from './arguments.js';
 
 const natural = whole();
 const positive = whole(1);
@@ -48,39 +50,56 @@ const shortText = text();
 
 // ---- Updates ----
 
-/** Appends the last four fields of an update's body to `head`. */
+const writes = optional(text(LIMITS.recordedBytes));
+
+/** The last field of a body that has any of these. Earlier releases cannot read such a body. */
+const extension = fields<Pick<UpdateBody, 'sent' | 'writes'>>({ sent: optional(digest), writes });
+
+const isExtended = (body: UpdateBody): boolean => (body.writes ?? body.sent) !== undefined;
+
+/** Appends the fields of an update's body that follow its id to `head`. */
 function withBody(head: unknown[], body: UpdateBody, to: FrameWriter): unknown[] {
   head.push(stamp.encode(body.stamp, to), body.operation, body.args, body.user);
+  if (isExtended(body)) head.push(extension.encode(body, to));
   return head;
 }
 
-/** Reads those four fields. The receiver always computes the digest itself. */
-function readBody(by: SessionId, n: number, from: FrameReader): UpdateBody {
+/** Reads those fields. The receiver always computes the digest itself. */
+function readBody(by: SessionId, n: number, from: FrameReader, hasExtension: boolean): UpdateBody {
   const at = stamp.read(from);
   const operation = shortText.read(from);
   const given = args.read(from);
   const user = shortText.read(from);
-  const computed = bodyDigest(operation, given, user, at, by);
-  return { session: by, n, stamp: at, operation, args: given, user, digest: computed };
+  const more = hasExtension ? extension.read(from) : undefined;
+  return bodyFrom({ session: by, n, stamp: at, operation, user }, given, more?.writes, more?.sent);
 }
 
-/** An update as a front end sends it. It has no digest, because its schema has yet to parse the arguments. */
-export interface OfferedUpdate extends Omit<UpdateBody, 'digest'> {
+/** What a front end has made of a call. Replicas log that, whatever their own builds would make (rule A24). */
+export interface Made {
+  /** The parsed arguments, unless they equal those of the call. */
+  readonly args?: Arguments | undefined;
+  readonly writes?: string | undefined;
+}
+
+export const made = since(10, optional(fields<Made>({ args: optional(args), writes })));
+
+/** An update as a front end sends it, with the arguments of the client. */
+export interface OfferedUpdate extends Omit<UpdateBody, 'digest' | 'sent' | 'parsed' | 'writes'> {
   readonly follows?: number;
+  /** Absent while an earlier release takes part. Each replica then parses the arguments itself. */
+  readonly made?: Made | undefined;
 }
 
 export const offeredUpdate: Field<OfferedUpdate> = {
-  encode: ({ session: by, n, stamp: at, operation, args: given, user, follows = null }, to) => [
-    by,
-    n,
-    stamp.encode(at, to),
-    operation,
-    given,
-    user,
-    follows,
-  ],
+  encode: (update, to) => {
+    const { session: by, n, stamp: at, operation, args: given, user, follows = null } = update;
+    const time = stamp.encode(at, to);
+    return isKnownTo(to, made)
+      ? [by, n, time, operation, given, user, follows, made.encode(update.made, to)]
+      : [by, n, time, operation, given, user, follows];
+  },
   read: (from) => {
-    from.fields(7);
+    const length = from.fieldsBetween(7, 8);
     const update: { -readonly [Key in keyof OfferedUpdate]: OfferedUpdate[Key] } = {
       session: session.read(from),
       n: positive.read(from),
@@ -90,15 +109,18 @@ export const offeredUpdate: Field<OfferedUpdate> = {
       user: shortText.read(from),
     };
     if (!from.nil()) update.follows = positive.read(from);
+    if (length === 8 && !from.nil()) update.made = made.read(from);
     return update;
   },
 };
 
+const BODY_LENGTH = 6;
+
 const updateBody: Field<UpdateBody> = {
   encode: (body, to) => withBody([body.session, body.n], body, to),
   read: (from) => {
-    from.fields(6);
-    return readBody(session.read(from), positive.read(from), from);
+    const length = from.fieldsBetween(BODY_LENGTH, BODY_LENGTH + 1);
+    return readBody(session.read(from), positive.read(from), from, length > BODY_LENGTH);
   },
 };
 
@@ -151,13 +173,18 @@ export const record: Field<TravellingRecord> = {
     if (isGroup(value.body)) return [source, value.seq, prev, encodingOf(value.body)];
     // Not `withBody`, because a literal is much faster than a list that grows.
     const { session: by, n, stamp: at, operation, args: given, user } = value.body;
-    return [source, value.seq, prev, by, n, stamp.encode(at, to), operation, given, user];
+    const time = stamp.encode(at, to);
+    if (!isExtended(value.body))
+      return [source, value.seq, prev, by, n, time, operation, given, user];
+    const more = extension.encode(value.body, to);
+    return [source, value.seq, prev, by, n, time, operation, given, user, more];
   },
   read: (from) => {
     const length = from.list('expected a record');
-    if (length !== GROUP_LENGTH && length !== ALIAS_LENGTH && length !== RECORD_LENGTH) {
+    const hasBody = length === RECORD_LENGTH || length === RECORD_LENGTH + 1;
+    if (length !== GROUP_LENGTH && length !== ALIAS_LENGTH && !hasBody) {
       throw malformed(
-        `a record is a list of ${RECORD_LENGTH}, ${ALIAS_LENGTH} or ${GROUP_LENGTH} fields`,
+        `a record is a list of ${RECORD_LENGTH + 1}, ${RECORD_LENGTH}, ${ALIAS_LENGTH} or ${GROUP_LENGTH} fields`,
       );
     }
     const source = origin.read(from);
@@ -169,7 +196,7 @@ export const record: Field<TravellingRecord> = {
     const n = positive.read(from);
     return length === ALIAS_LENGTH
       ? { origin: source, seq, prev, id: { session: by, n, digest: digest.read(from) } }
-      : { origin: source, seq, prev, body: readBody(by, n, from) };
+      : { origin: source, seq, prev, body: readBody(by, n, from, length > RECORD_LENGTH) };
   },
 };
 
@@ -285,9 +312,10 @@ export const entry: Field<ForcedEntry> = {
   },
   read: (from) => {
     const length = from.list('expected an entry');
-    if (length !== UPDATE_LENGTH && length !== CHANGE_LENGTH && length !== NO_OP_LENGTH) {
+    const hasBody = length === UPDATE_LENGTH || length === UPDATE_LENGTH + 1;
+    if (!hasBody && length !== CHANGE_LENGTH && length !== NO_OP_LENGTH) {
       throw malformed(
-        `an entry is a list of ${UPDATE_LENGTH}, ${CHANGE_LENGTH} or ${NO_OP_LENGTH} fields`,
+        `an entry is a list of ${UPDATE_LENGTH + 1}, ${UPDATE_LENGTH}, ${CHANGE_LENGTH} or ${NO_OP_LENGTH} fields`,
       );
     }
     const seq = positive.read(from);
@@ -301,7 +329,8 @@ export const entry: Field<ForcedEntry> = {
     const by = session.read(from);
     const n = positive.read(from);
     const answered = natural.read(from);
-    return { kind: 'update', seq, born, committed, prev, body: readBody(by, n, from), answered };
+    const body = readBody(by, n, from, length > UPDATE_LENGTH);
+    return { kind: 'update', seq, born, committed, prev, body, answered };
   },
 };
 

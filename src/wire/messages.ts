@@ -48,8 +48,8 @@ import {
   whole,
 } from './fields.js';
 import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './messages/forced.js';
-import { HELLO_MESSAGES } from './messages/hello.js';
-import { offeredUpdate, record } from './log-fields.js';
+import { HELLO_MESSAGES, knownSignatures } from './messages/hello.js';
+import { made, offeredUpdate, record } from './log-fields.js';
 import { MEMBERSHIP_MESSAGES } from './messages/membership.js';
 import { HISTORY_MESSAGES } from './messages/history.js';
 import { PACING_MESSAGES } from './messages/pacing.js';
@@ -75,13 +75,17 @@ const callerClaims = fields<CallerClaims>({
 });
 /** Only for a service with claims or a rule. No message of a client has this field (rule A9). */
 const caller = since(5, optional(callerClaims));
+/** Asks a check to parse the arguments, and to return them as its value (rule A24). */
+const toParse = since(10, optional(fields({ stamp, hasPeers: flag })));
 const groupedCall = {
   ...queryCall,
   caller,
   wantsTables: since(6, optional(flag)),
   tracks: since(6, optional(session)),
+  made,
+  toParse,
 };
-const follower = { n: whole(1), stamp, ...call, caller: optional(callerClaims) };
+const follower = { n: whole(1), stamp, ...call, caller: optional(callerClaims), made };
 const burst = fields({
   stamp,
   followers: list(
@@ -239,6 +243,8 @@ export const MESSAGES = {
     /** The position of a refused forced update in the order. The refusal is its final result. */
     timestamp: optional(timestamp),
     issues,
+    /** A front end with another build of the service may accept the update now (rule N4). */
+    suitsOtherBuild: since(10, optional(flag)),
   }),
 
   /** Fetches outside data before an update gets its number, so that every retry has the same body. */
@@ -369,6 +375,7 @@ export const MESSAGES = {
     isStored: since(8, optional(flag)),
     /** The front end answers only once both holders have the update, so its gossip may wait (rule A48). */
     isPaired: since(9, optional(flag)),
+    made,
   }),
 
   acknowledged: message(31, 'replica > frontend', {
@@ -420,6 +427,8 @@ export const MESSAGES = {
     seeks,
     /** With a precondition: its update's stamp, and the followers to check after that update (rule A27). */
     burst: since(7, optional(burst)),
+    made,
+    toParse,
   }),
 
   answer: message(33, 'replica > frontend', {
@@ -473,6 +482,8 @@ export const MESSAGES = {
     /** How many leading followers of the `burst` have passed their checks. */
     cleared: since(7, optional(whole())),
     receipts,
+    /** With the outcome `executed`: that update was forced. */
+    wasForced: since(10, optional(flag)),
   }),
 
   /** A report without an answer, from a replica that has to wait, or that stands by. */
@@ -502,6 +513,14 @@ export const MESSAGES = {
 
   /** The greatest stamp that the replica has applied. Sent with each heartbeat (rule A8). */
   applied: message(39, 'replica > frontend', { latest: stamp }),
+
+  /** Replaces `known` of the sender's hello, after an upgrade that the receiver may not have seen (rules I). */
+  signatures: message(
+    200,
+    ['replica > frontend', 'replica > replica'],
+    { known: openMap(knownSignatures) },
+    { since: 10 },
+  ),
 
   /** Sent periodically on every connection of a replica (rules H). */
   heartbeat: message(40, ['replica > frontend', 'replica > replica'], {

@@ -145,7 +145,21 @@ function checkForcedLog({ base, entries, commit, executed }: KeptOrder): void {
 }
 
 const interval = tuple(whole(1), whole(1));
-const result = tuple(whole(1), digest, forcedOutcome, timestamp);
+type KeptResult = KeptResults['sessions'][number][3][number];
+const plainResult = tuple(whole(1), digest, forcedOutcome, timestamp) as Field<KeptResult>;
+const resultWithSent = tuple(
+  whole(1),
+  digest,
+  forcedOutcome,
+  timestamp,
+  digest,
+) as Field<KeptResult>;
+const resultOfLength = (length: number): Field<KeptResult> =>
+  length === 5 ? resultWithSent : plainResult;
+const result: Field<KeptResult> = {
+  encode: (value, to) => resultOfLength(value.length).encode(value, to),
+  read: (from) => resultOfLength(from.peekList('expected a result')).read(from),
+};
 const sessions = list(tuple(session, stamp, list(interval), list(result)));
 
 /** The results of forced updates: `[origins, timestamps, latest, sessions]`. */

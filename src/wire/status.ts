@@ -2,6 +2,7 @@
 
 import type { BranchReport, BranchStatus, PeerLag } from '../base/peer-lag.js';
 import type { MemberAddress, StatusValue } from './messages.js';
+import type { SecondBody } from '../base/text/second-bodies.js';
 
 type PlainTimestamp = Readonly<Record<string, number>>;
 
@@ -46,6 +47,10 @@ export interface MemberStatus extends ProcessVersions {
   readonly backlog?: { readonly bytes: number; readonly isDamaged: boolean };
   /** Causal updates whose `apply` failed at this member, and that wait for a retry or a discard. */
   readonly failedUpdates?: number | null;
+  /** Absent if the member is unreachable or runs an older release. */
+  readonly secondBodies?: SecondBodiesReport;
+  /** In edition 3: the replicas of an earlier edition. Until their upgrade, updates are logged as calls (rule N5). */
+  readonly recordingWaitsFor?: readonly string[];
   /** Null if the replica keeps no history. While `isCopying`, a peer may have older history that this replica lacks. */
   readonly history?: {
     readonly sinceMs: number;
@@ -157,4 +162,10 @@ export interface ClusterStatus {
     /** As for a member. Present only for the front end that answered, while its limits are off. */
     readonly limitsOff?: string;
   })[];
+}
+
+/** The updates since a replica's start whose ids had already executed with another body (rule A6). */
+export interface SecondBodiesReport {
+  readonly count: number;
+  readonly latest: readonly SecondBody[];
 }

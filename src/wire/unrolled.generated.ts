@@ -93,7 +93,9 @@ export const UNROLLED: {
         to.version >= 5 && shape.more.encode(message.more, to),
         to.version >= 8 && shape.isStored.encode(message.isStored, to),
         to.version >= 9 && shape.isPaired.encode(message.isPaired, to),
+        to.version >= 10 && shape.made.encode(message.made, to),
       ];
+      if (to.version < 10) encoded.pop();
       if (to.version < 9) encoded.pop();
       if (to.version < 8) encoded.pop();
       if (to.version < 5) encoded.pop();
@@ -102,7 +104,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(12, 17);
+      const count = from.fieldsBetween(12, 18);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -120,6 +122,7 @@ export const UNROLLED: {
       const more = count > 14 ? shape.more.read(from) : undefined;
       const isStored = count > 15 ? shape.isStored.read(from) : undefined;
       const isPaired = count > 16 ? shape.isPaired.read(from) : undefined;
+      const made = count > 17 ? shape.made.read(from) : undefined;
       const message: Writable<MessageOf<'update'>> = {
         kind: 'update',
         requestId,
@@ -140,6 +143,7 @@ export const UNROLLED: {
       if (more !== undefined) message.more = more;
       if (isStored !== undefined) message.isStored = isStored;
       if (isPaired !== undefined) message.isPaired = isPaired;
+      if (made !== undefined) message.made = made;
       return message;
     },
   }),
@@ -294,7 +298,11 @@ export const UNROLLED: {
         to.version >= 6 && shape.reportsOnly.encode(message.reportsOnly, to),
         to.version >= 6 && shape.seeks.encode(message.seeks, to),
         to.version >= 7 && shape.burst.encode(message.burst, to),
+        to.version >= 10 && shape.made.encode(message.made, to),
+        to.version >= 10 && shape.toParse.encode(message.toParse, to),
       ];
+      if (to.version < 10) encoded.pop();
+      if (to.version < 10) encoded.pop();
       if (to.version < 7) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
@@ -306,7 +314,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(10, 18);
+      const count = from.fieldsBetween(10, 20);
       const requestId = shape.requestId.read(from);
       const prev = shape.prev.read(from);
       const alternative = shape.alternative.read(from);
@@ -325,6 +333,8 @@ export const UNROLLED: {
       const reportsOnly = count > 15 ? shape.reportsOnly.read(from) : undefined;
       const seeks = count > 16 ? shape.seeks.read(from) : undefined;
       const burst = count > 17 ? shape.burst.read(from) : undefined;
+      const made = count > 18 ? shape.made.read(from) : undefined;
+      const toParse = count > 19 ? shape.toParse.read(from) : undefined;
       const message: Writable<MessageOf<'query'>> = {
         kind: 'query',
         requestId,
@@ -346,6 +356,8 @@ export const UNROLLED: {
       if (reportsOnly !== undefined) message.reportsOnly = reportsOnly;
       if (seeks !== undefined) message.seeks = seeks;
       if (burst !== undefined) message.burst = burst;
+      if (made !== undefined) message.made = made;
+      if (toParse !== undefined) message.toParse = toParse;
       return message;
     },
   }),
@@ -371,7 +383,9 @@ export const UNROLLED: {
         to.version >= 6 && shape.found.encode(message.found, to),
         to.version >= 7 && shape.cleared.encode(message.cleared, to),
         to.version >= 7 && shape.receipts.encode(message.receipts, to),
+        to.version >= 10 && shape.wasForced.encode(message.wasForced, to),
       ];
+      if (to.version < 10) encoded.pop();
       if (to.version < 7) encoded.pop();
       if (to.version < 7) encoded.pop();
       if (to.version < 6) encoded.pop();
@@ -385,7 +399,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 19);
+      const count = from.fieldsBetween(9, 20);
       const requestId = shape.requestId.read(from);
       const valueTimestamp = shape.valueTimestamp.read(from);
       const replicaTimestamp = shape.replicaTimestamp.read(from);
@@ -405,6 +419,7 @@ export const UNROLLED: {
       const found = count > 16 ? shape.found.read(from) : undefined;
       const cleared = count > 17 ? shape.cleared.read(from) : undefined;
       const receipts = count > 18 ? shape.receipts.read(from) : undefined;
+      const wasForced = count > 19 ? shape.wasForced.read(from) : undefined;
       const message: Writable<MessageOf<'answer'>> = {
         kind: 'answer',
         requestId,
@@ -427,6 +442,7 @@ export const UNROLLED: {
       if (found !== undefined) message.found = found;
       if (cleared !== undefined) message.cleared = cleared;
       if (receipts !== undefined) message.receipts = receipts;
+      if (wasForced !== undefined) message.wasForced = wasForced;
       return message;
     },
   }),

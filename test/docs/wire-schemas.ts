@@ -84,6 +84,12 @@ const change = z.union([
   tuple(z.literal('recover'), tuple(count, text, count, configuration, whole, many(final))),
 ]);
 const body = [stamp, text, args, text];
+const writes = textOf(LIMITS.recordedBytes).nullable();
+const made = tuple(args.nullable(), writes);
+const issues = z
+  .array(tuple(z.array(z.union([z.string(), z.number()])), text))
+  .max(LIMITS.argumentIssues);
+const extension = tuple(digest.nullable(), writes);
 const recordHead = [whole, count, whole, session, count];
 const grouped = z
   .array(tuple(session, count, ...body))
@@ -101,6 +107,7 @@ const entry = z.union([
   tuple(...noOp),
   tuple(...noOp, change),
   tuple(...noOp, session, count, whole, ...body),
+  tuple(...noOp, session, count, whole, ...body, extension),
 ]);
 const transition = [
   ballot,
@@ -159,14 +166,21 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   hash: textOf(64),
   outcome: answered,
   caller,
-  follower: tuple(count, stamp, text, args, text, caller.nullable()),
+  follower: tuple(count, stamp, text, args, text, caller.nullable(), made.nullish()),
   watch: z.union([tuple(whole, whole), tuple(whole, whole, textOf(32).nullable())]),
   difference: textOf(LIMITS.messageBytes),
   call: z.union([
     tuple(...call),
     tuple(...call, caller.nullable()),
     tuple(...call, caller.nullable(), flag.nullable()),
-    tuple(...call, caller.nullable(), flag.nullable(), session.nullable()),
+    tuple(
+      ...call,
+      caller.nullable(),
+      flag.nullable(),
+      session.nullable(),
+      made.nullish(),
+      tuple(stamp, flag).nullish(),
+    ),
   ]),
   details: tuple(
     z.array(text).max(LIMITS.watchedTables).nullable(),
@@ -182,7 +196,11 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
       .array(tuple(z.enum(['executed', 'absent', 'unknown']), result.nullable(), whole))
       .max(LIMITS.soughtUpdates),
   ),
-  ending: z.union([answered, tuple(z.literal('declined'), tuple(code, longText))]),
+  ending: z.union([
+    answered,
+    tuple(z.literal('declined'), tuple(code, longText, issues.nullish())),
+  ]),
+  issues,
   reply: z.union([tuple(result, whole, whole, stamp), tuple(code, longText)]),
   mark: tuple(session, count, digest, whole),
   tip: tuple(ballot, whole),
@@ -190,9 +208,15 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   record: z.union([
     tuple(...recordHead, digest),
     tuple(...recordHead, ...body),
+    tuple(...recordHead, ...body, extension),
     tuple(whole, count, whole, group),
   ]),
-  offer: tuple(session, count, ...body, count.nullable()),
+  offer: tuple(session, count, ...body, count.nullable(), made.nullish()),
+  made,
+  known: z.object({
+    signatures: z.array(z.instanceof(Uint8Array)),
+    replicas: z.array(z.object({ id: memberId })),
+  }),
   transition: tuple(...transition.map((item) => item.nullable())),
   address: tuple(name, text),
   event: z.looseObject({

@@ -85,12 +85,23 @@ const NAMED: Readonly<Record<string, Samples>> = {
   difference: texts(LIMITS.messageBytes),
   call: {
     good: [
-      [null, 'get', {}, 'ann', null, null, null],
-      [null, 'get', {}, 'ann', ['{}', null], true, 'V1StGXR8_Z5jdHi6'],
+      [null, 'get', {}, 'ann', null, null, null, null, null],
+      [null, 'get', {}, 'ann', ['{}', null], true, 'V1StGXR8_Z5jdHi6', [{}, '[1]'], [[0, 0], true]],
     ],
     bad: [[null, 'get', {}], [null, 'get', null, 'ann'], null],
   },
-  follower: { good: [[2, [0, 0], 'set', {}, 'ann', null]], bad: [[2, [0, 0], 'set', {}], null] },
+  follower: {
+    good: [[2, [0, 0], 'set', {}, 'ann', null, null]],
+    bad: [[2, [0, 0], 'set', {}], null],
+  },
+  made: {
+    good: [
+      [null, null],
+      [{}, '[1]'],
+    ],
+    bad: [[{}], [null, 1], null],
+  },
+  known: { good: [{ signatures: [], replicas: [] }], bad: [{}, null] },
   issues: { good: [[], [[['items', 0], 'is required']]], bad: [[[[true], 'no']], [[[]]], null] },
   caller: {
     good: [
@@ -186,14 +197,15 @@ const NAMED: Readonly<Record<string, Samples>> = {
   },
   offer: {
     good: [
-      [...update, null],
-      [...update, 1],
+      [...update, null, null],
+      [...update, 1, [null, '[1]']],
     ],
     bad: [update, [...update, 0], null],
   },
   record: {
     good: [
       [...recordStart, [0, 0], 'set', {}, ''],
+      [...recordStart, [0, 0], 'set', {}, '', ['0'.repeat(32), '[1]']],
       [...recordStart, digest],
       [0, 1, 0, pack([update, update])],
     ],

@@ -374,11 +374,14 @@ describe('the declaration of an edition', () => {
     expect(notes(1, undefined).edition).to.equal(1);
     expect(notes(1, 1).schemaHash).to.equal(notes(1, undefined).schemaHash);
     expect(notes(1, 2).schemaHash).not.to.equal(notes(1, 1).schemaHash);
-    expect(() => notes(1, 3 as Edition)).to.throw('must be 1 or 2');
+    expect(() => notes(1, 4 as Edition)).to.throw('must be 1, 2 or 3');
   });
 
   it('takes a new version, and cannot go back', async () => {
     await migrated(notes(1, 1), notes(2, 2), notes(2, 2), notes(3, 2));
+    await migrated(notes(1, 1), notes(2, 3), notes(3, 3));
+    expect(await errorOf(migrated(notes(1, 2), notes(1, 3)))).to.contain('requires `version: 2`');
+    expect(await errorOf(migrated(notes(1, 3), notes(2, 2)))).to.contain('cannot go back');
     expect(await errorOf(migrated(notes(1, 1), notes(1, 2)))).to.contain('requires `version: 2`');
     expect(await errorOf(migrated(notes(1, 2), notes(2, 1)))).to.contain('cannot go back');
     expect(await errorOf(migrated(notes(1, 1), notes(2, 2), notes(3, 1)))).to.contain(

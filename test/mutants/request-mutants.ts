@@ -212,7 +212,8 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
               super(...given);
               const judge = this.engine.judge.bind(this.engine);
               this.engine.judge = (update) => {
-                const outcome = this.read({ ...update, precondition: update });
+                const { operation, args, user } = update;
+                const outcome = this.read({ operation, args, user, precondition: update });
                 if (outcome.kind === 'refused') throw new HearsayError('REFUSED', outcome.message);
                 return judge(update);
               };

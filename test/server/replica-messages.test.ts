@@ -40,6 +40,7 @@ const FROM_REPLICAS: readonly MessageKind[] = [
   ...(['prepare', 'prepare-ok', 'nack', 'get-state', 'state', 'handover'] as const),
   ...(['frozen', 'claim-granted', 'claim-refused', 'retired', 'leave', 'state-check'] as const),
   ...(['state-cut', 'snapshot-turn', 'hold-log', 'overrun', 'get-segment', 'segment'] as const),
+  'signatures',
   ...(['recover-halt', 'recover-halted', 'recover-release'] as const),
   ...(['branch-report', 'branch-news', 'unsettled', 'get-failed-updates'] as const),
   ...(['status-report', 'declined'] as const),

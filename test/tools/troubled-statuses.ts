@@ -57,6 +57,13 @@ export const TROUBLED: Readonly<Record<WarningKind, readonly [ClusterStatus, ...
     'check firewalls and --advertise',
   ],
   majority: [statusWith({}, SILENT), 'no majority answers', 'run: hearsay recover'],
+  secondBodies: [
+    statusWith({
+      secondBodies: { count: 1, latest: [{ id: 's:1', operation: 'sell', isRecorded: false }] },
+    }),
+    'update s:1 (sell) has a second body',
+  ],
+  recording: [statusWith({ recordingWaitsFor: ['rm-2'] }), 'as calls until rm-2 runs edition 3'],
   failedUpdates: [statusWith({ failedUpdates: 2 }), 'failed updates: 2 at rm-1'],
   disk: [
     statusWith({ disk: { level: 'full', freeBytes: 1, sizeBytes: 9, reserveBytes: 2 } }),

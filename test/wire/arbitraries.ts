@@ -121,6 +121,7 @@ const branchHealth = fc.record({
   failedUpdates: whole,
 });
 
+const made = maybe(fc.record({ args: someArguments, writes: text }, { requiredKeys: [] }));
 const issues = maybe(fc.constant([{ path: ['items', 0], message: 'is required' }]));
 
 export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<Kind>> } = {
@@ -187,6 +188,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     receipts: maybe(receipts),
   }),
   failed: of('failed', {
+    suitsOtherBuild: maybe(fc.boolean()),
     requestId,
     code,
     message: text,
@@ -247,6 +249,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   'renew-token': of('renew-token', { token: fc.string() }),
   events: of('events', { events: fc.array(anEvent, { maxLength: 4 }) }),
   update: of('update', {
+    made,
     requestId,
     session,
     n: positive,
@@ -275,6 +278,8 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     latest: aStamp,
   }),
   query: of('query', {
+    made,
+    toParse: maybe(fc.record({ stamp: aStamp, hasPeers: fc.boolean() })),
     requestId,
     prev: aTimestamp,
     alternative: maybe(aTimestamp),
@@ -326,6 +331,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     ),
   }),
   answer: of('answer', {
+    wasForced: maybe(fc.boolean()),
     cleared: maybe(whole),
     found: maybe(fc.array(fc.boolean(), { maxLength: 3 })),
     receipts: maybe(receipts),
@@ -438,7 +444,9 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     compacted: fc.record({ records: aTimestamp, after: aTimestamp }),
   }),
 
+  signatures: of('signatures', { known: fc.constant({ signatures: [], replicas: [] }) }),
   forward: of('forward', {
+    sent: maybe(digest),
     session,
     n: positive,
     answered: whole,

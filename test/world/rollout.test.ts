@@ -264,8 +264,8 @@ describe('the roll-out of a service', function () {
     const versions = [...status.members, ...status.frontends].map((each) => each.serviceVersion);
     expect(versions).to.deep.equal([2, 1, 1, 2, 1, 1]);
     const table = statusTable('till', status);
-    expect(table).to.match(/^service version 2 \(\w{8}\), protocol \d: rm-1, fe-1$/m);
-    expect(table).to.match(/^service version 1 \(\w{8}\), protocol \d: rm-2, rm-3, fe-2, fe-3$/m);
+    expect(table).to.match(/^service version 2 \(\w{8}\), protocol \d+: rm-1, fe-1$/m);
+    expect(table).to.match(/^service version 1 \(\w{8}\), protocol \d+: rm-2, rm-3, fe-2, fe-3$/m);
   });
 
   it('lists the version of hearsay that each process runs', async () => {

@@ -18,6 +18,7 @@ import {
   majorityNotes,
   replicasOf,
 } from './member-notes.js';
+import { SECOND_BODY_REMEDY, secondBodyText } from '../../base/text/second-bodies.js';
 
 /** The most branches that a screen names, unless the user asks for all. */
 export const BRANCHES_NAMED = 10;
@@ -68,6 +69,15 @@ const WARNINGS = {
     remedies: (status) => majorityNotes(status).slice(1),
   },
   failedUpdates: { severity: 'fault', find: failedUpdates },
+  secondBodies: { severity: 'notice', find: secondBodies, remedies: () => [SECOND_BODY_REMEDY] },
+  recording: {
+    severity: 'notice',
+    find: (status) =>
+      [...new Set(replicasOf(status).flatMap((each) => each.recordingWaitsFor ?? []))].map(
+        (name) => `updates are logged as calls until ${name} runs edition 3`,
+      ),
+    remedies: () => ['upgrade or retire each of these replicas before you change an apply'],
+  },
   disk: {
     severity: 'fault',
     find: eachReplica(diskShortage),
@@ -139,6 +149,16 @@ function failedUpdates(status: ClusterStatus): string[] {
   return counts.length === 0
     ? []
     : [`failed updates: ${counts.join(', ')}; "hearsay failed" lists them`];
+}
+
+/** `status --json` has the others. */
+const SECOND_BODIES_NAMED = 5;
+
+function secondBodies(status: ClusterStatus): string[] {
+  const all = replicasOf(status).flatMap((each) => each.secondBodies?.latest ?? []);
+  const texts = [...new Set(all.map(secondBodyText))];
+  const further = texts.splice(SECOND_BODIES_NAMED).length;
+  return further === 0 ? texts : [...texts, `"hearsay status --json" lists ${further} more`];
 }
 
 function diskShortage({ name, disk }: MemberStatus): string[] {

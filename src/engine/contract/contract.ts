@@ -205,6 +205,11 @@ export interface CausalUpdate<
   Known = Claims,
 > extends UpdateBase<Args, Found, Known> {
   readonly ordering: 'causal';
+  /**
+   * What the log holds in edition 3. Declare `call` if `apply` uses SQL on `schema.causal`. Every replica then runs
+   * `apply`, so its effect must never change. @default 'writes'
+   */
+  readonly logs?: 'writes' | 'call';
   apply(db: Db, args: Complete<Args, Found>, context: ApplyContext): void;
 }
 
@@ -348,7 +353,7 @@ export interface ServiceInput<
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
   readonly version: number;
   /**
-   * Selects what the service's SQL means (docs/reference/sql.md). Declare 2 in a new service. An existing service adopts it
+   * Selects what the service's SQL means, and what its updates log. Declare 3 in a new service. An existing service adopts it
    * with a new version, and cannot go back. @default 1
    */
   readonly edition?: Edition;

@@ -90,6 +90,8 @@ import { StatementGuard } from '../sql/statement-guard.js';
 import { tieWarner } from '../sql/tied-rows.js';
 import { applyContextOf } from './apply-context.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
+import { type Recording, recordingOf } from '../recorded/recording.js';
+import type { ArgumentPath } from './argument-defaults.js';
 
 // A service's file imports this module before it runs its own top level.
 prepareGlobals();
@@ -157,6 +159,10 @@ export interface Service {
   readonly sharing?: Sharing;
   /** Absent if the service declares no scope. */
   readonly scopes?: ServiceScopes;
+  /** Absent in editions 1 and 2, whose replicas each run `apply`. */
+  readonly recording?: Recording;
+  /** Lists the arguments of an update that have a default. Absent in a service of 0.5.0 or earlier. */
+  readonly defaultsOf?: (operation: string) => readonly ArgumentPath[];
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
   /** Returns an operation's arguments as JSON Schema. */
@@ -341,6 +347,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const limits = new DeclaredLimits(definition);
   const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
   const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
+  const recording = recordingOf(definition, merged);
   const users = new UserCheck(definition.user);
   const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
   const scopesByName = scopesOf(definition, merged);
@@ -455,6 +462,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     },
     ...(scopes.byName.size === 0 ? {} : { scopes }),
     ...(permissions === null ? {} : { permissions: permissions.outline }),
+    ...(recording && { recording }),
+
+    defaultsOf: (operation) => updates.get(operation)?.defaults.paths ?? [],
 
     schemaOf: (operation) => (queries.get(operation) ?? updates.get(operation))?.given.jsonSchema,
 
@@ -486,8 +496,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       admitted(db, description, given.parse(rawArgs), user, claims);
     },
 
-    check(db, operation, args, user, claims) {
-      const { definition: update, description } = known(updates, operation);
+    check(db, operation, logged, user, claims) {
+      const { definition: update, description, defaults } = known(updates, operation);
+      const args = defaults.addTo(logged);
       const context = admitted(db, description, args, user, claims);
       const refusal = guard.decide(db, operation, (readable) =>
         update.check?.(readable, args, context),
@@ -511,7 +522,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     },
 
     apply(db, operation, args, context) {
-      const { definition: update } = known(updates, operation);
+      const { definition: update, defaults } = known(updates, operation);
       assert(
         update.ordering === 'causal',
         `${operation} of ${name} is forced, and was run as causal`,
@@ -520,7 +531,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
         db,
         'apply-causal',
         operation,
-        (guarded) => update.apply(guarded, args, applyContextOf(context)),
+        (guarded) => update.apply(guarded, defaults.addTo(args), applyContextOf(context)),
         new ImmediateWrites(context.stamp),
       );
       if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
@@ -528,7 +539,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     },
 
     applyForced(db, operation, args, context) {
-      const { definition: update } = known(updates, operation);
+      const { definition: update, defaults } = known(updates, operation);
       assert(
         update.ordering === 'forced',
         `${operation} of ${name} is causal, and was run as forced`,
@@ -538,7 +549,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
         db,
         'apply-forced',
         operation,
-        (guarded) => update.apply(guarded, args, applyContextOf(context)),
+        (guarded) => update.apply(guarded, defaults.addTo(args), applyContextOf(context)),
         mergesForcedWrites(service) ? writes : null,
       );
       expectSynchronous(operation, result);
@@ -577,6 +588,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       if (db.onMistake) for (const warning of quotedTextInSchema(db)) db.onMistake(warning);
       migrations.note(db);
       edition.note(db);
+      recording?.note(db);
       foreignKeys.enable(db);
       // Run each statement on the empty tables, so that a mistake shows at once.
       hashOfState(guard.open(db, 'read', 'visibleState'), byKey);
@@ -584,10 +596,12 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
 
     bringForward(db) {
       edition.expectData(db, migrations.oldest);
+      recording?.expectData(db);
       migrations.bringForward(db, () => {
         for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);
       });
       edition.note(db);
+      recording?.note(db);
     },
 
     seed(db, source, progress) {
@@ -615,7 +629,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
  * Whether a forced `apply` may write merged tables. Earlier releases know only edition 1, and fail such an update. It
  * must fail in a replay of their logs too.
  */
-export const mergesForcedWrites = ({ edition }: Service): boolean => edition === 2;
+export const mergesForcedWrites = ({ edition }: Service): boolean => edition >= 2;
 
 const definitions = new WeakMap<Service, ServiceInput<Schemas, Schemas>>();
 

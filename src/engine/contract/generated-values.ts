@@ -213,7 +213,7 @@ export class GeneratedValues {
 }
 
 /** A discriminated union never runs the other options, whose code may throw on this value. */
-function accepts(schema: AnySchema, value: unknown): boolean {
+export function accepts(schema: AnySchema, value: unknown): boolean {
   try {
     return z.safeParse(schema, value).success;
   } catch {

@@ -3,7 +3,11 @@
 import type { z } from 'zod';
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
-import { descriptionText, type OperationDescription } from '../../base/operation-description.js';
+import {
+  descriptionText,
+  OPERATION_NAME,
+  type OperationDescription,
+} from '../../base/operation-description.js';
 import { isSame } from '../../base/json/same-values.js';
 import { ArgumentCheck } from './argument-check.js';
 import { describeArguments } from './argument-shapes.js';
@@ -11,14 +15,13 @@ import type { Arguments, Outside, Query, Update } from './contract.js';
 import { GeneratedValues } from './generated-values.js';
 import { rejectedResult, runLook } from './look.js';
 import { alternatives, show } from '../../base/text/phrases.js';
-import { definitionOf, isPlain, partsOf, SAME, type AnySchema, schemasIn } from './schema-parts.js';
+import { definitionOf, hasDefault, isPlain, schemasIn } from './schema-parts.js';
+import { ArgumentDefaults } from './argument-defaults.js';
 
 export type OperationKind = OperationDescription['kind'];
 
 /** Commands of the terminal client. */
 const RESERVED_NAMES: readonly string[] = ['help', 'quit', 'status', 'log'];
-
-const OPERATION_NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
 
 export interface Operation<Definition extends Query | Update> {
   readonly definition: Definition;
@@ -27,6 +30,7 @@ export interface Operation<Definition extends Query | Update> {
   readonly given: ArgumentCheck;
   /** All arguments: those that the client gives and those that a lookup finds. */
   readonly complete: ArgumentCheck;
+  readonly defaults: ArgumentDefaults;
   /** Whether `complete` has only types and bounds. */
   readonly isPlain: boolean;
   /** The values that the schemas of `given` and `complete` generate. Null for a query, which needs no fixed body. */
@@ -95,6 +99,7 @@ export function operationsOf<Definition extends Query | Update>(
       given,
       complete,
       generated,
+      defaults: new ArgumentDefaults(whole),
       isPlain: isPlain(whole),
     });
   }
@@ -189,15 +194,6 @@ export function defaultWarnings(updates: Operations<Update>): string[] {
           `the argument ${place} of ${name} is optional but has a default, so apply gets the default if a caller omits it; ` +
           'to leave it out, remove the default with .unwrap(), or else remove .optional()',
       ),
-  );
-}
-
-function hasDefault(schema: AnySchema): boolean {
-  const definition = definitionOf(schema);
-  if (definition.type === 'lazy' || definition.type === 'object') return false;
-  return (
-    'defaultValue' in definition ||
-    partsOf(schema).some(([step, part]) => step === SAME && hasDefault(part))
   );
 }
 

@@ -85,6 +85,16 @@ export const transformsIn = (root: AnySchema): [AnySchema, string][] =>
     return type === 'pipe' || checks.some((check) => check._zod.def.check === 'overwrite');
   });
 
+/** Whether a schema has a default for its own value. */
+export function hasDefault(schema: AnySchema): boolean {
+  const definition = definitionOf(schema);
+  if (definition.type === 'lazy' || definition.type === 'object') return false;
+  return (
+    'defaultValue' in definition ||
+    partsOf(schema).some(([step, part]) => step === SAME && hasDefault(part))
+  );
+}
+
 const PLAIN_TYPES: ReadonlySet<string> = new Set([
   ...['object', 'array', 'tuple', 'optional', 'nullable', 'readonly', 'never'],
   ...['string', 'number', 'boolean', 'null', 'literal', 'enum', 'any', 'unknown'],

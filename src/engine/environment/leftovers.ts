@@ -52,7 +52,7 @@ export function containLeftovers(
   const inSchema = <Result>(operation: string, work: () => Result): Result =>
     service.parsesPlainly(operation) ? work() : complete('a schema', operation, work);
 
-  const { scopes } = service;
+  const { scopes, recording } = service;
   const contained: Service = {
     ...service,
     parse: (kind, operation, args, user) =>
@@ -81,6 +81,13 @@ export function containLeftovers(
       inSchema(operation, () => service.generatedArgument(operation, args, parse)),
     authorizeLookup: (db, operation, ...rest) =>
       complete('authorize', operation, () => service.authorizeLookup(db, operation, ...rest)),
+    ...(recording && {
+      recording: {
+        ...recording,
+        record: (operation, args, context) =>
+          complete('apply', operation, () => recording.record(operation, args, context)),
+      },
+    }),
     ...(scopes && {
       scopes: {
         ...scopes,

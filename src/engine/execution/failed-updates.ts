@@ -10,6 +10,7 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 import { stampText } from '../../timestamp/stamp.js';
 import type { FailedUpdate, FailedUpdatesPage } from '../../wire/failed-updates.js';
 import type { Acknowledged } from '../../wire/messages.js';
+import { withoutMark } from '../../wire/random-mark.js';
 
 /** A discarded update keeps its row until the horizon, so that a client's late retry still gets the error. */
 const SCHEMA = `
@@ -69,6 +70,14 @@ export class FailedUpdates {
     )?.error;
   }
 
+  /** Returns the failure of any body of a call. A retry through another build has another digest. */
+  ofCall(body: UpdateBody): { readonly error: string; readonly discarded: 0 | 1 } | undefined {
+    if (!this.#exists) return undefined;
+    const sql =
+      'SELECT error, discarded FROM hearsay_failed_updates WHERE id = ? AND instr(stamp, ?) = 1';
+    return this.#get(sql, keyOf({ ...body, digest: '' }));
+  }
+
   /** Whether an operator can still retry the update. */
   isListed(body: UpdateBody): boolean {
     const sql = 'SELECT 1 FROM hearsay_failed_updates WHERE id = ? AND stamp = ? AND NOT discarded';
@@ -93,7 +102,7 @@ export class FailedUpdates {
       updates.push({
         id: row.id,
         operation,
-        args,
+        args: withoutMark(args),
         user,
         timeMs: stamp.physicalMs,
         error: asShown(row.error),
@@ -162,19 +171,20 @@ export class FailedUpdates {
 export function withFailures(
   acknowledged: Acknowledged,
   offers: readonly ({ readonly body: UpdateBody } | null)[],
-  failed: Pick<FailedUpdates, 'errorOf' | 'isListed'>,
+  failed: Pick<FailedUpdates, 'ofCall'>,
 ): Acknowledged {
-  const errors = offers.map((offer) => (offer === null ? undefined : failed.errorOf(offer.body)));
+  const errors = offers.map((offer) => (offer === null ? undefined : failed.ofCall(offer.body)));
   if (errors.every((each) => each === undefined)) return acknowledged;
-  const [error] = errors;
+  const [first] = errors;
   const body = offers[0]?.body;
   if (offers.length > 1 || body === undefined) {
     const failures = errors.flatMap((each, index) => (each === undefined ? [] : [index]));
     return { ...acknowledged, except: [...new Set([...(acknowledged.except ?? []), ...failures])] };
   }
-  const fate = failed.isListed(body)
-    ? 'was rolled back and kept for an operator to retry or discard (hearsay failed)'
-    : 'will not run again';
-  const failure = `${body.operation} failed: ${error}; update ${numberOf(body)} ${fate}`;
+  const fate =
+    first?.discarded === 0
+      ? 'was rolled back and kept for an operator to retry or discard (hearsay failed)'
+      : 'will not run again';
+  const failure = `${body.operation} failed: ${first?.error}; update ${numberOf(body)} ${fate}`;
   return { ...acknowledged, failure };
 }

@@ -23,6 +23,9 @@ import { RoundedIntegers } from './rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
 import type { UpdateBodies } from './update-bodies.js';
 import { argumentsForSchema } from './marked-updates.js';
+import type { UpdateId } from '../../log/record.js';
+import { copyArguments } from '../../wire/arguments.js';
+import { withoutMark } from '../../wire/random-mark.js';
 
 /** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */
 const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
@@ -34,7 +37,7 @@ export class QueryReader {
   readonly #database: StateDatabase;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
   readonly #supervisor: Pick<Supervisor, 'limit'>;
-  readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck'>;
+  readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf'>;
   readonly #rounded: RoundedIntegers;
 
   constructor(
@@ -42,7 +45,7 @@ export class QueryReader {
     database: StateDatabase,
     troubles: Pick<TroubleLog, 'tellFault'>,
     supervisor: Pick<Supervisor, 'limit'>,
-    bodies: Pick<UpdateBodies, 'argumentsOfCheck'>,
+    bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf'>,
     scopeHost?: ScopeHost,
   ) {
     this.#service = service;
@@ -96,11 +99,25 @@ export class QueryReader {
     if (precondition === null && operation === ROWS.name)
       return { kind: 'value', value: this.scopes?.answer(query, claims) ?? { kind: 'foreign' } };
     if (precondition === null) return { kind: 'value', value: this.#answer(query, claims) };
-    const parsed = this.#bodies.argumentsOfCheck(query, precondition);
-    const refusal = this.#service.check(this.#database, operation, parsed, user, claims);
-    return refusal === undefined
-      ? { kind: 'holds' }
-      : { kind: 'refused', message: failureText(refusal.refused) };
+    return this.#check(query, precondition, claims);
+  }
+
+  /** If the front end has asked for a parse, a check that holds returns the arguments to log (rule A24). */
+  #check(
+    call: QueryCall,
+    id: Pick<UpdateId, 'session' | 'n'>,
+    claims: Claims | undefined,
+  ): Outcome {
+    const { operation, user, toParse } = call;
+    const logged =
+      toParse &&
+      this.#bodies.argumentsOf({ ...call, ...id, stamp: toParse.stamp }, toParse.hasPeers);
+    const args = logged
+      ? copyArguments(withoutMark(logged))
+      : this.#bodies.argumentsOfCheck(call, id);
+    const refusal = this.#service.check(this.#database, operation, args, user, claims);
+    if (refusal !== undefined) return { kind: 'refused', message: failureText(refusal.refused) };
+    return logged ? { kind: 'value', value: logged } : { kind: 'holds' };
   }
 
   /** Only a watched query shares runs. The reads of no other query are recorded. */

@@ -1,6 +1,6 @@
 /**
- * Makes the body of an update, and checks the bodies that peers send. The schema judges an update once, when a replica
- * accepts it from a front end (rule A24).
+ * Makes the body of an update, and checks the bodies that peers send. One parse decides the arguments that every replica logs
+ * (rule A24).
  */
 
 import { isPlainObject } from '../../base/any-realm.js';
@@ -18,14 +18,15 @@ import {
 import type { Service } from '../contract/define.js';
 import { atPresent, atTime } from '../environment/update-time.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
-import { bodyDigest } from '../../wire/digest.js';
+import { bodyFrom, callDigest } from '../../wire/digest.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/messages/forced.js';
 import type { Arguments, QueryCall } from '../../wire/messages.js';
-import { isMarked, withMark } from '../../wire/random-mark.js';
+import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { argumentsForSchema } from './marked-updates.js';
+import type { OfferedUpdate } from '../../wire/log-fields.js';
 
-export type UnjudgedUpdate = Omit<UpdateBody, 'digest'>;
+export type UnjudgedUpdate = Omit<UpdateBody, 'digest'> & Pick<OfferedUpdate, 'made'>;
 type Ordering = 'causal' | 'forced';
 
 export class UpdateBodies {
@@ -47,28 +48,36 @@ export class UpdateBodies {
     return this.#service.parsesPlainly(operation);
   }
 
-  /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
+  /** Validates a call, and returns the body that its front end has made, or else makes one. Throws HearsayError INVALID. */
   bodyOf(
-    request: UnjudgedUpdate & { readonly kind?: 'update' | 'forward' },
+    call: UnjudgedUpdate & { readonly kind?: 'update' | 'forward' },
     hasPeers = true,
   ): UpdateBody {
-    const { operation, user, stamp, session, n } = request;
-    // The forwarding replica has parsed the arguments. A second parse could make another body.
-    const args = request.kind === 'forward' ? request.args : this.#judge(request, hasPeers);
-    const digest = bodyDigest(operation, args, user, stamp, session);
-    return { session, n, digest, stamp, operation, args, user };
+    // The forwarding replica has the body. A second parse could make another one.
+    if (call.kind === 'forward') return bodyFrom(call, call.args, undefined, call.sent);
+    const { made } = call;
+    if (made === undefined) return bodyOfCall(call, this.argumentsOf(call, hasPeers));
+    if (made.writes === undefined) this.#parse(call, argumentsForSchema(this.#service, call));
+    return madeBodyOf(call);
   }
 
-  /** Parses the arguments for an update's `check`, with the update's random numbers. */
+  /** Returns the arguments for an update's `check`. Without a stamp, a schema sees the present. */
   argumentsOfCheck(call: QueryCall, id: Pick<UpdateId, 'session' | 'n'>): Arguments {
-    const { operation, user } = call;
-    const args = argumentsForSchema(this.#service, call);
-    return atPresent(numberOf(id), () => this.#service.parse('update', operation, args, user));
+    const { operation, user, made } = call;
+    const parse = (): Arguments =>
+      atPresent(numberOf(id), () =>
+        this.#service.parse('update', operation, argumentsForSchema(this.#service, call), user),
+      );
+    if (made === undefined) return parse();
+    if (made.writes === undefined) parse();
+    // A check may change its arguments, and a dry run uses them again.
+    return copyArguments(withoutMark(made.args ?? call.args));
   }
 
-  #judge(call: UnjudgedUpdate, hasPeers: boolean): Arguments {
+  /** Returns the arguments to log. Throws HearsayError INVALID. */
+  argumentsOf(call: UnjudgedUpdate, hasPeers: boolean): Arguments {
     const args = argumentsForSchema(this.#service, call);
-    if (args !== call.args) return withMark(this.#judge({ ...call, args }, hasPeers));
+    if (args !== call.args) return withMark(this.argumentsOf({ ...call, args }, hasPeers));
     const parsed = this.#parse(call, call.args);
     if (isUnchanged(parsed, call.args)) return parsed;
     if (hasPeers) this.#expectRepeatable(call);
@@ -85,7 +94,7 @@ export class UpdateBodies {
     throw new HearsayError('INVALID', `${operation} needs id: the id of a failed update`);
   }
 
-  /** A second replica would make another body of these arguments, and both bodies would execute (rule A6). */
+  /** A retry would make another body of these arguments, and both bodies would execute (rule A6). */
   #expectRepeatable(call: UnjudgedUpdate): void {
     const { operation, args } = call;
     const name = during(call, () =>
@@ -154,6 +163,8 @@ export class UpdateBodies {
 
   /** Parses only arguments that this version of the service may not know. An upgrade ends such an objection. */
   objectionTo(call: UnjudgedUpdate, ordering: Ordering, isPeerNewer: boolean): string | null {
+    // Writes need no operation. If they are malformed, they fail at every replica alike.
+    if (call.writes !== undefined) return ordering === 'causal' ? null : 'it has causal writes';
     const args = argumentsForSchema(this.#service, call);
     if (args !== call.args) return this.objectionTo({ ...call, args }, ordering, isPeerNewer);
     try {
@@ -197,6 +208,18 @@ export class UpdateBodies {
   }
 }
 
+/** Returns the body that a call has if no schema runs here. */
+export const madeBodyOf = (call: UnjudgedUpdate): UpdateBody =>
+  bodyOfCall(call, call.made?.args ?? call.args);
+
+const bodyOfCall = (call: UnjudgedUpdate, args: Arguments): UpdateBody =>
+  bodyFrom(
+    call,
+    args,
+    call.made?.writes,
+    isUnchanged(args, call.args) ? undefined : callDigest(call),
+  );
+
 const during = <Result>(call: UnjudgedUpdate, work: () => Result): Result =>
   atTime(call.stamp.physicalMs, numberOf(call), work);
 
@@ -204,7 +227,7 @@ const notExecutable = (what: string, reason: string): HearsayError =>
   new HearsayError('INVALID', `${what} cannot be executed here: ${reason}`);
 
 /** Whether parsing added, changed and dropped no value. */
-function isUnchanged(parsed: unknown, given: unknown): boolean {
+export function isUnchanged(parsed: unknown, given: unknown): boolean {
   if (parsed === given) return parsed !== undefined;
   if (Array.isArray(parsed)) {
     if (!Array.isArray(given) || parsed.length !== given.length) return false;

@@ -21,6 +21,7 @@ import type { Supervisor } from '../limits/supervisor.js';
 import { isMarked, withoutMark } from '../../wire/random-mark.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
+import { assert } from '../../base/assert.js';
 
 const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
 
@@ -67,11 +68,17 @@ export class UpdateRunner {
   }
 
   #apply(body: UpdateBody): void {
+    const { recording } = this.#service;
+    if (body.writes !== undefined) {
+      assert(recording !== undefined, 'only a service of edition 3 can store recorded writes');
+      return recording.replay(this.#database, body, body.writes);
+    }
     this.#supervisor.limit(() => {
       this.#bodies.expectExecutable(body);
       const args = copyOf(withoutMark(body.args));
       this.#service.apply(this.#database, body.operation, args, contextOf(body));
     });
+    recording?.afterCall(this.#database, body);
   }
 
   /**
@@ -144,7 +151,7 @@ export class UpdateRunner {
   growthBy(body: UpdateBody): Growth {
     const { operation, args } = body;
     if (operation === RETRY.name || operation === DISCARD.name) return NO_GROWTH;
-    const isCausal = this.#service.orderingOf(operation) === 'causal';
+    const isCausal = body.writes !== undefined || this.#service.orderingOf(operation) === 'causal';
     try {
       return this.#database.growthBy(() =>
         isCausal ? this.#apply(body) : this.#applyForced(body),

@@ -26,6 +26,7 @@ export class Column {
   /** The SQL type. */
   readonly type: string;
   readonly declaration: string;
+  readonly isNullable: boolean;
   /** Whether every row must give a text, number or boolean for this column. */
   readonly canBeKey: boolean;
   /** The default uses the clock or `Math.random`, so each write computes it, and SQLite does not know it. */
@@ -70,6 +71,7 @@ export class Column {
     this.hasComputedDefault = sample !== undefined && usesTimeOrChance(omitted);
     this.constantDefault = this.hasComputedDefault ? undefined : sample;
     const isNullable = kinds.includes('null') || this.constantDefault === null;
+    this.isNullable = isNullable;
     this.canBeKey = !isNullable && sample === undefined && type !== JSON_TEXT;
     this.declaration = `"${name}" ${type}${isNullable ? '' : ' NOT NULL'}${defaultClause(this.constantDefault)}`;
   }

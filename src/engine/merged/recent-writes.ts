@@ -60,6 +60,7 @@ const NEXT = `SELECT stamp ${OF_KIND} AND stamp > ? ORDER BY stamp_key LIMIT 1`;
 const AT = `SELECT value ${OF_KIND} AND stamp_key = ?`;
 const INSERT = `INSERT INTO ${RECENT_WRITES} VALUES (?, ?, ?, ?, ?, ?)`;
 const DELETE_KIND = `DELETE ${OF_KIND}`;
+const DELETE_AT = `${DELETE_KIND} AND stamp_key = ?`;
 const DELETE_BEFORE = `DELETE ${OF_ROW} AND stamp < ?`;
 
 const lastOf = (kind: Kind): string =>
@@ -139,6 +140,10 @@ export class RecentWrites {
 
   drop(kind: Kind, column = ''): void {
     this.#db.run(DELETE_KIND, [...this.#row, kind, column]);
+  }
+
+  dropAt(stamp: string, kind: Kind, column: string): void {
+    this.#db.run(DELETE_AT, [...this.#row, kind, column, stamp]);
   }
 
   dropBefore(stamp: string): void {

@@ -86,6 +86,16 @@ export class MergedRow {
     }
   }
 
+  /** Undoes an addition. Does nothing if a removal has dropped it, or if it is already undone. */
+  retract(stamp: string, counter: string): void {
+    const amount = this.#writes.valueAt(stamp, 'add', counter);
+    if (amount === undefined) return;
+    this.#writes.dropAt(stamp, 'add', counter);
+    if (stamp < this.#writes.last('create')) return;
+    const count = this.#table.count(this.#db, this.#key, counter);
+    this.#table.setCount(this.#db, this.#key, counter, count - BigInt(amount as number));
+  }
+
   remove(stamp: string): void {
     if (this.#isVoid(stamp) || stamp < this.#writes.last('remove')) return;
     this.#writes.dropBefore(stamp);

@@ -132,7 +132,7 @@ export class Scope {
 
 /** Returns a service's scopes by name. Throws InvariantError for a malformed scope. */
 export function scopesOf(definition: Definition, merged: MergedTables): Map<string, Scope> {
-  const { name: service, scopes = {}, edition } = definition;
+  const { name: service, scopes = {}, edition = 1 } = definition;
   const found = new Map<string, Scope>();
   // A service of an earlier release may use a field of this name for its own purpose.
   const isScope = (value: unknown): boolean => 'by' in Object(value) || 'tables' in Object(value);
@@ -141,7 +141,7 @@ export function scopesOf(definition: Definition, merged: MergedTables): Map<stri
   const { version, migrations } = definition;
   const history = nameHistoryOf(version, migrations);
   for (const [name, scope] of Object.entries(scopes as Record<string, ScopeDefinition>)) {
-    assert(edition === SCOPE_EDITION, `${service} has scopes, so it needs \`edition: 2\``);
+    assert(edition >= SCOPE_EDITION, `${service} has scopes, so it needs \`edition: 2\``);
     checkOutline(definition, name, scope);
     checkTables(name, scope, merged);
     for (const query of scope.queries) {

@@ -44,8 +44,9 @@ export class MergedTable {
   readonly visibleState: string;
   /** Null if the table has no `removeBy`. */
   readonly prefixTombstones: PrefixTombstones | null;
+  /** The number of columns in each list of `removeBy`. */
+  readonly prefixLengths: readonly number[];
   readonly #declarations: readonly string[];
-  readonly #prefixLengths: readonly number[];
   readonly #names: Readonly<Record<Use, readonly string[]>>;
   readonly #where: string;
   readonly #upsert: string;
@@ -70,7 +71,7 @@ export class MergedTable {
     const written = [...keys, ...others];
     this.#names = { key: keys, put: written, ensure: written, patch: others, add: counters };
     const lengths = [...new Set(removeBy.map(({ length }) => length))].sort((a, b) => a - b);
-    this.#prefixLengths = lengths;
+    this.prefixLengths = lengths;
     this.prefixTombstones = lengths.length === 0 ? null : new PrefixTombstones(name, lengths);
     const counted = counters.map((column) => ({
       column,
@@ -149,10 +150,10 @@ export class MergedTable {
     const names = isObject ? Object.keys(fields) : [];
     const leading = keys.slice(0, names.length);
     const isLeading = isObject && names.every((name) => leading.includes(name));
-    if (isLeading && this.#prefixLengths.includes(names.length))
+    if (isLeading && this.prefixLengths.includes(names.length))
       return this.key.slice(0, names.length).map((column) => column.parse(fields[column.name]));
 
-    const declared = this.#prefixLengths.map((length) => braced(keys.slice(0, length)));
+    const declared = this.prefixLengths.map((length) => braced(keys.slice(0, length)));
     const given = isObject ? braced(names) : show(fields);
     const takes =
       declared.length === 0 ? 'needs `removeBy`' : `takes ${declared.join(' or ')}, not ${given}`;
@@ -169,7 +170,7 @@ export class MergedTable {
       new RegExp(`CONSTRAINT ${PREFIX_MARK}(\\d+) CHECK`, 'g'),
     )) {
       assert(
-        this.#prefixLengths.includes(Number(length)),
+        this.prefixLengths.includes(Number(length)),
         `\`removeBy\` of ${this.name} must keep ${listed(this.#names.key.slice(0, Number(length)))}, ` +
           'because late writes must still meet its removals',
       );

@@ -1,15 +1,12 @@
 /** All merged tables of a service, and the methods by which its updates write them. */
 
 import { assert, InvariantError } from '../../base/assert.js';
-import type { Database, StatementDatabase } from '../../platform/ports/database.js';
 import type { Schema } from '../contract/contract.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { tablesMadeBy } from '../sql/schema.js';
 import type { TableDefinitions } from './definition.js';
-import { removePrefix, tryRemovePrefix } from './prefix.js';
-import { MergedRow } from './row.js';
-import { type Fields, MergedTable, NEEDS_ORDER } from './table.js';
-import type { WriteSchedule } from './write-schedule.js';
+import { type Fields, MergedTable, NEEDS_ORDER, type RowKey } from './table.js';
+import type { MergedWrite } from './write.js';
 
 export type MergedTables = ReadonlyMap<string, MergedTable>;
 
@@ -28,21 +25,14 @@ export function mergedTablesOf(definitions: TableDefinitions, schema: Schema): M
   return tables;
 }
 
-/** What a writer learns from the database behind its guarded statements. */
-type Owner = Pick<StatementDatabase, 'onMergedWrite' | 'isMeasuring'>;
-
-/** Implements the methods of MergedDatabase for one update. Each validates all its input before it writes. */
+/** Implements the methods of MergedDatabase for one update. Each validates all its input, and passes one write on. */
 export class TableWriter {
   readonly #tables: MergedTables;
-  readonly #db: Database;
-  readonly #schedule: WriteSchedule;
-  readonly #owner: Owner;
+  readonly #onWrite: (write: MergedWrite) => void;
 
-  constructor(tables: MergedTables, db: Database, schedule: WriteSchedule, owner: Owner) {
+  constructor(tables: MergedTables, onWrite: (write: MergedWrite) => void) {
     this.#tables = tables;
-    this.#db = db;
-    this.#schedule = schedule;
-    this.#owner = owner;
+    this.#onWrite = onWrite;
   }
 
   put(name: string, row: Fields): void {
@@ -53,39 +43,33 @@ export class TableWriter {
     this.#writeRow('ensure', name, row);
   }
 
-  patch(name: string, key: Fields, changes: Fields): void {
+  patch(name: string, key: Fields, given: Fields): void {
     const table = this.#table(name);
-    const values = table.changesOf(changes);
-    const row = this.#row(table, key);
-    this.#schedule.add((stamp) => row.patch(stamp, values));
+    const changes = table.changesOf(given);
+    this.#onWrite({ method: 'patch', table, key: wholeKeyOf(table, key), changes });
   }
 
   add(name: string, key: Fields, amounts: Fields): void {
     const table = this.#table(name);
-    const values = table.amountsOf(amounts);
-    const row = this.#row(table, key);
-    this.#schedule.add((stamp) => row.add(stamp, values));
+    const changes = table.amountsOf(amounts);
+    this.#onWrite({ method: 'add', table, key: wholeKeyOf(table, key), changes });
   }
 
   remove(name: string, key: Fields): void {
-    const row = this.#row(this.#table(name), key);
-    this.#schedule.add((stamp) => row.remove(stamp));
+    const table = this.#table(name);
+    this.#onWrite({ method: 'remove', table, key: wholeKeyOf(table, key) });
   }
 
   removeAll(name: string, fields: Fields): void {
     const table = this.#table(name);
-    const prefix = table.prefixOf(fields);
-    this.#owner.onMergedWrite?.(table.name, table.fieldsOf(prefix));
-    const remove = this.#owner.isMeasuring === true ? tryRemovePrefix : removePrefix;
-    this.#schedule.add((stamp) => remove(this.#db, table, prefix, stamp));
+    this.#onWrite({ method: 'removeAll', table, key: table.prefixOf(fields) });
   }
 
   #writeRow(method: 'put' | 'ensure', name: string, fields: Fields): void {
     const table = this.#table(name);
     table.expectFields(method, fields);
     const values = table.columns.map((column) => column.parse(fields[column.name]));
-    const row = this.#rowToWrite(table, fields);
-    this.#schedule.add((stamp) => row[method](stamp, values));
+    this.#onWrite({ method, table, key: table.keyOf(fields), values });
   }
 
   #table(name: string): MergedTable {
@@ -94,15 +78,9 @@ export class TableWriter {
     const choice = alternatives(name, [...this.#tables.keys()]);
     throw new InvariantError(`there is no merged table ${show(name)}; ${choice}`);
   }
+}
 
-  #row(table: MergedTable, key: Fields): MergedRow {
-    table.expectFields('key', key);
-    return this.#rowToWrite(table, key);
-  }
-
-  #rowToWrite(table: MergedTable, fields: Fields): MergedRow {
-    const key = table.keyOf(fields);
-    this.#owner.onMergedWrite?.(table.name, table.fieldsOf(key));
-    return new MergedRow(this.#db, table, key);
-  }
+function wholeKeyOf(table: MergedTable, key: Fields): RowKey {
+  table.expectFields('key', key);
+  return table.keyOf(key);
 }

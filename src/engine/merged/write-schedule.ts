@@ -14,7 +14,7 @@ export interface WriteSchedule {
 const NUMBER_DIGITS = 5;
 
 /** Orders the writes that share a stamp. A space sorts before every character of a stamp. */
-const numbered = (stamp: string, number: number): string =>
+export const numbered = (stamp: string, number: number): string =>
   `${stamp} ${number.toString(36).padStart(NUMBER_DIGITS, '0')}`;
 
 /** Runs each write at once, for a causal `apply` or for `seed`, whose stamp is empty. */

@@ -15,8 +15,10 @@ import {
 import { statementsIn } from './schema.js';
 import { type FunctionCall, callsIn, hasWord, nameOf, type Piece, piecesOf } from './syntax.js';
 
-/** This view marks data of edition 2. Unlike a table, it shows in no list of tables. */
-const MARK = 'hearsay_edition_2';
+const MARKED_EDITIONS = [2, 3] as const;
+
+/** This view marks data that have reached an edition. Unlike a table, it shows in no list of tables. */
+const markOf = (edition: Edition): string => `hearsay_edition_${edition}`;
 
 type Declared = Pick<
   ServiceInput<Schemas, Schemas>,
@@ -32,8 +34,8 @@ export class ServiceEdition {
   /** Throws InvariantError for an unknown edition, or a schema that edition 2 forbids. */
   constructor({ name, version, edition = 1, schema = {}, seed }: Declared) {
     assert(
-      edition === 1 || edition === 2,
-      `the edition of ${name} must be 1 or 2, not ${JSON.stringify(edition)}; a later edition needs a later hearsay`,
+      edition === 1 || MARKED_EDITIONS.includes(edition),
+      `the edition of ${name} must be 1, 2 or 3, not ${JSON.stringify(edition)}; a later edition needs a later hearsay`,
     );
     this.number = edition;
     this.#service = name;
@@ -48,24 +50,27 @@ export class ServiceEdition {
   /** Throws FatalError if the data's updates would replay under another edition, unannounced by a new version. */
   expectData(db: StateDatabase, oldestVersion: number): void {
     expectEdition(db, this.#service, this.number);
-    if (this.number === 1 && isMarked(db)) {
+    const stored = editionIn(db);
+    if (this.number < stored) {
       throw new FatalError(
-        `these data of ${this.#service} are of edition 2, and an edition cannot go back: declare \`edition: 2\``,
+        `these data of ${this.#service} are of edition ${stored}, and an edition cannot go back: declare \`edition: ${stored}\``,
       );
     }
     // Data without a recorded version belong to the oldest version.
     const written = db.get('PRAGMA user_version')?.['user_version'] || oldestVersion;
-    if (this.number === 1 || isMarked(db) || written !== this.#version) return;
+    if (this.number === stored || written !== this.#version) return;
     const next = this.#version + 1;
     throw new FatalError(
-      `these data of ${this.#service} are of edition 1: \`edition: 2\` requires \`version: ${next}\` and ` +
+      `these data of ${this.#service} are of edition ${stored}: \`edition: ${this.number}\` requires \`version: ${next}\` and ` +
         `\`migrations: { ${next}: '' }\``,
     );
   }
 
   /** Records the edition in the data. */
   note(db: StateDatabase): void {
-    if (this.number === 2 && !isMarked(db)) db.exec(`CREATE VIEW ${MARK} AS SELECT 2`);
+    const stored = editionIn(db);
+    for (const edition of MARKED_EDITIONS.filter((each) => stored < each && each <= this.number))
+      db.exec(`CREATE VIEW ${markOf(edition)} AS SELECT ${edition}`);
   }
 }
 
@@ -78,11 +83,13 @@ export function expectEdition(db: StatementDatabase, service: string, edition: E
         'run the service with the version of hearsay that it imports',
     );
   }
-  if (edition === 2) usePortablePowers();
+  if (edition >= 2) usePortablePowers();
 }
 
-const isMarked = (db: StateDatabase): boolean =>
-  db.get('SELECT 1 FROM sqlite_schema WHERE name = ?', [MARK]) !== undefined;
+const editionIn = (db: StateDatabase): Edition =>
+  MARKED_EDITIONS.findLast((edition) =>
+    db.get('SELECT 1 FROM sqlite_schema WHERE name = ?', [markOf(edition)]),
+  ) ?? 1;
 
 /** Returns what keeps updates from writing the table or index that `pieces` create. */
 function faultsOf(pieces: readonly Piece[], isSeeded: boolean): string[] {

@@ -48,6 +48,7 @@ import {
   Statement,
 } from './statement.js';
 import { callsIn, type FunctionCall, piecesOf, withoutEnding } from './syntax.js';
+import { announce, mergeWrite } from '../merged/write.js';
 
 /** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
 export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'seed' | 'merge';
@@ -154,12 +155,11 @@ export class StatementGuard {
   ): Result {
     const guarded = this.#open(db, access, operation);
     if (schedule !== null && this.#merged.size > 0) {
-      guarded.writer = new TableWriter(
-        this.#merged,
-        this.#open(db, 'merge', operation),
-        schedule,
-        db,
-      );
+      const merging = this.#open(db, 'merge', operation);
+      guarded.writer = new TableWriter(this.#merged, (write) => {
+        announce(db, write);
+        schedule.add((stamp) => mergeWrite(merging, write, stamp, db.isMeasuring));
+      });
     }
     guarded.stopsBeforeLoan = stoppedCalls();
     try {
@@ -193,7 +193,7 @@ export class StatementGuard {
   check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Statement {
     assert(guarded.isUsable, USED_LATE);
     if (!Array.isArray(params)) this.#expectList(guarded, sql, params);
-    if (this.#edition === 2) expectPlainParameters(guarded, sql, params);
+    if (this.#edition >= 2) expectPlainParameters(guarded, sql, params);
     const allowed = this.#allowed[guarded.access];
     const known = allowed.get(sql);
     if (known !== undefined) return known;
@@ -213,7 +213,7 @@ export class StatementGuard {
 
   /** Names the remedy for parameters that fail anyway. An update must keep its stored error, which `asShown` explains. */
   #expectList({ access, title }: GuardedDatabase, sql: string, params: unknown): void {
-    const passesForList = (this.#edition === 2 ? 'findIndex' : 'length') in Object(params);
+    const passesForList = (this.#edition >= 2 ? 'findIndex' : 'length') in Object(params);
     assert(
       passesForList || RULES[access].role === 'apply',
       `${title} passes ${show(params)} as parameters: ${PARAMETERS_AS_LIST}; in SQL: ${sql}`,
@@ -237,7 +237,7 @@ export class StatementGuard {
     // Before EXPLAIN, whose error for a missing function would differ between the builds.
     const isChecked = ({ name }: FunctionCall): boolean =>
       this.hooks.allowedFunctions?.has(name) !== true;
-    if (edition === 2) forbidInThisEdition(unportableCallIn(callsIn(pieces).filter(isChecked)));
+    if (edition >= 2) forbidInThisEdition(unportableCallIn(callsIn(pieces).filter(isChecked)));
     const owners = ownersOf(db);
     const writers = new Set<number>();
     const program = explain(db, sql, params);
@@ -292,7 +292,7 @@ export class StatementGuard {
   #readViolation(table: string | undefined, access: Access): string | undefined {
     if (access === 'merge' && table === RECENT_WRITES) return undefined;
     const hasMethods =
-      access === 'apply-causal' || (access === 'apply-forced' && this.#edition === 2);
+      access === 'apply-causal' || (access === 'apply-forced' && this.#edition >= 2);
     if (hasMethods && this.#merged.has(table ?? '')) {
       return `reads the merged table ${table} with SQL, so replicas could diverge: use db.put, db.ensure, db.patch, db.add or db.remove, and read in \`check\``;
     }
@@ -423,14 +423,16 @@ function expectVerb({ access, title }: GuardedDatabase, word: string, sql: strin
   throw Object.assign(new InvariantError(forbidden), { hint });
 }
 
+const hasEdition2 = ({ edition = 1 }: StatementDatabase): boolean => edition >= 2;
+
 /** Explains why a migration statement could make replicas diverge, or returns undefined. */
 export function differingIn(db: StatementDatabase, sql: string): string | undefined {
-  const unportable = db.edition === 2 ? unportableCallIn(callsIn(piecesOf(sql))) : undefined;
+  const unportable = hasEdition2(db) ? unportableCallIn(callsIn(piecesOf(sql))) : undefined;
   if (unportable !== undefined) return unportable;
   for (const step of explain(db, sql, [])) {
     const violation = unsettledCallOf(step);
     if (violation !== undefined) return violation;
-    if (db.edition !== 2 && DATE_FUNCTIONS.has(functionOf(step))) return needsEdition2(step);
+    if (!hasEdition2(db) && DATE_FUNCTIONS.has(functionOf(step))) return needsEdition2(step);
   }
   return undefined;
 }

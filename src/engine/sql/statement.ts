@@ -135,7 +135,7 @@ export class Statement {
       this.#findings.push({ kind: 'row-order', advice: this.#refusal });
     } else if (order?.isUnordered(program)) this.#findings.push(UNORDERED);
     else if (order?.mayHaveTies) this.#findings.push(TIES);
-    if (edition === 2) this.#sql = (order?.orderedSql ?? sql).slice(start);
+    if (edition >= 2) this.#sql = (order?.orderedSql ?? sql).slice(start);
   }
 
   all<Row>(caller: Caller, params: readonly SqlValue[]): Row[] {
@@ -179,7 +179,7 @@ export class Statement {
   /** Reports the differences of this run. Returns the parameters that a query of edition 1 binds as INTEGER. */
   #begin(caller: Caller, params: readonly SqlValue[]): number[] | undefined {
     for (const finding of this.#findings) report(caller, this.#written, finding);
-    if (this.#edition === 2 && this.#refusal !== undefined) {
+    if (this.#edition >= 2 && this.#refusal !== undefined) {
       throw new InvariantError(`${caller.title} ${this.#refusal}; in SQL: ${this.#written}`);
     }
     if (this.#role === 'merge') return undefined;

@@ -141,7 +141,7 @@ export abstract class SqlRunner implements StatementDatabase {
     if (this.edition === 1 && integers.length === 0) return;
     for (let index = 0; index < params.length; index++) {
       const value = params[index];
-      if (isLargeInteger(value) && (this.edition === 2 || integers.includes(index)))
+      if (isLargeInteger(value) && (this.edition >= 2 || integers.includes(index)))
         statement.bindInteger(index + 1, value);
     }
   }

@@ -6,6 +6,7 @@
 import { LIMITS } from '../../base/limits.js';
 import type { Answer, CallOutcome, Query, QueryCall, RunDetails } from '../../wire/messages.js';
 import type { PendingQuery, ReadCall, ReadGroup } from '../state.js';
+import { NOW } from '../../base/operation-description.js';
 
 /**
  * The check of a retry often finds the update executed, and only a lone check learns its digest. A causal query needs no
@@ -48,15 +49,22 @@ const keyOf = ({ level, acceptsOneCopy, isCheck, request }: ReadCall): number =>
   (acceptsOneCopy ? 2 : 0) +
   (isCheck ? 1 : 0);
 
-export const callOf = ({ isCheck, request }: ReadCall): QueryCall => ({
-  precondition: isCheck ? { session: request.session, n: request.n } : null,
-  operation: request.operation,
-  args: request.args,
-  user: request.user,
-  ...(request.caller === undefined ? null : { caller: request.caller }),
-  ...(isCheck || request.watch === undefined ? null : { wantsTables: true }),
-  ...(isCheck || request.tracks === undefined ? null : { tracks: request.tracks }),
-});
+export function callOf({ isCheck, request }: ReadCall): QueryCall {
+  const precondition = isCheck ? { session: request.session, n: request.n } : null;
+  if (isCheck && request.isProbed === true)
+    return { precondition, operation: NOW.name, args: {}, user: '' };
+  return {
+    precondition,
+    operation: request.operation,
+    args: request.args,
+    user: request.user,
+    ...(request.caller === undefined ? null : { caller: request.caller }),
+    ...(isCheck || request.watch === undefined ? null : { wantsTables: true }),
+    ...(isCheck || request.tracks === undefined ? null : { tracks: request.tracks }),
+    ...(isCheck && request.made && { made: request.made }),
+    ...(isCheck && request.toParse && { toParse: request.toParse }),
+  };
+}
 
 /** Returns the outcome of one of the group's queries, or null if the answer does not serve that query. */
 export function outcomeOf(

@@ -1,17 +1,25 @@
 /** Ends a query with a reply to its client, and a check with its update (rule A9). */
 
 import { digestOf } from '../../base/digest.js';
-import { type ErrorCode, type Reason, reasonOf } from '../../base/errors.js';
+import { type ErrorCode, reasonOf } from '../../base/errors.js';
 import { traceRequest } from '../../base/followed-requests.js';
-import type { Outcome, RunDetails } from '../../wire/messages.js';
+import type { Answer, Arguments, Outcome, RunDetails } from '../../wire/messages.js';
 import type { TrackedFailure } from '../events.js';
 import { startForced } from '../updates/on-forced.js';
 import { startUpdate } from '../updates/start-update.js';
 import { clearFollowers } from '../updates/dry-run-followers.js';
 import { nameOfRead } from './send-query.js';
 import type { Given } from './sharing.js';
-import { type PendingQuery, type ReadCall, readQuorum } from '../state.js';
+import {
+  type CheckedUpdate,
+  type MadeUpdate,
+  type PendingQuery,
+  type ReadCall,
+  readQuorum,
+  type Rejection,
+} from '../state.js';
 import { closeCall, describeReach, replyFailed, type Turn, traceOfFailure } from '../turn.js';
+import { returnsForStamp } from '../updates/bursts.js';
 
 export type Guarantee = 'causal' | 'fresh';
 
@@ -39,6 +47,8 @@ export function deliver(
     return failRead(turn, call, id, { code: CODES[outcome.kind], message: outcome.message }, basis);
   }
   const { client, isCheck, request, startedAtMs } = call;
+  if (isCheck && request.rejection !== undefined && outcome.kind !== 'executed')
+    return failRead(turn, call, id, request.rejection);
   closeCall(turn, call);
   if (outcome.kind === 'postponed') {
     const { requestId } = request;
@@ -54,11 +64,11 @@ export function deliver(
     detail: guarantee,
   }));
   if (isCheck) {
-    const { digest: repeats } = answer;
-    const update = repeats === undefined ? request : { ...request, repeats };
     clearFollowers(turn, call, answer);
-    const start = call.ordering === 'causal' ? startUpdate : startForced;
-    return start(turn, client, update, startedAtMs);
+    // This build may have lost the operation of a rejected retry.
+    const isForced = call.ordering === 'forced' || (request.rejection && answer.wasForced);
+    const start = isForced === true ? startForced : startUpdate;
+    return start(turn, client, afterCheck(request, outcome, answer), startedAtMs);
   }
   turn.effects.push({
     kind: 'reply',
@@ -81,17 +91,38 @@ export function deliver(
   });
 }
 
+/** Adds to an update what its check has found: the parsed arguments, or the body that has executed. */
+function afterCheck(request: MadeUpdate, outcome: Outcome, answer: Answer): CheckedUpdate {
+  const { digest: repeats, valueTimestamp } = answer;
+  if (request.toParse !== undefined && outcome.kind === 'value')
+    return { ...request, made: { args: outcome.value as Arguments } };
+  if (repeats === undefined) return request;
+  const { digest = repeats, toParse, rejection, prev, alternative = prev } = request;
+  if ((toParse ?? rejection) === undefined && digest === repeats) return { ...request, repeats };
+  // A replica must not log this body, so it first fetches the executed one.
+  return {
+    ...request,
+    repeats,
+    prev: prev.merge(valueTimestamp),
+    alternative: alternative.merge(valueTimestamp),
+  };
+}
+
 export function failRead(
   turn: Turn,
   call: ReadCall,
   id: number,
-  reason: Reason,
+  reason: Rejection,
   basis?: TrackedFailure['basis'],
 ): void {
+  // A schema or `apply` may have failed only at the time of a wrong clock.
+  const wasTimed = call.isCheck && (call.request.toParse ?? call.request.rejection) !== undefined;
+  if (wasTimed && returnsForStamp(turn, call)) return closeCall(turn, call);
   // Whatever the check of a retry says, an earlier attempt may still take effect.
   const failure = {
     ...reasonOf(reason),
     definite: !call.isCheck || call.request.attempt === 1,
+    ...(reason.suitsOtherBuild && { suitsOtherBuild: true }),
     ...(basis && { basis }),
   };
   const what = call.isCheck ? 'check' : 'query';

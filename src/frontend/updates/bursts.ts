@@ -7,7 +7,7 @@
 import { ERROR_CODES } from '../../base/errors.js';
 import { OUT_OF_TURN } from '../../compat/wording.js';
 import type { ClientUpdate, Declined } from '../../wire/messages.js';
-import { wasSentBack } from './stamps.js';
+import { isStampFar, wasSentBack } from './stamps.js';
 import type { LinkId, PendingUpdate, Restamping, UpdateCall } from '../state.js';
 import { closeCall, failUpdate, type Turn } from '../turn.js';
 
@@ -36,6 +36,14 @@ export function mayForward(turn: Turn, call: UpdateCall): boolean {
   if (isEarly) return giveBack(turn, call);
   known.forwarded = Math.max(known.forwarded, n);
   return true;
+}
+
+/** Asks for a new stamp in place of an error, if the stamp is wrong (rule A8). If this returns true, the update must end. */
+export function returnsForStamp(turn: Turn, call: UpdateCall): boolean {
+  const { isStored, stamp } = call.request;
+  if (isStored === true || !isStampFar(turn, stamp)) return false;
+  const known = sessionAt(turn, call.client, call.request);
+  return known !== null && wasSentBack(turn, call, known, false);
 }
 
 /** Notes that an attempt is returned. Returns true if the attempt has certainly reached no replica. */

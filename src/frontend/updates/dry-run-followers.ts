@@ -31,8 +31,16 @@ export function followersForDryRun(
 export const burstOf = ({ request, followers }: CheckCall): NonNullable<Query['burst']> => ({
   stamp: request.stamp,
   followers: followers.map(({ event }) => {
-    const { n, stamp, operation, args, user, caller } = event.request;
-    return { n, stamp, operation, args, user, ...(caller === undefined ? null : { caller }) };
+    const { n, stamp, operation, args, user, caller, made } = event.request;
+    return {
+      n,
+      stamp,
+      operation,
+      args,
+      user,
+      ...(caller === undefined ? null : { caller }),
+      ...(made && { made }),
+    };
   }),
 });
 

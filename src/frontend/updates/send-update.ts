@@ -44,6 +44,7 @@ export function sendUpdate(
     timeoutMs: replicaTimeoutMs(Math.max(...calls.map((call) => call.deadlineMs)), turn.nowMs),
     // A forced update has no holders, because the primary distributes its body.
     holders: pending.kind === 'update' ? names : [],
+    ...(request.made === undefined ? {} : { made: request.made }),
     ...(alternative === undefined ? {} : { alternative }),
     ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
     ...(request.follows === undefined ? {} : { follows: request.follows }),

@@ -139,10 +139,12 @@ function forgetAnswered(known: Restamping, answered: number): void {
  * An update is sent back if its stamp would lose, or is far from the cluster's clock. That includes forced updates,
  * which may write merged tables, and which expire by the greatest stamp (rule B6).
  */
-export function isStampRefused({ state, nowMs }: Turn, stamp: Stamp): boolean {
+export const isStampRefused = (turn: Turn, stamp: Stamp): boolean =>
+  isStampFar(turn, stamp) || compareStamps(stamp, turn.state.latest) <= 0;
+
+export function isStampFar({ state, nowMs }: Turn, stamp: Stamp): boolean {
   const clockMs = clusterClockMs(state, nowMs);
-  if (clockMs !== null && isFar(stamp, state.latest, clockMs)) return true;
-  return compareStamps(stamp, state.latest) <= 0;
+  return clockMs !== null && isFar(stamp, state.latest, clockMs);
 }
 
 function sendBack(turn: Turn, call: UpdateCall): void {

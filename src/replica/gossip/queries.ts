@@ -35,14 +35,16 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
   if (coveredPast(turn, query) === null || !reachesTip(turn, query.tip)) {
     return waitFor(turn, { kind: 'query', link, request: query, deadlineMs });
   }
-  const digest = query.precondition === null ? null : executedDigest(state, query.precondition);
-  if (digest !== null) {
+  const { precondition } = query;
+  const digest = precondition && executedDigest(state, precondition);
+  if (precondition !== null && digest !== null) {
     return send(turn, link, {
       kind: 'answer',
       requestId: query.requestId,
       ...basis(turn),
       outcome: { kind: 'executed' },
       digest,
+      ...(state.forced.results.find(precondition) && { wasForced: true }),
     });
   }
   const { calls } = query;

@@ -3,12 +3,12 @@
  * a client must not send another update under an executed number.
  */
 
-import type { UpdateId } from '../../log/record.js';
+import type { UpdateBody, UpdateId } from '../../log/record.js';
 import { numberedIn } from '../../log/update-log.js';
-import type { ReplicaEvent } from '../interface/events.js';
 import type { GossipState } from './state.js';
-import { send, type Turn } from './turn.js';
 import { sentBefore } from './updates.js';
+import type { Objection } from '../interface/events.js';
+import type { Update } from '../../wire/messages.js';
 
 /** Stands for the digest of an executed update whose body is no longer kept. It matches no body. */
 const DIGEST_FORGOTTEN = '';
@@ -25,19 +25,8 @@ export function executedDigest(
   return (held && numberedIn(held.body, id))?.digest ?? DIGEST_FORGOTTEN;
 }
 
-/** Declines an update that skipped its check and could execute as a new update. Returns true if it did. */
-export function refuseFalseRepeat(
-  turn: Turn,
-  { link, request, body, ordering }: Extract<ReplicaEvent, { kind: 'update' }>,
-): boolean {
-  const { requestId, repeats } = request;
-  if (repeats === undefined || repeats === body.digest) return false;
-  const { executed, forced } = turn.state;
-  const isKnown =
-    ordering === 'causal'
-      ? executed.has(body.session, body.n)
-      : forced.results.find(body) !== undefined;
-  if (isKnown) return false;
-  send(turn, link, { kind: 'declined', requestId, code: 'INVALID', message: sentBefore(body) });
-  return true;
+/** Objects to an update that has skipped its check, in case it turns out to be a new update. */
+export function objectionToRepeat({ repeats }: Update, body: UpdateBody): Objection | undefined {
+  if (repeats === undefined || repeats === body.digest) return undefined;
+  return { code: 'INVALID', message: sentBefore(body) };
 }

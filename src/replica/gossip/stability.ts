@@ -71,10 +71,12 @@ function execute(turn: Turn, record: LogRecord): void {
     });
     if (isRepeat) repeats?.push(body);
     if (isRepeat) continue;
+    const isSecond = state.executed.has(body.session, body.n);
     state.executed.add(body.session, body.n, body.stamp);
     state.stores.addCausal(body);
     state.latest = laterStamp(state.latest, body.stamp);
-    turn.effects.push(mayWait ? { kind: 'apply', body, mayWait } : { kind: 'apply', body });
+    if (isSecond) turn.effects.push({ kind: 'apply', body, isSecond });
+    else turn.effects.push(mayWait ? { kind: 'apply', body, mayWait } : { kind: 'apply', body });
   }
   held.executed = true;
 }

@@ -16,6 +16,7 @@ import { STAMP_IS, TIME_IN_DOUBT } from '../../compat/wording.js';
 import {
   bodyOfAll,
   isGroup,
+  isSameCall,
   type LogRecord,
   numberOf,
   type RecordBody,
@@ -24,7 +25,7 @@ import {
   type UpdateId,
   updatesIn,
 } from '../../log/record.js';
-import { weightOf } from '../../log/update-log.js';
+import { numberedIn, weightOf } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Objection, Offer } from '../interface/events.js';
 import { acknowledgeAt } from './acknowledge.js';
@@ -127,8 +128,12 @@ function addKnown(
   { body: update, mayBeStored }: Offer,
 ): 'new' | 'same' | 'other-body' {
   const { log, executed, durable } = state;
-  if (log.withNumber(update.session, update.n).length > 0) {
-    const [same] = log.holding(update);
+  const numbered = log.withNumber(update.session, update.n);
+  if (numbered.length > 0) {
+    // Another build may have made another body of the same call.
+    const same =
+      log.holding(update)[0] ??
+      numbered.find(({ body }) => isSameCall(numberedIn(body, update) as UpdateBody, update));
     if (same === undefined) return 'other-body';
     // The first record of an update is durable before any other one is.
     const [position] = same.positions;
@@ -195,7 +200,7 @@ const noMember = ({ self }: GossipState): Objection => ({
 
 /** The error for a number that was already used with another body. */
 export const sentBefore = ({ session, n }: Pick<UpdateId, 'session' | 'n'>): string =>
-  `update ${session}:${n} was sent before with other contents; a new update needs a new id: prepare it again, or over HTTP get a new Idempotency-Key`;
+  `update ${session}:${n} was sent before with other contents, and that first update stands: do not repeat it. Only a different update needs a new id, from prepare or as a new Idempotency-Key`;
 
 /**
  * Rejects a stamp that is ahead of both the trusted time and all applied stamps, else returns null. Applying it

@@ -34,8 +34,15 @@ export type ReplicaEffect =
    * transitions reach the disk in the order of these effects.
    */
   | { readonly kind: 'persist'; readonly transition: ForcedTransition }
-  /** Execute a causal update on the service's state. `mayWait`: no request waits for that (rule A48). */
-  | { readonly kind: 'apply'; readonly body: UpdateBody; readonly mayWait?: true }
+  /** Execute a causal update on the service's state. */
+  | {
+      readonly kind: 'apply';
+      readonly body: UpdateBody;
+      /** No request waits for the execution (rule A48). */
+      readonly mayWait?: true;
+      /** Another body has executed under this id (rule A6). */
+      readonly isSecond?: true;
+    }
   /** Execute a forced update, after all other effects of this step; an `executed` event follows at once. */
   | { readonly kind: 'execute'; readonly body: UpdateBody }
   /** Add an executed record, or a forced update under its reserved origin, to the history (rule A30). */

@@ -33,6 +33,7 @@ export type RejoinReason = (typeof REJOIN_REASONS)[number];
 export const DRIVER_KINDS = [
   'update',
   'forward',
+  'signatures',
   'status-request',
   'set-status',
   'watch',

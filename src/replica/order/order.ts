@@ -26,7 +26,11 @@ export function order(turn: OrderTurn, pending: PendingForced): void {
   if (forced.executed < forced.noOpSeq) return;
   // During a handover, new requests wait for the successor.
   if (forced.handover !== null) return;
-  if (forced.unexecuted.has(numberOf(pending.body))) return;
+  const logged = forced.unexecuted.get(numberOf(pending.body));
+  if (logged !== undefined) {
+    if (logged.body.digest !== pending.body.digest) forced.otherBodies.add(pending);
+    return;
+  }
   if (isTooOld(turn, pending)) {
     const outcome = { kind: 'expired' } as const;
     return answerWith(turn, pending, { outcome, timestamp: pending.prev, copies: 0, latest });

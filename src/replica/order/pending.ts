@@ -4,33 +4,32 @@ import { traceRequest } from '../../base/followed-requests.js';
 import type { ErrorCode } from '../../base/errors.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { majorityIn } from '../../log/membership.js';
-import { keyOf, numberOf, type UpdateBody, type UpdateId } from '../../log/record.js';
+import { keyOf, numberOf, sentDigest, type UpdateBody, type UpdateId } from '../../log/record.js';
 import type { ForcedAnswer } from '../../log/results-table.js';
 import type { ForcedAnswered } from '../../wire/messages/forced.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { sentBefore } from '../gossip/updates.js';
-import type { Asker, OrderTurn, PendingForced } from './state.js';
+import type { Asker, OrderState, OrderTurn, PendingForced } from './state.js';
 
 /** Answers all requests for an update as soon as it is executed. */
 export function answerPending(turn: OrderTurn, id: UpdateId, executed: ForcedAnswer): void {
-  const pending = turn.state.forced.pending.get(keyOf(id));
+  const { forced } = turn.state;
+  for (const retry of forced.otherBodies) forced.ready.add(retry);
+  const pending = forced.pending.get(keyOf(id));
   if (pending === undefined) return;
   if (isAnotherBody(turn, pending)) refuseOtherBody(turn, pending);
   else answer(turn, pending, executed);
 }
 
-/** The digest of the update with this number, executed or in the log; null = freed, or not known. */
-function knownDigest({ state }: OrderTurn, id: UpdateId): string | null {
+/** Another call under the same number was executed or is in the log (rule A6). A freed result has no digest. */
+export function isAnotherBody({ state }: OrderTurn, { body }: PendingForced): boolean {
   const { results, unexecuted } = state.forced;
-  return results.find(id)?.digest ?? unexecuted.get(numberOf(id))?.body.digest ?? null;
-}
-
-/** Another body under the same number was executed or is in the log (rule A6). */
-export function isAnotherBody(turn: OrderTurn, { body }: PendingForced): boolean {
-  const known = knownDigest(turn, body);
-  return known !== null && known !== body.digest;
+  const result = results.find(body);
+  const known = result?.digest == null ? unexecuted.get(numberOf(body))?.body : result;
+  if (known === undefined || known.digest === body.digest) return false;
+  return (known.sent ?? known.digest) !== sentDigest(body);
 }
 
 export const refuseOtherBody = (turn: OrderTurn, pending: PendingForced): void =>
@@ -119,6 +118,7 @@ function forget({ state }: Pick<OrderTurn, 'state'>, pending: PendingForced): vo
   forced.ready.delete(pending);
   unpark({ state }, pending);
   forced.blocked.delete(pending);
+  forced.otherBodies.delete(pending);
 }
 
 /** Drops the requests of a closed connection. A retry arrives on a new connection. */
@@ -148,4 +148,15 @@ export function readyCovered({ state }: OrderTurn): void {
 /** Marks all pending requests for a new check, after a view change or a timeout. */
 export function readyAll({ state }: Pick<OrderTurn, 'state'>): void {
   for (const pending of state.forced.pending.values()) state.forced.ready.add(pending);
+}
+
+/** Returns how this replica has ordered an update with this number, or null if it knows none. */
+export function knownOrderingOf(
+  { forced, executed, log }: OrderState,
+  id: Pick<UpdateId, 'session' | 'n'>,
+): 'causal' | 'forced' | null {
+  if (executed.has(id.session, id.n) || log.withNumber(id.session, id.n).length > 0)
+    return 'causal';
+  const isLogged = forced.unexecuted.size > 0 && forced.unexecuted.has(numberOf(id));
+  return isLogged || forced.results.find(id) !== undefined ? 'forced' : null;
 }

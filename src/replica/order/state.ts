@@ -159,6 +159,8 @@ export class ForcedState {
   readonly parkedRequests = new Set<PendingForced>();
   /** Pending requests that wait because too many entries are uncommitted. */
   readonly blocked = new Set<PendingForced>();
+  /** Retries whose call is in the log with another body, and waits for its execution (rule A6). */
+  readonly otherBodies = new Set<PendingForced>();
   /** Updates that this primary has ordered and that are not committed, oldest first. */
   readonly uncommitted: { readonly seq: number; readonly bytes: number }[] = [];
   /** The entry that brought the newest committed configuration. */

@@ -16,7 +16,6 @@ import type {
   Answered,
   ClientLookup,
   ClientQuery,
-  ClientUpdate,
   Failed,
   LookedUp,
   OperationDescription,
@@ -24,8 +23,9 @@ import type {
   Updated,
 } from '../../wire/messages.js';
 import { expectOperator, type Requester } from '../shared/operator-guard.js';
+import type { MadeUpdate } from '../../frontend/state.js';
 
-export type ClientRequest = ClientUpdate | ClientQuery | ClientLookup;
+export type ClientRequest = MadeUpdate | ClientQuery | ClientLookup;
 
 export interface Sender extends Requester {
   readonly visitor: Visitor | null;

@@ -27,6 +27,7 @@ import { FrontendRollout } from './rollout.js';
 import type { FrontendComponents, FrontendInit, FrontendParts } from './parts.js';
 import { partsOf } from './parts.js';
 import { onMessage, onRequest } from './messages.js';
+import type { Service } from '../../engine/contract/define.js';
 
 const OTHER_CLUSTER = new HearsayError(
   'UNAVAILABLE',
@@ -67,6 +68,7 @@ export class FrontendDriver {
       step: (event) => step(this.#state, event),
       perform: (effects) => this.#perform(effects),
       beforeFlush: () => {
+        this.#parts.updates.flush();
         while (this.#hasGathered)
           this.#loop.handle({ kind: 'turn-end', nowMs: this.#loop.nowMs() });
         this.#cancelLater(scheduler);
@@ -121,6 +123,11 @@ export class FrontendDriver {
   /** `HOST:PORT` as bound. */
   get address(): string {
     return this.#listener?.address ?? this.#parts.init.listen;
+  }
+
+  /** The service, with limits on its schemas. */
+  get limitedService(): Service {
+    return this.#parts.limitedService;
   }
 
   get reachableReplicas(): number {
@@ -235,6 +242,7 @@ export class FrontendDriver {
       const refusal = this.#cluster.onHello(link, hello);
       if (refusal !== null) return refusal;
       this.#parts.rollout.onHello(hello);
+      this.#parts.rollout.onLinkChange(this.#loop.nowMs());
       if (this.#cluster.isLasting(link))
         this.#parts.live.tables.onReplicaUp(link, this.#links.supports(link, 'ranges'));
       return null;
@@ -265,6 +273,7 @@ export class FrontendDriver {
     this.#parts.eventLog.onLinkDown(link);
     const isLasting = this.#cluster.isLasting(link);
     if (this.#cluster.onDown(link)) {
+      this.#parts.rollout.onLinkChange(this.#loop.nowMs());
       if (isLasting) this.#parts.live.onReplicaDown(link);
       this.#parts.changes.questions.failAll('a replica disconnected before it answered', link);
       return this.#parts.operators.onReplicaDown(link);
@@ -277,6 +286,8 @@ export class FrontendDriver {
   }
 
   #onClientGone(client: LinkId): void {
+    // The core must get a client's last updates before it forgets the client.
+    this.#parts.updates.flush();
     this.#parts.forget(client);
     this.#loop.flushSoon();
     this.#loop.handle({ kind: 'client-down', client, nowMs: this.#loop.nowMs() });

@@ -1,6 +1,6 @@
 /** Passes each message to the core or to a part of the front end, unless its sender lacks the right. */
 
-import { assert, unreachable } from '../../base/assert.js';
+import { unreachable } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { whyNoPrimary } from '../../frontend/updates/on-forced.js';
 import { clusterClockMs } from '../../frontend/updates/stamps.js';
@@ -16,6 +16,8 @@ import { otherSiteRefusal } from '../shared/operator-guard.js';
 import { type ClientRequest, refusalOf, expectOwnName, type Sender } from './admission.js';
 import { mayOperate } from './branch-port.js';
 import type { FrontendParts } from './parts.js';
+import { NOW } from '../../base/operation-description.js';
+import { mayBeRetry } from './update-intake.js';
 
 const misdirected = ({ kind }: Message): HearsayError =>
   new HearsayError('INVALID', `a front end accepts no message ${kind}`);
@@ -112,7 +114,7 @@ export function onRequest(
     if (conflict !== null) throw new HearsayError('UNAVAILABLE', conflict);
     // The rate is that of a connection, and each HTTP request is a caller of its own.
     if (parts.callers.get(client)?.kind === 'socket') parts.clients.expectRate(client, nowMs);
-    operation = parts.requests.operationOf(given, sender);
+    operation = operationOf(parts, given, sender);
     if (!mayOperate(parts.state, given)) throw otherSiteRefusal();
     parts.clients.expectOwnIds(client, given);
     caller = parts.claims.callerOf(given, sender.visitor);
@@ -131,23 +133,30 @@ export function onRequest(
         return parts.loop.handle({ kind: 'client-query', client, request, nowMs });
       parts.differences.onRequest(client, request);
       return parts.live.ask(client, request, request.watch);
-    case 'client-update': {
-      const { ordering, hasCheck } = operation;
-      assert(ordering !== null, `${operation.name} is an update, so it has an ordering`);
-      const isDoubted = parts.rollout.doubts(request);
-      return parts.loop.handle({
-        kind: 'client-update',
+    case 'client-update':
+      return parts.updates.add(
         client,
-        request: parts.init.minZones === 2 ? { ...request, durability: 'two-zones' } : request,
-        ordering,
-        hasPrecondition: hasCheck || isDoubted,
-        isDoubted,
-        checkConsistency: hasCheck ? operation.checkConsistency : 'causal',
-        nowMs,
-      });
-    }
+        parts.init.minZones === 2 ? { ...request, durability: 'two-zones' } : request,
+        operation,
+      );
     default:
       unreachable(request);
+  }
+}
+
+/** A release may have removed the operation of an update that has executed, so its retry still goes on. */
+function operationOf(
+  parts: FrontendParts,
+  request: ClientRequest,
+  sender: Sender,
+): OperationDescription {
+  try {
+    return parts.requests.operationOf(request, sender);
+  } catch (error) {
+    const isUnknown = error instanceof HearsayError && error.code === 'INVALID';
+    if (!isUnknown || request.kind !== 'client-update' || !mayBeRetry(request)) throw error;
+    Object.assign(request, { rejection: parts.rollout.explain(request, error) });
+    return NOW;
   }
 }
 
@@ -182,6 +191,8 @@ function onReplicaMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'ranges-changed':
     case 'table-changed':
       return parts.live.tables.onChanged(link, message, nowMs);
+    case 'signatures':
+      return parts.rollout.onSignatures(message.known);
     case 'configuration':
       return parts.cluster.onConfiguration(link, message);
     case 'status-report':

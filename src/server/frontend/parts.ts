@@ -42,6 +42,8 @@ import { Moves } from './live/moves.js';
 import { OperatorRequests } from './operators.js';
 import type { FrontendRollout } from './rollout.js';
 import { type ClientAnswer, RequestCheck } from './admission.js';
+import { CodeLimits, withLimitedSchemas } from './code-limits.js';
+import { UpdateIntake } from './update-intake.js';
 
 export interface FrontendComponents {
   readonly scheduler: Scheduler;
@@ -60,8 +62,8 @@ export interface FrontendComponents {
   readonly accessWarnings?: AccessWarnings;
   /** Absent if metrics are off. */
   readonly meter?: OperationMeter;
-  /** Limits the service's schemas. Absent if the service has no lookup. */
-  readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
+  /** Limits the service's code. Absent if the front end runs none. */
+  readonly watchdog?: Watchdog | undefined;
 }
 
 export interface FrontendInit extends Partial<FrontendFlags> {
@@ -119,6 +121,8 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     loop.handle({ kind: 'client-query', client, request, nowMs: loop.nowMs() });
   const explain = rollout.explain.bind(rollout);
   const context = { ...components, ...core, init, callers, forget, answer, run, explain };
+  const limits = new CodeLimits(service, components.watchdog, components.scheduler);
+  const limitedService = withLimitedSchemas(service, limits);
   const moves = new Moves(context);
   const { zone = null, control = null } = init;
   const versionsOf = rollout.versionsOf.bind(rollout);
@@ -126,12 +130,14 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     ...context,
     moves,
     differences,
+    limitedService,
+    updates: new UpdateIntake({ ...context, limits }),
     requests: new RequestCheck(service, init.administrator),
     claims: new RequestClaims(service, init.userClaims),
     clients: new ClientAccess(init.clientRate),
     crowd: new Crowd(links),
     eventLog: new EventLog({ ...context, host: init.name }),
-    lookups: new FrontendLookups({ ...context, send: answer }),
+    lookups: new FrontendLookups({ ...context, service: limitedService, send: answer }),
     live: new LiveQueries({ ...context, differences, moves }),
     changes: new ChangeRelay(context),
     operators: new OperatorRequests({ ...context, versionsOf, zone, control }),

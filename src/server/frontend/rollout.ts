@@ -1,33 +1,36 @@
-/** What a front end does while its replicas run another version of the service (rules I). The replicas decide. */
+/** What a front end does while its replicas run another version of the service (rules I). */
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
-import { HEARSAY_VERSION, hearsayVersionOf, supports } from '../../compat/capabilities.js';
+import {
+  type Capability,
+  HEARSAY_VERSION,
+  hearsayVersionOf,
+  supports,
+} from '../../compat/capabilities.js';
 import { lacksOperation, lacksSql } from '../../compat/wording.js';
 import { updatesOf } from '../../frontend/turn.js';
-import type { FrontendState } from '../../frontend/state.js';
+import type { FrontendState, MadeUpdate, Rejection } from '../../frontend/state.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
 import { failureText } from '../../base/text/failure-text.js';
-import type {
-  Answer,
-  ClientUpdate,
-  Collected,
-  Declined,
-  ReplicaHello,
-} from '../../wire/messages.js';
+import type { Answer, Arguments, Collected, Declined, ReplicaHello } from '../../wire/messages.js';
 import { NEWEST_PROTOCOL } from '../../wire/versions.js';
 import { MemberSignatures } from '../shared/signatures/member-signatures.js';
 import {
-  type OperationUse,
   isOnlyFor,
   isValid,
+  missingDefault,
   missingPermission,
   obstacle,
+  type OperationUse,
   type ProcessVersions,
   type Signature,
   signatureOf,
 } from '../shared/signatures/signature.js';
+import type { KnownSignatures } from '../../wire/messages/hello.js';
+import { replicasIn } from '../../log/membership.js';
+import { type SignedMember, whyUnstorable } from '../shared/signatures/members.js';
 
 /** What a replica's latest hello has shown. */
 interface Greeting {
@@ -38,6 +41,9 @@ interface Greeting {
   readonly unenforced: string | null;
 }
 
+/** The retries that a restart causes arrive within this time. */
+const RETRIES_MS = 60_000;
+
 export class FrontendRollout {
   readonly #service: Service;
   readonly #state: FrontendState;
@@ -46,6 +52,8 @@ export class FrontendRollout {
   readonly #greeted = new Map<Name, Greeting>();
   /** False while all known signatures are equal, which spares every check. */
   #isMixed = false;
+  #hasMetOlderRelease = false;
+  #linkChangedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(service: Service, state: FrontendState) {
     this.#service = service;
@@ -67,6 +75,59 @@ export class FrontendRollout {
     const [, protocol] = hello.protocol;
     const hearsayVersion = hearsayVersionOf(hello.hearsayVersion, protocol);
     this.#greeted.set(hello.name, { hearsayVersion, protocol, unenforced });
+    this.#hasMetOlderRelease = [...this.#greeted.values()].some(
+      (greeting) => !supports(greeting.protocol, 'madeBodies'),
+    );
+  }
+
+  onSignatures(known: KnownSignatures): void {
+    this.#replicas.merge(known);
+    this.#isMixed = !this.#replicas.areEqual;
+  }
+
+  /** Notes that a replica has connected or disconnected. */
+  onLinkChange(nowMs: number): void {
+    this.#linkChangedAtMs = nowMs;
+  }
+
+  /** Whether processes may be restarting with a new build. No signature shows a changed transform or `apply`. */
+  mayBeUnderWay(nowMs: number): boolean {
+    return nowMs < this.#linkChangedAtMs + RETRIES_MS;
+  }
+
+  /** A replica of an earlier release would log its own parse beside this front end's. */
+  get allLogMadeBodies(): boolean {
+    return !this.#hasMetOlderRelease || this.#allSupport('madeBodies');
+  }
+
+  /** False while a member or branch runs an edition before 3 (rule N5). */
+  get allStoreWrites(): boolean {
+    const { known } = this.#state;
+    if (!this.#isMixed || known === null) return true;
+    return this.#replicas.unableToRecord(known.configuration).length === 0;
+  }
+
+  get hasSeveralReplicas(): boolean {
+    const { known } = this.#state;
+    return known === null || replicasIn(known.configuration).length > 1;
+  }
+
+  /** Whether every member can execute this front end's parse of a call, and would have dropped or added nothing. */
+  suitsAll(call: OperationUse, args: Arguments): boolean {
+    if (!this.#isMixed) return true;
+    const [own, parsed] = [this.#own, { operation: call.operation, args }];
+    const suits = (other: Signature): boolean =>
+      obstacle(other, own, parsed) === null &&
+      missingDefault(other, parsed) === missingDefault(own, parsed);
+    return !this.#differsAtMember(call) && this.#signatures.every(suits);
+  }
+
+  /** Returns the answer to an update whose writes some member cannot store yet (rule N4), or null. */
+  rejectionOfWrites(args: Arguments, writes: string): Rejection | null {
+    const message = this.#isMixed ? whyUnstorable(this.#members, args, writes) : null;
+    if (message === null) return null;
+    // A client that left its branch would stop at the next cut.
+    return { code: 'UNAVAILABLE', message, suitsOtherBuild: this.#state.self.isAtBranch !== true };
   }
 
   /**
@@ -91,17 +152,24 @@ export class FrontendRollout {
     ];
   }
 
-  get #allSupportBursts(): boolean {
+  #allSupport(capability: Capability): boolean {
     for (const [name, { protocol }] of this.#greeted) {
-      if (!supports(protocol, 'bursts') && this.#state.replicas.get(name)?.link != null)
+      if (!supports(protocol, capability) && this.#state.replicas.get(name)?.link != null)
         return false;
     }
     return true;
   }
 
-  get #signatures(): Signature[] {
+  get #members(): SignedMember[] {
     const members = this.#state.known?.configuration.members ?? [];
-    return members.map((member) => this.#replicas.of(member)?.signature ?? this.#own);
+    return members.map((member) => ({
+      name: member.name,
+      signature: this.#replicas.of(member)?.signature ?? this.#own,
+    }));
+  }
+
+  get #signatures(): Signature[] {
+    return this.#members.map(({ signature }) => signature);
   }
 
   /**
@@ -109,9 +177,12 @@ export class FrontendRollout {
    * A check has no effect, so its failure is definite even while a replica does not answer. A checked follower waits for
    * its predecessor, and reaches the replicas as a lone update, which an older replica needs (rule A27).
    */
-  doubts(request: ClientUpdate): boolean {
-    if (request.follows !== undefined && !this.#allSupportBursts) return true;
-    if (!this.#isMixed) return false;
+  doubts(request: MadeUpdate): boolean {
+    if (request.follows !== undefined && !this.#allSupport('bursts')) return true;
+    return this.#isMixed && request.made === undefined && this.#differsAtMember(request);
+  }
+
+  #differsAtMember(request: OperationUse): boolean {
     const own = this.#own;
     return this.#signatures.some(
       (other) => obstacle(other, own, request) !== null || obstacle(own, other, request) !== null,
@@ -120,12 +191,22 @@ export class FrontendRollout {
 
   /** Returns VERSION in place of INVALID if this front end rejects a request only because its service is older. */
   explain(request: OperationUse, error: HearsayError): HearsayError {
-    if (!this.#isMixed || error.code !== 'INVALID') return error;
+    return (error.code === 'INVALID' && this.#outdatedFor(request)) || error;
+  }
+
+  /** Throws HearsayError VERSION if this build's parse has dropped an argument that a newer member has. */
+  expectUnderstood(request: OperationUse): void {
+    const outdated = this.#outdatedFor(request);
+    if (outdated !== null) throw outdated;
+  }
+
+  #outdatedFor(request: OperationUse): HearsayError | null {
+    if (!this.#isMixed) return null;
     const own = this.#own;
     const newer = this.#signatures.find(
       (other) => other.version >= own.version && isOnlyFor(other, own, request),
     );
-    if (newer === undefined) return error;
+    if (newer === undefined) return null;
     const { name } = this.#state.self;
     const cause = `the front end ${name} does not have ${obstacle(own, newer, request)} yet`;
     return new HearsayError('VERSION', `${cause}; upgrade ${name}, then retry`);

@@ -1,7 +1,11 @@
 /** Routes the HTTP API: queries and updates as JSON, for programs in any language. */
 
 import { HearsayError, mayRetryRequest } from '../../base/errors.js';
-import type { OperationDescription } from '../../base/operation-description.js';
+import {
+  NOW,
+  OPERATION_NAME,
+  type OperationDescription,
+} from '../../base/operation-description.js';
 import { SQL } from '../../base/sql-query.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../platform/ports/transport.js';
 import { expectOperator } from '../shared/operator-guard.js';
@@ -144,6 +148,19 @@ export class Api implements HttpService {
     const args =
       what === 'watch' ? argumentsIn(options.args) : readArguments(await request.readBody());
     if (operation?.kind !== kind) {
+      if (what === 'update' && OPERATION_NAME.test(name) && 'idempotency-key' in request.headers) {
+        // A release may have removed the operation of an update that has executed.
+        expectRoom(request);
+        const retry = this.#calls.update({
+          request,
+          operation: { ...NOW, name },
+          args,
+          options,
+          user,
+        });
+        const answer = await whileAuthorized(request, retry, { mayWrite: true });
+        if (answer.status !== 400) return answer;
+      }
       const error = frontend.explain({ operation: name, args }, unknownTo(service, kind, name));
       if (error.code === 'VERSION') throw error;
       return errorAnswer(error, {}, 404);

@@ -177,7 +177,8 @@ export class Calls {
     const key = keyOf(request, seen);
     if (key !== null && needsTrimming(seen)) await this.#trim(call, seen);
     const past = { prev: seen.prev, alternative: seen.alternative };
-    const found = call.operation.hasLookup ? await this.#complete(call, key) : null;
+    const { hasLookup } = call.operation;
+    const found = hasLookup && key === null ? await this.#complete(call) : null;
     if (found?.kind === 'failed') return this.#failed(found, seen);
     const { session, n, stamp, answered } =
       key ?? this.#numbers.next(seen.slot, seen.stamp, call.user);
@@ -186,7 +187,12 @@ export class Calls {
     const wanted = { minCopies: options.minCopies, durability: durabilityOf(options) };
     // The precondition is checked on every attempt. A replica that knows the update reports that (rule A9).
     const how = { requestId, answered, attempt: 1, timeoutMs: options.timeoutMs };
-    const answer = await this.#ask(call, updateMessage(body, past, wanted, how));
+    const update = updateMessage(body, past, wanted, how);
+    const rejection = hasLookup && key !== null ? this.#rejectionOf(call, key) : null;
+    const answer = await this.#ask(
+      call,
+      key === null ? update : { hasKey: true, ...(rejection && { rejection }), ...update },
+    );
     if (answer.kind === 'failed') return this.#failed(answer, seen);
     assert(answer.kind === 'updated', `an update was answered with ${answer.kind}`);
     learnFrom(seen, answer, key === null ? past : null);
@@ -212,20 +218,28 @@ export class Calls {
   /** Completes the arguments by a lookup, if they need one. */
   async #complete(
     call: HttpCall,
-    key: UpdateIdentity | null,
   ): Promise<Failed | { readonly kind: 'looked-up'; readonly args: Arguments }> {
-    const { name } = call.operation;
-    // A retry must get the verdict of the first attempt.
-    const timeMs = key?.stamp.physicalMs ?? this.#init.frontend.stamps.clockMs;
-    const lack = atTime(timeMs, '', () => this.#lackOf(call));
+    const lack = atTime(this.#init.frontend.stamps.clockMs, '', () => this.#lackOf(call));
     if (lack === null) return { kind: 'looked-up', args: call.args };
-    if (key !== null) {
-      const remedy = `with a key, send ${name} the result of POST /v1/lookup/${name}, so that every retry has the same arguments`;
-      throw new HearsayError('INVALID', `${lack.message}; ${remedy}`, { issues: lack.issues });
-    }
     const found = await this.#ask(call, { kind: 'client-lookup', requestId, ...asked(call) });
     assert(found.kind === 'failed' || found.kind === 'looked-up', `${found.kind} for a lookup`);
     return found;
+  }
+
+  /** Returns why the arguments for a key are incomplete, or null. An earlier build may have executed them all the same. */
+  #rejectionOf(call: HttpCall, { stamp }: UpdateIdentity): HearsayError | null {
+    const { name } = call.operation;
+    try {
+      // A retry must get the verdict of the first attempt.
+      const lack = atTime(stamp.physicalMs, '', () => this.#lackOf(call));
+      const remedy = `with a key, send ${name} the result of POST /v1/lookup/${name}, so that every retry has the same arguments`;
+      return lack === null
+        ? null
+        : new HearsayError('INVALID', `${lack.message}; ${remedy}`, { issues: lack.issues });
+    } catch (error) {
+      if (error instanceof HearsayError) return error;
+      throw error;
+    }
   }
 
   /** Says what the arguments lack, or returns null if they are complete. */

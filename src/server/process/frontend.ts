@@ -6,7 +6,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { settingsOf } from '../../engine/contract/settings.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
-import { withLimitedSchemas } from '../frontend/limited-schemas.js';
+import { runsCodeFor } from '../frontend/code-limits.js';
 import { Api } from '../http/api.js';
 import { Waves } from '../http/waves.js';
 import { processEndpoints } from '../shared/endpoints.js';
@@ -28,15 +28,14 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     userClaimsFile === undefined ? options.userClaims : readUserClaims(userClaimsFile);
   const settings = settingsOf(options.service, options.settings);
 
-  const hasLookups = options.service.operations.some(({ hasLookup }) => hasLookup);
-  const watchdog = hasLookups ? threadWatchdog() : undefined;
+  const runsCode = options.service.operations.some(
+    ({ name, kind, hasLookup }) =>
+      hasLookup || (kind === 'update' && runsCodeFor(options.service, name)),
+  );
+  const watchdog = runsCode ? threadWatchdog() : undefined;
   const adapters = await openAdapters(options, 'frontend');
-  const { name, sinks, discovery, components, listen, gate, certificates } = adapters;
+  const { name, service, sinks, discovery, components, listen, gate, certificates } = adapters;
   const { scheduler } = components;
-  const service =
-    watchdog === undefined
-      ? adapters.service
-      : withLimitedSchemas(adapters.service, watchdog, scheduler);
   if (discovery === null && options.members.length === 0) {
     throw new HearsayError(
       'INVALID',
@@ -104,11 +103,11 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
   options.branchEvents?.follow((event) => driver.passEvent(event));
   const api = new Api({
     ...components,
-    service,
+    service: driver.limitedService,
     frontend: driver.here,
     waves: new Waves(scheduler),
   });
-  const releaseLimits = hasLookups ? useLimits(sinks) : null;
+  const releaseLimits = runsCode ? useLimits(sinks) : null;
   const release = async (): Promise<void> => {
     releaseLimits?.();
     accessWarnings?.close();

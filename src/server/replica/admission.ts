@@ -7,7 +7,7 @@ import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { queryMsWithin } from '../../base/service-limits.js';
 import { clusterSupports, supports } from '../../compat/capabilities.js';
-import type { UnjudgedUpdate } from '../../engine/execution/update-bodies.js';
+import { madeBodyOf, type UnjudgedUpdate } from '../../engine/execution/update-bodies.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Objection, Offer } from '../../replica/interface/events.js';
 import type { LinkId } from '../../platform/runtime/links.js';
@@ -21,6 +21,8 @@ import type { Quota } from './state/quota.js';
 import { declined } from './state/service-state.js';
 import type { ServiceWork } from './work/service-work.js';
 import type { DriverPart } from './parts.js';
+import { bodyFrom } from '../../wire/digest.js';
+import { knownOrderingOf, sentBefore } from '../../replica/questions.js';
 
 interface Arrival {
   readonly link: LinkId;
@@ -102,8 +104,8 @@ export class Admission implements DriverPart {
       return null;
     };
     // Supervision costs more than parsing a few plain updates.
-    const isPlain = ({ operation }: UnjudgedUpdate): boolean =>
-      service.engine.bodies.isPlain(operation);
+    const isPlain = ({ operation, made }: UnjudgedUpdate): boolean =>
+      made?.writes !== undefined || service.engine.bodies.isPlain(operation);
     const arePlain = arrivals.every(({ calls }) => calls.every(isPlain));
     const overrun = arePlain ? validate() : supervisor.run(validate);
     if (overrun === null) return;
@@ -127,9 +129,12 @@ export class Admission implements DriverPart {
     try {
       this.#expectNoVerdict();
       if (RESOLUTIONS.has(call.operation)) this.#expectResolutions();
+      if (call.made?.writes !== undefined) return madeBodyOf(call);
       return work.supervisor.limit(() => {
         rollout.expectKnown(call);
-        return service.engine.judge(call, state.peers.size > 0);
+        const body = service.engine.judge(call, state.peers.size > 0);
+        if (call.made?.args !== undefined) this.#expectExecutable(body);
+        return body;
       });
     } catch (error) {
       if (error instanceof HearsayError) return error;
@@ -137,46 +142,81 @@ export class Admission implements DriverPart {
     }
   }
 
+  /** A peer would reject a record with an argument that only the front end's build has. */
+  #expectExecutable(body: UpdateBody): void {
+    const { service, init } = this.#context;
+    const why = service.engine.bodies.objectionTo(body, this.#orderingOf(body), false);
+    if (why === null) return;
+    const cause = `${init.name} cannot execute what the front end has made of the call (${why})`;
+    throw new HearsayError('VERSION', `${cause}; give both the same build, then retry`);
+  }
+
   #admit({ link, request, wallMs, outcomes }: Arrival): void {
-    const { service, loop, links } = this.#context;
-    const orderingOf = ({ operation }: UpdateBody) =>
-      service.engine.bodies.orderingOf(operation) ?? 'causal';
-    const first = outcomes[0] as UpdateBody | HearsayError;
+    const { loop, links } = this.#context;
     const nowMs = loop.nowMs();
     if (outcomes.length > 1) {
       const offers = outcomes.map((each) =>
-        each instanceof HearsayError || orderingOf(each) === 'forced'
+        each instanceof HearsayError || this.#orderingOf(each) === 'forced'
           ? null
           : this.#offerOf(link, each),
       );
-      loop.handle({ kind: 'group', link, request, offers, wallMs, nowMs });
-    } else if (first instanceof HearsayError) links.send(link, declined(request.requestId, first));
-    else {
-      const ordering = orderingOf(first);
-      loop.handle({
-        kind: 'update',
-        link,
-        request,
-        ordering,
-        wallMs,
-        nowMs,
-        mayBeStored: request.isStored === true || !this.#marksStoredUpdates(link),
-        ...this.#offerOf(link, first),
-      });
+      return loop.handle({ kind: 'group', link, request, offers, wallMs, nowMs });
     }
+    const first = outcomes[0] as UpdateBody | HearsayError;
+    if (first instanceof HearsayError && !this.#mayBeRetry(request, first))
+      return links.send(link, declined(request.requestId, first));
+    // The core answers a call that it knows, whatever this build thinks of the call.
+    const offer =
+      first instanceof HearsayError
+        ? { body: madeBodyOf(request), objection: declined(request.requestId, first) }
+        : this.#offerOf(link, first);
+    loop.handle({
+      kind: 'update',
+      link,
+      request,
+      ordering: this.#orderingOf(offer.body),
+      wallMs,
+      nowMs,
+      mayBeStored: request.isStored === true || !this.#marksStoredUpdates(link),
+      ...offer,
+    });
+  }
+
+  #mayBeRetry(request: Update, { code }: HearsayError): boolean {
+    if (code === 'OVERLOADED') return false;
+    return request.repeats !== undefined || knownOrderingOf(this.#context.state, request) !== null;
+  }
+
+  /** A retry may name an operation that this build has lost. */
+  #orderingOf(body: UpdateBody): 'causal' | 'forced' {
+    const { service, state } = this.#context;
+    if (body.writes !== undefined) return 'causal';
+    return (
+      service.engine.bodies.orderingOf(body.operation) ?? knownOrderingOf(state, body) ?? 'causal'
+    );
   }
 
   #marksStoredUpdates(link: LinkId): boolean {
     return supports(this.#init.rollout.peers.at(link)?.versions.protocol ?? 0, 'storedAtReplicas');
   }
 
-  #offerOf(link: LinkId, body: UpdateBody): Offer {
+  #offerOf(link: LinkId, made: UpdateBody): Offer {
+    const { version } = this.#context.state.membership.configuration;
+    const isReadable =
+      made.sent === undefined ||
+      made.writes !== undefined ||
+      clusterSupports(version, 'sentDigests');
+    const body = isReadable ? made : bodyFrom(made, made.args);
     const mayMerge = this.#context.service.mergesForcedWrites;
     return { body, objection: this.#objectionTo(link, body), mayMerge };
   }
 
   #objectionTo(link: LinkId, body: UpdateBody): Objection | undefined {
     const { rollout, quota } = this.#init;
+    // A release may have changed the ordering, and each log knows only its own ids.
+    const known = knownOrderingOf(this.#context.state, body);
+    if (known !== null && known !== this.#orderingOf(body))
+      return { code: 'INVALID', message: sentBefore(body) };
     try {
       return (
         rollout.permissionObjectionTo(link, body) ??

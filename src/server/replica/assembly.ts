@@ -40,6 +40,8 @@ import { ClockWarning, StatusKeeper } from './health.js';
 import { TombstoneSweeper } from './state/tombstone-sweeper.js';
 import { serviceWork } from './work/service-work.js';
 import type { Standings } from './work/standings.js';
+import { SignatureNews } from './signature-news.js';
+import { SecondBodies } from './state/second-bodies.js';
 
 /** What a start has read from the data directory. */
 export interface Recovery {
@@ -147,6 +149,8 @@ export function assemble(
   const bytes = state.tuning.quotaBytes;
   const quota = new Quota({ ...context, name: init.name, bytes, disk: disk.reserve });
   const admission = new Admission(context, { work, rollout, quota });
+  const signatureNews = new SignatureNews(context, rollout.peers);
+  const secondBodies = new SecondBodies(sink);
   const branchGuard = new BranchGuard(context);
   const rebuilder = new Rebuilder(context);
   const rejections = new Rejections(state);
@@ -189,6 +193,7 @@ export function assemble(
     branchReports,
     branchQuestions,
     rollout.peers,
+    signatureNews,
     math,
     builds,
     eventLog,
@@ -212,6 +217,6 @@ export function assemble(
     ...{ admission, work, peerConnections, disk, feed, status, comparison, notices, wholeTables },
     ...{ branchGuard, rebuilder, rejections, unsettled, losses, eventLog },
     ...{ forResubmission, storedInheritance },
-    ...{ branchReports, branchQuestions },
+    ...{ branchReports, branchQuestions, signatureNews, secondBodies },
   };
 }

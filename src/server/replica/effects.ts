@@ -34,6 +34,12 @@ export function perform(
         loop.flushSoon();
         break;
       case 'apply':
+        if (effect.isSecond === true) {
+          replica.secondBodies.add(effect.body);
+          replica.feed.history?.recorder.onSecondBody(effect.body);
+        }
+        queue(replica, effect);
+        break;
       case 'forget':
         queue(replica, effect);
         break;
@@ -121,9 +127,16 @@ export function followMembers(replica: Assembly): void {
   reviewRollout(replica);
 }
 
-export function reviewRollout({ state, loop, rollout, onWriteFailure }: Assembly): void {
+export function reviewRollout({
+  state,
+  loop,
+  rollout,
+  signatureNews,
+  onWriteFailure,
+}: Assembly): void {
   if (loop.isStopped) return;
   rollout.peers.review().catch(onWriteFailure);
+  signatureNews.sendIfDue();
   const version = rollout.peers.commonVersion;
   if (version !== state.proposals.commonVersion)
     loop.handle({ kind: 'common-version', version, nowMs: loop.nowMs() });

@@ -59,6 +59,11 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     'Causal updates whose apply failed here, and that wait for a retry or a discard.',
     ({ figures }) => figures.failedUpdates,
   ),
+  counter(
+    'hearsay_second_bodies_total',
+    'Updates whose id had already executed with another body. The log and the status name each.',
+    ({ figures }) => figures.secondBodies,
+  ),
   gauge(
     'hearsay_unsettled_updates',
     'Updates that returned too late to merge, and that wait here for an operator.',

@@ -10,7 +10,7 @@ import { hearsayVersionOf, supports, isAtLeast } from '../../compat/capabilities
 import { branchesIn, type Member, replicasIn } from '../../log/membership.js';
 import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
-import { knownSignatures } from '../../wire/messages/hello.js';
+import { type KnownSignatures, knownSignatures } from '../../wire/messages/hello.js';
 import type { FrontendHello, Hello, ReplicaHello } from '../../wire/messages.js';
 import { pack, unpack } from '../../wire/msgpack.js';
 import { MemberSignatures, type LastSeen } from '../shared/signatures/member-signatures.js';
@@ -55,6 +55,8 @@ export class PeerVersions {
   readonly previous: Signature | null = null;
   /** Every member and branch is known to execute marked updates (rule A24). */
   acceptsMark = false;
+  /** In edition 3: the members and branches that last ran an earlier edition (rule N5). */
+  unableToRecord: readonly Name[] = [];
   #forJoiners: Signature | null = null;
   readonly #init: PeerVersionsInit;
   readonly #state: ReplicaState;
@@ -114,7 +116,17 @@ export class PeerVersions {
   introductionFor(role: Hello['role'] | undefined): Pick<ReplicaHello, 'signature' | 'known'> {
     const own =
       role === 'joiner' ? (this.#forJoiners ??= signatureForJoiners(this.#init.service)) : this.own;
-    return { signature: own.bytes, known: this.#replicas.list(PASSED_ON) };
+    return { signature: own.bytes, known: this.known };
+  }
+
+  /** What this replica passes on about the other replicas. */
+  get known(): KnownSignatures {
+    return this.#replicas.list(PASSED_ON);
+  }
+
+  /** Learns what a member has passed on. Call `review` afterwards. */
+  merge(known: KnownSignatures): void {
+    this.#replicas.merge(known);
   }
 
   /** Learns from an accepted hello. Call `review` afterwards. */
@@ -183,6 +195,7 @@ export class PeerVersions {
     );
     this.#areMixed =
       this.#followsEarlierRelease || !areEqual || others.some((each) => each !== own);
+    this.unableToRecord = this.#replicas.unableToRecord(membership.configuration);
     this.acceptsMark =
       listsMark(own) &&
       [...this.#peers, ...this.#outposts].every((each) => {
@@ -203,7 +216,7 @@ export class PeerVersions {
 
   /** Changes whenever a write is due. */
   get #summary(): string {
-    const assumed = [...this.#assumed.values()].map(({ digest }) => digest);
+    const assumed = [...this.#assumed.values()].map(({ fullDigest }) => fullDigest);
     return JSON.stringify([this.#replicas.summary, assumed, this.#followsEarlierRelease]);
   }
 
@@ -323,8 +336,19 @@ export class PeerVersions {
     return { serviceVersion: version, hearsayVersion };
   }
 
-  /** The members whose service has another `edition`. An earlier release knows only edition 1. */
+  /** The members whose service has another `edition`. */
   get membersOfOtherEdition(): Name[] {
+    return this.#membersWhose((edition) => edition !== this.own.edition);
+  }
+
+  /** The members that would run some SQL differently. */
+  get membersOfOtherSql(): Name[] {
+    const isFirst = this.own.edition === 1;
+    return this.#membersWhose((edition = isFirst ? 2 : 1) => (edition === 1) !== isFirst);
+  }
+
+  /** An earlier release knows only edition 1. */
+  #membersWhose(differs: (edition: number | undefined) => boolean): Name[] {
     if (!this.#areMixed) return [];
     const editionOf = (member: Member): number | undefined => {
       const seen = this.#replicas.of(member);
@@ -334,9 +358,7 @@ export class PeerVersions {
     const branches = branchesIn(this.#state.membership.configuration).filter(
       (each) => this.#replicas.of(each) !== undefined,
     );
-    const others = [...this.#peers, ...branches].filter(
-      (member) => editionOf(member) !== this.own.edition,
-    );
+    const others = [...this.#peers, ...branches].filter((member) => differs(editionOf(member)));
     return [...new Set(others.map(({ name }) => name))];
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { FatalError, HearsayError } from '../../base/errors.js';
-import { compareNames, type Name } from '../../base/ids.js';
+import { type Name } from '../../base/ids.js';
 import { ROWS } from '../../base/rows/rows-query.js';
 import { listed } from '../../base/text/phrases.js';
 import { bodiesIn, type ForcedEntry } from '../../log/forced-log.js';
@@ -15,18 +15,22 @@ import type { LinkId, Objection } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Service } from '../../engine/contract/define.js';
 import { failureText } from '../../base/text/failure-text.js';
-import type { Message, Query, QueryCall } from '../../wire/messages.js';
+import type { Arguments, Message, Query, QueryCall } from '../../wire/messages.js';
 import {
-  type OperationUse,
   isOnlyFor,
   isValid,
   missingPermission,
   obstacle,
+  type OperationUse,
   type Signature,
+  unstorableAt,
 } from '../shared/signatures/signature.js';
 import type { ReplicaComponents } from './components.js';
 import { PeerVersions } from './peer-versions.js';
 import type { ServiceState } from './state/service-state.js';
+import { upgradeRemedy, whyDefaultsDiffer, whyUnstorable } from '../shared/signatures/members.js';
+import { orElse } from '../../base/or-else.js';
+import { withoutMark } from '../../wire/random-mark.js';
 
 export class Rollout {
   readonly peers: PeerVersions;
@@ -64,12 +68,32 @@ export class Rollout {
   }
 
   /** Returns why a new update that this replica has validated must not enter a log yet. */
-  objectionTo(body: OperationUse): Objection | undefined {
+  objectionTo(body: UpdateBody): Objection | undefined {
     const { peers } = this;
+    if (body.writes !== undefined) return this.#objectionToWrites(body.args, body.writes);
     if (!peers.areMixed) return undefined;
-    if (!peers.isUnsure) return this.#objection(peers.own, body);
+    if (!peers.isUnsure) return this.#objectionToParsed(body);
     const message = `${this.#name} does not know yet which updates the other members can execute`;
     return { code: 'UNAVAILABLE', message };
+  }
+
+  /** The front end usually knows this already, and sends its client to another build (rule N4). */
+  #objectionToWrites(args: Arguments, writes: string): Objection | undefined {
+    const { areMixed, unableToRecord } = this.peers;
+    if (unableToRecord.length > 0)
+      return {
+        code: 'UNAVAILABLE',
+        message: `recorded writes need edition 3 at ${listed(unableToRecord)}`,
+      };
+    const message = areMixed ? whyUnstorable(this.peers.members, args, writes) : null;
+    return message === null ? undefined : { code: 'UNAVAILABLE', message };
+  }
+
+  #objectionToParsed(call: OperationUse): Objection | undefined {
+    const { own, members } = this.peers;
+    const objection = this.#objection(this.#newerFor(call) ?? own, call);
+    const message = objection === undefined ? whyDefaultsDiffer(members, call) : null;
+    return message === null ? objection : { code: 'VERSION', message };
   }
 
   /** Objects if the front end at this link would skip a part of the service's permissions (rule A9). */
@@ -92,10 +116,10 @@ export class Rollout {
     body: UpdateBody,
     service: Pick<ServiceState, 'editionDifferenceIn'>,
   ): Objection | undefined {
-    if (!this.peers.areMixed || this.peers.membersOfOtherEdition.length === 0) return undefined;
+    if (!this.peers.areMixed || this.peers.membersOfOtherSql.length === 0) return undefined;
     const statement = service.editionDifferenceIn(body);
     if (statement === undefined) return undefined;
-    const older = this.#service.edition === 2 ? this.peers.membersOfOtherEdition : [this.#name];
+    const older = this.#service.edition > 1 ? this.peers.membersOfOtherSql : [this.#name];
     const cause = `members of editions 1 and 2 would execute ${body.operation} differently`;
     const remedy = `upgrade or retire ${older.join(', ')}, then retry`;
     return { code: 'VERSION', message: failureText(`${cause}; ${remedy}; in SQL: ${statement}`) };
@@ -113,8 +137,7 @@ export class Rollout {
       const cause = `${first.name} runs a newer version of the service, which cannot execute ${first.what}`;
       return { code: 'INVALID', message: `${cause}; change the request to suit that version` };
     }
-    const names = [...new Set(unable.map(({ name }) => name))].sort(compareNames).join(', ');
-    const message = `not every member can execute ${first.what} yet; upgrade or retire ${names}, then retry`;
+    const message = `not every member can execute ${first.what} yet; ${upgradeRemedy(unable)}`;
     return { code: 'VERSION', message };
   }
 
@@ -153,17 +176,45 @@ export class Rollout {
   #objectionToQuery(link: LinkId, query: QueryCall): Objection | undefined {
     const unenforced = this.permissionObjectionTo(link, query);
     if (unenforced !== undefined || !this.peers.areMixed) return unenforced;
+    if (query.made?.writes !== undefined) return this.#objectionToRecordedCheck(link, query);
     const { own } = this.peers;
     const newer = this.#newerFor(query);
     if (query.precondition !== null) {
       const objection = this.#objection(newer ?? own, query);
-      if (objection?.code !== 'VERSION') return undefined;
+      if (objection?.code !== 'VERSION') return this.#objectionToParse(query);
       // An invalid update gets its own error, since no upgrade helps.
       return newer !== undefined || isValid(this.#service, 'update', query) ? objection : undefined;
     }
     if (newer === undefined) return undefined;
     const cause = `no replica that can be reached has ${obstacle(own, newer, query)} yet`;
     return { code: 'VERSION', message: `${cause}; upgrade ${this.#name}, then retry` };
+  }
+
+  /** Leaves the parse to another replica if some member could not execute this build's result (rule A24). */
+  #objectionToParse({ operation, args, user, toParse }: QueryCall): Objection | undefined {
+    if (toParse === undefined) return undefined;
+    const parsed = orElse(
+      () => this.#service.parse('update', operation, withoutMark(args), user),
+      null,
+    );
+    const objection = parsed && this.#objectionToParsed({ operation, args: parsed });
+    return objection ? { ...objection, code: 'VERSION' } : undefined;
+  }
+
+  /** A rule must not judge arguments that its build would misread. */
+  #objectionToRecordedCheck(
+    link: LinkId,
+    { operation, args, made }: QueryCall,
+  ): Objection | undefined {
+    const sender = this.peers.at(link);
+    const call = { operation, args: made?.args ?? args };
+    const what = sender?.signature && obstacle(this.peers.own, sender.signature, call);
+    if (!what) return undefined;
+    const remedy = `give ${this.#name} and ${sender.name} the same build, then retry`;
+    return {
+      code: 'VERSION',
+      message: `no replica that can be reached can check ${what}; ${remedy}`,
+    };
   }
 
   /** Returns the reason to reject a peer's records. The service was rolled back here, or has missed an upgrade. */
@@ -217,7 +268,10 @@ export class Rollout {
     const { own } = this.peers;
     if (source === null || source === own || source.version < own.version) return null;
     for (const body of bodies()) {
-      const what = obstacle(own, source, body);
+      const what =
+        body.writes === undefined
+          ? obstacle(own, source, body)
+          : unstorableAt(own, body.args, body.writes);
       if (what !== null) return what;
     }
     return null;

@@ -4,6 +4,7 @@ import { shortened } from '../../base/text/phrases.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { Choice } from './restore-cut.js';
 import { describeTime, isoTime } from './point-in-time.js';
+import { withoutMark } from '../../wire/random-mark.js';
 
 /** The number of updates that a report lists, and the length at which it cuts a line. */
 const EXAMPLES = 5;
@@ -29,7 +30,8 @@ export class ReplayReport {
   readonly #firstDiffering: string[] = [];
 
   note({ update: { body, error }, isForced, reason }: Choice): void {
-    const { operation, args, user, stamp } = body;
+    const { operation, user, stamp } = body;
+    const args = withoutMark(body.args);
     if (reason === null) {
       this.replayed++;
       if (!isForced && error !== undefined) this.#failed++;

@@ -29,6 +29,7 @@ import { type Archive, openArchive, batchesOf } from './archive.js';
 import { type Choice, RestoreCut } from './restore-cut.js';
 import { describeTime, isoTime, readPointInTime } from './point-in-time.js';
 import { ReplayReport } from './report.js';
+import { withoutMark } from '../../wire/random-mark.js';
 
 export const POINT_FLAGS = {
   until: flag(
@@ -174,7 +175,8 @@ async function openReplay(
 function listLeftOut(choices: readonly Choice[], to: Spool): void {
   const lines = choices.flatMap(({ update: { body, result, error }, reason }) => {
     if (reason === null) return [];
-    const { operation, args, user, stamp } = body;
+    const { operation, user, stamp } = body;
+    const args = withoutMark(body.args);
     const line = { id: numberOf(body), operation, args, user, timeMs: stamp.physicalMs };
     return [`${printableJson({ ...line, result, error, reason })}\n`];
   });

@@ -38,7 +38,13 @@ const MEMBERS: Readonly<
   Record<
     Exclude<
       keyof ReleasedService,
-      'permissions' | 'sourceFiles' | 'codeDigest' | 'objectColumns' | 'scopes'
+      | 'permissions'
+      | 'sourceFiles'
+      | 'codeDigest'
+      | 'objectColumns'
+      | 'scopes'
+      | 'recording'
+      | 'defaultsOf'
     >,
     string
   >

@@ -8,7 +8,14 @@ import { cursor } from '../messages/history.js';
 import { withoutMark } from '../random-mark.js';
 import type { Change } from './change.js';
 import { type Cursor, cursorEnding, readCursor } from './cursor.js';
-import { decodeAs, encodeAs, entries, type Execution, type HistoryEntry } from './entry.js';
+import {
+  decodeAs,
+  encodeAs,
+  entries,
+  type Execution,
+  type HistoryEntry,
+  SECOND_BODY,
+} from './entry.js';
 import { withRestoredMark } from './hidden-mark.js';
 
 interface BatchBounds {
@@ -31,6 +38,7 @@ export interface SentBatch extends BatchBounds {
 
 export interface FeedUpdate extends Execution {
   readonly body: UpdateBody;
+  readonly isSecondBody?: true;
   readonly cursor: string;
 }
 
@@ -62,7 +70,7 @@ const batch = fields<SentBatch>({
   entries,
 });
 
-export const encodeBatch = (value: SentBatch): Uint8Array => encodeAs(batch, value);
+export const encodeBatch = (value: SentBatch): Uint8Array => encodeAs(batch, value, value.entries);
 
 /** Throws HearsayError: VERSION for a newer format, INVALID for other bytes. */
 export function decodeBatch(bytes: Uint8Array): ChangeBatch {
@@ -99,7 +107,9 @@ function updatesOf({ record, executions }: HistoryEntry, end: Cursor): FeedUpdat
     // The encoding does not tell the result null from no result.
     const result = isForced && error === undefined ? (execution.result ?? null) : undefined;
     const text = `${index === last ? 0 : index + 1}${ending}`;
-    updates.push({ body, keys, result, error, isGivenUp, answered, cursor: text });
+    const update = { body, keys, result, error, isGivenUp, answered, cursor: text };
+    const isSecondBody = !isForced && execution.result === SECOND_BODY;
+    updates.push(isSecondBody ? { isSecondBody, ...update } : update);
   }
   return updates;
 }
@@ -110,10 +120,11 @@ export function changesIn({ records }: ChangeBatch): Change[] {
   return changes;
 }
 
-function changeOf({ body, result, error, keys, cursor: text }: FeedUpdate): Change {
+function changeOf({ body, result, error, keys, isSecondBody, cursor: text }: FeedUpdate): Change {
   const { operation, user } = body;
   const [id, args, timeMs] = [numberOf(body), withoutMark(body.args), body.stamp.physicalMs];
   if (error !== undefined) return { id, operation, args, user, timeMs, error, keys, cursor: text };
+  if (isSecondBody) return { id, operation, args, user, timeMs, isSecondBody, keys, cursor: text };
   if (result !== undefined)
     return { id, operation, args, user, timeMs, result, keys, cursor: text };
   return { id, operation, args, user, timeMs, keys, cursor: text };

@@ -23,6 +23,8 @@ export interface Change {
   readonly result?: unknown;
   /** Why a forced update was refused, or why `apply` failed. */
   readonly error?: string;
+  /** Another change has this id: a retry has met another build of the service. */
+  readonly isSecondBody?: true;
   readonly keys: readonly WrittenKey[];
   /** Pass it as `after` to continue after this change. */
   readonly cursor: string;

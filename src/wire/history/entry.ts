@@ -2,7 +2,13 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { isReservedOrigin } from '../../base/ids.js';
-import { isAlias, type LogRecord, type TravellingRecord } from '../../log/record.js';
+import {
+  bodyOfAll,
+  isAlias,
+  type LogRecord,
+  type TravellingRecord,
+  updatesIn,
+} from '../../log/record.js';
 import {
   anything,
   type Field,
@@ -29,6 +35,9 @@ export interface Execution {
   /** For a forced update: the session has got its results up to this number, so a replay frees them. */
   readonly answered?: number | undefined;
 }
+
+/** The `result` of a causal update whose id had already executed (rule A6). Earlier releases ignore that field. */
+export const SECOND_BODY = 'second body';
 
 /** The least and greatest physical part of some stamps. All records of an update have the same stamp. */
 export interface StampRange {
@@ -67,6 +76,18 @@ export const recordsIn = (entries: readonly HistoryEntry[]): LogRecord[] =>
       : [record],
   );
 
+type LaterField = 'sent' | 'writes';
+
+const hasField = (record: TravellingRecord, field: LaterField): record is LogRecord =>
+  !isAlias(record) && updatesIn(record.body).some((update) => update[field] !== undefined);
+
+/** Removes a field from all updates of a record. */
+export function withoutField(record: TravellingRecord, field: LaterField): TravellingRecord {
+  if (!hasField(record, field)) return record;
+  const updates = updatesIn(record.body).map((update) => ({ ...update, [field]: undefined }));
+  return { ...record, body: bodyOfAll(updates) };
+}
+
 const writtenKey = fields<WrittenKey>({ table: text(), key: anything as Field<WrittenKey['key']> });
 
 const execution = fields<Execution>({
@@ -84,13 +105,21 @@ export const entries = list(
 );
 
 /** The version of segments and batches. Raise it with any change, and keep reading the previous format. */
-const FORMAT = 1;
+const FORMAT = 2;
+
+/** Only recorded writes need format 2, so earlier releases still read every other history. */
+const formatOf = (all: readonly HistoryEntry[]): number =>
+  all.some((entry) => hasField(entry.record, 'writes')) ? FORMAT : 1;
 
 /** Encodes `[origins, timestamps, format, value]`. */
-export function encodeAs<Value>(field: Field<Value>, value: Value): Uint8Array {
+export function encodeAs<Value>(
+  field: Field<Value>,
+  value: Value,
+  within: readonly HistoryEntry[] = [],
+): Uint8Array {
   const to = new FrameWriter();
   // The copy frees the buffer that frames share.
-  return new Uint8Array(to.pack(FORMAT, field.encode(value, to)));
+  return new Uint8Array(to.pack(formatOf(within), field.encode(value, to)));
 }
 
 /** Throws HearsayError: VERSION for a newer format, INVALID for other bytes. */

@@ -24,7 +24,9 @@ export function withHiddenMarks(entry: HistoryEntry): HistoryEntry {
     ...entry,
     record: { ...record, body },
     executions: executions.map((execution, at) =>
-      execution !== null && isMoved[at] ? { ...execution, result: RANDOM_MARK } : execution,
+      execution !== null && isMoved[at]
+        ? { ...execution, result: execution.result ?? RANDOM_MARK }
+        : execution,
     ),
   };
 }

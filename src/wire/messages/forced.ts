@@ -21,6 +21,7 @@ import {
   optional,
   requestId,
   session,
+  since,
   stamp,
   text,
   timeoutMs,
@@ -95,6 +96,8 @@ export const FORCED_MESSAGES = {
     wallMs: whole(),
     /** The number of replicas that have passed the update on. */
     hops: whole(1, 2),
+    /** As in the update's body. */
+    sent: since(10, optional(digest)),
   }),
 
   /** The result of a forwarded update, or the reason why the primary did not order it. */

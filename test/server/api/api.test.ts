@@ -1,7 +1,7 @@
 /** What requests over HTTP become, and what is said of wrong ones. */
 
 import { expect } from 'chai';
-import { HearsayError } from '../../../src/base/errors.js';
+import { HearsayError, reasonOf } from '../../../src/base/errors.js';
 import type { Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
@@ -43,6 +43,13 @@ class FakeFrontend {
 
   ask(request: ClientRequest): Promise<ClientAnswer> {
     this.asked.push(request);
+    if ('rejection' in request)
+      return Promise.resolve({
+        kind: 'failed',
+        requestId: 1,
+        definite: true,
+        ...reasonOf(request.rejection),
+      });
     return Promise.resolve(this.answers(request));
   }
 }

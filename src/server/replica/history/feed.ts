@@ -21,6 +21,7 @@ import { HistoryCopier, segmentFor } from './copier.js';
 import { History, type HistoryInit } from './history.js';
 import { readBatch, START_AGAIN } from './batches.js';
 import { recoverSegments } from './segments.js';
+import { type HistoryEntry, withoutField } from '../../../wire/history/entry.js';
 
 const KINDS = ['get-changes', 'get-segment', 'segment'] as const;
 
@@ -125,7 +126,7 @@ export class ChangeFeed implements DriverPart {
       const isIdle = batch.entries.length === 0 && !batch.isEnd;
       // An archiver never follows. Its batches keep the marks, because release 0.4.0 would replay them with other numbers.
       const isFollower = request.until === null;
-      const entries = isFollower ? batch.entries.map(withHiddenMarks) : batch.entries;
+      const entries = isFollower ? batch.entries.map(forFollower) : batch.entries;
       for (const piece of splitReply(encodeBatch({ ...batch, entries })))
         links.send(link, { kind: 'changes', requestId, ...piece, isIdle });
     } catch (error) {
@@ -176,3 +177,7 @@ export class ChangeFeed implements DriverPart {
       });
   }
 }
+
+/** A follower needs no writes, and an earlier release could not read them. */
+const forFollower = (entry: HistoryEntry): HistoryEntry =>
+  withHiddenMarks({ ...entry, record: withoutField(entry.record, 'writes') });

@@ -3,7 +3,12 @@
 import { bytesOf } from '../../../base/bytes.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
-import type { Execution, HistoryEntry } from '../../../wire/history/entry.js';
+import {
+  type Execution,
+  type HistoryEntry,
+  SECOND_BODY,
+  withoutField,
+} from '../../../wire/history/entry.js';
 import { bytesOfBody, type UpdateBody, updatesIn } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
@@ -23,6 +28,7 @@ export class Recorder {
   #records: ExecutedRecord[] = [];
   /** Omits the executions that equal PLAIN. */
   #executions = new Map<UpdateBody, Execution>();
+  readonly #secondBodies = new WeakSet<UpdateBody>();
   #failures: number;
 
   constructor(service: Service) {
@@ -33,6 +39,10 @@ export class Recorder {
 
   onRecord(executed: ExecutedRecord): void {
     this.#records.push(executed);
+  }
+
+  onSecondBody(body: UpdateBody): void {
+    this.#secondBodies.add(body);
   }
 
   /** Notes how an update ended. `result` is null for a causal update. */
@@ -56,6 +66,8 @@ export class Recorder {
         ...(isGivenUp && { isGivenUp }),
       });
     } else if (result?.kind === 'value') this.#executions.set(body, { keys, result: result.value });
+    else if (this.#secondBodies.has(body))
+      this.#executions.set(body, { keys, result: SECOND_BODY });
     else if (keys.length > 0) this.#executions.set(body, { keys });
   }
 
@@ -91,7 +103,8 @@ export class Recorder {
         return answered === undefined ? kept : { ...kept, answered };
       });
       bytes += bytesOfBody(record.body) + OVERHEAD_BYTES * (1 + updates.length);
-      add({ record, executions: own, earliestMs, latestMs }, bytes);
+      // The digest of what was sent may cover a secret that the schema has removed.
+      add({ record: withoutField(record, 'sent'), executions: own, earliestMs, latestMs }, bytes);
     }
   }
 }

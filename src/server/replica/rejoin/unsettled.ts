@@ -11,7 +11,7 @@ import type { LinkId } from '../../../platform/runtime/links.js';
 import { hasExecuted, isListed, stampToExceed, trustedTime } from '../../../replica/questions.js';
 import { compareStamps, nextStamp } from '../../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import { bodyDigest } from '../../../wire/digest.js';
+import { bodyFrom } from '../../../wire/digest.js';
 import type { KeptUpdate } from '../../../wire/kept-updates.js';
 import type {
   UnsettledPage,
@@ -22,6 +22,7 @@ import type { ReplicaContext } from '../components.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import type { DriverPart } from '../parts.js';
 import { declined } from '../state/service-state.js';
+import { withoutMark } from '../../../wire/random-mark.js';
 
 const PAGE_BYTES = LIMITS.messageBytes / 8;
 
@@ -96,7 +97,8 @@ export class UnsettledUpdates implements DriverPart {
     for (const update of this.#updates.slice(from, from + LIMITS.unsettledBatch)) {
       if (bytes > PAGE_BYTES) break;
       bytes += weightOf(update);
-      const { operation, args, user, stamp } = update;
+      const { operation, user, stamp } = update;
+      const args = withoutMark(update.args);
       const listed = { id: numberOf(update), operation, args, user, timeMs: stamp.physicalMs };
       updates.push({ ...listed, ...this.#verdictOn(update) });
     }
@@ -139,10 +141,9 @@ export class UnsettledUpdates implements DriverPart {
         (update) =>
           !hasExecuted(state, update) && log.withNumber(update.session, update.n).length === 0,
       )
-      .map(({ session, n, operation, args, user }, index) => {
+      .map((update, index) => {
         stamp = nextStamp(stamp, stamp.physicalMs);
-        const digest = bodyDigest(operation, args, user, stamp, session);
-        const body = { session, n, digest, stamp, operation, args, user };
+        const body = bodyFrom({ ...update, stamp }, update.args, update.writes);
         const seq = state.received.get(self.origin) + index + 1;
         return { origin: self.origin, seq, prev: VectorTimestamp.zero, body };
       });

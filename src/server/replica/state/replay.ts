@@ -151,6 +151,8 @@ export class Replay {
     engine.apply(body);
     const hasFailed = engine.failures > failures;
     if (hasFailed === (error !== undefined)) return;
+    // Writes fail only if the service is too old for them.
+    if (body.writes !== undefined) throw unexecutable(body, String(engine.failed.errorOf(body)));
     this.#init.onDifference(
       body,
       hasFailed

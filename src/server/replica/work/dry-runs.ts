@@ -39,7 +39,7 @@ export class DryRuns {
 
   /** Tries up to `count` followers of a check that holds. If that check has read no table, the next ones probably need no trial. */
   run(
-    { precondition, burst, operation, args, user }: Query,
+    { precondition, burst, operation, args, user, made }: Query,
     count: number,
     hasRead: boolean,
   ): void {
@@ -47,7 +47,14 @@ export class DryRuns {
     this.cleared = 0;
     if (precondition === null || burst === undefined || !mayDryRun()) return;
     const { session } = precondition;
-    let previous = { n: precondition.n, stamp: burst.stamp, operation, args, user };
+    let previous: Omit<UnjudgedUpdate, 'session'> = {
+      n: precondition.n,
+      stamp: burst.stamp,
+      operation,
+      args,
+      user,
+      made,
+    };
     const checkAll = (apply?: (update: UnjudgedUpdate) => void): void => {
       const untilMs = scheduler.monotonicMs() + LIMITS.rehearsalMs;
       for (const follower of burst.followers.slice(0, count)) {

@@ -3,9 +3,9 @@
  * a new process also learns of members that are down (rules I).
  */
 
-import { type MemberId, nameOf } from '../../../base/ids.js';
+import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { Member } from '../../../log/membership.js';
+import { type Configuration, type Member, replicasIn } from '../../../log/membership.js';
 import type { KnownSignatures, ReplicaHello } from '../../../wire/messages/hello.js';
 import { decodeSignature, type Signature } from './signature.js';
 
@@ -50,7 +50,7 @@ export class MemberSignatures {
     return [...this.#lastSeen]
       .map(
         ([id, { version, clusterVersion, protocol, hearsayVersion, signature }]) =>
-          `${id} ${version} ${clusterVersion} ${protocol} ${hearsayVersion} ${signature?.digest}`,
+          `${id} ${version} ${clusterVersion} ${protocol} ${hearsayVersion} ${signature?.fullDigest}`,
       )
       .sort();
   }
@@ -59,6 +59,15 @@ export class MemberSignatures {
   of({ name, id }: Pick<Member, 'name' | 'id'>): LastSeen | undefined {
     if (id !== null) return this.#lastSeen.get(id);
     return [...this.#lastSeen].findLast(([known]) => nameOf(known) === name)?.[1];
+  }
+
+  /** In edition 3, returns the replicas that are known to run an earlier edition, and so cannot store writes (rule N5). */
+  unableToRecord(configuration: Configuration): Name[] {
+    if (this.#own.layout === undefined) return [];
+    return replicasIn(configuration).flatMap((replica) => {
+      const seen = this.of(replica);
+      return seen === undefined || seen.signature?.layout !== undefined ? [] : replica.name;
+    });
   }
 
   /** Learns from a replica's hello, and returns that replica's own signature. */
@@ -115,15 +124,15 @@ export class MemberSignatures {
     const replicas: KnownSignatures['replicas'][number][] = [];
     const sorted = [...this.#lastSeen].sort(([, one], [, other]) => one.version - other.version);
     for (const [id, { signature, hearsayVersion, ...numbers }] of sorted) {
-      if (signature !== null && !indexes.has(signature.digest)) {
+      if (signature !== null && !indexes.has(signature.fullDigest)) {
         if (signatures.length === most) continue;
-        indexes.set(signature.digest, signatures.push(signature.bytes) - 1);
+        indexes.set(signature.fullDigest, signatures.push(signature.bytes) - 1);
       }
       replicas.push({
         id,
         ...numbers,
         ...(hearsayVersion !== undefined && { hearsayVersion }),
-        signature: indexes.get(signature?.digest ?? '') ?? null,
+        signature: indexes.get(signature?.fullDigest ?? '') ?? null,
       });
     }
     return { signatures, replicas };

@@ -15,6 +15,11 @@ import { isContainer } from '../../../base/json/same-values.js';
 import { acceptsMark } from '../../../engine/execution/marked-updates.js';
 import { RANDOM_MARK } from '../../../wire/random-mark.js';
 import { misfit, SCHEMA, type Schema, shortfall } from './schema.js';
+import { type ArgumentPath, lacksArgument } from '../../../engine/contract/argument-defaults.js';
+import { unstorableIn, WRITE_LAYOUT, type WriteLayout } from '../../../engine/recorded/layout.js';
+import { decodeWrites, recordingVersionIn } from '../../../engine/recorded/format.js';
+import { orElse } from '../../../base/or-else.js';
+import type { Arguments } from '../../../wire/arguments.js';
 
 const CONTENT = z.object({
   version: z.int(),
@@ -25,6 +30,11 @@ const CONTENT = z.object({
     .optional(),
   /** Omits the updates with the one limit of earlier releases, which ignore this field. */
   applyMs: z.array(z.tuple([z.string(), z.int().positive()])).optional(),
+  /** The arguments with defaults, for each update that has any. Releases up to 0.5.0 send no list. */
+  defaults: z
+    .array(z.tuple([z.string(), z.array(z.array(z.string().nullable()).readonly()).readonly()]))
+    .optional(),
+  layout: WRITE_LAYOUT.optional(),
 });
 
 type Content = z.output<typeof CONTENT>;
@@ -43,8 +53,14 @@ export interface Signature {
   readonly operations: ReadonlyMap<string, Operation>;
   readonly permissions: PermissionsOutline | undefined;
   readonly applyMsOf: (operation: string) => number;
-  /** Equal for equal signatures. */
+  /** Undefined if the process does not say which arguments have defaults. */
+  readonly defaults: ReadonlyMap<string, readonly ArgumentPath[]> | undefined;
+  /** Undefined before edition 3. */
+  readonly layout: WriteLayout | undefined;
+  /** Omits the defaults, so that it is the same in every release. */
   readonly digest: string;
+  /** Equal for equal signatures. */
+  readonly fullDigest: string;
   /** The form in hellos and on disk: JSON, deflated. */
   readonly bytes: Uint8Array;
 }
@@ -70,10 +86,17 @@ export function signatureOf(service: Service): Signature {
 export const signatureForJoiners = (service: Service): Signature => describe(service, false);
 
 function describe(service: Service, mayListMark: boolean): Signature {
-  const { version, edition, operations, permissions } = service;
+  const { version, edition, operations, permissions, defaultsOf } = service;
+  const layout = service.recording?.layout;
+  const defaults =
+    defaultsOf &&
+    operations
+      .map(({ name }): [string, readonly ArgumentPath[]] => [name, defaultsOf(name)])
+      .filter(([, paths]) => paths.length > 0)
+      .sort(([one], [other]) => (one < other ? -1 : 1));
   const made = (argsOf: (operation: OperationDescription) => unknown): Signature | null =>
     encode(
-      { version, edition, permissions },
+      { version, edition, permissions, defaults, layout },
       operations,
       argsOf,
       (name) => service.limitsOf(name).applyMs,
@@ -82,7 +105,7 @@ function describe(service: Service, mayListMark: boolean): Signature {
     made((each) => wholeSchemaOf(service, each, mayListMark && acceptsMark(service, each.name))) ??
     made(namesOf) ??
     made(() => ({})) ??
-    fromContent({ version, edition, operations: [], permissions })
+    fromContent({ version, edition, operations: [], permissions, layout })
   );
 }
 
@@ -122,7 +145,7 @@ const namesOf = (operation: OperationDescription): Schema => ({
 
 /** Returns null if the signature is too large for a hello. */
 function encode(
-  { version, edition, permissions }: Omit<Content, 'operations'>,
+  { version, edition, permissions, defaults, layout }: Omit<Content, 'operations'>,
   described: readonly OperationDescription[],
   argsOf: (operation: OperationDescription) => unknown,
   applyMsOf: (operation: string) => number,
@@ -138,7 +161,7 @@ function encode(
     .filter(({ name, kind }) => kind !== 'query' && applyMsOf(name) !== LIMITS.applyMs)
     .map(({ name }): [string, number] => [name, applyMsOf(name)]);
   const applyMs = limits.length === 0 ? undefined : limits;
-  const content = { version, edition, operations, permissions, applyMs };
+  const content = { version, edition, operations, permissions, applyMs, defaults, layout };
   if (textOf(content).length > LIMITS.messageBytes) return null;
   const signature = fromContent(content);
   return signature.bytes.length <= LIMITS.signatureBytes ? signature : null;
@@ -159,7 +182,10 @@ function fromContent(content: Content, bytes?: Uint8Array): Signature {
     operations: new Map(operations),
     permissions: content.permissions,
     applyMsOf: (operation) => applyMs.get(operation) ?? LIMITS.applyMs,
-    digest: digestOf(text).slice(0, DIGEST_LENGTH),
+    defaults: content.defaults && new Map(content.defaults),
+    layout: content.layout,
+    digest: digestOf(textOf({ ...content, defaults: undefined })).slice(0, DIGEST_LENGTH),
+    fullDigest: digestOf(text),
     bytes: bytes ?? deflateSync(text),
   };
 }
@@ -174,7 +200,8 @@ export function decodeSignature(bytes: Uint8Array | undefined, own: Signature): 
     const content = CONTENT.parse(JSON.parse(new TextDecoder().decode(text)));
     // The copy frees the frame that the bytes came in.
     const signature = fromContent(content, Uint8Array.from(bytes));
-    return signature.digest === own.digest ? own : signature;
+    const compared = signature.defaults && own.defaults ? 'fullDigest' : 'digest';
+    return signature[compared] === own[compared] ? own : signature;
   } catch {
     return null;
   }
@@ -196,7 +223,29 @@ export function obstacle(
   if (found.text === wanted.text) return null;
   if (found.kind !== wanted.kind) return `${call.operation} as ${wordsFor(wanted)}`;
   const part = misfit(found.args, wanted.args, call.args);
+  if (part === `the argument ${RANDOM_MARK}`)
+    return `${call.operation} with a device's random numbers`;
   return part === null ? null : `${call.operation} with ${part}`;
+}
+
+/** Names an argument that has a default in `target`, and that parsed arguments lack; null if there is none. */
+export function missingDefault(
+  target: Signature,
+  { operation, args }: OperationUse,
+): string | null {
+  const path = target.defaults?.get(operation)?.find((each) => lacksArgument(args, each));
+  return path?.map((step) => step ?? '*').join('.') ?? null;
+}
+
+/** Names what an older version cannot store of a body's writes, or returns null. A later version stores them all. */
+export function unstorableAt(
+  { version, layout }: Signature,
+  args: Arguments,
+  writes: string,
+): string | null {
+  if (layout === undefined) return 'the writes of edition 3';
+  if (version >= recordingVersionIn(writes)) return null;
+  return orElse(() => unstorableIn(layout, decodeWrites(writes, args)), null);
 }
 
 const wordsFor = ({ kind }: Operation): string =>

@@ -1,0 +1,130 @@
+/**
+ * Fills the defaults of this build into arguments that another build has parsed (rule A24). Arguments that this build
+ * has parsed stay as they are.
+ */
+
+import { z } from 'zod';
+import { isContainer, isSame } from '../../base/json/same-values.js';
+import { orElse } from '../../base/or-else.js';
+import { atPresent } from '../environment/update-time.js';
+import type { Arguments } from './contract.js';
+import { accepts, generatesValues, hasVaryingDefault } from './generated-values.js';
+import {
+  type AnySchema,
+  definitionOf,
+  EACH,
+  hasDefault,
+  type Part,
+  partsOf,
+  SAME,
+  schemasIn,
+  transformsIn,
+} from './schema-parts.js';
+
+/** The way to an argument. Null stands for each element or property. */
+export type ArgumentPath = readonly (string | null)[];
+
+/** What a schema does to the output of its parts. */
+interface Plan {
+  readonly parts: readonly Part[];
+  readonly isConstantDefault: boolean;
+}
+
+export class ArgumentDefaults {
+  readonly #schema: AnySchema;
+  readonly #plans = new Map<AnySchema, Plan>();
+
+  constructor(schema: AnySchema) {
+    this.#schema = schema;
+  }
+
+  /** The arguments that have a default of any kind. */
+  get paths(): ArgumentPath[] {
+    return this.#pathsIn(this.#schema, [], []);
+  }
+
+  /** Fills in only constant defaults. Any other would differ from the state of replicas that ran the update earlier. */
+  addTo(args: Arguments): Arguments {
+    return this.#fill(this.#schema, args) as Arguments;
+  }
+
+  #pathsIn(schema: AnySchema, path: ArgumentPath, outer: readonly AnySchema[]): ArgumentPath[] {
+    if (outer.includes(schema)) return [];
+    return this.#planOf(schema).parts.flatMap(([step, part]) => {
+      const next = step === SAME ? path : [...path, step === EACH ? null : step];
+      const inner = this.#pathsIn(part, next, [...outer, schema]);
+      return typeof step === 'string' && hasDefault(part) ? [next, ...inner] : inner;
+    });
+  }
+
+  /** Returns the same value if it lacks nothing. */
+  #fill(schema: AnySchema, value: unknown): unknown {
+    const { parts, isConstantDefault } = this.#planOf(schema);
+    if (value === undefined) return isConstantDefault ? defaultOf(schema) : undefined;
+    if (parts.length === 0 || !isContainer(value)) return value;
+    const definition = definitionOf(schema);
+    // zod returns a default unparsed, so the defaults inside it do not apply.
+    if (definition.type === 'default' && isSame(value, definition.defaultValue)) return value;
+    if (definition.type === 'union') return this.#fillOption(definition.options, value);
+    let filled = value;
+    for (const [step, part] of parts) {
+      if (step === SAME) filled = this.#fill(part, filled) as Arguments;
+      else
+        for (const key of keysOf(schema, step, value)) {
+          const inner = this.#fill(part, filled[key]);
+          if (inner === filled[key]) continue;
+          if (filled === value) filled = Object.assign(Array.isArray(value) ? [] : {}, value);
+          (filled as Record<string, unknown>)[key] = inner;
+        }
+    }
+    return filled;
+  }
+
+  #fillOption(options: readonly AnySchema[], value: unknown): unknown {
+    const all = options.map((option) => ({ option, filled: this.#fill(option, value) }));
+    if (all.every(({ filled }) => filled === value)) return value;
+    const fitting = all.filter(({ option }) => atPresent('', () => accepts(option, value)));
+    return fitting.some(({ filled }) => filled === value) ? value : (fitting[0]?.filled ?? value);
+  }
+
+  #planOf(schema: AnySchema): Plan {
+    let plan = this.#plans.get(schema);
+    if (plan === undefined) {
+      const varies = (each: AnySchema): boolean => hasVaryingDefault(each) || generatesValues(each);
+      plan = {
+        parts: outputPartsOf(schema).filter(([, part]) => within(part).some(hasDefault)),
+        isConstantDefault: hasDefault(schema) && !within(schema).some(varies),
+      };
+      this.#plans.set(schema, plan);
+    }
+    return plan;
+  }
+}
+
+const within = (schema: AnySchema): AnySchema[] => [...schemasIn(schema).keys()];
+
+const defaultOf = (schema: AnySchema): unknown =>
+  orElse(() => z.safeParse(schema, undefined).data, undefined);
+
+function keysOf(schema: AnySchema, step: string | typeof EACH, value: Arguments): string[] {
+  if (step !== EACH) return [step];
+  const named = partsOf(schema).map(([other]) => other);
+  return Object.keys(value).filter((key) => !named.includes(key));
+}
+
+/** Returns the parts that describe a schema's output. Code that replaces a value may have removed a default on purpose. */
+function outputPartsOf(schema: AnySchema): Part[] {
+  const definition = definitionOf(schema);
+  if (definition.type === 'pipe') return [[SAME, definition.out]];
+  const isReplaced = definition.type === 'catch' || transformsIn(schema)[0]?.[0] === schema;
+  return isReplaced || hasVaryingDefault(schema) ? [] : partsOf(schema);
+}
+
+/** Whether the object that should hold the argument at this path is there, and the argument is not. */
+export function lacksArgument(value: unknown, [step, ...rest]: ArgumentPath): boolean {
+  if (step === undefined) return value === undefined;
+  if (!isContainer(value)) return false;
+  return (step === null ? Object.values(value) : [value[step]]).some((inner) =>
+    lacksArgument(inner, rest),
+  );
+}

@@ -1,0 +1,89 @@
+/** Describes which writes a version of a service can store. Signatures carry the description (rule N4). */
+
+/// <reference lib="es2024.string" />
+
+import * as z from 'zod';
+import type { SqlValue } from '../../platform/ports/database.js';
+import { COUNTER_TYPE, type MergedTable } from '../merged/table.js';
+import type { MergedTables } from '../merged/tables.js';
+import type { LoggedWrite } from './format.js';
+import type { Identities } from './identities.js';
+
+const TABLE_LAYOUT = z.object({
+  /** The SQL type of each key column. */
+  key: z.array(z.string()),
+  columns: z.record(z.string(), z.object({ type: z.string(), isNullable: z.boolean() })),
+  /** The columns without a constant default. */
+  required: z.array(z.string()),
+  prefixLengths: z.array(z.int()).readonly(),
+});
+
+/** All names are identities. */
+export const WRITE_LAYOUT = z.object({
+  tables: z.record(z.string(), TABLE_LAYOUT),
+  dropped: z.array(z.string()),
+});
+
+type TableLayout = z.output<typeof TABLE_LAYOUT>;
+export type WriteLayout = z.output<typeof WRITE_LAYOUT>;
+
+export function writeLayoutOf(tables: MergedTables, identities: Identities): WriteLayout {
+  const layouts = [...tables.values()].map(
+    (table) => [identities.ofTable(table.name), layoutOf(table, identities)] as const,
+  );
+  return { tables: Object.fromEntries(layouts), dropped: identities.dropped };
+}
+
+function layoutOf(table: MergedTable, identities: Identities): TableLayout {
+  const counters = table.counters.map((name) => ({ name, type: COUNTER_TYPE, isNullable: false }));
+  const columns = [...table.columns, ...counters].map(
+    ({ name, type, isNullable }) =>
+      [identities.ofColumn(table.name, name), { type, isNullable }] as const,
+  );
+  return {
+    key: table.key.map(({ type }) => type),
+    columns: Object.fromEntries(columns),
+    required: table.columns
+      .filter(({ constantDefault }) => constantDefault === undefined)
+      .map(({ name }) => identities.ofColumn(table.name, name)),
+    prefixLengths: table.prefixLengths,
+  };
+}
+
+/** Names the first part of the writes that a layout cannot store, such as `the column sales.seller`, or returns null. */
+export function unstorableIn(layout: WriteLayout, writes: readonly LoggedWrite[]): string | null {
+  for (const write of writes) {
+    const part = unstorablePart(layout, write);
+    if (part !== null) return part;
+  }
+  return null;
+}
+
+function unstorablePart({ tables, dropped }: WriteLayout, write: LoggedWrite): string | null {
+  const { method, table, key, values } = write;
+  if (!Object.hasOwn(tables, table)) return dropped.includes(table) ? null : `the table ${table}`;
+  const layout = tables[table] as TableLayout;
+  const lengths = method === 'removeAll' ? layout.prefixLengths : [layout.key.length];
+  if (!lengths.includes(key.length) || !key.every((value, at) => isOf(layout.key[at], value)))
+    return `${method} by this key of ${table}`;
+  for (const name in values) {
+    const column = Object.hasOwn(layout.columns, name) ? layout.columns[name] : undefined;
+    if (column === undefined) {
+      if (dropped.includes(`${table}.${name}`)) continue;
+      return `the column ${table}.${name}`;
+    }
+    const value = values[name] as SqlValue;
+    const fits = value === null ? column.isNullable : isOf(column.type, value);
+    if (!fits || (column.type === COUNTER_TYPE) !== (method === 'add'))
+      return `this value of ${table}.${name}`;
+  }
+  if (method !== 'put' && method !== 'ensure') return null;
+  const missing = layout.required.find((name) => !Object.hasOwn(values, name));
+  return missing === undefined ? null : `a row without ${table}.${missing}`;
+}
+
+function isOf(type: string | undefined, value: SqlValue): boolean {
+  if (type === 'REAL') return Number.isFinite(value);
+  if (type === 'INTEGER' || type === COUNTER_TYPE) return Number.isSafeInteger(value);
+  return typeof value === 'string' && value.isWellFormed();
+}

@@ -1,0 +1,47 @@
+/** Runs the `apply` of a call at its front end (rule N2). */
+
+import { describeBytes, UTF8_BYTES_MAX } from '../../base/bytes.js';
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { numberOf } from '../../log/record.js';
+import { stampText } from '../../timestamp/stamp.js';
+import type { Arguments } from '../../wire/arguments.js';
+import { bodyDigest } from '../../wire/digest.js';
+import type { ClientUpdate } from '../../wire/messages.js';
+import { packWellFormed } from '../../wire/msgpack.js';
+import { isMarked, withoutMark } from '../../wire/random-mark.js';
+import { seedOf } from '../contract/apply-context.js';
+import { atTime } from '../environment/update-time.js';
+import type { Recording } from './recording.js';
+
+type Call = Pick<ClientUpdate, 'session' | 'n' | 'stamp' | 'operation' | 'user'>;
+
+/** Returns the writes for the parsed `args`. A retry through the same build gets the same text. Throws what `apply` throws. */
+export function recordCall(recording: Recording, call: Call, args: Arguments): string {
+  const { session, stamp, operation, user } = call;
+  const context = {
+    user,
+    // The body's own digest covers the writes, so `apply` cannot see it.
+    stamp: stampText(stamp, session, bodyDigest(operation, args, user, stamp, session)),
+    id: numberOf(call),
+    isMarked: isMarked(args),
+  };
+  return atTime(stamp.physicalMs, seedOf(context), () =>
+    recording.record(operation, withoutMark(args), context),
+  );
+}
+
+/** Writes of this length fit beside the longest text that arguments can have. */
+const SURELY_FITTING = LIMITS.recordedBytes / UTF8_BYTES_MAX - LIMITS.argumentBytes;
+
+/** Throws HearsayError TOO_LARGE if the body might fit into no message. */
+export function expectFitting(operation: string, args: Arguments, writes: string): void {
+  if (writes.length <= SURELY_FITTING) return;
+  const { length } = packWellFormed([args, writes]);
+  if (length <= LIMITS.recordedBytes) return;
+  throw new HearsayError(
+    'TOO_LARGE',
+    `the arguments and writes of ${operation} take ${describeBytes(length)}, and ${describeBytes(LIMITS.recordedBytes)} are ` +
+      'allowed; write fewer rows in one update, or delete with db.removeAll',
+  );
+}

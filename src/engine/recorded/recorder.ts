@@ -1,0 +1,58 @@
+/** The `db` of a causal `apply` whose writes are recorded (rule N2). It has no state, so SQL fails the update. */
+
+import { assert, InvariantError } from '../../base/assert.js';
+import { failureText } from '../../base/text/failure-text.js';
+import { isRefusal } from '../../base/refusal.js';
+import type { Database } from '../../platform/ports/database.js';
+import { expectFinished } from '../contract/promise-state.js';
+import { ReturnedRefusal } from '../contract/returned-values.js';
+import { type MergedTables, TableWriter } from '../merged/tables.js';
+import type { MergedWrite } from '../merged/write.js';
+
+class Recorder extends TableWriter implements Database {
+  /** Set by a statement, even if `apply` catches the error. */
+  misuse: InvariantError | null = null;
+
+  all(sql: string): never {
+    this.misuse = new InvariantError(
+      "a recorded apply has no SQL: read in `check`, and write with db.put and its siblings, or declare `logs: 'call'` " +
+        `for the tables of \`schema.causal\`; in SQL: ${sql}`,
+    );
+    throw this.misuse;
+  }
+
+  get(sql: string): never {
+    return this.all(sql);
+  }
+
+  arrays(sql: string): never {
+    return this.all(sql);
+  }
+
+  run(sql: string): never {
+    return this.all(sql);
+  }
+}
+
+/** Returns the writes of `apply`. Throws what `apply` throws, and ReturnedRefusal if it refuses. */
+export function writesOf(
+  tables: MergedTables,
+  operation: string,
+  apply: (db: Database) => unknown,
+): MergedWrite[] {
+  const writes: MergedWrite[] = [];
+  let isOpen = true;
+  const recorder = new Recorder(tables, (write) => {
+    assert(isOpen, 'an update used the database after it had returned');
+    writes.push(write);
+  });
+  try {
+    const returned = apply(recorder);
+    if (recorder.misuse !== null) throw recorder.misuse;
+    if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
+    expectFinished(operation, returned);
+    return writes;
+  } finally {
+    isOpen = false;
+  }
+}

@@ -1,0 +1,66 @@
+/** Translates between the writes of this version's tables and logged writes, which hold for every version (rule N4). */
+
+import type { SqlValue } from '../../platform/ports/database.js';
+import type { MergedTable } from '../merged/table.js';
+import type { MergedTables } from '../merged/tables.js';
+import type { MergedWrite } from '../merged/write.js';
+import type { LoggedWrite } from './format.js';
+import type { Identities } from './identities.js';
+
+interface TableNames {
+  readonly table: MergedTable;
+  readonly identity: string;
+  /** The names of the columns and then of the counters, and their identities in the same order. */
+  readonly names: readonly string[];
+  readonly identities: readonly string[];
+}
+
+export class Translation {
+  readonly #byTable = new Map<MergedTable, TableNames>();
+  readonly #byIdentity = new Map<string, TableNames>();
+
+  constructor(tables: MergedTables, all: Identities) {
+    for (const table of tables.values()) {
+      const names = [...table.columns.map(({ name }) => name), ...table.counters];
+      const identities = names.map((name) => all.ofColumn(table.name, name));
+      const entry = { table, identity: all.ofTable(table.name), names, identities };
+      this.#byTable.set(table, entry);
+      this.#byIdentity.set(entry.identity, entry);
+    }
+  }
+
+  /** Omits constant defaults, so that older members can store a row whose new columns are unused. */
+  logged(write: MergedWrite): LoggedWrite {
+    const { table, identity, names, identities } = this.#byTable.get(write.table) as TableNames;
+    const values: Record<string, SqlValue> = {};
+    if ('values' in write) {
+      for (const [at, value] of write.values.entries())
+        if (value !== table.columns[at]?.constantDefault) values[identities[at] as string] = value;
+    } else if ('changes' in write) {
+      for (const [name, value] of write.changes)
+        values[identities[names.indexOf(name)] as string] = value;
+    }
+    return { method: write.method, table: identity, key: write.key, values };
+  }
+
+  /** Skips dropped columns, and returns null for a dropped table. The write must fit the layout. */
+  current({ method, table: identity, key, values }: LoggedWrite): MergedWrite | null {
+    const found = this.#byIdentity.get(identity);
+    if (found === undefined) return null;
+    const { table, names, identities } = found;
+    if (method === 'put' || method === 'ensure') {
+      const all = table.columns.map(({ constantDefault }, at) => {
+        const column = identities[at] as string;
+        return (Object.hasOwn(values, column) ? values[column] : constantDefault) as SqlValue;
+      });
+      return { method, table, key, values: all };
+    }
+    if (method === 'remove' || method === 'removeAll') return { method, table, key };
+    const changes: [string, SqlValue][] = [];
+    for (const column in values) {
+      const name = names[identities.indexOf(column)];
+      if (name !== undefined) changes.push([name, values[column] as SqlValue]);
+    }
+    return { method, table, key, changes } as MergedWrite;
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Passes admitted updates to the core, each with its body and the check that it needs. Supervision costs more than a
+ * small update, so the service code of one turn runs together.
+ */
+
+import type { OperationDescription } from '../../base/operation-description.js';
+import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
+import type { MadeUpdate } from '../../frontend/state.js';
+import type { CoreLoop } from '../../platform/runtime/core-loop.js';
+import type { LinkId } from '../../platform/runtime/links.js';
+import { RESOLUTIONS } from '../../wire/failed-updates.js';
+import { BodyMaker, type BodyMakerInit, type Draft } from './body-maker.js';
+import { runsCodeFor } from './code-limits.js';
+import { madeBodyOf } from '../../engine/execution/update-bodies.js';
+
+type Operation = Pick<OperationDescription, 'ordering' | 'hasCheck' | 'checkConsistency'>;
+
+interface Arrival {
+  readonly client: LinkId;
+  readonly request: Draft;
+  readonly operation: Operation;
+}
+
+interface UpdateIntakeInit extends BodyMakerInit {
+  readonly loop: CoreLoop<FrontendEvent, FrontendEffect>;
+}
+
+/** An update with a stored id may have reached the cluster before, through another client. */
+export const mayBeRetry = ({ attempt, isStored, hasKey }: MadeUpdate): boolean =>
+  attempt > 1 || isStored === true || hasKey === true;
+
+export class UpdateIntake {
+  readonly #init: UpdateIntakeInit;
+  readonly #maker: BodyMaker;
+  #waiting: Arrival[] = [];
+
+  constructor(init: UpdateIntakeInit) {
+    this.#init = init;
+    this.#maker = new BodyMaker(init);
+  }
+
+  add(client: LinkId, request: Draft, operation: Operation): void {
+    const arrival = { client, request, operation };
+    // No update may overtake a waiting one.
+    if (this.#waiting.length > 0 || runsCodeFor(this.#init.service, request.operation)) {
+      this.#waiting.push(arrival);
+      return this.#init.loop.flushSoon();
+    }
+    this.#make(request);
+    this.#start(arrival);
+  }
+
+  /** Starts the updates of this turn. */
+  flush(): void {
+    const { limits, troubles } = this.#init;
+    const arrivals = this.#waiting;
+    if (arrivals.length === 0) return;
+    this.#waiting = [];
+    for (let next = 0; next < arrivals.length; next++) {
+      const overrun = limits.supervise(() => {
+        for (; next < arrivals.length; next++) this.#make((arrivals[next] as Arrival).request);
+      });
+      if (overrun === null) break;
+      const { request } = arrivals[next] as Arrival;
+      request.rejection = overrun;
+      troubles.tellFault(request.operation, overrun.message);
+    }
+    for (const arrival of arrivals) this.#start(arrival);
+  }
+
+  #make(request: Draft): void {
+    if (request.rejection === undefined && !RESOLUTIONS.has(request.operation))
+      this.#maker.make(request);
+  }
+
+  #start({ client, request, operation: { ordering, hasCheck, checkConsistency } }: Arrival): void {
+    const { rollout, loop } = this.#init;
+    const { made, toParse, rejection } = request;
+    const nowMs = loop.nowMs();
+    const isUnmade = (toParse ?? rejection) !== undefined;
+    // Only a quorum read is sure to find an earlier attempt.
+    const seeksAttempt = isUnmade ? mayBeRetry(request) : this.#mayBeSecondBody(request, nowMs);
+    const isDoubted = isUnmade || seeksAttempt || rollout.doubts(request);
+    const needsService = made === undefined ? rejection === undefined : hasCheck;
+    if (isDoubted && !needsService) request.isProbed = true;
+    const hasPrecondition = hasCheck || isDoubted;
+    if (hasPrecondition && made && mayBeRetry(request)) request.digest = madeBodyOf(request).digest;
+    loop.handle({
+      kind: 'client-update',
+      client,
+      request,
+      ordering: ordering ?? 'causal',
+      hasPrecondition,
+      isDoubted,
+      checkConsistency: seeksAttempt ? 'auto' : hasCheck ? checkConsistency : 'causal',
+      nowMs,
+    });
+  }
+
+  /** A replica that lacks the first attempt would log this one too. The check costs a round trip, so only restarts cause it. */
+  #mayBeSecondBody(request: MadeUpdate, nowMs: number): boolean {
+    const { service, rollout } = this.#init;
+    const { attempt, follows, operation, made } = request;
+    if (attempt === 1 || follows !== undefined || made === undefined) return false;
+    const isCausal = service.orderingOf(operation) === 'causal';
+    return isCausal && runsCodeFor(service, operation) && rollout.mayBeUnderWay(nowMs);
+  }
+}
