@@ -13,8 +13,8 @@ import { type Effect, effectsIn, itemSchemaOf, surplusIn, taxOf } from './till-s
 
 /** The log lines that report a deviation. */
 const REPORTS = {
-  'second body': /second body/i,
-  divergence: /DIVERGED.*build/,
+  'second body': /update \S+ \(sell\) has a second body/,
+  divergence: /DIVERGED.*\bbuild/,
   replay: /CODE CHANGED/,
   constraint: /NEW CONSTRAINT/,
 };
@@ -66,6 +66,14 @@ export class Verdict {
       if (effect?.runs === 1 && !this.#isRight(call, effect))
         this.violations.push(`WRONG: ${name} has ${JSON.stringify(effect)}`);
     }
+    const doubled = [...effects.values()].filter(({ runs }) => runs > 1).length;
+    const reported = new Set(
+      this.#world.said.flatMap((line) => REPORTS['second body'].exec(line) ?? []),
+    ).size;
+    if (doubled > reported)
+      this.violations.push(
+        `DOUBLED: ${name} has ${doubled} such calls, and ${reported} are reported`,
+      );
     const surplus = surplusIn(database);
     if (surplus !== 0) this.violations.push(`WRONG: the totals of ${name} are off by ${surplus}`);
   }

@@ -1,0 +1,58 @@
+/** The test of releases passes its first seeds, repeats itself, and finds planted faults. */
+
+import { expect } from 'chai';
+import { Build } from '../../lab/sim/releases/edits.js';
+import { playReleases, type ReleasesOptions } from '../../lab/sim/releases/play-releases.js';
+import { tillService } from '../../lab/sim/releases/till-service.js';
+
+describe('the test of releases', () => {
+  for (const edition of [1, 2] as const) {
+    for (let seed = 1; seed <= 10; seed++) {
+      it(`passes seed ${seed} in edition ${edition}`, async () => {
+        const { violations, plan } = await playReleases({ seed, edition, forced: seed % 2 === 0 });
+        expect(violations, plan).to.deep.equal([]);
+      });
+    }
+  }
+
+  it('plays a seed alike each time', async () => {
+    const play = () => playReleases({ seed: 1, edition: 2, forced: true, trace: true });
+    expect(await play()).to.deep.equal(await play());
+  });
+
+  async function kindsFound(options: Partial<ReleasesOptions>): Promise<string[]> {
+    const releases = [['price'], ['price']] as const;
+    const { violations } = await playReleases({ seed: 3, edition: 2, releases, ...options });
+    return [...new Set(violations.map((violation) => violation.replace(/:.*/s, '')))];
+  }
+
+  it('excuses a changed price only by reports, and never under the strict rule', async () => {
+    expect(await kindsFound({})).to.deep.equal([]);
+    const unreported = await kindsFound({
+      serviceOf: (...build) => ({ ...tillService(...build), codeDigest: undefined }),
+    });
+    expect(unreported).to.have.members(['SPLIT', 'PAST CHANGED']);
+    expect(await kindsFound({ isStrict: true })).to.include.members([
+      'SPLIT',
+      'PAST CHANGED',
+      'WRONG',
+    ]);
+  });
+
+  for (const [runs, kind] of [
+    [0, 'LOST'],
+    [2, 'DOUBLED'],
+  ] as const) {
+    it(`finds an apply that runs ${runs} times`, async () => {
+      const service = tillService(new Build(), 2);
+      const apply: typeof service.apply = (db, operation, args, context) => {
+        // Additions with one stamp count once.
+        for (let run = 0; run < runs; run++)
+          service.apply(db, operation, args, { ...context, stamp: context.stamp + run });
+      };
+      expect(
+        await kindsFound({ releases: [], serviceOf: () => ({ ...service, apply }) }),
+      ).to.deep.equal([kind]);
+    });
+  }
+});
