@@ -6,10 +6,14 @@ import { playReleases, type ReleasesOptions } from '../../lab/sim/releases/play-
 import { tillService } from '../../lab/sim/releases/till-service.js';
 
 describe('the test of releases', () => {
-  for (const edition of [1, 2] as const) {
+  for (const edition of [1, 2, 3] as const) {
     for (let seed = 1; seed <= 10; seed++) {
       it(`passes seed ${seed} in edition ${edition}`, async () => {
-        const { violations, plan } = await playReleases({ seed, edition, forced: seed % 2 === 0 });
+        const { violations, plan } = await playReleases({
+          seed,
+          edition,
+          forced: edition < 3 && seed % 2 === 0,
+        });
         expect(violations, plan).to.deep.equal([]);
       });
     }

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { playReleases } from '../../lab/sim/releases/play-releases.js';
 
 describe('releases of a service', () => {
-  for (const edition of [1, 2] as const) {
+  for (const edition of [1, 2, 3] as const) {
     it(`roll out new transforms, defaults and names in edition ${edition}`, async () => {
       const releases = [
         ['trim', 'rename-column'],

@@ -52,6 +52,12 @@ describe('a start', () => {
     });
   }
 
+  it('is silent about a replay of recorded writes', async () => {
+    const sale = { call: 'a', item: 'tea', seat: 1, size: 1, parcels: [] };
+    await begin(tillService(new Build(), 3), 'sell', sale);
+    expect(await restart(tillService(new Build(['price']), 3), 'crash')).to.equal('');
+  });
+
   describe('with a changed object column', () => {
     const people = (
       schema: z.ZodType,
@@ -111,6 +117,25 @@ describe('a start', () => {
         if (warning === undefined) expect(said).to.equal('');
         else expect(said).to.include(`CHANGED COLUMN: people.${warning}`);
         expect(await restart(people(after))).to.equal('');
+      });
+    }
+
+    for (const usesPages of [false, true]) {
+      it(`is refused in edition 3, and leaves its ${usesPages ? 'pages' : 'snapshot'} to the earlier build`, async () => {
+        const earlier = people(theme, {}, 3);
+        world = await startWorld({
+          service: earlier,
+          replicas: 1,
+          frontends: 0,
+          usesPages: () => usesPages,
+        });
+        for (let attempt = 0; attempt < 2; attempt++)
+          expect(await restart(people(alerts, { sql: '' }, 3)).catch(String)).to.match(
+            /settings.alerts .* the data are unchanged: .*\.optional\(\)/,
+          );
+        expect(await restart(earlier)).to.equal('');
+        const harmless = theme.omit({ font: true }).extend({ alerts: z.boolean().optional() });
+        expect(await restart(people(harmless, { sql: '' }, 3))).to.equal('');
       });
     }
 

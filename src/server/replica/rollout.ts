@@ -92,8 +92,10 @@ export class Rollout {
   #objectionToParsed(call: OperationUse): Objection | undefined {
     const { own, members } = this.peers;
     const objection = this.#objection(this.#newerFor(call) ?? own, call);
-    const message = objection === undefined ? whyDefaultsDiffer(members, call) : null;
-    return message === null ? objection : { code: 'VERSION', message };
+    // An upgrade of the office stops no branch (rule K8). The members fill the default, as for any late record.
+    if (objection !== undefined || isBranch(this.#state)) return objection;
+    const message = whyDefaultsDiffer(members, call);
+    return message === null ? undefined : { code: 'VERSION', message };
   }
 
   /** Objects if the front end at this link would skip a part of the service's permissions (rule A9). */

@@ -12,7 +12,7 @@ import type { DriverPart } from '../parts.js';
 type Init = Pick<ReplicaComponents, 'build' | 'journal' | 'scheduler' | 'sink'>;
 
 /** A body that carries its writes runs no code of the service. */
-const isCall = (body: UpdateBody): boolean => !('writes' in body) || body.writes === undefined;
+const isCall = (body: UpdateBody): boolean => body.writes === undefined;
 
 export class Builds implements DriverPart {
   readonly #init: Init;
