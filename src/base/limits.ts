@@ -10,6 +10,8 @@ export const LIMITS = {
   argumentBytes: 128 * 1024,
   /** The encoded arguments and recorded writes of one update. Beyond: TOO_LARGE. */
   recordedBytes: 440 * 1024,
+  /** A recorded `apply`, whatever its `applyMs`, because it blocks a front end or the primary. Beyond: the update is refused. */
+  recordingMs: 2000,
   /** Depth of lists and maps in arguments. Beyond: TOO_LARGE. */
   nesting: 64,
   /** One encoded message, such as a query's answer. Beyond: TOO_LARGE. */

@@ -17,6 +17,7 @@ import { type UnjudgedUpdate, UpdateBodies } from './execution/update-bodies.js'
 import { UpdateRunner } from './execution/update-runner.js';
 import { type Supervision, Supervisor } from './limits/supervisor.js';
 import type { ScopeHost, ScopeServer } from './scopes/scope-server.js';
+import { tryForced } from './recorded/trial.js';
 
 export interface EngineInit<Db extends StateDatabase> {
   readonly service: Service;
@@ -37,6 +38,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   /** Limits apply only to calls inside `supervisor.run`, so that many calls can share its cost. */
   readonly supervisor: Supervisor;
   readonly bodies: UpdateBodies;
+  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
   readonly #writer: UpdateRunner;
   readonly #reader: QueryReader;
 
@@ -48,6 +50,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     const onInterrupted = (): void => this.#reader.onInterrupted();
     this.service = service;
     this.database = database;
+    this.#troubles = troubles;
     this.supervisor =
       shared ?? new Supervisor(service, database.recovery, onInterrupted, supervision);
     this.bodies = new UpdateBodies(service);
@@ -95,6 +98,12 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   /** Executes a forced update. An error of the service becomes its result. Throws FatalError if the machine fails. */
   applyForced(body: UpdateBody): ForcedResult {
     return this.#writer.applyForced(body);
+  }
+
+  /** Returns the decisions of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */
+  tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): string[] {
+    const { service, database, supervisor } = this;
+    return tryForced({ service, database, supervisor, troubles: this.#troubles }, bodies, isTimeUp);
   }
 
   /** Runs a query, or the check of an update. Throws HearsayError if the arguments are wrong or the service throws. */

@@ -11,13 +11,12 @@
  */
 
 import { assert } from '../base/assert.js';
-import { bytesOf } from '../base/bytes.js';
 import { isReservedOrigin, type MemberId, type Origin } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { type Ballot, compareBallots, isLater, ZERO_BALLOT } from '../timestamp/ballot.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { type MembershipChange, replicasIn } from './membership.js';
-import type { UpdateBody } from './record.js';
+import { bytesOfUpdate, type UpdateBody } from './record.js';
 import { weightOf, weightOfPast } from './update-log.js';
 
 /** The entry of timestamps that counts forced operations: `!g`, g the recovery generation (rules F). */
@@ -313,9 +312,9 @@ export class ForcedLog {
   }
 }
 
-/** Estimates the memory of an entry's arguments. */
+/** Estimates the memory of an entry's update. */
 export const bytesOfEntry = (entry: ForcedEntry): number =>
-  entry.kind === 'update' ? bytesOf(entry.body.args) : 0;
+  entry.kind === 'update' ? bytesOfUpdate(entry.body) : 0;
 
 /** Returns as many entries as fit into one message, and at least one. */
 export function asManyAsFit(

@@ -30,7 +30,15 @@ export interface UpdateBody extends UpdateId {
   readonly parsed?: string | undefined;
   /** What a causal `apply` has written, in the engine's format (rule N2). The digest covers it. */
   readonly writes?: string | undefined;
+  /** What a forced `apply` has written and returned at the primary (rule N6). The digest does not cover it. */
+  readonly decision?: string | undefined;
 }
+
+/** Whether replicas execute this update without service code (rule N1). */
+export const isRecorded = ({
+  writes,
+  decision,
+}: Pick<UpdateBody, 'writes' | 'decision'>): boolean => (writes ?? decision) !== undefined;
 
 /** Returns the digest of the call as its client sent it. All bodies of one call have that in common. */
 export const sentDigest = ({ sent, parsed, digest }: UpdateBody): string =>
@@ -41,8 +49,8 @@ export const isSameCall = (one: UpdateBody, other: UpdateBody): boolean =>
   (one.parsed ?? one.digest) === (other.parsed ?? other.digest);
 
 /** Estimates the memory of an update's arguments and writes. */
-export const bytesOfUpdate = ({ args, writes }: UpdateBody): number =>
-  bytesOf(args) + (writes === undefined ? 0 : bytesOf(writes));
+export const bytesOfUpdate = ({ args, writes, decision }: UpdateBody): number =>
+  bytesOf(args) + (writes === undefined ? 0 : bytesOf(writes)) + (decision?.length ?? 0);
 
 /** Several updates as the body of one record. Its id has the first update's number, and a digest of all ids. */
 export interface UpdateGroup extends UpdateId {

@@ -440,8 +440,8 @@ export function weightOf(body: RecordBody): number {
 }
 
 /** A tighter bound than the memory of the arguments, which for one large update could exceed a message. */
-function unitsOf({ args, writes }: UpdateBody): number {
-  let units = writes?.length ?? 0;
+function unitsOf({ args, writes, decision }: UpdateBody): number {
+  let units = (writes?.length ?? 0) + (decision?.length ?? 0);
   for (const value of Object.values(args)) {
     units += 32 + (typeof value === 'string' ? value.length : (JSON.stringify(value) ?? '').length);
   }

@@ -78,6 +78,7 @@ import { excusePause, onRefused, checkPrimaryOnTick } from './order/failure-dete
 import { onTransitionsDurable } from './order/write-log.js';
 import type { ReplicaTurn } from './state.js';
 import { onOwnClock, onPeerClock } from './timekeeping.js';
+import { onTried } from './order/trials.js';
 
 /** Executes the recovered records at a start, and starts the timers. */
 export function resume(turn: ReplicaTurn): void {
@@ -123,6 +124,8 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       return onMessage(turn, event);
     case 'durable':
       return onDurable(turn, event.length, event.transitions);
+    case 'tried':
+      return onTried(turn, event.outcomes);
     case 'executed':
       return execute(turn, onExecuted(turn, event.result));
     case 'refused':

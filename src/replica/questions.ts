@@ -66,4 +66,5 @@ export { silentIn } from './members/propose.js';
 export type { MemberPeer } from './members/state.js';
 export { releasedEntries } from './order/committed.js';
 export { knownOrderingOf } from './order/pending.js';
+export { nextTrial } from './order/trials.js';
 export { isShared } from './shared-records.js';

@@ -8,6 +8,7 @@ import {
   bodyOfAll,
   isAlias,
   isGroup,
+  isRecorded,
   type RecordBody,
   type TravellingRecord,
   type UpdateBody,
@@ -53,9 +54,13 @@ const shortText = text();
 const writes = optional(text(LIMITS.recordedBytes));
 
 /** The last field of a body that has any of these. Earlier releases cannot read such a body. */
-const extension = fields<Pick<UpdateBody, 'sent' | 'writes'>>({ sent: optional(digest), writes });
+const extension = fields<Pick<UpdateBody, 'sent' | 'writes' | 'decision'>>({
+  sent: optional(digest),
+  writes,
+  decision: writes,
+});
 
-const isExtended = (body: UpdateBody): boolean => (body.writes ?? body.sent) !== undefined;
+const isExtended = (body: UpdateBody): boolean => isRecorded(body) || body.sent !== undefined;
 
 /** Appends the fields of an update's body that follow its id to `head`. */
 function withBody(head: unknown[], body: UpdateBody, to: FrameWriter): unknown[] {
@@ -71,7 +76,13 @@ function readBody(by: SessionId, n: number, from: FrameReader, hasExtension: boo
   const given = args.read(from);
   const user = shortText.read(from);
   const more = hasExtension ? extension.read(from) : undefined;
-  return bodyFrom({ session: by, n, stamp: at, operation, user }, given, more?.writes, more?.sent);
+  const body = bodyFrom(
+    { session: by, n, stamp: at, operation, user },
+    given,
+    more?.writes,
+    more?.sent,
+  );
+  return more?.decision === undefined ? body : { decision: more.decision, ...body };
 }
 
 /** What a front end has made of a call. Replicas log that, whatever their own builds would make (rule A24). */
@@ -84,7 +95,8 @@ export interface Made {
 export const made = since(10, optional(fields<Made>({ args: optional(args), writes })));
 
 /** An update as a front end sends it, with the arguments of the client. */
-export interface OfferedUpdate extends Omit<UpdateBody, 'digest' | 'sent' | 'parsed' | 'writes'> {
+export interface OfferedUpdate
+  extends Omit<UpdateBody, 'digest' | 'sent' | 'parsed' | 'writes' | 'decision'> {
   readonly follows?: number;
   /** Absent while an earlier release takes part. Each replica then parses the arguments itself. */
   readonly made?: Made | undefined;

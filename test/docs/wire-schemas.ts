@@ -89,7 +89,7 @@ const made = tuple(args.nullable(), writes);
 const issues = z
   .array(tuple(z.array(z.union([z.string(), z.number()])), text))
   .max(LIMITS.argumentIssues);
-const extension = tuple(digest.nullable(), writes);
+const extension = tuple(digest.nullable(), writes, writes);
 const recordHead = [whole, count, whole, session, count];
 const grouped = z
   .array(tuple(session, count, ...body))

@@ -205,7 +205,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
   record: {
     good: [
       [...recordStart, [0, 0], 'set', {}, ''],
-      [...recordStart, [0, 0], 'set', {}, '', ['0'.repeat(32), '[1]']],
+      [...recordStart, [0, 0], 'set', {}, '', ['0'.repeat(32), '[1]', null]],
       [...recordStart, digest],
       [0, 1, 0, pack([update, update])],
     ],

@@ -27,14 +27,17 @@ export type ArgumentPath = readonly (string | null)[];
 /** What a schema does to the output of its parts. */
 interface Plan {
   readonly parts: readonly Part[];
-  readonly isConstantDefault: boolean;
+  readonly isFilled: boolean;
 }
 
 export class ArgumentDefaults {
   readonly #schema: AnySchema;
+  readonly #mayVary: boolean;
   readonly #plans = new Map<AnySchema, Plan>();
 
-  constructor(schema: AnySchema) {
+  /** Only code that runs once may get defaults that vary. Otherwise replicas that ran an update earlier would differ. */
+  constructor(schema: AnySchema, mayVary = false) {
+    this.#mayVary = mayVary;
     this.#schema = schema;
   }
 
@@ -43,7 +46,6 @@ export class ArgumentDefaults {
     return this.#pathsIn(this.#schema, [], []);
   }
 
-  /** Fills in only constant defaults. Any other would differ from the state of replicas that ran the update earlier. */
   addTo(args: Arguments): Arguments {
     return this.#fill(this.#schema, args) as Arguments;
   }
@@ -59,8 +61,8 @@ export class ArgumentDefaults {
 
   /** Returns the same value if it lacks nothing. */
   #fill(schema: AnySchema, value: unknown): unknown {
-    const { parts, isConstantDefault } = this.#planOf(schema);
-    if (value === undefined) return isConstantDefault ? defaultOf(schema) : undefined;
+    const { parts, isFilled } = this.#planOf(schema);
+    if (value === undefined) return isFilled ? defaultOf(schema) : undefined;
     if (parts.length === 0 || !isContainer(value)) return value;
     const definition = definitionOf(schema);
     // zod returns a default unparsed, so the defaults inside it do not apply.
@@ -93,7 +95,7 @@ export class ArgumentDefaults {
       const varies = (each: AnySchema): boolean => hasVaryingDefault(each) || generatesValues(each);
       plan = {
         parts: outputPartsOf(schema).filter(([, part]) => within(part).some(hasDefault)),
-        isConstantDefault: hasDefault(schema) && !within(schema).some(varies),
+        isFilled: hasDefault(schema) && (this.#mayVary || !within(schema).some(varies)),
       };
       this.#plans.set(schema, plan);
     }

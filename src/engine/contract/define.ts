@@ -4,9 +4,8 @@
  */
 
 import type { z } from 'zod';
-import { assert, InvariantError } from '../../base/assert.js';
+import { assert } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
-import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { ScopePrefix } from '../../base/rows/rows-query.js';
 import { isSameJson } from '../../base/json/same-values.js';
@@ -74,9 +73,8 @@ import { isPlain } from './schema-parts.js';
 import { expectFinished } from './promise-state.js';
 import {
   checkedAnswer,
+  expectResult,
   expectSynchronous,
-  isJson,
-  jsonFaultOf,
   ReturnedRefusal,
 } from './returned-values.js';
 import { expectEdition, ServiceEdition } from '../sql/edition.js';
@@ -347,7 +345,6 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const limits = new DeclaredLimits(definition);
   const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
   const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
-  const recording = recordingOf(definition, merged);
   const users = new UserCheck(definition.user);
   const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
   const scopesByName = scopesOf(definition, merged);
@@ -358,6 +355,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     onDatabase: (db) => expectEdition(db, name, edition.number),
     ...(scopesByName.size > 0 && { onRows: tieWarner(localQueries, merged) }),
   });
+  const recording = recordingOf(definition, { tables: merged, updates, guard });
 
   /** Finds the requested operation and validates the user. */
   function asked<Definition extends Query | Update>(
@@ -557,18 +555,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
         const refusal = { kind: 'refused', message: failureText(result) } as const;
         return writes.isEmpty ? refusal : { ...refusal, needsRollback: true };
       }
-      if (!isJson(result)) {
-        // A logged update must fail as it first did, with the same words, even for an undefined field.
-        const error = new InvariantError(
-          `${operation} of ${name} returned a result that is not JSON`,
-        );
-        throw Object.assign(error, { hint: jsonFaultOf(result, ['result']) });
-      }
-      const { length } = JSON.stringify(result);
-      assert(
-        length <= LIMITS.resultLength,
-        `${operation} of ${name} gave a result of ${length} characters: ${LIMITS.resultLength} is the limit`,
-      );
+      expectResult(name, operation, result);
       writes.run(guard.open(db, 'merge', operation), context.stamp);
       return { kind: 'value', value: result };
     },

@@ -30,7 +30,9 @@ export interface Operation<Definition extends Query | Update> {
   readonly given: ArgumentCheck;
   /** All arguments: those that the client gives and those that a lookup finds. */
   readonly complete: ArgumentCheck;
+  /** The constant defaults, and those for an `apply` that runs once. */
   readonly defaults: ArgumentDefaults;
+  readonly allDefaults: ArgumentDefaults;
   /** Whether `complete` has only types and bounds. */
   readonly isPlain: boolean;
   /** The values that the schemas of `given` and `complete` generate. Null for a query, which needs no fixed body. */
@@ -100,6 +102,7 @@ export function operationsOf<Definition extends Query | Update>(
       complete,
       generated,
       defaults: new ArgumentDefaults(whole),
+      allDefaults: new ArgumentDefaults(whole, true),
       isPlain: isPlain(whole),
     });
   }

@@ -1,7 +1,7 @@
 /** Checks what a service's functions return. Results must be JSON, and a replica cannot wait for a promise. */
 
 import { isPlainObject, isPromise } from '../../base/any-realm.js';
-import { InvariantError } from '../../base/assert.js';
+import { assert, InvariantError } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { LIMITS } from '../../base/limits.js';
@@ -116,4 +116,22 @@ export function checkedAnswer(service: string, operation: string, answer: unknow
 export function serviceBug(service: string, operation: string, cause: unknown): HearsayError {
   const what = `${operation} of the service ${service} failed: ${failureText(cause)}`;
   return new HearsayError('INVALID', `${what}; this is a bug in the service`, { cause });
+}
+
+/** Throws InvariantError unless a forced update may return this. */
+export function expectResult(
+  name: string,
+  operation: string,
+  result: unknown,
+): asserts result is Json {
+  if (!isJson(result)) {
+    // A logged update must fail as it first did, with the same words, even for an undefined field.
+    const error = new InvariantError(`${operation} of ${name} returned a result that is not JSON`);
+    throw Object.assign(error, { hint: jsonFaultOf(result, ['result']) });
+  }
+  const { length } = JSON.stringify(result);
+  assert(
+    length <= LIMITS.resultLength,
+    `${operation} of ${name} gave a result of ${length} characters: ${LIMITS.resultLength} is the limit`,
+  );
 }

@@ -163,6 +163,9 @@ export class UpdateBodies {
 
   /** Parses only arguments that this version of the service may not know. An upgrade ends such an objection. */
   objectionTo(call: UnjudgedUpdate, ordering: Ordering, isPeerNewer: boolean): string | null {
+    if (call.decision !== undefined && ordering === 'causal')
+      return 'only the primary supplies statements';
+    if (call.decision !== undefined) return null;
     // Writes need no operation. If they are malformed, they fail at every replica alike.
     if (call.writes !== undefined) return ordering === 'causal' ? null : 'it has causal writes';
     const args = argumentsForSchema(this.#service, call);

@@ -22,6 +22,9 @@ import { isMarked, withoutMark } from '../../wire/random-mark.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
 import { assert } from '../../base/assert.js';
+import { decodeDecision, type LoggedDecision } from '../recorded/decision.js';
+
+const NEEDS_EDITION_3 = 'only a service of edition 3 can store recorded writes';
 
 const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
 
@@ -70,7 +73,7 @@ export class UpdateRunner {
   #apply(body: UpdateBody): void {
     const { recording } = this.#service;
     if (body.writes !== undefined) {
-      assert(recording !== undefined, 'only a service of edition 3 can store recorded writes');
+      assert(recording !== undefined, NEEDS_EDITION_3);
       return recording.replay(this.#database, body, body.writes);
     }
     this.#supervisor.limit(() => {
@@ -116,12 +119,27 @@ export class UpdateRunner {
   applyForced(body: UpdateBody): ForcedResult {
     const { operation } = body;
     if (operation === RETRY.name || operation === DISCARD.name) return this.#resolve(body);
+    if (body.decision !== undefined) return this.#replay(body, decodeDecision(body.decision));
     try {
       return this.#database.atomically(() => this.#applyForced(body));
     } catch (error) {
       if (error instanceof ReturnedRefusal) return { kind: 'refused', message: error.message };
       return this.#refusalOf(operation, error);
     }
+  }
+
+  /** Returns the primary's result, even if its statements fail here. The state then differs already (rule A17). */
+  #replay(body: UpdateBody, decision: LoggedDecision): ForcedResult {
+    const { recording } = this.#service;
+    try {
+      assert(recording !== undefined, NEEDS_EDITION_3);
+      this.#database.atomically(() =>
+        this.#supervisor.limit(() => recording.replayDecision(this.#database, body, decision)),
+      );
+    } catch (error) {
+      this.#report(body.operation, error);
+    }
+    return decision[0];
   }
 
   /** Throws ReturnedRefusal for a refusal whose writes must be rolled back. */
@@ -202,7 +220,7 @@ export class UpdateRunner {
   }
 }
 
-const contextOf = (body: UpdateBody): RunContext => ({
+export const contextOf = (body: UpdateBody): RunContext => ({
   user: body.user,
   stamp: stampText(body.stamp, body.session, body.digest),
   id: numberOf(body),

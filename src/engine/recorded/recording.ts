@@ -11,14 +11,21 @@ import { applyContextOf, type RunContext } from '../contract/apply-context.js';
 import type { Arguments, Schemas, ServiceInput, Update } from '../contract/contract.js';
 import { movesIn } from '../merged/moved-names.js';
 import type { MergedTables } from '../merged/tables.js';
-import { announce, mergeWrite } from '../merged/write.js';
-import { numbered } from '../merged/write-schedule.js';
+import { announce, type MergedWrite, mergeWrite } from '../merged/write.js';
 import { noteAdditions, retractRivals } from './additions.js';
-import { decodeWrites, encodeWrites } from './format.js';
+import { decodeWrites, encodeWrites, type LoggedWrite } from './format.js';
 import { Identities } from './identities.js';
 import { unstorableIn, type WriteLayout, writeLayoutOf } from './layout.js';
 import { writesOf } from './recorder.js';
 import { Translation } from './translation.js';
+import { ForcedWrites, ImmediateWrites, type WriteSchedule } from '../merged/write-schedule.js';
+import { known, type Operation, type Operations } from '../contract/operations.js';
+import type { StatementGuard } from '../sql/statement-guard.js';
+import { expectResult, expectSynchronous, ReturnedRefusal } from '../contract/returned-values.js';
+import { isRefusal } from '../../base/refusal.js';
+import { failureText } from '../../base/text/failure-text.js';
+import { encodeDecision, type LoggedDecision, type LoggedStatement } from './decision.js';
+import { repeatStatements, StatementRecorder } from './statements.js';
 
 /** What a service of edition 3 adds. */
 export interface Recording {
@@ -29,6 +36,19 @@ export interface Recording {
   record(operation: string, args: Arguments, context: RunContext): string;
   /** Runs a body's writes in the caller's transaction. Throws HearsayError INVALID, before any write, if they do not fit. */
   replay(db: StatementDatabase, body: UpdateBody, writes: string): void;
+  /**
+   * Runs a forced `apply` in the caller's trial, and returns its decision. Throws if `apply` throws or refuses. The caller must
+   * then undo the `statements` that this has added.
+   */
+  decide(
+    db: StatementDatabase,
+    operation: string,
+    args: Arguments,
+    context: RunContext,
+    statements: LoggedStatement[],
+  ): string;
+  /** Runs a decision in the caller's transaction. */
+  replayDecision(db: StatementDatabase, body: UpdateBody, decision: LoggedDecision): void;
   /** Call this after a causal body without writes has run. The same call may have a recorded body too. */
   afterCall(db: StatementDatabase, body: UpdateBody): void;
   /** Throws FatalError if logged writes would mean other tables or columns than they did for these data. */
@@ -37,47 +57,99 @@ export interface Recording {
   note(db: StateDatabase): void;
 }
 
+interface ServiceParts {
+  readonly tables: MergedTables;
+  readonly updates: Operations<Update>;
+  readonly guard: StatementGuard;
+}
+
 /** Sorts a recorded body after every body of the same call that has no writes. */
 const RECORDED = '~';
 
 /** Returns undefined for editions 1 and 2. Throws InvariantError for a wrong `logs`. */
 export function recordingOf(
-  { version, edition = 1, migrations, updates }: ServiceInput<Schemas, Schemas>,
-  tables: MergedTables,
+  { name, version, edition = 1, migrations }: ServiceInput<Schemas, Schemas>,
+  { tables, updates, guard }: ServiceParts,
 ): Recording | undefined {
   if (edition < 3) return undefined;
-  const recorded = new Map(Object.entries<Update>(updates).filter(isRecorded));
+  const recorded = new Map([...updates].filter(isCovered));
   const identities = new Identities(movesIn(version, migrations));
   const translation = new Translation(tables, identities);
   const layout = writeLayoutOf(tables, identities);
+
+  const textOf = (writes: readonly MergedWrite[], args: Arguments): string =>
+    encodeWrites(
+      version,
+      writes.map((write) => translation.logged(write)),
+      args,
+    );
+
+  /** Checks all writes, and then schedules each. A skipped write keeps its number, as at replicas that still have its table. */
+  function schedule(
+    db: StatementDatabase,
+    text: string,
+    args: Arguments,
+    into: WriteSchedule,
+  ): LoggedWrite[] {
+    const writes = decodeWrites(text, args);
+    const part = unstorableIn(layout, writes);
+    if (part !== null)
+      throw new HearsayError('INVALID', `version ${version} of the service cannot store ${part}`);
+    for (const logged of writes) {
+      const write = translation.current(logged);
+      if (write !== null) announce(db, write);
+      into.add((stamp) => write && mergeWrite(db, write, stamp, db.isMeasuring));
+    }
+    return writes;
+  }
+
   return {
     layout,
     covers: (operation) => recorded.has(operation),
 
     record(operation, args, context) {
-      const update = recorded.get(operation);
-      assert(update !== undefined, `${operation} is not recorded`);
+      const { definition: update } = known(recorded, operation);
       // The writes refer to the logged arguments, which `apply` must not change.
       const writes = writesOf(tables, operation, (db) =>
         update.apply(db, copyArguments(args), applyContextOf(context)),
       );
-      const logged = writes.map((write) => translation.logged(write));
-      return encodeWrites(version, logged, args);
+      return textOf(writes, args);
     },
 
     replay(db, body, text) {
-      const writes = decodeWrites(text, body.args);
-      const part = unstorableIn(layout, writes);
-      if (part !== null)
-        throw new HearsayError('INVALID', `version ${version} of the service cannot store ${part}`);
       const stamp = stampText(body.stamp, body.session, RECORDED + body.digest);
-      for (const [position, logged] of writes.entries()) {
-        const write = translation.current(logged);
-        if (write === null) continue;
-        announce(db, write);
-        mergeWrite(db, write, numbered(stamp, position), db.isMeasuring);
-      }
+      const writes = schedule(db, text, body.args, new ImmediateWrites(stamp));
       if (noteAdditions(db, body, stamp, writes)) retractRivals(db, body, translation);
+    },
+
+    decide(db, operation, args, context, statements) {
+      const { definition: update, allDefaults } = known(updates, operation);
+      const writes: MergedWrite[] = [];
+      const value: unknown = guard.lend(db, 'apply-forced', operation, (guarded) =>
+        update.apply(
+          new StatementRecorder(guarded, tables, statements, writes),
+          allDefaults.addTo(copyArguments(args)),
+          applyContextOf(context),
+        ),
+      );
+      expectSynchronous(operation, value);
+      if (isRefusal(value)) throw new ReturnedRefusal('REFUSED', failureText(value));
+      expectResult(name, operation, value);
+      return encodeDecision(
+        { kind: 'value', value },
+        statements,
+        writes.length === 0 ? null : textOf(writes, args),
+      );
+    },
+
+    replayDecision(db, body, [, statements, text]) {
+      guard.lend(db, 'apply-forced', body.operation, (guarded) =>
+        repeatStatements(guarded, statements),
+      );
+      if (text === null) return;
+      const writes = new ForcedWrites();
+      schedule(db, text, body.args, writes);
+      writes.run(db, stampText(body.stamp, body.session, body.digest));
     },
 
     afterCall(db, body) {
@@ -89,7 +161,7 @@ export function recordingOf(
   };
 }
 
-function isRecorded([name, update]: readonly [string, Update]): boolean {
+function isCovered([name, { definition: update }]: readonly [string, Operation<Update>]): boolean {
   const logs = 'logs' in update ? (update.logs ?? 'writes') : 'writes';
   assert(
     logs === 'writes' || (logs === 'call' && update.ordering === 'causal'),

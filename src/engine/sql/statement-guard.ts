@@ -150,7 +150,7 @@ export class StatementGuard {
     db: StatementDatabase,
     access: Access,
     operation: string,
-    use: (guarded: Database) => Result,
+    use: (guarded: LentDatabase) => Result,
     schedule: WriteSchedule | null = null,
   ): Result {
     const guarded = this.#open(db, access, operation);
@@ -191,7 +191,7 @@ export class StatementGuard {
 
   /** Throws InvariantError, naming service, operation and statement, unless the statement is allowed. */
   check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Statement {
-    assert(guarded.isUsable, USED_LATE);
+    guarded.expectUsable();
     if (!Array.isArray(params)) this.#expectList(guarded, sql, params);
     if (this.#edition >= 2) expectPlainParameters(guarded, sql, params);
     const allowed = this.#allowed[guarded.access];
@@ -312,6 +312,11 @@ export class StatementGuard {
   }
 }
 
+export type LentDatabase = Pick<
+  GuardedDatabase,
+  keyof Database | 'arrays' | 'isWriting' | 'expectUsable'
+>;
+
 /** What a service's functions get: each statement is checked before it first runs. */
 class GuardedDatabase implements Database, Caller {
   readonly db: StatementDatabase;
@@ -335,6 +340,15 @@ class GuardedDatabase implements Database, Caller {
     return (
       this.isOpen && (this.stopsBeforeLoan === null || this.stopsBeforeLoan === stoppedCalls())
     );
+  }
+
+  expectUsable(): void {
+    assert(this.isUsable, USED_LATE);
+  }
+
+  /** Throws unless the statement is allowed. */
+  isWriting(sql: string, params: readonly SqlValue[]): boolean {
+    return this.#guard.check(this, sql, params).writes;
   }
 
   get title(): string {

@@ -103,7 +103,7 @@ export class Statement {
   #repeatedColumns: readonly string[] | null = null;
   /** The last listener that got each mistake. Further runs need not build the warning. */
   readonly #listeners = new Map<string, unknown>();
-  readonly #writes: boolean;
+  readonly writes: boolean;
   readonly #hasReturning: boolean;
   readonly #hasLeadingComment: boolean;
 
@@ -114,13 +114,13 @@ export class Statement {
     this.#sql = sql;
     this.#edition = edition;
     this.#role = role;
-    this.#writes = program.some(({ opcode, p2 }) => opcode === 'Transaction' && p2 > 0);
+    this.writes = program.some(({ opcode, p2 }) => opcode === 'Transaction' && p2 > 0);
     this.#hasReturning = hasWord(pieces, 'returning');
     this.#hasLeadingComment = sql.slice(0, start).trim() !== '';
     if (role === 'merge') return;
 
     this.#mistakes = [...quotedTextIn(db, sql, params), ...misnumberedParameterIn(sql)];
-    if (this.#writes && hasHalfCharacter(sql)) this.#mistakes.push(HALF_CHARACTER);
+    if (this.writes && hasHalfCharacter(sql)) this.#mistakes.push(HALF_CHARACTER);
     const calls = callsIn(pieces);
     // A later EXPLAIN would reset the count that `run` returns in edition 1.
     if (this.#hasReturning) this.#uses = parameterUsesOf(db, program, calls);
@@ -168,11 +168,11 @@ export class Statement {
   run(caller: Caller, params: readonly SqlValue[]): number {
     this.#begin(caller, params);
     if (this.#hasLeadingComment) report(caller, this.#written, COMMENT_BEFORE_RUN);
-    if (this.#writes && !this.#hasReturning) return caller.db.run(this.#sql, params);
+    if (this.writes && !this.#hasReturning) return caller.db.run(this.#sql, params);
     report(caller, this.#written, STALE_COUNT);
     if (this.#edition === 1) return caller.db.run(this.#sql, params);
     // SQLite counts the changed rows only when a statement ends, and RETURNING gives one row for each.
-    if (this.#writes) return caller.db.all(this.#sql, params).length;
+    if (this.writes) return caller.db.all(this.#sql, params).length;
     throw new Error(`run takes INSERT, UPDATE or DELETE, in SQL: ${this.#written}`);
   }
 
@@ -188,7 +188,7 @@ export class Statement {
     for (let index = 0; index < params.length; index++) {
       const value = params[index];
       if (!isPlainParameter(value)) report(caller, this.#written, ODD_PARAMETER);
-      if (this.#writes && hasHalfCharacter(value)) this.#warn(caller, HALF_CHARACTER);
+      if (this.writes && hasHalfCharacter(value)) this.#warn(caller, HALF_CHARACTER);
       if (!isLargeInteger(value)) continue;
       const use = this.#usesIn(caller.db, params)[index];
       if (use?.showsType !== true) continue;

@@ -45,6 +45,8 @@ export type ReplicaEffect =
     }
   /** Execute a forced update, after all other effects of this step; an `executed` event follows at once. */
   | { readonly kind: 'execute'; readonly body: UpdateBody }
+  /** Try the updates of `nextTrial` at the end of this turn; a `tried` event follows. */
+  | { readonly kind: 'try' }
   /** Add an executed record, or a forced update under its reserved origin, to the history (rule A30). */
   | {
       readonly kind: 'history';

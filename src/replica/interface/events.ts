@@ -116,9 +116,14 @@ export interface Offer {
   readonly objection?: Objection | undefined;
   /** The update may write merged tables even if it is forced, so the floor binds it (rule A32). @default false */
   readonly mayMerge?: boolean;
+  /** The primary tries the forced update before it orders it (rule N6). @default false */
+  readonly needsTrial?: boolean;
   /** The update may come from an offline store, which can repeat an id with a new stamp (rule A6). @default false */
   readonly mayBeStored?: boolean;
 }
+
+/** An update's decision, or the reason why no decision may enter the log yet. */
+export type TrialOutcome = string | Objection;
 
 export type ReplicaEvent = {
   /** Monotonic milliseconds: only differences mean anything. */
@@ -131,6 +136,8 @@ export type ReplicaEvent = {
       /** As in `flow`. @default null */
       readonly batchBytes?: number | null;
     }
+  /** The outcomes of the first updates of `nextTrial`. No other event may come between that question and this event. */
+  | { readonly kind: 'tried'; readonly outcomes: readonly TrialOutcome[] }
   | { readonly kind: 'link-down'; readonly link: LinkId }
   | {
       readonly kind: 'round-trip';

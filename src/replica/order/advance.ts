@@ -15,6 +15,7 @@ import { commitWhatQuorumHolds, prepareAll } from './prepare.js';
 import { advancePending } from './requests.js';
 import type { OrderState, OrderTurn } from './state.js';
 import { writeLog } from './write-log.js';
+import { isTrialDue } from './trials.js';
 
 /** Whether entries or unordered requests wait for causal records. */
 export const orderAwaitsRecords = ({ forced }: OrderState): boolean =>
@@ -35,6 +36,7 @@ export function advanceOrder(turn: OrderTurn): void {
   } else answerPrimary(turn);
   if (forced.hasReachedDisk && isBranch(state)) readyAll(turn);
   advancePending(turn);
+  if (isTrialDue(state)) turn.effects.push({ kind: 'try' });
   forced.hasReachedDisk = false;
 }
 

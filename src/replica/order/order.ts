@@ -6,7 +6,7 @@
 import { trace, traceRequest } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
 import type { MembershipChange } from '../../log/membership.js';
-import { numberOf } from '../../log/record.js';
+import { numberOf, type UpdateBody } from '../../log/record.js';
 import { weightOf, weightOfPast } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { whyLogIsFull } from '../gossip/compaction.js';
@@ -19,7 +19,8 @@ import type { OrderTurn, PendingForced } from './state.js';
 import { SECOND_OPINION_MS } from './timing.js';
 import { writeLog } from './write-log.js';
 
-export function order(turn: OrderTurn, pending: PendingForced): void {
+/** Appends a request, or lets it wait, or declines it. A request that needs a trial is appended only with its `decision`. */
+export function order(turn: OrderTurn, pending: PendingForced, decision?: string): void {
   const { state } = turn;
   const { forced, latest } = state;
   // Ordering starts only when the view's no-op is committed and executed here.
@@ -43,9 +44,11 @@ export function order(turn: OrderTurn, pending: PendingForced): void {
   if (objection !== undefined) return declineAll(turn, pending, objection.code, objection.message);
   const full = whyLogIsFull(state, forced.log.lastUpdate - forced.log.base);
   if (full !== null) return declineAll(turn, pending, 'OVERLOADED', full);
-  const bytes = weightOf(pending.body) + weightOfPast(past);
+  if (pending.needsTrial && decision === undefined) return void forced.untried.add(pending);
+  const body = decision === undefined ? pending.body : { decision, ...pending.body };
+  const bytes = weightOf(body) + weightOfPast(past);
   if (isFull(turn, bytes)) forced.blocked.add(pending);
-  else append(turn, pending, past, bytes);
+  else append(turn, pending, body, past, bytes);
 }
 
 /** Whether replicas may have forgotten the update's result (rule B6), or writes that it must merge with (rule A32). */
@@ -86,11 +89,12 @@ function park(turn: OrderTurn, pending: PendingForced): void {
 function append(
   turn: OrderTurn,
   pending: PendingForced,
+  body: UpdateBody,
   prev: VectorTimestamp,
   bytes: number,
 ): void {
   const { log, uncommitted } = turn.state.forced;
-  const { body, answered } = pending;
+  const { answered } = pending;
   const seq = log.op + 1;
   const { view, commit } = log;
   traceRequest(turn, body, () => ({

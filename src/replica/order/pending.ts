@@ -119,6 +119,7 @@ function forget({ state }: Pick<OrderTurn, 'state'>, pending: PendingForced): vo
   unpark({ state }, pending);
   forced.blocked.delete(pending);
   forced.otherBodies.delete(pending);
+  forced.untried.delete(pending);
 }
 
 /** Drops the requests of a closed connection. A retry arrives on a new connection. */

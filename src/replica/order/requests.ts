@@ -60,6 +60,7 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
     body,
     objection: forcedRequest.objection,
     mayMerge: forcedRequest.mayMerge === true,
+    needsTrial: forcedRequest.needsTrial === true,
     prev,
     ...(alternative === undefined ? {} : { alternative }),
     answered,

@@ -67,6 +67,7 @@ export interface PendingForced {
   /** Why the quota here refuses it. Only the primary's quota counts (rule A18). */
   readonly objection: Objection | undefined;
   readonly mayMerge: boolean;
+  readonly needsTrial: boolean;
   answered: number;
   /** When the request arrived, and the latest wall clock of the replicas on its route, for checking its stamp. */
   readonly arrivedAtMs: number;
@@ -159,6 +160,8 @@ export class ForcedState {
   readonly parkedRequests = new Set<PendingForced>();
   /** Pending requests that wait because too many entries are uncommitted. */
   readonly blocked = new Set<PendingForced>();
+  /** Requests that could be ordered, and wait for their trial (rule N6). */
+  readonly untried = new Set<PendingForced>();
   /** Retries whose call is in the log with another body, and waits for its execution (rule A6). */
   readonly otherBodies = new Set<PendingForced>();
   /** Updates that this primary has ordered and that are not committed, oldest first. */

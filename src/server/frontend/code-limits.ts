@@ -62,7 +62,7 @@ export class CodeLimits {
     // No client waits longer for a blocked front end.
     const fullMs = isSchema
       ? queryMsWithin(limits, LIMITS.deadPeerMs)
-      : Math.min(limits.applyMs, LIMITS.queryMs);
+      : Math.min(limits.applyMs, LIMITS.recordingMs);
     const ms = this.#probation.applies(call, nowMs) ? LIMITS.probationQueryMs : fullMs;
     this.#running = { code, call, ms };
     return watchdog.limit({ operation, ms, bytes, countsStorage: true }, work);

@@ -208,7 +208,12 @@ export class Admission implements DriverPart {
       clusterSupports(version, 'sentDigests');
     const body = isReadable ? made : bodyFrom(made, made.args);
     const mayMerge = this.#context.service.mergesForcedWrites;
-    return { body, objection: this.#objectionTo(link, body), mayMerge };
+    return {
+      body,
+      objection: this.#objectionTo(link, body),
+      mayMerge,
+      needsTrial: this.#init.rollout.needsTrial(body),
+    };
   }
 
   #objectionTo(link: LinkId, body: UpdateBody): Objection | undefined {

@@ -62,6 +62,7 @@ import { migrateTables } from './state/table-changes.js';
 import { MathWarnings } from './state/math-warnings.js';
 import { ServiceState } from './state/service-state.js';
 import { Standings } from './work/standings.js';
+import { runTrials } from './work/trials.js';
 
 /** How often the core gets the wall clock, and periodic work runs. */
 const CLOCK_PERIOD_MS = 1000;
@@ -461,6 +462,7 @@ export class ReplicaDriver {
     try {
       admission.flush();
       work.queue.runIfDue(() => this.#sendEarly());
+      runTrials(this.#replica);
     } catch (error) {
       this.#loop.fail(error);
     }

@@ -50,6 +50,9 @@ export function perform(
         queue(replica, effect);
         hasForced = true;
         break;
+      case 'try':
+        loop.flushSoon();
+        break;
       case 'history':
         replica.feed.history?.recorder.onRecord(effect);
         loop.flushSoon();

@@ -8,7 +8,7 @@ import { type Name } from '../../base/ids.js';
 import { ROWS } from '../../base/rows/rows-query.js';
 import { listed } from '../../base/text/phrases.js';
 import { bodiesIn, type ForcedEntry } from '../../log/forced-log.js';
-import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
+import { isAlias, isRecorded, type UpdateBody, updatesIn } from '../../log/record.js';
 import { isBranch } from '../../replica/questions.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects.js';
 import type { LinkId, Objection } from '../../replica/interface/events.js';
@@ -31,6 +31,7 @@ import type { ServiceState } from './state/service-state.js';
 import { upgradeRemedy, whyDefaultsDiffer, whyUnstorable } from '../shared/signatures/members.js';
 import { orElse } from '../../base/or-else.js';
 import { withoutMark } from '../../wire/random-mark.js';
+import { mergedWritesOf } from '../../engine/recorded/decision.js';
 
 export class Rollout {
   readonly peers: PeerVersions;
@@ -77,8 +78,22 @@ export class Rollout {
     return { code: 'UNAVAILABLE', message };
   }
 
+  /** Whether the primary records this update (rules N5, N6). */
+  needsTrial({ operation }: OperationUse): boolean {
+    const service = this.#service;
+    if (service.recording === undefined || this.peers.unableToRecord.length > 0) return false;
+    return service.orderingOf(operation) === 'forced';
+  }
+
+  /** Returns why a tried update must not enter the log yet. */
+  objectionToDecision({ args }: UpdateBody, decision: string): Objection | undefined {
+    return this.peers.areMixed
+      ? this.#objectionToWrites(args, mergedWritesOf({ decision }))
+      : undefined;
+  }
+
   /** The front end usually knows this already, and sends its client to another build (rule N4). */
-  #objectionToWrites(args: Arguments, writes: string): Objection | undefined {
+  #objectionToWrites(args: Arguments, writes: string | null): Objection | undefined {
     const { areMixed, unableToRecord } = this.peers;
     if (unableToRecord.length > 0)
       return {
@@ -94,7 +109,7 @@ export class Rollout {
     const objection = this.#objection(this.#newerFor(call) ?? own, call);
     // An upgrade of the office stops no branch (rule K8). The members fill the default, as for any late record.
     if (objection !== undefined || isBranch(this.#state)) return objection;
-    const message = whyDefaultsDiffer(members, call);
+    const message = this.needsTrial(call) ? null : whyDefaultsDiffer(members, call);
     return message === null ? undefined : { code: 'VERSION', message };
   }
 
@@ -270,10 +285,9 @@ export class Rollout {
     const { own } = this.peers;
     if (source === null || source === own || source.version < own.version) return null;
     for (const body of bodies()) {
-      const what =
-        body.writes === undefined
-          ? obstacle(own, source, body)
-          : unstorableAt(own, body.args, body.writes);
+      const what = !isRecorded(body)
+        ? obstacle(own, source, body)
+        : unstorableAt(own, body.args, mergedWritesOf(body));
       if (what !== null) return what;
     }
     return null;

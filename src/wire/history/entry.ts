@@ -76,16 +76,23 @@ export const recordsIn = (entries: readonly HistoryEntry[]): LogRecord[] =>
       : [record],
   );
 
-type LaterField = 'sent' | 'writes';
+type LaterFields = readonly ('sent' | 'writes' | 'decision')[];
 
-const hasField = (record: TravellingRecord, field: LaterField): record is LogRecord =>
-  !isAlias(record) && updatesIn(record.body).some((update) => update[field] !== undefined);
+export const RECORDED_FIELDS: LaterFields = ['writes', 'decision'];
 
-/** Removes a field from all updates of a record. */
-export function withoutField(record: TravellingRecord, field: LaterField): TravellingRecord {
-  if (!hasField(record, field)) return record;
-  const updates = updatesIn(record.body).map((update) => ({ ...update, [field]: undefined }));
-  return { ...record, body: bodyOfAll(updates) };
+const hasAny = (travelling: TravellingRecord, names: LaterFields): travelling is LogRecord =>
+  !isAlias(travelling) &&
+  updatesIn(travelling.body).some((update) => names.some((name) => update[name] !== undefined));
+
+/** Removes fields from all updates of a record. */
+export function withoutFields(travelling: TravellingRecord, names: LaterFields): TravellingRecord {
+  if (!hasAny(travelling, names)) return travelling;
+  const updates = updatesIn(travelling.body).map((update) => {
+    const copy = { ...update };
+    for (const name of names) copy[name] = undefined;
+    return copy;
+  });
+  return { ...travelling, body: bodyOfAll(updates) };
 }
 
 const writtenKey = fields<WrittenKey>({ table: text(), key: anything as Field<WrittenKey['key']> });
@@ -109,7 +116,7 @@ const FORMAT = 2;
 
 /** Only recorded writes need format 2, so earlier releases still read every other history. */
 const formatOf = (all: readonly HistoryEntry[]): number =>
-  all.some((entry) => hasField(entry.record, 'writes')) ? FORMAT : 1;
+  all.some((entry) => hasAny(entry.record, RECORDED_FIELDS)) ? FORMAT : 1;
 
 /** Encodes `[origins, timestamps, format, value]`. */
 export function encodeAs<Value>(

@@ -21,7 +21,7 @@ import { HistoryCopier, segmentFor } from './copier.js';
 import { History, type HistoryInit } from './history.js';
 import { readBatch, START_AGAIN } from './batches.js';
 import { recoverSegments } from './segments.js';
-import { type HistoryEntry, withoutField } from '../../../wire/history/entry.js';
+import { type HistoryEntry, RECORDED_FIELDS, withoutFields } from '../../../wire/history/entry.js';
 
 const KINDS = ['get-changes', 'get-segment', 'segment'] as const;
 
@@ -180,4 +180,4 @@ export class ChangeFeed implements DriverPart {
 
 /** A follower needs no writes, and an earlier release could not read them. */
 const forFollower = (entry: HistoryEntry): HistoryEntry =>
-  withHiddenMarks({ ...entry, record: withoutField(entry.record, 'writes') });
+  withHiddenMarks({ ...entry, record: withoutFields(entry.record, RECORDED_FIELDS) });

@@ -7,7 +7,7 @@ import {
   type Execution,
   type HistoryEntry,
   SECOND_BODY,
-  withoutField,
+  withoutFields,
 } from '../../../wire/history/entry.js';
 import { bytesOfBody, type UpdateBody, updatesIn } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
@@ -104,7 +104,10 @@ export class Recorder {
       });
       bytes += bytesOfBody(record.body) + OVERHEAD_BYTES * (1 + updates.length);
       // The digest of what was sent may cover a secret that the schema has removed.
-      add({ record: withoutField(record, 'sent'), executions: own, earliestMs, latestMs }, bytes);
+      add(
+        { record: withoutFields(record, ['sent']), executions: own, earliestMs, latestMs },
+        bytes,
+      );
     }
   }
 }

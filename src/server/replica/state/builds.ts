@@ -2,7 +2,7 @@
 
 import { span } from '../../../base/text/phrases.js';
 import { differencesOf, type ServiceBuild } from '../../../engine/environment/build.js';
-import type { UpdateBody } from '../../../log/record.js';
+import { isRecorded, type UpdateBody } from '../../../log/record.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import type { Hello } from '../../../wire/messages.js';
 import type { ReplicaComponents } from '../components.js';
@@ -12,7 +12,7 @@ import type { DriverPart } from '../parts.js';
 type Init = Pick<ReplicaComponents, 'build' | 'journal' | 'scheduler' | 'sink'>;
 
 /** A body that carries its writes runs no code of the service. */
-const isCall = (body: UpdateBody): boolean => body.writes === undefined;
+const isCall = (body: UpdateBody): boolean => !isRecorded(body);
 
 export class Builds implements DriverPart {
   readonly #init: Init;

@@ -166,7 +166,15 @@ export class Replay {
     const { body, error, result: value = null } = update;
     const original: ForcedResult =
       error === undefined ? { kind: 'value', value } : { kind: 'refused', message: error };
-    if (error === undefined || !isForcedFailure(this.#init.service.name, body.operation, error)) {
+    if (body.decision !== undefined) {
+      const { failures } = this.#engine;
+      this.#engine.applyForced(body);
+      if (this.#engine.failures > failures)
+        throw unexecutable(body, 'its writes do not fit the tables');
+    } else if (
+      error === undefined ||
+      !isForcedFailure(this.#init.service.name, body.operation, error)
+    ) {
       const [replayed, wanted] = [
         outcomeText(this.#engine.applyForced(body)),
         outcomeText(original),

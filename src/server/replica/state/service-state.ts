@@ -182,6 +182,12 @@ export class ServiceState {
     return this.#engine.growthBy(body);
   }
 
+  /** See `Engine.tryForced`. */
+  tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): string[] {
+    this.#stopHashing();
+    return this.#engine.tryForced(bodies, isTimeUp);
+  }
+
   /** See `Engine.dryRun`. */
   dryRun(work: Parameters<Engine['dryRun']>[0]): void {
     this.#forgetKeys();

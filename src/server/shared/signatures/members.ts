@@ -18,7 +18,7 @@ export function upgradeRemedy(members: readonly { readonly name: Name }[]): stri
 export function whyUnstorable(
   members: readonly SignedMember[],
   args: Arguments,
-  writes: string,
+  writes: string | null,
 ): string | null {
   const unable = members.flatMap(({ name, signature }) => {
     const what = unstorableAt(signature, args, writes);

@@ -241,10 +241,10 @@ export function missingDefault(
 export function unstorableAt(
   { version, layout }: Signature,
   args: Arguments,
-  writes: string,
+  writes: string | null,
 ): string | null {
   if (layout === undefined) return 'the writes of edition 3';
-  if (version >= recordingVersionIn(writes)) return null;
+  if (writes === null || version >= recordingVersionIn(writes)) return null;
   return orElse(() => unstorableIn(layout, decodeWrites(writes, args)), null);
 }
 

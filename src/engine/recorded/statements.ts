@@ -1,0 +1,75 @@
+/** Records the writing statements of a forced `apply`, and repeats them (rule N6). */
+
+import { assert } from '../../base/assert.js';
+import { FatalError } from '../../base/errors.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
+import { type MergedTables, TableWriter } from '../merged/tables.js';
+import type { MergedWrite } from '../merged/write.js';
+import type { LentDatabase } from '../sql/statement-guard.js';
+import { loggedParameter, type LoggedStatement, parameterOf } from './decision.js';
+
+/** The `db` of a forced `apply` at the primary. Statements run, and writes to merged tables only join the list. */
+export class StatementRecorder extends TableWriter implements Database {
+  readonly #db: LentDatabase;
+  readonly #statements: LoggedStatement[];
+
+  constructor(
+    db: LentDatabase,
+    tables: MergedTables,
+    statements: LoggedStatement[],
+    writes: MergedWrite[],
+  ) {
+    super(tables, (write) => {
+      db.expectUsable();
+      writes.push(write);
+    });
+    this.#db = db;
+    this.#statements = statements;
+  }
+
+  all<Row>(sql: string, params: readonly SqlValue[] = []): Row[] {
+    return this.#noted(sql, params, () => this.#db.all<Row>(sql, params));
+  }
+
+  get<Row>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
+    return this.#noted(sql, params, () => this.#db.get<Row>(sql, params));
+  }
+
+  arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
+    return this.#noted(sql, params, () => this.#db.arrays(sql, params));
+  }
+
+  run(sql: string, params: readonly SqlValue[] = []): number {
+    return this.#noted(sql, params, () => this.#db.run(sql, params));
+  }
+
+  /** A writing statement runs at once, because its caller may never iterate. */
+  walk(sql: string): Iterable<readonly SqlValue[]> {
+    return this.#db.isWriting(sql, []) ? this.arrays(sql, []) : this.#db.walk(sql);
+  }
+
+  #noted<Result>(sql: string, params: readonly SqlValue[], run: () => Result): Result {
+    if (!this.#db.isWriting(sql, params)) return run();
+    const statement: LoggedStatement = [sql, Array.from(params, loggedParameter)];
+    this.#statements.push(statement);
+    try {
+      return run();
+    } catch (error) {
+      statement[2] = true;
+      throw error;
+    }
+  }
+}
+
+/** Throws if a statement ends differently than it did at the primary. */
+export function repeatStatements(db: Database, statements: readonly LoggedStatement[]): void {
+  for (const [sql, params, hasFailed = false] of statements) {
+    try {
+      db.run(sql, params.map(parameterOf));
+    } catch (error) {
+      if (hasFailed && !(error instanceof FatalError)) continue;
+      throw error;
+    }
+    assert(!hasFailed, `a statement has failed only at the primary; in SQL: ${sql}`);
+  }
+}
