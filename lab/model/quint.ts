@@ -31,20 +31,32 @@ export interface Sample {
 }
 
 /** Checks an invariant in random runs of a model. */
+export function breaksInvariant(
+  model: string,
+  { seed, runs, invariant, steps }: Sampling & { readonly steps: number },
+  flags: readonly string[] = [],
+): boolean {
+  // Quint's other backends download programs.
+  const words = [
+    ...['run', model, '--backend=typescript', `--invariant=${invariant}`, `--seed=${seed}`],
+    ...[`--max-samples=${runs}`, `--max-steps=${steps}`, '--verbosity=1', ...flags],
+  ];
+  const { status, stdout, stderr } = spawnSync(process.execPath, [QUINT, ...words], {
+    encoding: 'utf8',
+  });
+  const isViolated = stdout.includes('[violation]');
+  if (status !== 0 && !isViolated) throw new Error(`Quint failed:\n${stdout}${stderr}`);
+  return isViolated;
+}
+
+/** Checks the model of lazy replication, and returns its runs. */
 export function sample(model: string, { seed, runs, invariant, kept = runs }: Sampling): Sample {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-model-'));
   try {
-    // Quint's other backends download programs.
-    const words = [
-      ...['run', model, '--backend=typescript', `--invariant=${invariant}`, `--seed=${seed}`],
-      ...[`--max-samples=${runs}`, `--n-traces=${kept}`, `--max-steps=${STEPS}`, '--verbosity=1'],
+    const isViolated = breaksInvariant(model, { seed, runs, invariant, steps: STEPS }, [
+      `--n-traces=${kept}`,
       `--out-itf=${join(folder, '{seq}.json')}`,
-    ];
-    const { status, stdout, stderr } = spawnSync(process.execPath, [QUINT, ...words], {
-      encoding: 'utf8',
-    });
-    const isViolated = stdout.includes('[violation]');
-    if (status !== 0 && !isViolated) throw new Error(`Quint failed:\n${stdout}${stderr}`);
+    ]);
     const files = readdirSync(folder).sort(
       (a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10),
     );

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { replay } from '../../lab/cores/model-replay.js';
-import { hasQuint, sample } from '../../lab/model/quint.js';
+import { breaksInvariant, hasQuint, sample } from '../../lab/model/quint.js';
 import { MODEL_FILE } from '../../lab/model/trace.js';
 
 /** Each fault replaces a piece of the model, and must break its invariant. */
@@ -34,6 +34,29 @@ const FAULTS = [
   },
 ];
 
+const EDITION_3_FAULTS = {
+  'second-bodies.qnt': [
+    [
+      'the last body to arrive counts',
+      'y.isOutdone(notes)',
+      'y != x and y.time / 10 == x.time / 10',
+    ],
+    [
+      'a void body leaves no note',
+      'r.notes.union(Set(x))',
+      'if (isVoid) r.notes else r.notes.union(Set(x))',
+    ],
+    ['an addition is retracted twice', 'bodies.intersect(r.additions)', 'bodies'],
+  ],
+  'forced-trials.qnt': [
+    ['a trial ignores unexecuted entries', 'executed == log.length(),', ''],
+    ['a trial does not foresee an expiry', 'later(t.latest, e.call.stamp)', 't.latest'],
+    ['decisions follow a declined one', 't.hasEnded or ', ''],
+    ['a retry is tried as a new call', 't.ids.contains(e.call.id) or ', ''],
+    ['a migration is not tried', 'isRefused = not(', 'isRefused = x.seat != 0 and not('],
+  ],
+} as const;
+
 describe('the model under Quint', function () {
   this.timeout(600_000);
   let folder = '';
@@ -46,6 +69,28 @@ describe('the model under Quint', function () {
     if (folder !== '') rmSync(folder, { recursive: true });
   });
 
+  function withFault(original: string, right: string, wrong: string): string {
+    const model = readFileSync(original, 'utf8');
+    expect(model.split(right), right).to.have.length(2);
+    const file = join(folder, 'faulty.qnt');
+    writeFileSync(file, model.replace(right, wrong));
+    return file;
+  }
+
+  for (const [name, faults] of Object.entries(EDITION_3_FAULTS)) {
+    const file = join(MODEL_FILE, '..', name);
+    const isBroken = (model: string) =>
+      breaksInvariant(model, { seed: 1, runs: 1000, steps: 25, invariant: 'safe' });
+    it(`keeps ${name} safe`, () => {
+      expect(isBroken(file)).to.equal(false);
+    });
+    for (const [about, right, wrong] of faults) {
+      it(`breaks ${name} if ${about}`, () => {
+        expect(isBroken(withFault(file, right, wrong))).to.equal(true);
+      });
+    }
+  }
+
   it('keeps its invariants in new runs, which replay on the cores', () => {
     const { isViolated, traces } = sample(MODEL_FILE, { seed: 2, runs: 12, invariant: 'safe' });
     expect(isViolated).to.equal(false);
@@ -55,10 +100,7 @@ describe('the model under Quint', function () {
 
   for (const { about, invariant, right, wrong } of FAULTS) {
     it(`breaks ${invariant} if ${about}`, () => {
-      const model = readFileSync(MODEL_FILE, 'utf8');
-      expect(model.split(right), right).to.have.length(2);
-      const file = join(folder, 'faulty.qnt');
-      writeFileSync(file, model.replace(right, wrong));
+      const file = withFault(MODEL_FILE, right, wrong);
       expect(sample(file, { seed: 1, runs: 20, invariant, kept: 1 }).isViolated).to.equal(true);
     });
   }
