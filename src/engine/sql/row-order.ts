@@ -29,6 +29,7 @@ type Sized = Select & { readonly columns: number };
 export class RowOrder {
   /** An aggregate such as `group_concat` that lists the rows of a table without an ORDER BY of its own. */
   unorderedList: string | undefined;
+  readonly #findsAllSources: boolean;
   readonly #db: Database;
   readonly #sql: string;
   readonly #params: readonly SqlValue[];
@@ -36,14 +37,16 @@ export class RowOrder {
   readonly #sources: Set<string>;
   readonly #selects: Sized[] = [];
 
-  /** SQLite must accept the statement. */
+  /** SQLite must accept the statement. Before edition 3, the rewrite misses a table in parentheses or single quotes. */
   constructor(
     db: Database,
     sql: string,
     pieces: readonly Piece[],
     params: readonly SqlValue[],
     tables: Iterable<string>,
+    findsAllSources = false,
   ) {
+    this.#findsAllSources = findsAllSources;
     this.#db = db;
     this.#sql = sql;
     this.#params = params;
@@ -107,7 +110,17 @@ export class RowOrder {
         from >= 0 &&
         at > from &&
         BEFORE_SOURCE.includes(pieces[at - 1]?.word ?? '') &&
-        (this.#sources.has(nameOf(piece)) || this.#readsTable(piece.inside)),
+        this.#isSource(piece),
+    );
+  }
+
+  #isSource(piece: Piece): boolean {
+    const { word, inside } = piece;
+    if (this.#sources.has(nameOf(piece)) || this.#readsTable(inside)) return true;
+    if (!this.#findsAllSources || hasWord(inside, 'select')) return false;
+    if (word.startsWith("'")) return this.#sources.has(word.slice(1, -1));
+    return inside.some(
+      (each, at) => BEFORE_SOURCE.includes(inside[at - 1]?.word ?? 'from') && this.#isSource(each),
     );
   }
 

@@ -86,6 +86,10 @@ const UNORDERED: Finding = {
 };
 const TIES: Finding = { kind: 'row-order', advice: null };
 
+const MISSED_SOURCE =
+  'edition 2 does not sort the rows of a table in parentheses or single quotes, so an index can change what the ' +
+  'update does: add an ORDER BY that ends with the key';
+
 export class Statement {
   /** The reason for which edition 2 refuses the statement. */
   readonly #refusal: string | undefined;
@@ -129,7 +133,18 @@ export class Statement {
     const advice = unportableCallIn(calls) ?? (replaced && replacedCall(replaced.name));
     if (advice !== undefined) this.#findings.push({ kind: 'function', advice });
 
-    const order = role === 'apply' ? new RowOrder(db, sql, pieces, params, analysis.tables) : null;
+    const tables = [...analysis.tables];
+    const orderOf = (findsAllSources: boolean): RowOrder =>
+      new RowOrder(db, sql, pieces, params, tables, findsAllSources);
+    const order = role === 'apply' ? orderOf(edition >= 3) : null;
+    if (order !== null && edition === 2) {
+      const corrected = orderOf(true);
+      if (
+        corrected.orderedSql !== order.orderedSql ||
+        corrected.unorderedList !== order.unorderedList
+      )
+        this.#mistakes.push(MISSED_SOURCE);
+    }
     if (order?.unorderedList !== undefined) {
       this.#refusal = unorderedList(order.unorderedList);
       this.#findings.push({ kind: 'row-order', advice: this.#refusal });
