@@ -45,7 +45,7 @@ describe('a client behind a reactive proxy', () => {
           call().catch((error: HearsayError) => error.issues),
         );
         expect(await world.until(Promise.all(failing)), `call ${at}`).to.deep.equal(
-          Array(length).fill(issues),
+          failing.map(() => issues),
         );
       }
     }

@@ -113,7 +113,7 @@ function ruleWithDescription(issue: Issue, shape: Shape | undefined): string {
 /** The message of a `refine` continues the argument's name, as in "must be even". */
 function withOwnMessage(place: string, { code, message }: Issue): string {
   if (place === '') return message;
-  const continues = code === 'custom' ? !/^\p{Lu}/u.test(message) : /^must /.test(message);
+  const continues = code === 'custom' ? !/^\p{Lu}/u.test(message) : message.startsWith('must ');
   return `${place}${continues ? '' : ':'} ${message}`;
 }
 

@@ -66,8 +66,7 @@ function boundRule(
   const bound = Number(isLow ? issue.minimum : issue.maximum);
   const inclusive = issue.exact === true ? 'exactly' : isLow ? 'at least' : 'at most';
   const relation = issue.inclusive === false ? (isLow ? 'more than' : 'less than') : inclusive;
-  if (issue.origin === 'date')
-    return `be ${new Date(bound).toISOString()} or ${isLow ? 'later' : 'earlier'}`;
+  if (issue.origin === 'date') return `be ${utcText(bound)} UTC or ${isLow ? 'later' : 'earlier'}`;
   if (issue.origin === 'array' || issue.origin === 'set')
     return `have ${relation} ${counted(bound, 'item')}`;
   if (issue.origin === 'string') {
@@ -81,6 +80,13 @@ function boundRule(
   const isImplied = Math.abs(bound) >= Number.MAX_SAFE_INTEGER;
   return `be ${allowedBy(shape)}${isImplied ? ` and ${relation} ${bound}` : ''}`;
 }
+
+const utcText = (ms: number): string =>
+  new Intl.DateTimeFormat('en-GB', {
+    dateStyle: 'medium',
+    timeStyle: 'short',
+    timeZone: 'UTC',
+  }).format(ms);
 
 function formatRule(issue: z.core.$ZodStringFormatIssues): string {
   switch (issue.format) {

@@ -26,7 +26,7 @@ const HUNGRY = {
 
 const CHECKOUTS = {
   'checkouts.csv':
-    'SELECT order_id AS number, placed_at AS placedAt, address, postcode FROM checkouts ORDER BY order_id',
+    'SELECT order_id AS number, placed_at_ms AS placedAtMs, address, postcode FROM checkouts ORDER BY order_id',
 };
 
 const KV = {

@@ -114,14 +114,14 @@ function ordersOf(db: Database, { user, status, limit, before }: Wanted) {
 }
 
 type Checkout = {
-  readonly placedAt: string;
+  readonly placedAtMs: number;
   readonly address: string | null;
   readonly postcode: string | null;
 };
 
 const checkoutOf = (db: Database, orderId: number): Checkout | undefined =>
   db.get<Checkout>(
-    'SELECT placed_at AS placedAt, address, postcode FROM checkouts WHERE order_id = ?',
+    'SELECT placed_at_ms AS placedAtMs, address, postcode FROM checkouts WHERE order_id = ?',
     [orderId],
   );
 

@@ -78,7 +78,7 @@ export const FORCED_SCHEMA = `
 export const CHECKOUTS_SCHEMA = `
   CREATE TABLE checkouts (
     order_id INTEGER PRIMARY KEY,
-    placed_at TEXT NOT NULL,      -- ISO 8601, in UTC
+    placed_at_ms INTEGER NOT NULL,
     address TEXT,                 -- both null if the customer collects the order
     postcode TEXT
   ) WITHOUT ROWID;
@@ -92,7 +92,7 @@ export const VISIBLE_STATE = [
   `SELECT order_id, user, status, delivery, delivery_price, tip, total FROM orders
    ORDER BY order_id`,
   `SELECT order_id, line, item, name, price, quantity FROM order_lines ORDER BY order_id, line`,
-  'SELECT order_id, placed_at, address, postcode FROM checkouts ORDER BY order_id',
+  'SELECT order_id, placed_at_ms, address, postcode FROM checkouts ORDER BY order_id',
 ];
 
 /** Reads menu.csv and motd.csv (see db/hungry/README.md). Throws HearsayError INVALID with file and line. */

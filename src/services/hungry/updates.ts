@@ -102,11 +102,10 @@ export const checkout = defineUpdate({
     const placed = placeOrder(db, cart, user);
     if (isRefusal(placed)) return placed;
     const destination = cart.delivery === 'collect' ? [null, null] : [address, postcode];
-    db.run('INSERT INTO checkouts (order_id, placed_at, address, postcode) VALUES (?, ?, ?, ?)', [
-      placed.orderId,
-      new Date(timeMs).toISOString(),
-      ...destination,
-    ]);
+    db.run(
+      'INSERT INTO checkouts (order_id, placed_at_ms, address, postcode) VALUES (?, ?, ?, ?)',
+      [placed.orderId, timeMs, ...destination],
+    );
     return placed;
   },
 });

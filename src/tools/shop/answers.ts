@@ -43,7 +43,7 @@ export interface Order extends Bill {
   readonly orderId: number;
   readonly status: string;
   /** Absent, like the address, unless `checkout` has placed the order. */
-  readonly placedAt?: string | undefined;
+  readonly placedAtMs?: number | undefined;
   /** Null if the customer collects the order. */
   readonly address?: string | null | undefined;
   readonly postcode?: string | null | undefined;
@@ -132,7 +132,7 @@ const SHAPES: { readonly [Name in Question]: Guard<Answers[Name]> } = {
       ...BILL,
       orderId: isWhole,
       status: isText,
-      placedAt: maybe(undefined, isText),
+      placedAtMs: maybe(undefined, isWhole),
       address: isOptionalText,
       postcode: isOptionalText,
     }),

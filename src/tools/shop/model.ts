@@ -219,10 +219,10 @@ export function checkoutOf(shop: ShopModel): Checkout {
 }
 
 /** Says when an order was placed and where it goes, as far as the order has stored that. */
-export function orderFacts({ placedAt, address, postcode }: Partial<Order>): string[] {
+export function orderFacts({ placedAtMs, address, postcode }: Partial<Order>): string[] {
   const time =
-    placedAt &&
-    new Date(placedAt).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+    placedAtMs !== undefined &&
+    new Date(placedAtMs).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
   return [...(time ? [time] : []), ...(address ? [`to ${address}, ${postcode}`] : [])];
 }
 

@@ -40,10 +40,7 @@ describe('orders of hungry', () => {
     checkout({ delivery: 'collect' })();
     const [collected, delivered] = opened.query('orders', {}, 'alice') as unknown as object[];
     expect(collected).to.include({ address: null, postcode: null });
-    expect(delivered)
-      .to.include(destination)
-      .and.have.property('placedAt')
-      .match(/^\d{4}-.*Z$/);
+    expect(delivered).to.include(destination).and.have.property('placedAtMs').that.is.a('number');
   });
 
   it('adds delivery and tip', () => {
