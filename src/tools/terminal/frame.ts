@@ -216,7 +216,7 @@ const PROMPT_WIDTH = 30;
 function statusBar(state: State): Line {
   const { user, frontend, consistency, guarantee, copies } = state;
   // A newcomer takes `!0:8` for an error.
-  const seen = shortTimestamp(state.timestamp).replace('!0:', 'forced:');
+  const seen = shortTimestamp(state.timestamp).replace('!0:', 'order:');
   const via = [span('via ', 'faint'), span(frontend?.replace(/^wss?:\/\//, '') ?? '')];
   const parts: Span[][] = [
     [span('user ', 'faint'), span(user === '' ? 'nobody' : user, 'strong')],

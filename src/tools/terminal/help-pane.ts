@@ -53,7 +53,7 @@ const STATUS_LINE = [
   step('level auto → fresh', 'the consistency that you ask for (F2), and that of the last answer'),
   step('copies 2', 'how many replicas stored your last update before it was acknowledged'),
   step(
-    'seen forced:8 rm-1:2',
+    'seen order:8 rm-1:2',
     "this client's timestamp: it has seen 8 of the primary's decisions (!0 in the log), and 2 updates that rm-1 accepted",
   ),
   step('no updates seen', 'all answers so far came from the initial data'),

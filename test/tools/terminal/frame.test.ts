@@ -190,7 +190,7 @@ describe('the hints of the terminal client', () => {
 
   it('explain the status line', () => {
     const help = helpLines(startState(), 200).map(plainText).join('\n');
-    for (const words of ['level auto', 'copies 2', 'seen forced:8', 'no updates seen'])
+    for (const words of ['level auto', 'copies 2', 'seen order:8', 'no updates seen'])
       expect(help).to.include(words);
   });
 });

@@ -30,7 +30,7 @@ const MENU = `
 │                                              ││                              │
 └──────────────────────────────────────────────┘└──────────────────────────────┘
 
- user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen forced:3 rm-1:2
+ user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen order:3 rm-1:2
  Enter add  - less  / search  a operations  s statuses  ? help  q quit  Tab next`;
 
 const CHECKOUT = `
@@ -56,7 +56,7 @@ const CHECKOUT = `
 │Enter: order at this price                    ││                              │
 └──────────────────────────────────────────────┘└──────────────────────────────┘
 
- user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen forced:3 rm-1:2
+ user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen order:3 rm-1:2
  Enter choose  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
 
 const DETAILS = `
@@ -82,7 +82,7 @@ const DETAILS = `
 │                                              ││                              │
 └──────────────────────────────────────────────┘└──────────────────────────────┘
  Your details were not saved: the form says why.
- user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen forced:3 rm-1:2
+ user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen order:3 rm-1:2
  Enter save  Tab next  F1 help  F4 operations  F5 statuses  Ctrl-C quit`;
 
 const ORDERING = `
@@ -108,7 +108,7 @@ const ORDERING = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
  Ordering … 4 s (the replicas may be electing a new primary, or too few
  replicas are running)
- user alice │ level auto → fresh │ copies 2 │ seen forced:3 rm-1:2
+ user alice │ level auto → fresh │ copies 2 │ seen order:3 rm-1:2
  Enter choose  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
 
 /** The test's stamps are at time 0, which the screen shows in the local zone. */
@@ -137,7 +137,7 @@ const ORDERS = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
  Thank you! Order 2 is placed: £9.99 in total. It arrives at The Deanery,
  Oxford, OX1 1DP in about 25 min.
- user alice │ level auto → fresh │ copies 2 │ seen forced:3 rm-1:2
+ user alice │ level auto → fresh │ copies 2 │ seen order:3 rm-1:2
  x cancel it  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
 
 describe('the ordering screen, seen', () => {
