@@ -198,7 +198,19 @@ async function showWaitingQuery(page) {
   await sleep(500);
 }
 
+async function browseFilms(page) {
+  await page.selectOption('.operations select', 'top');
+  await page.click('text=Run query');
+  await page.click('.tabs :text("Tables")');
+  await page.click('.tables nav :text-is("movies")');
+  await page.getByRole('searchbox').fill('story');
+  await page.keyboard.press('Enter');
+  await page.click('.tables th :text-is("title")');
+  await sleep(2000);
+}
+
 const PICTURES = {
+  console: (name) => photograph('movies', name, browseFilms, ['1', '3']),
   gossip: (name) => photograph('movies', name, rateFilms),
   order: (name) => photograph('hungry', name, orderFood),
   regions: (name) => photograph('kv', name, cutOffRegion, ['--regions', '3'], 1100),

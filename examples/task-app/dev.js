@@ -20,7 +20,7 @@ const KEY = 'dev.key';
 /** Starts a cluster that reloads the service, and returns the URL of its front end. */
 function startCluster() {
   if (!existsSync(KEY)) execFileSync(process.execPath, [HEARSAY, 'key', 'make', KEY], { stdio: 'pipe' });
-  const words = ['up', '1', '1', '--watch', '--service', 'service.ts', '--data', 'data', '--token-key', KEY, '--no-page'];
+  const words = ['up', '1', '1', '--watch', '--service', 'service.ts', '--data', 'data', '--token-key', KEY];
   const cluster = spawn(process.execPath, [HEARSAY, ...words], { stdio: ['inherit', 'inherit', 'pipe'] });
   cluster.on('close', (status) => process.exit(status ?? 1));
   process.on('exit', () => cluster.kill());
@@ -30,7 +30,8 @@ function startCluster() {
   return new Promise((resolve) => {
     let url = '';
     createInterface(cluster.stderr).on('line', (line) => {
-      console.error(line);
+      // That link lacks a token. The console's own link follows Vite's.
+      if (!line.startsWith('page ')) console.error(line);
       url = /^fe-1 pid \d+ (\S+)/.exec(line)?.[1] ?? url;
       if (line === 'ready') resolve(url);
     });
@@ -69,13 +70,17 @@ function createQuietLogger() {
 }
 
 const { values } = parseArgs({ options: { preview: { type: 'boolean' }, port: { type: 'string' } } });
+const frontend = await startCluster();
 /** @type {import('vite').CommonServerOptions} */
 const options = {
   host: '127.0.0.1',
   port: values.port === undefined ? undefined : Number(values.port),
-  proxy: { '^/db(/|$)': { target: await startCluster(), ws: true, rewrite: (path) => path.slice('/db'.length) } },
+  proxy: { '^/db(/|$)': { target: frontend, ws: true, rewrite: (path) => path.slice('/db'.length) } },
 };
 const plugins = [{ name: 'login', configureServer: addLogin, configurePreviewServer: addLogin }];
 const config = { plugins, server: options, preview: options, clearScreen: false, customLogger: createQuietLogger() };
 const server = values.preview ? await preview(config) : await (await createServer(config)).listen();
 server.printUrls();
+// Only this cluster knows dev.key, so the token opens no other.
+const token = await createToken({ keyFile: KEY, user: 'developer', role: 'admin', claims: {}, ttlSeconds: 30 * 86_400 });
+console.log(`  ➜  Console: ${frontend.replace('ws:', 'http:')}/#token=${token}`);

@@ -80,6 +80,8 @@ export const LIMITS = {
   probationQueryMs: 100,
   /** An operation's time. Beyond: logged as slow. */
   slowMs: 250,
+  /** Different errors of service code that a process keeps for the console. Beyond: the oldest is dropped. */
+  serviceFaults: 50,
   /** Time of one trial that checks the updates of a burst. Beyond: the remaining updates wait for the next trial. */
   rehearsalMs: 25,
   /** Time of one `apply` or check in such a trial. Beyond: the operation's updates are checked singly for a minute. */

@@ -19,6 +19,7 @@ import type {
 } from '../wire/messages.js';
 import type { ClusterStatus, MemberStatus } from '../wire/status.js';
 import type { ClientEvent, ClientListener } from './events.js';
+import type { ServiceFault } from '../base/service-fault.js';
 
 export type { ClusterStatus, MemberStatus, ProcessVersions } from '../wire/status.js';
 
@@ -164,6 +165,11 @@ export interface ReportedStatus extends ClusterStatus {
 export interface Disturbed {
   /** Replicas that are paused or stopped. */
   readonly held: Readonly<Record<string, 'pause' | 'stop'>>;
+  /** The processes that the launcher has started, and those of them that are not ready yet. */
+  readonly processes?: readonly string[];
+  readonly starting?: readonly string[];
+  /** With one of these names, the action `start` adds a replica. */
+  readonly freeNames?: readonly string[];
   /** Replicas that send no gossip. */
   readonly silent: readonly string[];
   /** Processes behind a network partition. They reach only each other, and only within their region. */
@@ -307,6 +313,14 @@ export interface PageClient extends InspectingClient {
    * unless `hearsay up` started the cluster.
    */
   control(name: string, action: ControlAction): Promise<Disturbed>;
+}
+
+/** A client with the further methods of the page's console. */
+export interface ConsoleClient extends PageClient, Pick<BackupClient, 'failedUpdatesAt'> {
+  /** Null while there is no connection. */
+  readonly frontendName: string | null;
+  /** Returns the latest errors of service code at a replica, or at this client's front end. Needs the role `admin`. */
+  faultsAt(name: string): Promise<readonly ServiceFault[]>;
 }
 
 /** A client with the extra methods that the commands use. */

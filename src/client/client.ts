@@ -30,6 +30,7 @@ import type {
   ClientOptions,
   ClusterStatus,
   ConnectInput,
+  ConsoleClient,
   Disturbed,
   MembersChange,
   PageClient,
@@ -57,6 +58,7 @@ import {
 import { Preparer, readPrepared } from './prepared-updates.js';
 import type { SessionCall, StoredIdentity } from './session/events.js';
 import type { WatchOfQuery } from './watches.js';
+import type { ServiceFault } from '../base/service-fault.js';
 
 type Args = Readonly<Record<string, unknown>>;
 
@@ -80,7 +82,7 @@ export async function openClient(
   }
 }
 
-export class SessionClient implements PageClient, BackupClient {
+export class SessionClient implements ConsoleClient, BackupClient {
   readonly user: string;
   readonly #scheduler: Scheduler;
   readonly #defaults: Required<ClientOptions>;
@@ -143,6 +145,10 @@ export class SessionClient implements PageClient, BackupClient {
 
   get operations(): readonly OperationDescription[] {
     return this.#connection.frontend?.operations ?? [];
+  }
+
+  get frontendName(): string | null {
+    return this.#connection.frontend?.name ?? null;
   }
 
   get frontend(): string | null {
@@ -293,6 +299,11 @@ export class SessionClient implements PageClient, BackupClient {
 
   async inspect(name: string): Promise<Inspection> {
     const known = { kind: 'inspect', name: nameOf(name) } as const;
+    return this.#ask((requestId) => ({ ...known, requestId }));
+  }
+
+  async faultsAt(name: string): Promise<readonly ServiceFault[]> {
+    const known = { kind: 'get-faults', name: nameOf(name) } as const;
     return this.#ask((requestId) => ({ ...known, requestId }));
   }
 

@@ -46,6 +46,7 @@ const CAPABILITIES = {
     credentials: '0.4.0', // M3
     unsettledUpdates: '0.3.0', // D13
     inspection: '0.4.0',
+    serviceFaults: 'next',
     refill: '0.4.0', // L6
     obsoleteUpdates: '0.4.0', // K9
     branchReports: '0.4.0', // K11, K12

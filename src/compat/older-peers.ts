@@ -59,6 +59,7 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
   if (kind === 'get-failed-updates' && lacks('failedUpdates')) return refuse('list failed updates');
   if (kind === 'unsettled' && lacks('unsettledUpdates')) return refuse('list unsettled updates');
   if (kind === 'inspect' && lacks('inspection')) return refuse('look inside a replica');
+  if (kind === 'get-faults' && lacks('serviceFaults')) return refuse('list errors of the service');
   if (kind !== 'rebuild' || !lacks('rebuild')) return null;
   return { ...refuse('rebuild a replica'), code: 'REFUSED' };
 }
@@ -74,6 +75,8 @@ function replicaReply(request: Message, name: Name, lacks: Lacks): Message | nul
     const message = 'a replica runs a release without history';
     return { kind: 'declined', requestId: request.requestId, code: 'REFUSED', message };
   }
+  if (kind === 'get-faults' && lacks('serviceFaults'))
+    return { kind: 'status-report', requestId: request.requestId, report: [] };
   if (kind === 'inspect' && lacks('inspection')) {
     const message = `upgrade the replica ${name} to look inside it`;
     return { kind: 'declined', requestId: request.requestId, code: 'VERSION', message };

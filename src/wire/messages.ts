@@ -677,6 +677,9 @@ export const MESSAGES = {
   /** Asks a replica for a `status-report` with its `Inspection`. */
   inspect: message(171, RELAYED_REQUEST, { requestId, name }, { since: 8 }),
 
+  /** Asks a replica, or the client's own front end, for a `status-report` with its list of `ServiceFault`. */
+  'get-faults': message(172, RELAYED_REQUEST, { requestId, name }, { since: 10 }),
+
   /** Asks a local cluster's launcher to disturb a process. The reply reports all disturbances. */
   control: message(28, 'client > frontend', {
     requestId,

@@ -127,6 +127,11 @@ export class ExampleProject extends ProjectCopy {
     if (module !== '') await this.#runModule(prelude + module);
   }
 
+  /** What the commands in the background have printed. */
+  get serverOutput(): string {
+    return this.#servers.map(({ output }) => output).join('');
+  }
+
   async type(line: string): Promise<void> {
     if (line.startsWith('npm install ')) this.#link(line.split(' ').slice(2));
     else if (/^npx hearsay (up|serve) /.test(line)) {

@@ -160,6 +160,18 @@ describe('the application of `hearsay new --app`', () => {
     await project.typeFrom(RECIPE, 'npx hearsay sql');
   });
 
+  it('prints a link to the console, which stays closed without that link', async () => {
+    const [link = ''] = /http:\S+#token=\S+/.exec(project.serverOutput) ?? [];
+    const tab = await browser.newPage();
+    await tab.goto(link.replace(/#.*/, ''));
+    await tab.getByRole('alert').getByText(/token/).waitFor();
+    await tab.goto(link);
+    await tab.click('.tabs :text("Tables")');
+    await tab.click('.tables nav :text-is("tasks")');
+    await tab.getByRole('cell', { name: 'Milk' }).waitFor();
+    await tab.close();
+  });
+
   it('shows a refused edit, and sends it again', async () => {
     await page.getByText('Not saved').click();
     await page.getByText(/^remove \{\s+"id"/).waitFor();

@@ -20,6 +20,7 @@ const FROM_FRONTENDS: readonly MessageKind[] = [
     'get-backup',
     'get-failed-updates',
     'inspect',
+    'get-faults',
     'set-credential',
     'unsettled',
     'get-changes',

@@ -598,6 +598,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   leave: of('leave', { donor: memberId }),
   'set-credential': of('set-credential', { requestId, name, publicKey: aPublicKeyOrNull }),
   inspect: of('inspect', { requestId, name }),
+  'get-faults': of('get-faults', { requestId, name }),
   'branch-report': of('branch-report', { health: branchHealth }),
   'branch-news': of('branch-news', {
     branches: fc.array(

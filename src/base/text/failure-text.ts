@@ -3,6 +3,7 @@
 import { isError } from '../any-realm.js';
 import { thrownText } from '../errors.js';
 import { LIMITS } from '../limits.js';
+import { orElse } from '../or-else.js';
 import { shortened } from './phrases.js';
 import { isRefusal } from '../refusal.js';
 
@@ -37,9 +38,17 @@ export function faultWords(error: unknown): string {
   }
 }
 
-function withOwnFrames(error: Error): string {
+/** Returns the innermost frames of an error that lie in the service's own files. */
+export const ownFramesOf = (error: unknown): string[] =>
+  orElse(() => (isError(error) ? partsOfStack(error).own : []), []);
+
+function partsOfStack(error: Error): { what: string; own: string[] } {
   const [what = error.message, ...frames] = failureText(error.stack ?? error).split(/\n +at /);
-  const own = frames.filter((frame) => !OF_OTHERS.test(frame));
+  return { what, own: frames.filter((frame) => !OF_OTHERS.test(frame)).slice(0, FRAMES) };
+}
+
+function withOwnFrames(error: Error): string {
+  const { what, own } = partsOfStack(error);
   const hint = 'hint' in error ? ` (${failureText(error.hint)})` : '';
-  return [what.replace(OWN_NAME, '') + hint, ...own.slice(0, FRAMES)].join(' at ');
+  return [what.replace(OWN_NAME, '') + hint, ...own].join(' at ');
 }

@@ -6,6 +6,7 @@
 import type { EventSink } from '../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import { faultWords } from '../../base/text/failure-text.js';
+import { RecentFaults } from './recent-faults.js';
 
 const PERIOD_MS = 1000;
 const LINES_A_PERIOD = 50;
@@ -31,6 +32,7 @@ interface Said {
 }
 
 export class TroubleLog {
+  readonly faults = new RecentFaults();
   readonly #scheduler: Scheduler;
   readonly #sink: Pick<EventSink, 'say'>;
   readonly #lines = { detail: 0, warn: 0 };
@@ -55,6 +57,7 @@ export class TroubleLog {
 
   /** Logs an error thrown by an operation of the service, with its location for the service's author. */
   tellFault(operation: string, error: unknown): void {
+    this.faults.add(operation, error, this.#scheduler.wallMs());
     const words = faultWords(error);
     const line = `${operation} of the service failed: ${words}`;
     this.tell({ level: 'warn', place: operation, words, line }, 'service');

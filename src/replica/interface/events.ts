@@ -44,6 +44,7 @@ export const DRIVER_KINDS = [
   'get-backup',
   'get-failed-updates',
   'inspect',
+  'get-faults',
   'overrun',
   'rebuild',
   'unsettled',

@@ -17,6 +17,7 @@ export function mayOperate(state: FrontendState, request: ClientToFrontend): boo
     case 'get-backup':
     case 'get-failed-updates':
     case 'inspect':
+    case 'get-faults':
     case 'unsettled':
       return isOwnBranch(state, request);
     default:

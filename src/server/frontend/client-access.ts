@@ -29,6 +29,7 @@ const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>
   unsettled: 'handling unsettled updates',
   'get-failed-updates': 'listing failed updates',
   inspect: 'looking inside a replica',
+  'get-faults': 'listing the errors of service code',
   'get-changes': 'the change feed',
   control: 'stopping and starting processes',
   watch: 'the event log',

@@ -42,6 +42,7 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'get-backup':
     case 'get-failed-updates':
     case 'inspect':
+    case 'get-faults':
     case 'unsettled':
     case 'rebuild':
     case 'control':

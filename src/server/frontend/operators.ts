@@ -34,6 +34,7 @@ import {
   mergeReports,
   type Observer,
 } from './cluster-status.js';
+import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
 const HASH_MS = 5000;
@@ -52,7 +53,7 @@ type RelayedRequest =
   | Rebuild
   | GetBackup
   | GetFailedUpdates
-  | MessageOf<'inspect'>
+  | MessageOf<'inspect' | 'get-faults'>
   | UnsettledRequest;
 type ReplicaAnswer = StatusReport | MembersChanged | BackupPart | Declined;
 
@@ -60,6 +61,7 @@ interface OperatorRequestsInit extends Observer {
   readonly scheduler: Scheduler;
   readonly links: Links;
   readonly cluster: { readonly known: ClusterKnown; reachMembers?(): void };
+  readonly troubles: Pick<TroubleLog, 'faults'>;
   /** Null: no launcher started this front end. */
   readonly control: ControlProcess | null;
 }
@@ -74,8 +76,12 @@ export class OperatorRequests {
   }
 
   onRequest(link: LinkId, request: RelayedRequest | Control): void {
-    if (mayOperate(this.#init.state, request)) this.#route(link, request);
-    else this.#init.links.send(link, refusalOf(request.requestId, otherSiteRefusal()));
+    const { state, links, troubles } = this.#init;
+    const { requestId } = request;
+    if (request.kind === 'get-faults' && request.name === state.self.name)
+      links.send(link, { kind: 'status-report', requestId, report: troubles.faults.list() });
+    else if (mayOperate(state, request)) this.#route(link, request);
+    else links.send(link, refusalOf(requestId, otherSiteRefusal()));
   }
 
   /** Runs `action` at once, except that the front end of a branch first connects to the members (rule K4). */
@@ -106,6 +112,7 @@ export class OperatorRequests {
       case 'set-status':
       case 'get-backup':
       case 'inspect':
+      case 'get-faults':
       case 'rebuild':
         return this.#toReplica(link, request);
       case 'change-members':

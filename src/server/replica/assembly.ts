@@ -182,7 +182,7 @@ export function assemble(
     disk,
     feed,
     status,
-    new StatusRequests(context, { status, report }),
+    new StatusRequests(context, { status, report, faults: troubles.faults }),
     comparison,
     notices,
     rebuilder,

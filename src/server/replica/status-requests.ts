@@ -1,6 +1,7 @@
-/** Answers an operator's requests for this replica's status, failed updates and inspection. */
+/** Answers an operator's requests for this replica's status, failed updates, errors and inspection. */
 
 import type { LinkId } from '../../platform/runtime/links.js';
+import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import { inspect } from '../../replica/inspection.js';
 import type { Message } from '../../wire/messages.js';
 import type { ReplicaContext } from './components.js';
@@ -8,12 +9,19 @@ import type { StatusKeeper } from './health.js';
 import type { DriverPart } from './parts.js';
 import { StateHasher } from './state/hasher.js';
 
-const KINDS = ['status-request', 'set-status', 'get-failed-updates', 'inspect'] as const;
+const KINDS = [
+  'status-request',
+  'set-status',
+  'get-failed-updates',
+  'inspect',
+  'get-faults',
+] as const;
 
 type Report = Extract<Message, { kind: 'status-report' }>['report'];
 
 interface StatusRequestsInit {
   readonly status: Pick<StatusKeeper, 'set'>;
+  readonly faults: RecentFaults;
   readonly report: (withHash: boolean) => Report;
 }
 
@@ -36,6 +44,7 @@ export class StatusRequests implements DriverPart {
       links.send(link, { kind: 'status-report', requestId: request.requestId, report: content });
     if (request.kind === 'get-failed-updates') return answer(service.failed.page(request.after));
     if (request.kind === 'inspect') return answer(inspect(state));
+    if (request.kind === 'get-faults') return answer(this.#init.faults.list());
     if (request.kind === 'set-status') status.set(request.value);
     else if (request.hash) return this.#hasher.ask(() => answer(report(true)));
     answer(report(false));

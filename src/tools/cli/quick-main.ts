@@ -65,6 +65,9 @@ setFlags(NODE_20_FLAGS);
 // each HTTP request calls it several times. So this keeps one tick object alive.
 process.nextTick(() => Reflect.set(globalThis, Symbol('kept tick'), executionAsyncResource()));
 
+// The error of a typed statement arises more than ten frames below the service's own line.
+Error.stackTraceLimit = Math.max(Error.stackTraceLimit, 24);
+
 const bundle = new CachedBundle(
   fileURLToPath(new URL(BUNDLE, import.meta.url)),
   process.argv[2] ?? '',

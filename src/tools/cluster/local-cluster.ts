@@ -8,7 +8,7 @@ import { LIMITS } from '../../base/limits.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { FirstPorts, PortClaims } from '../cli/ports.js';
 import type { Surroundings } from '../cli/surroundings.js';
-import { type ClusterPlan, type Founding, replicaName } from './plan.js';
+import { type ClusterPlan, type Founding, replicaName, REPLICAS_MAX } from './plan.js';
 import { regionOf } from './regions.js';
 import {
   obstacleOf,
@@ -109,8 +109,19 @@ export class LocalCluster<R extends Runner = Runner> {
     await this.start();
   }
 
+  /** The names under which a replica can be added, so that the next `hearsay up` accepts the data folder. */
+  get freeNames(): string[] {
+    const next = this.#nextNumber;
+    const length = this.#founding === null ? 0 : REPLICAS_MAX + 1 - next;
+    return Array.from({ length }, (_, at) => replicaName(next + at));
+  }
+
+  get #nextNumber(): number {
+    return 1 + Math.max(0, ...this.#replicas.map(({ name }) => Number(name.slice('rm-'.length))));
+  }
+
   /** Starts one more replica, and resolves with its name once it is a member. */
-  async addReplica(): Promise<string> {
+  async addReplica(name?: string): Promise<string> {
     if (this.#founding === null) {
       throw new HearsayError(
         'INVALID',
@@ -121,8 +132,7 @@ export class LocalCluster<R extends Runner = Runner> {
     const from = 1 + Math.max(...this.processes.map(({ address }) => portOf(address)));
     const wanted = { from, count: 1 };
     const [[port = 0] = []] = await this.#components.ports.find(HOST, [wanted]);
-    const numbers = this.#replicas.map(({ name }) => Number(name.slice('rm-'.length)));
-    const added = this.#specOf('replica', replicaName(Math.max(0, ...numbers) + 1), port);
+    const added = this.#specOf('replica', name ?? replicaName(this.#nextNumber), port);
     this.#replicas = [...this.#replicas, added];
     await this.#runner.start([added]);
     return added.name;

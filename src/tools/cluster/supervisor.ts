@@ -3,6 +3,7 @@
  * users inject.
  */
 
+import { thrownText } from '../../base/errors.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { ControlAction } from '../../wire/messages.js';
@@ -45,6 +46,13 @@ export interface ProcessSupervisorInit {
   readonly roundTripMs?: number;
   /** Whether `start` prints a line for each process. @default true */
   readonly announces?: boolean;
+  /** Lets the page add replicas. */
+  readonly cluster?: () => GrowingCluster | undefined;
+}
+
+interface GrowingCluster {
+  readonly freeNames: readonly string[];
+  addReplica(name: string): Promise<unknown>;
 }
 
 export class ProcessSupervisor implements Runner {
@@ -63,9 +71,13 @@ export class ProcessSupervisor implements Runner {
   /** Resolves the pending calls of `removed`, by replica name. */
   readonly #awaited = new Map<string, () => void>();
   readonly #disturbances: Disturbances;
+  readonly #cluster: ProcessSupervisorInit['cluster'];
+  /** The replica that the page is adding. */
+  #adding: string | null = null;
 
   constructor(components: SupervisorComponents, init: ProcessSupervisorInit) {
     this.#components = components;
+    this.#cluster = init.cluster;
     this.#restart = init.restart;
     this.#announces = init.announces ?? true;
     this.#disturbances = new Disturbances(init.slowMs ?? 0, init.roundTripMs ?? 0);
@@ -246,11 +258,31 @@ export class ProcessSupervisor implements Runner {
     );
     const branches = addresses.length === 0 ? {} : { branches: Object.fromEntries(addresses) };
     const disturbed = { held: Object.fromEntries(held), silent, cutOff, ...regions, ...branches };
-    return { kind: 'controlled', id, trouble, disturbed };
+    const starting = this.#adding === null ? this.notReady : [this.#adding];
+    const growth = { processes: this.names, starting, freeNames: this.#freeNames };
+    return { kind: 'controlled', id, trouble, disturbed: { ...disturbed, ...growth } };
+  }
+
+  /** Only one start runs at a time. */
+  get #freeNames(): readonly string[] {
+    const isBusy = this.#isStopped || this.#starting !== null || this.#adding !== null;
+    return isBusy ? [] : (this.#cluster?.()?.freeNames ?? []);
+  }
+
+  async #add(name: string): Promise<void> {
+    this.#adding = name;
+    try {
+      await this.#cluster?.()?.addReplica(name);
+    } catch (error) {
+      if (!this.#isStopped) this.#components.say(`could not add ${name}: ${thrownText(error)}`);
+    }
+    this.#adding = null;
   }
 
   /** Returns the reason for a refusal, or null. */
   #disturb(name: string, action: Exclude<ControlAction, 'look'>): string | null {
+    if (action === 'start' && this.#freeNames.includes(name)) void this.#add(name);
+    if (action === 'start' && name === this.#adding) return null;
     const named = this.#processes.filter((each) => each.name === name || each.zone === name);
     const [child] = named;
     // A front end has no data to show a recovery with, and the web page may depend on it.

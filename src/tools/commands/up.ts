@@ -272,7 +272,12 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
               scheduler,
               say,
             },
-            { ...options, stateBytes: plan.stateBytes, announces: isFinal && !isReady },
+            {
+              ...options,
+              stateBytes: plan.stateBytes,
+              announces: isFinal && !isReady,
+              cluster: () => (isReady ? cluster : undefined),
+            },
           ),
       },
     );

@@ -269,8 +269,10 @@ export class Reloader {
     const { runner } = cluster;
     this.#isSettled = await runner.stopSettled();
     this.#isUp = false;
-    // A retired replica stays out.
-    const replicas = this.#plan.replicas.filter((name) => runner.names.includes(name));
+    // A retired replica stays out, and an added one stays in.
+    const replicas = cluster.processes
+      .filter(({ role, name }) => role === 'replica' && runner.names.includes(name))
+      .map(({ name }) => name);
     this.#plan = { ...this.#plan, replicas };
     return this.#isSettled;
   }

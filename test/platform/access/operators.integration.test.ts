@@ -107,6 +107,7 @@ const MESSAGE_ROWS: Record<string, readonly [Rank, Message?]> = {
   'get-backup': ['operator'],
   'get-failed-updates': ['operator'],
   inspect: ['operator'],
+  'get-faults': ['operator'],
   'set-credential': ['operator'],
   unsettled: ['operator'],
   'get-changes': ['operator'],

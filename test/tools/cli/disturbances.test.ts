@@ -24,6 +24,7 @@ describe('the supervisor does to a part what somebody who watches wants', () => 
     const paused = await wish(world, 'pause');
     expect(paused).to.deep.equal({
       ...{ trouble: null, held: { 'rm-1': 'pause' }, silent: [], cutOff: [] },
+      ...{ processes: ['rm-1', 'fe-1'], starting: [], freeNames: [] },
     });
     expect((await wish(world, 'resume')).held).to.deep.equal({});
     expect(world.parts.newest('rm-1').asked).to.deep.equal(['pause', 'resume']);

@@ -204,7 +204,7 @@ describe('hearsay up --watch', () => {
       await page?.waitForSelector('.tables nav button.on:text-is("forced")');
       await edit({ columns, header: `${version}, ${migrations}` }, /^reloaded tally, version 2/m);
       // The open page shows the new column by itself.
-      await page?.waitForSelector('.tables th:text-is("m")');
+      await page?.waitForSelector('.tables th :text-is("m")');
     } finally {
       await closePages();
     }

@@ -20,7 +20,7 @@ const SWITCHES = {
 const RESUME = ['resume', 'Resume', 'unfreezes the process'] as const;
 const START = ['start', 'Start', 'restarts the process'] as const;
 
-/** Shows the fault buttons of a process, if a launcher started the cluster. */
+/** Shows the fault buttons of a process, if a launcher started it. */
 export function Buttons({
   cluster,
   name,
@@ -36,7 +36,7 @@ export function Buttons({
 }) {
   const [trouble, setTrouble] = useState<string | null>(null);
   const { disturbed } = cluster;
-  if (disturbed === null) return null;
+  if (disturbed === null || !cluster.controls(name)) return null;
   const button = ([action, words, about]: Button, isUndoing: boolean) => (
     <button
       type="button"

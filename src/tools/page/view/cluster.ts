@@ -8,10 +8,8 @@ import {
   connect,
   HearsayError,
   type Client,
-  type ClientOptions,
   type ClusterStatus,
   type Disturbed,
-  type PageClient,
   type PlainTimestamp,
 } from '../../../browser.js';
 import type { ControlAction, TraceEvent } from '../../../wire/messages.js';
@@ -20,6 +18,9 @@ import { Diagram, type Dot } from '../diagram.js';
 import { Unrepeated } from '../../../platform/observe/event-filter.js';
 import { LOG_REFUSED } from '../../../platform/observe/trace.js';
 import { Ways } from '../../../platform/observe/ways.js';
+import type { ConsoleClient } from '../../../client/api.js';
+import { loadOpenApi, type OpenApi } from './schemas.js';
+import { ServiceFaults } from './service-faults.js';
 
 /** Events are drawn in batches, so that most causes and their effects appear together. */
 const BATCH_MS = 250;
@@ -49,15 +50,23 @@ function appliedBy({ members }: ClusterStatus): string | null {
   return applied.size === 1 ? first : null;
 }
 
+interface Who {
+  readonly user?: string;
+  readonly token?: string;
+}
+
 export class Cluster {
   readonly diagram = new Diagram();
+  readonly faults = new ServiceFaults();
   readonly ways = new Ways();
   status: ClusterStatus | null = null;
   /** Whether all replicas have the same state, or null while they are converging. */
   areAlike: boolean | null = null;
   /** The latest connection or status error. */
   trouble: string | null = null;
-  client: PageClient | null = null;
+  client: ConsoleClient | null = null;
+  /** The schemas of the operations, or null if they cannot be loaded. */
+  api: OpenApi | null = null;
   /** The faults that users injected, or null if no launcher controls the processes. */
   disturbed: Disturbed | null = null;
   /** The front end requires a token, and the page has no valid token. */
@@ -70,7 +79,7 @@ export class Cluster {
   #shownBranches: readonly string[] | null = null;
   /** A session at each branch that the user has sent a request to. */
   readonly #branchClients = new Map<string, Promise<Client>>();
-  readonly #who: ClientOptions;
+  readonly #who: Who;
   readonly #onChange: () => void;
   /** Recent events come again with every new connection. */
   readonly #seen = new Unrepeated();
@@ -81,7 +90,7 @@ export class Cluster {
   #connectionChanges = 0;
   #isClosed = false;
 
-  constructor(who: ClientOptions, onChange: () => void) {
+  constructor(who: Who, onChange: () => void) {
     this.#who = who;
     this.#onChange = onChange;
     void this.#open();
@@ -169,6 +178,7 @@ export class Cluster {
       const status = await client.status({ hash: wantsHash });
       this.status = status;
       this.#knowProcesses(status);
+      void this.faults.look(client, status).then(this.#onChange);
       this.trouble = null;
       if (appliedBy(status) === null) this.areAlike = null;
       else if (wantsHash) {
@@ -196,6 +206,11 @@ export class Cluster {
     this.#arrangeBranches();
   }
 
+  /** Whether the launcher has started this process, and so can inject faults into it. */
+  controls(name: string): boolean {
+    return this.disturbed?.processes?.includes(name) === true;
+  }
+
   /** Injects or removes a fault in a process or a region. */
   control = async (name: string, action: ControlAction): Promise<void> => {
     this.disturbed = (await this.client?.control(name, action)) ?? null;
@@ -221,7 +236,8 @@ export class Cluster {
   async #open(): Promise<void> {
     while (!this.#isClosed) {
       try {
-        const client = await connect('./', this.#who);
+        const client = (await connect('./', this.#who)) as ConsoleClient;
+        await this.#loadSchemas();
         if (this.#isClosed) return void client.close();
         this.client = client;
         this.needsToken = false;
@@ -238,7 +254,9 @@ export class Cluster {
       if (event.event === LOG_REFUSED) this.isLogRefused = true;
       else if (this.#seen.isNew(event)) this.#events.push(event);
     });
-    this.client?.onFrontend(() => {
+    this.client?.onFrontend((frontend) => {
+      // The service may have been reloaded.
+      if (frontend !== null) void this.#loadSchemas().then(this.#onChange);
       this.#connectionChanges++;
       this.#onChange();
     });
@@ -248,6 +266,10 @@ export class Cluster {
       window.setInterval(() => void this.look(), LOOK_MS),
     ];
     await this.look();
+  }
+
+  async #loadSchemas(): Promise<void> {
+    this.api = (await loadOpenApi(this.#who.token)) ?? this.api;
   }
 
   /** Checks whether a launcher controls the processes. Only then can the page inject faults. */

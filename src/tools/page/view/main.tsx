@@ -33,6 +33,9 @@ function Page() {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [showsShop, setShowsShop] = useState(true);
 
+  // A link that differs only in its token does not load the page again.
+  useEffect(() => addEventListener('hashchange', () => setToken(firstToken())), []);
+
   useEffect(() => {
     localStorage.setItem(USER, user);
     localStorage.setItem(TOKEN, token);

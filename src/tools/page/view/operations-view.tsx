@@ -1,64 +1,107 @@
 /** Shows a form for each operation that the front end describes. */
 
-import { useEffect, useState } from 'preact/hooks';
-import { type ArgumentDescription, HearsayError, type PageClient } from '../../../browser.js';
-import { readArguments } from '../../lines/arguments.js';
-import type { Consistency, OperationDescription } from '../../../wire/messages.js';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { shortened } from '../../../base/text/phrases.js';
+import { type ArgumentIssue, HearsayError, type PageClient } from '../../../browser.js';
+import type { Arguments, Consistency, OperationDescription } from '../../../wire/messages.js';
 import { exampleOf } from '../examples.js';
+import { type Input, type Part, valueOf, valueText } from '../fields.js';
+import { AnswerView } from './answer-view.js';
 import type { Cluster } from './cluster.js';
+import { Frames } from './errors-view.js';
+import { FieldView } from './field-view.js';
 import { choiceOf, type FilmChoice, FilmField, findFilms, hasFilms } from './film-field.js';
+import { partsOf } from './schemas.js';
 
 const RESULTS_KEPT = 20;
+const ASKED_LENGTH = 200;
 
-interface Result {
-  readonly asked: string;
-  readonly answer: string;
+/** An update without a result has neither value nor error. */
+interface Outcome {
+  readonly value?: unknown;
+  readonly error?: HearsayError;
   readonly note: string;
-  readonly isWrong: boolean;
+}
+
+interface Result extends Outcome {
+  readonly id: number;
+  readonly operation: string;
+  readonly asked: string;
+}
+
+/** Operations share the input of equal arguments, so that a query finds what an update has just written. */
+function inputKeyOf([name, field]: Part, definitions: unknown): string {
+  if ('choices' in field) return JSON.stringify([name, field.choices, field.isRequired]);
+  if (!('parts' in field || 'item' in field))
+    return JSON.stringify([name, field.kind, field.isNullable]);
+  const inner = 'parts' in field ? field.parts() : field.item();
+  return JSON.stringify([name, field.kind, inner, definitions]);
 }
 
 export function OperationsView({ cluster }: { cluster: Cluster }) {
   const { client } = cluster;
   const operations = client?.operations ?? [];
   const [name, setName] = useState('');
-  const [texts, setTexts] = useState<ReadonlyMap<string, string>>(new Map());
+  const [inputs, setInputs] = useState<ReadonlyMap<string, Input>>(new Map());
+  const [issues, setIssues] = useState<readonly ArgumentIssue[]>([]);
   const [consistency, setConsistency] = useState<Consistency>('auto');
   const [chosenSite, setSite] = useState('');
   const [results, setResults] = useState<readonly Result[]>([]);
   const [running, setRunning] = useState(0);
   const [film, setFilm] = useFilm(client);
+  const card = useRef<HTMLElement>(null);
+  // A long form would hide the rejected field, or else the answer.
+  useEffect(() => {
+    card.current
+      ?.querySelector('.field:has(> .trouble), .results li')
+      ?.scrollIntoView({ block: 'nearest' });
+  }, [results]);
   const operation = operations.find((each) => each.name === name) ?? operations[0];
   if (client === null || operation === undefined) return null;
   const isFilm = (key: string): boolean => key === 'movieId' && hasFilms(client);
-  const textOf = (argument: ArgumentDescription): string =>
-    isFilm(argument.name)
-      ? film.movieId
-      : (texts.get(argument.name) ?? exampleOf(client.service, argument));
+  const parts = partsOf(cluster.api, operation);
+  const keyOf = (part: Part): string => inputKeyOf(part, cluster.api?.components.schemas);
+  const inputOf = (part: Part): Input => {
+    if (isFilm(part[0])) return film.movieId;
+    return inputs.has(keyOf(part)) ? inputs.get(keyOf(part)) : exampleOf(client.service, part);
+  };
   const { branches = {}, held = {} } = cluster.disturbed ?? {};
   const sites = Object.keys(branches).filter((branch) => branch !== cluster.status?.branch?.name);
   const site = sites.includes(chosenSite) ? chosenSite : '';
 
   const ask = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const pairs = operation.arguments.flatMap((argument) => {
-      const text = textOf(argument);
-      return text === '' && !argument.required ? [] : [[argument.name, text] as const];
-    });
-    const asked = [operation.name, ...pairs.map(([key, text]) => `${key}=${text}`)].join(' ');
     const beganMs = performance.now();
+    const args: Record<string, unknown> = {};
+    let outcome: Outcome;
     setRunning((count) => count + 1);
-    const result = await answerOf(cluster, site, operation, pairs, consistency);
+    try {
+      for (const part of parts) {
+        const value = valueOf(part[1], inputOf(part), [part[0]]);
+        if (value !== undefined) args[part[0]] = value;
+      }
+      outcome = await outcomeOf(cluster, site, operation, args, consistency);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      outcome = { error, note: error.definite ? error.code : `${error.code}: outcome unknown` };
+    }
     setRunning((count) => count - 1);
-    const note = `${site === '' ? '' : `at ${site}, `}${result.note}, ${Math.round(performance.now() - beganMs)} ms`;
-    setResults((before) => [{ asked, ...result, note }, ...before].slice(0, RESULTS_KEPT));
+    setIssues(outcome.error?.issues ?? []);
+    const words = Object.entries(args).map(([key, value]) => `${key}=${valueText(value)}`);
+    const asked = shortened([operation.name, ...words].join(' '), ASKED_LENGTH);
+    const note = `${site === '' ? '' : `at ${site}, `}${outcome.note}, ${Math.round(performance.now() - beganMs)} ms`;
+    const result = { ...outcome, operation: operation.name, asked, note };
+    setResults((before) =>
+      [{ ...result, id: (before[0]?.id ?? 0) + 1 }, ...before].slice(0, RESULTS_KEPT),
+    );
   };
   return (
-    <section class="card operations" aria-label="Try it">
+    <section class="card operations" aria-label="Try it" ref={card}>
       <header>
         <h2>Try it</h2>
         <p class="hint">{running > 0 ? 'waiting for the answer …' : ''}</p>
       </header>
-      <form onSubmit={(event) => void ask(event)}>
+      <form noValidate onSubmit={(event) => void ask(event)}>
         {sites.length === 0 ? null : (
           <label>
             Site
@@ -76,7 +119,13 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
         )}
         <label>
           Operation
-          <select value={operation.name} onChange={(event) => setName(event.currentTarget.value)}>
+          <select
+            value={operation.name}
+            onChange={(event) => {
+              setName(event.currentTarget.value);
+              setIssues([]);
+            }}
+          >
             {(['query', 'update'] as const).map((kind) => (
               <optgroup label={kind === 'query' ? 'Queries' : 'Updates'}>
                 {operations
@@ -89,25 +138,22 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
           </select>
         </label>
         <p class="hint">{operation.about}</p>
-        {operation.arguments.map((argument) =>
-          isFilm(argument.name) ? (
+        {parts.map((part, at) =>
+          isFilm(part[0]) ? (
             <FilmField key="film" client={client} choice={film} onChange={setFilm} />
           ) : (
-            <label key={`${operation.name} ${argument.name}`}>
-              {argument.name}
-              {argument.required ? '' : ' (optional)'}
-              {argument.about === '' ? '' : `: ${argument.about}`}
-              <input
-                name={argument.name}
-                value={textOf(argument)}
-                placeholder={argument.type}
-                title={argument.type}
-                autocomplete="off"
-                onInput={(event) =>
-                  setTexts(new Map(texts).set(argument.name, event.currentTarget.value))
-                }
-              />
-            </label>
+            <FieldView
+              key={`${operation.name} ${part[0]}`}
+              field={part[1]}
+              path={[part[0]]}
+              input={inputOf(part)}
+              hint={operation.arguments[at]?.type}
+              issues={issues}
+              onInput={(input) => {
+                setInputs((now) => new Map(now).set(keyOf(part), input));
+                setIssues(issues.filter(({ path }) => path[0] !== part[0]));
+              }}
+            />
           ),
         )}
         <div class="buttons">
@@ -134,10 +180,17 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
         </p>
       )}
       <ol class="results" aria-live="polite">
-        {results.map(({ asked, answer, note, isWrong }) => (
-          <li class={isWrong ? 'wrong' : ''}>
+        {results.map(({ id, asked, value, error, note, ...call }) => (
+          <li key={id} class={error ? 'wrong' : ''}>
             <code>{asked}</code>
-            <output>{answer}</output>
+            {value === undefined ? (
+              <output>{error?.message ?? 'done'}</output>
+            ) : (
+              <AnswerView asked={asked} value={value} />
+            )}
+            {error && (
+              <Frames frames={cluster.faults.framesOf(call.operation, error.message).slice(0, 1)} />
+            )}
             <small>{note}</small>
           </li>
         ))}
@@ -159,30 +212,22 @@ function useFilm(client: PageClient | null): [FilmChoice, (choice: FilmChoice) =
   return [chosen ?? first, setChosen];
 }
 
-async function answerOf(
+async function outcomeOf(
   cluster: Cluster,
   site: string,
   operation: OperationDescription,
-  pairs: readonly (readonly [string, string])[],
+  args: Arguments,
   consistency: Consistency,
-): Promise<Omit<Result, 'asked'>> {
-  try {
-    if (cluster.disturbed?.held[site] !== undefined)
-      throw new HearsayError('UNAVAILABLE', `${site} is closed: open it first`, { definite: true });
-    const client = site === '' ? cluster.client : await cluster.clientAt(site);
-    if (client === null)
-      throw new HearsayError('UNAVAILABLE', 'the page has no connection to a front end yet');
-    const args = readArguments(operation, pairs);
-    if (operation.kind === 'query') {
-      const { value, guarantee } = await client.query(operation.name, args, { consistency });
-      return { answer: JSON.stringify(value, null, 1), note: guarantee, isWrong: false };
-    }
-    const { result, copies } = await client.update(operation.name, args);
-    const answer = result === null ? 'done' : JSON.stringify(result);
-    return { answer, note: `on ${copies} ${copies === 1 ? 'disk' : 'disks'}`, isWrong: false };
-  } catch (error) {
-    if (!(error instanceof HearsayError)) throw error;
-    const note = error.definite ? error.code : `${error.code}: outcome unknown`;
-    return { answer: error.message, note, isWrong: true };
+): Promise<Outcome> {
+  if (cluster.disturbed?.held[site] !== undefined)
+    throw new HearsayError('UNAVAILABLE', `${site} is closed: open it first`, { definite: true });
+  const client = site === '' ? cluster.client : await cluster.clientAt(site);
+  if (client === null)
+    throw new HearsayError('UNAVAILABLE', 'the page has no connection to a front end yet');
+  if (operation.kind === 'query') {
+    const { value, guarantee } = await client.query(operation.name, args, { consistency });
+    return { value, note: guarantee };
   }
+  const { result, copies } = await client.update(operation.name, args);
+  return { value: result ?? undefined, note: `on ${copies} ${copies === 1 ? 'disk' : 'disks'}` };
 }

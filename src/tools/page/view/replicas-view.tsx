@@ -1,6 +1,7 @@
 /** Shows the status of each replica, with controls to change it. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { thrownText } from '../../../base/errors.js';
 import type { MemberStatus } from '../../../browser.js';
 import { STATUS_MEANINGS, statusOf } from '../../../client/status/member-notes.js';
 import { warningsOf } from '../../../client/status/warnings.js';
@@ -8,6 +9,7 @@ import { BranchesView } from './branches-view.js';
 import { Buttons } from './buttons.js';
 import type { Cluster } from './cluster.js';
 import { describeRoundTrip, type Site, sitesOf } from './sites.js';
+import { Troubles } from './troubles.js';
 import { WarningsView } from './warnings-view.js';
 
 const STATUSES = ['auto', 'ACTIVE', 'OVERLOADED', 'OFFLINE', 'random'] as const;
@@ -32,6 +34,7 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
         <p class="hint">
           {cluster.areAlike === true && !isDiverged ? `${alike} have the same state.` : ''}
         </p>
+        <AddReplica cluster={cluster} />
         {cluster.disturbed === null ? null : <GossipSwitch cluster={cluster} />}
       </header>
       <div class="sites">
@@ -96,10 +99,47 @@ function SiteView({ cluster, site }: { cluster: Cluster; site: Site }) {
   );
 }
 
-/** Switches gossip on or off for all replicas. */
+function AddReplica({ cluster }: { cluster: Cluster }) {
+  const [trouble, setTrouble] = useState<string | null>(null);
+  const { freeNames = [], starting = [] } = cluster.disturbed ?? {};
+  // The launcher does not know the replicas that were started by hand, and would replace one of the same name.
+  const addable = freeNames.find((free) =>
+    cluster.status?.members.every(({ name }) => name !== free),
+  );
+  if (starting.length > 0) return <small role="status">Starting {starting.join(', ')} …</small>;
+  if (addable === undefined) return null;
+  const hasPrimary = cluster.status?.view != null;
+  const add = (): Promise<void> =>
+    cluster
+      .control(addable, 'start')
+      .then(() => null, thrownText)
+      .then(setTrouble)
+      .then(cluster.look);
+  return (
+    <>
+      <Troubles texts={[trouble]} />
+      <button
+        type="button"
+        disabled={!hasPrimary}
+        title={
+          hasPrimary
+            ? `starts ${addable}, which copies the data and joins`
+            : 'a new member needs a primary'
+        }
+        onClick={() => void add()}
+      >
+        Add a replica
+      </button>
+    </>
+  );
+}
+
+/** Switches gossip on or off for all replicas that the launcher has started. */
 function GossipSwitch({ cluster }: { cluster: Cluster }) {
   const { status, disturbed } = cluster;
-  const names = (status?.members ?? []).map(({ name }) => name);
+  const names = (status?.members ?? [])
+    .map(({ name }) => name)
+    .filter((name) => cluster.controls(name));
   const isOff = names.length > 0 && names.every((name) => disturbed?.silent.includes(name));
   const action = isOff ? 'gossip-on' : 'gossip-off';
   const change = async (): Promise<void> => {
@@ -144,12 +184,15 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
         <Timestamp entries={cluster.shortened(valueTS)} />
       )}
       {setting === 'auto' ? null : <p class="hint">{STATUS_MEANINGS[setting]}</p>}
+      {cluster.disturbed === null || cluster.controls(name) ? null : (
+        <p class="hint">Started outside hearsay up.</p>
+      )}
       <div class="faults">
         <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['cutOff', 'silent']} />
         <select
           aria-label={`status of ${name}`}
           title={STATUS_MEANINGS[setting]}
-          disabled={isGone}
+          disabled={isGone || cluster.isLogRefused || cluster.status?.branch !== undefined}
           value={setting}
           onChange={(event) => {
             const value = event.currentTarget.value as (typeof STATUSES)[number];
@@ -182,7 +225,7 @@ function Timestamp({ entries }: { entries: Readonly<Record<string, number>> }) {
   return (
     <p
       class="timestamp"
-      title="value timestamp: how many records of each replica this replica has executed"
+      title="value timestamp: how many records of each replica this replica has executed. A replica counts anew after each start, and finished counts disappear."
     >
       {sorted.map(([origin, count]) => (
         <span

@@ -1,157 +1,239 @@
-/** Lists the service's tables, and pages through the rows of one. The front end answers only administrators. */
+/** Lists the service's tables, and browses the rows of one. The front end answers only administrators. */
 
-import { useEffect, useState } from 'preact/hooks';
-import { thrownText } from '../../../base/errors.js';
-import type { SqlAnswer, SqlCell } from '../../../base/sql-query.js';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { PageClient } from '../../../browser.js';
-import { cellText, isNumeric, runSql } from '../../../client/admin/sql.js';
+import { runSql } from '../../../client/admin/sql.js';
+import {
+  countOf,
+  type Filter,
+  layoutsIn,
+  selectionOf,
+  type Sorting,
+  type TableLayout,
+  TESTS,
+} from '../table-statements.js';
+import { readPage } from '../table-pages.js';
 import type { Cluster } from './cluster.js';
+import { RowsView } from './rows-view.js';
+import { SqlView } from './sql-view.js';
+import { Troubles } from './troubles.js';
+import { useReading } from './use-reading.js';
 
 const PAGE_ROWS = 25;
 
-/** The pause between the end of one read and the check for the next, so that slow reads never pile up. */
-const REFRESH_MS = 1000;
-
-/** Longer text is cut, because a cell can hold half a megabyte. */
-const CELL_LENGTH = 500;
-
-interface Position {
+/** What the user has chosen. It outlasts a visit to another tab. */
+export interface Browsing {
   /** Null for the first table. */
   readonly table: string | null;
+  readonly filter: Filter;
+  readonly sorting: Sorting | null;
   /** The offsets of the pages up to the wanted page. Pages of large rows are shorter. */
   readonly offsets: readonly number[];
+  readonly showsSql: boolean;
+  /** Null until the user types a statement. */
+  readonly sql: string | null;
+  readonly refreshes: number;
 }
 
-interface Shown extends Position {
-  readonly tables: readonly string[];
-  readonly answer: SqlAnswer | null;
-  readonly trouble: string | null;
+const ALL_ROWS = {
+  filter: { column: null, test: 'contains', text: '' },
+  sorting: null,
+  offsets: [0],
+  showsSql: false,
+} as const;
+
+export const FIRST_TABLE: Browsing = { ...ALL_ROWS, table: null, sql: null, refreshes: 0 };
+
+interface TablesProps {
+  readonly cluster: Cluster;
+  readonly client: PageClient;
+  readonly browsing: Browsing;
+  readonly onChange: (change: Partial<Browsing>) => void;
 }
 
-export function TablesView({ cluster, client }: { cluster: Cluster; client: PageClient }) {
-  const [wanted, setWanted] = useState<Position>({ table: null, offsets: [0] });
-  const [shown, setShown] = useState<Shown | null>(null);
-
-  useEffect(() => {
-    let isCurrent = true;
-    let timer = 0;
-    let shownRevision: string | null = null;
-    const refresh = async (): Promise<void> => {
-      const { revision } = cluster;
-      if (revision !== shownRevision && !document.hidden) {
-        const loaded = await load(client, wanted);
-        if (!isCurrent) return;
-        shownRevision = revision;
-        setShown(loaded);
-      }
-      timer = window.setTimeout(() => void refresh(), REFRESH_MS);
-    };
-    void refresh();
-    return () => {
-      isCurrent = false;
-      clearTimeout(timer);
-    };
-  }, [cluster, client, wanted]);
-
-  if (shown === null) return <p class="hint">Loading …</p>;
-  const { tables, table, offsets, answer, trouble } = shown;
-  const offset = offsets.at(-1) ?? 0;
-  const rows = answer?.rows.slice(0, PAGE_ROWS) ?? [];
-  const hasMore = answer !== null && (answer.truncated || answer.rows.length > PAGE_ROWS);
-  const turnTo = (turned: readonly number[]) => () => setWanted({ table, offsets: turned });
+export function TablesView(props: TablesProps) {
+  const { cluster, client, browsing, onChange } = props;
+  const { filter, sorting, showsSql, sql, refreshes } = browsing;
+  // A migration can change the list.
+  const { value: tables, trouble } = useReading(
+    cluster,
+    async () => layoutsIn(await runSql(client)),
+    [refreshes],
+  );
+  const names = tables?.map(({ name }) => name) ?? [];
+  const counts = useReading(cluster, () => countRows(client, names), [names, refreshes]).value;
+  const table = tables?.find(({ name }) => name === browsing.table) ?? tables?.[0];
+  if (table === undefined) {
+    return (
+      <section class="tables" aria-label="Tables">
+        {trouble === null ? <p class="hint">Loading …</p> : <Troubles texts={[trouble]} />}
+      </section>
+    );
+  }
   return (
     <section class="tables" aria-label="Tables">
       <nav aria-label="tables">
-        {tables.map((name) => (
+        {names.map((name) => (
           <button
             type="button"
-            class={name === table ? 'on' : ''}
-            onClick={() => setWanted({ table: name, offsets: [0] })}
+            class={name === table.name && !showsSql ? 'on' : ''}
+            onClick={() => onChange({ ...ALL_ROWS, table: name })}
           >
             {name}
+            <small title="rows">{counts?.get(name)?.toLocaleString('en')}</small>
           </button>
         ))}
-      </nav>
-      {[...(trouble === null ? [] : [trouble]), ...(answer?.warnings ?? [])].map((text) => (
-        <p class="trouble" role="alert">
-          {text}
-        </p>
-      ))}
-      {answer === null ? null : <Rows columns={answer.columns} rows={rows} />}
-      <div class="buttons">
-        <button type="button" disabled={offsets.length < 2} onClick={turnTo(offsets.slice(0, -1))}>
-          Previous
-        </button>
         <button
           type="button"
-          disabled={!hasMore}
-          onClick={turnTo([...offsets, offset + Math.max(rows.length, 1)])}
+          class={showsSql ? 'sql on' : 'sql'}
+          onClick={() => onChange({ showsSql: !showsSql })}
         >
-          Next
+          SQL
         </button>
-        <button type="button" onClick={turnTo(offsets)}>
-          Refresh
-        </button>
-        <output class="hint">{answer === null ? '' : rangeOf(offset, rows.length, hasMore)}</output>
-      </div>
+      </nav>
+      {showsSql ? (
+        <SqlView
+          client={client}
+          sql={sql ?? `${selectionOf(table, filter, sorting)} LIMIT 100`}
+          onInput={(typed) => onChange({ sql: typed })}
+        />
+      ) : (
+        <TableView key={table.name} {...props} table={table} />
+      )}
     </section>
   );
 }
 
-function Rows({ columns, rows }: Pick<SqlAnswer, 'columns' | 'rows'>) {
+/** Counts one table at a time, so that other requests get their turn in between. */
+async function countRows(
+  client: PageClient,
+  tables: readonly string[],
+): Promise<Map<string, number>> {
+  const counts = new Map<string, number>();
+  // Requests of one turn are answered together, and the shown rows must not wait for a count.
+  await runSql(client);
+  for (const table of tables)
+    counts.set(table, Number((await runSql(client, countOf(table))).rows[0]?.[0]));
+  return counts;
+}
+
+function TableView({
+  cluster,
+  client,
+  table,
+  browsing,
+  onChange,
+}: TablesProps & { table: TableLayout }) {
+  const { filter, sorting, offsets, refreshes } = browsing;
+  const offset = offsets.at(-1) ?? 0;
+  const wanted = { table, filter, sorting, offset, limit: PAGE_ROWS + 1 };
+  const read = (signal: AbortSignal) =>
+    readPage((sql) => {
+      signal.throwIfAborted();
+      return runSql(client, sql);
+    }, wanted);
+  const { value: answer, trouble, isLoading } = useReading(cluster, read, [wanted, refreshes]);
+  const rows = answer?.rows.slice(0, PAGE_ROWS) ?? [];
+  const hasMore = answer !== null && (answer.truncated || answer.rows.length > PAGE_ROWS);
   return (
-    <div class="rows" tabIndex={0}>
-      <table>
-        <thead>
-          <tr>
-            {columns.map((name) => (
-              <th scope="col">{cellText(name)}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map((row) => (
-            <tr>
-              {row.map((cell) => (
-                <td class={classOf(cell)}>{shortened(cellText(cell))}</td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <>
+      <FilterView
+        columns={table.columns}
+        filter={filter}
+        onApply={(applied) => onChange({ filter: applied, offsets: [0] })}
+      />
+      <Troubles texts={[trouble, ...(answer?.warnings ?? [])]} />
+      <RowsView
+        key={offset}
+        columns={answer?.columns ?? table.columns}
+        rows={rows}
+        sorting={sorting}
+        onSort={(chosen) => onChange({ sorting: chosen, offsets: [0] })}
+      />
+      <div class="buttons">
+        <button
+          type="button"
+          disabled={offsets.length < 2}
+          onClick={() => onChange({ offsets: offsets.slice(0, -1) })}
+        >
+          Previous
+        </button>
+        <button
+          type="button"
+          disabled={!hasMore || isLoading}
+          onClick={() => onChange({ offsets: [...offsets, offset + Math.max(rows.length, 1)] })}
+        >
+          Next
+        </button>
+        <button type="button" onClick={() => onChange({ refreshes: refreshes + 1 })}>
+          Refresh
+        </button>
+        <output class="hint">
+          {isLoading ? 'Loading …' : answer && rangeOf(offset, rows.length, hasMore)}
+        </output>
+      </div>
+    </>
   );
 }
 
-function classOf(cell: SqlCell): string {
-  if (cell === null) return 'null';
-  return isNumeric(cell) ? 'number' : '';
+/** Applies only on request, because a filter may read the whole table. */
+function FilterView({
+  columns,
+  filter,
+  onApply,
+}: {
+  columns: readonly string[];
+  filter: Filter;
+  onApply: (filter: Filter) => void;
+}) {
+  const [typed, setTyped] = useState(filter);
+  useLayoutEffect(() => setTyped(filter), [filter]);
+  return (
+    <form
+      class="toolbar"
+      onSubmit={(event) => {
+        event.preventDefault();
+        onApply(typed);
+      }}
+    >
+      <select
+        aria-label="filtered column"
+        value={typed.column ?? ''}
+        onInput={(event) => setTyped({ ...typed, column: event.currentTarget.value || null })}
+      >
+        <option value="">any column</option>
+        {columns.map((column) => (
+          <option value={column}>{column}</option>
+        ))}
+      </select>
+      <select
+        aria-label="comparison"
+        value={typed.test}
+        onInput={(event) =>
+          setTyped({ ...typed, test: event.currentTarget.value as Filter['test'] })
+        }
+      >
+        {TESTS.map((test) => (
+          <option value={test}>{test}</option>
+        ))}
+      </select>
+      <input
+        type="search"
+        aria-label="filter"
+        placeholder={
+          typed.test === '=' || typed.test === '≠' ? 'a value, or NULL' : 'text or a number'
+        }
+        value={typed.text}
+        onInput={({ currentTarget: { value: text } }) =>
+          (text === '' ? onApply : setTyped)({ ...typed, text })
+        }
+      />
+      <button type="submit">Filter</button>
+    </form>
+  );
 }
-
-const shortened = (text: string): string =>
-  text.length > CELL_LENGTH ? `${text.slice(0, CELL_LENGTH)}…` : text;
 
 function rangeOf(offset: number, count: number, hasMore: boolean): string {
   if (count > 0) return `rows ${offset + 1} to ${offset + count}`;
   return hasMore ? `row ${offset + 1} is too large to show` : 'no rows';
-}
-
-/** Reads the list of tables each time, because a migration can change it. */
-async function load(client: PageClient, wanted: Position): Promise<Shown> {
-  let shown: Shown = { ...wanted, tables: [], answer: null, trouble: null };
-  try {
-    const listed = (await runSql(client)).rows as readonly (readonly [string, string, string])[];
-    const chosen = listed.find(([name]) => name === wanted.table) ?? listed[0];
-    if (chosen === undefined) return { ...shown, trouble: 'this service has no tables' };
-    const [table, key] = chosen;
-    const offsets = table === wanted.table ? wanted.offsets : [0];
-    shown = { ...shown, table, offsets, tables: listed.map(([name]) => name) };
-    // A column may have the name of a keyword.
-    const terms = key.match(/(?:"[^"]*")+|\w+/g)?.map((name) => name.replace(/^\w+$/, '"$&"'));
-    const order = terms === undefined ? '' : `ORDER BY ${terms.join(', ')}`;
-    const sql = `SELECT * FROM "${table}" ${order} LIMIT ${PAGE_ROWS + 1} OFFSET ${offsets.at(-1)}`;
-    return { ...shown, answer: await runSql(client, sql) };
-  } catch (error) {
-    return { ...shown, trouble: thrownText(error) };
-  }
 }
