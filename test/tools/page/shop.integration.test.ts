@@ -111,7 +111,15 @@ describe('the shop of the page', () => {
     try {
       const name = { first: 'Al', last: 'Li', phone: '01865' };
       await other.update('register', { ...name, postcode: 'OX1 1DP', address: '1 High St' });
+      await page.waitForSelector('.cart :text("1 High St, OX1 1DP")');
+      await page.fill('[name=address]', '9 New Road');
+      await page.waitForSelector('text=Your details have changed');
+      expect(await page.isDisabled(ORDER)).to.equal(true);
+      await page.fill('[name=address]', '1 High St');
       await page.click(`${ORDER}:enabled`);
+      await page
+        .locator('.orders li', { hasText: /standard · .* 2\d{3}.* · to 1 High St, OX1 1DP/ })
+        .waitFor();
       await page.waitForSelector('text=/It arrives at 1 High St, OX1 1DP in about \\d+ min/');
       expect(await page.inputValue('[name=address]')).to.equal('1 High St');
       const [{ orderId }] = (await other.query('orders')).value as [{ orderId: number }];
