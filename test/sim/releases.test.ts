@@ -19,6 +19,24 @@ describe('the test of releases', () => {
     }
   }
 
+  it('lets a branch sell again that was upgraded during a cut', async () => {
+    expect((await playReleases({ seed: 16, edition: 2, forced: true })).violations).to.deep.equal(
+      [],
+    );
+  });
+
+  it('loses no sale of a branch whose duplicate blocks a unique index', async () => {
+    const { violations, outcomes } = await playReleases({ seed: 65, edition: 2, forced: true });
+    expect(violations).to.deep.equal([]);
+    expect(outcomes).to.include('branches replaced after a new constraint');
+  });
+
+  it('accepts the parse of a replica whose build differs from the front end', async () => {
+    expect((await playReleases({ seed: 194, edition: 1, forced: true })).violations).to.deep.equal(
+      [],
+    );
+  });
+
   it('plays a seed alike each time', async () => {
     const play = () => playReleases({ seed: 1, edition: 2, forced: true, trace: true });
     expect(await play()).to.deep.equal(await play());

@@ -13,6 +13,8 @@ const HASTY_MS = 3000;
 const ITEMS = [' Tea ', ' Tea ', 'Cake', 'milk'];
 /** The prepared calls that are sent once more at the end. */
 const LAST_RETRIES = 6;
+/** An upgraded branch refuses a new argument until it has dialled again, and has heard of the members' upgrade (rules I). */
+const SALE_ATTEMPTS = 15;
 
 interface Till {
   readonly host: ClientHost;
@@ -59,12 +61,16 @@ export class Callers {
     await Promise.all(this.#work);
   }
 
-  /** Describes the failure if this site does not acknowledge a sale now. */
-  async expectSaleAt(site: string): Promise<string[]> {
+  /** Describes the failure if this site does not acknowledge a sale. */
+  async expectSaleAt(site: string, attempts = SALE_ATTEMPTS): Promise<string[]> {
     const { call, args } = this.#newCall('sell', USUAL_SIZE, false);
     const { host, sites } = this.#newTill([site], 15_000);
     const error = await this.#ledger.attempt(call, sites, host.client.update('sell', args));
     host.vanish();
+    if (error?.code === 'VERSION' && attempts > 1) {
+      await this.#world.pause(1000);
+      return this.expectSaleAt(site, attempts - 1);
+    }
     return error === null ? [] : [`STOPPED: ${site} does not sell: ${error.message}`];
   }
 

@@ -25,7 +25,8 @@ export function outcomeOf({ results, errors }: Call): 'done' | 'refused' | 'unkn
 export class Ledger {
   readonly calls: Call[] = [];
   /** The states that the sites had before their stops. */
-  readonly past: { readonly site: string; readonly effects: ReadonlyMap<string, Effect> }[] = [];
+  past: { readonly site: string; readonly effects: ReadonlyMap<string, Effect> }[] = [];
+  readonly allBuilds = new Set<Build>();
   /** The build of each site's latest start. */
   readonly #builds = new Map<string, Build>();
   readonly #open = new Set<{ readonly call: Call; readonly sites: readonly string[] }>();
@@ -33,6 +34,7 @@ export class Ledger {
 
   constructor(first: Build) {
     this.#first = first;
+    this.allBuilds.add(first);
   }
 
   buildAt(site: string): Build {
@@ -41,6 +43,7 @@ export class Ledger {
 
   onStart(site: string, build: Build): void {
     this.#builds.set(site, build);
+    this.allBuilds.add(build);
     for (const { call, sites } of this.#open) if (sites.includes(site)) call.builds.add(build);
   }
 

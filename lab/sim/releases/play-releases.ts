@@ -8,6 +8,7 @@ import { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
 import { WORLD_COMPONENTS } from '../components.js';
 import { openPages } from '../disk-pages.js';
 import { converge } from '../liveness.js';
+import type { ReplicaHost } from '../replica-host.js';
 import { World } from '../world.js';
 import { Callers } from './callers.js';
 import { Build, drawReleases, type EditName } from './edits.js';
@@ -105,6 +106,10 @@ class Play {
     };
   }
 
+  get #isStrict(): boolean {
+    return this.#options.isStrict ?? this.#options.edition > 2;
+  }
+
   #serviceOf(build: Build): Service {
     const { edition, serviceOf = tillService } = this.#options;
     const service = this.#services.get(build) ?? serviceOf(build, edition);
@@ -143,6 +148,15 @@ class Play {
     }
     await upgradeBranch();
     await callers.finish();
+    const isUpgraded = ({ name }: ReplicaHost): boolean =>
+      this.#ledger.buildAt(name) === this.#newest;
+    if (this.#isStrict || !replicas.every(isUpgraded) || !this.#newest.has('unique-index')) return;
+    // A late branch may have stored a duplicate that the members have refused, as their starts have warned.
+    for (const branch of branches) {
+      if (isUpgraded(branch)) continue;
+      this.#outcomes.push('branches replaced after a new constraint');
+      await rollout.replace(branch, this.#newest);
+    }
   }
 
   async #judge(callers: Callers): Promise<void> {
@@ -163,9 +177,8 @@ class Play {
 
   async #verdictAtRest(): Promise<Verdict> {
     const world = this.#world;
-    const { edition, isStrict = edition > 2 } = this.#options;
     const { trouble } = await converge(world, world.replicas, { isWhole: true });
     if (trouble !== null) throw new Error(trouble);
-    return new Verdict(world, this.#ledger, this.#newest, isStrict);
+    return new Verdict(world, this.#ledger, this.#newest, this.#isStrict);
   }
 }

@@ -4,6 +4,7 @@ import { FatalError } from '../../../src/base/errors.js';
 import type { Random } from '../../../src/base/random.js';
 import type { Service } from '../../../src/engine/contract/define.js';
 import { between } from '../../faults/partitions.js';
+import { CONVERGENCE_MS } from '../liveness.js';
 import type { ReplicaHost } from '../replica-host.js';
 import type { World } from '../world.js';
 import type { Callers } from './callers.js';
@@ -54,6 +55,15 @@ export class Rollout {
       waiting.splice(waiting.indexOf(site), 1);
     }
     return sites.length - waiting.length;
+  }
+
+  /** Gives a branch that cannot migrate an empty disk, once it has had time to hand in its updates. */
+  async replace(branch: ReplicaHost, build: Build): Promise<void> {
+    await this.#world.pause(CONVERGENCE_MS);
+    await branch.shutDown();
+    branch.loseDisk();
+    this.#ledger.past = this.#ledger.past.filter(({ site }) => site !== branch.name);
+    await this.#start(branch, build);
   }
 
   async trade(): Promise<void> {

@@ -56,13 +56,14 @@ export class Verdict {
     else this.violations.push(`${text}, without a report`);
   }
 
-  #judgeSite({ name, database }: ReplicaHost): void {
+  #judgeSite(site: ReplicaHost): void {
+    const { name, database } = site;
     assert(database !== null, `${name} does not run`);
     const effects = effectsIn(database, this.#ledger.buildAt(name));
     this.#states.set(name, effects);
     for (const call of this.#ledger.calls) {
       const effect = effects.get(call.id);
-      this.#judgeCount(name, call, effect?.runs ?? 0);
+      this.#judgeCount(site, call, effect?.runs ?? 0);
       if (effect?.runs === 1 && !this.#isRight(call, effect))
         this.violations.push(`WRONG: ${name} has ${JSON.stringify(effect)}`);
     }
@@ -78,14 +79,16 @@ export class Verdict {
     if (surplus !== 0) this.violations.push(`WRONG: the totals of ${name} are off by ${surplus}`);
   }
 
-  #judgeCount(site: string, call: Call, runs: number): void {
+  #judgeCount({ name: site, isBranch }: ReplicaHost, call: Call, runs: number): void {
     const outcome = outcomeOf(call);
     const text = `${site} counts the ${outcome} call ${call.id} ${runs} times`;
     const isForced = call.operation === 'book';
     const constraint = isForced && this.#newest.has('unique-index') && 'constraint';
     if (runs > 1)
       this.#deviation(`DOUBLED: ${text}`, !isForced && runs <= call.builds.size && 'second body');
-    if (runs === 0 && outcome === 'done') this.#deviation(`LOST: ${text}`, constraint, site);
+    // A replaced branch has the state of a member, and that member has warned.
+    if (runs === 0 && outcome === 'done')
+      this.#deviation(`LOST: ${text}`, constraint, isBranch ? '' : site);
     if (runs > 0 && outcome === 'refused')
       this.#deviation(`NOT REFUSED: ${text}, after "${call.errors.at(-1)?.message}"`, constraint);
   }
@@ -95,7 +98,8 @@ export class Verdict {
     const isExact = this.#isStrict || !this.#newest.changesEffects;
     if (operation === 'book')
       return !isExact || results.every((cents) => cents === null || cents === effect.cents);
-    return [...builds].some(
+    // Before edition 3, a front end may leave the parse to a replica of another build (rule A24).
+    return [...(this.#isStrict ? builds : this.#ledger.allBuilds)].some(
       (build) =>
         effect.item === itemSchemaOf(build).parse(item) &&
         (!isExact || (effect.cents === build.priceBy('price') && effect.tax === taxOf(build))),
