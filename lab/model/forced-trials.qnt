@@ -1,4 +1,4 @@
-// An executable model of the primary's trials, rule N6 in docs/internals/rules/recorded-writes.md.
+// An executable model of the primary's trials and of migrations, rules N6 and N7 in docs/internals/rules/recorded-writes.md.
 //
 // It takes the forced log (rules B) as given: a change of view keeps the committed entries, and some prefix of the others.
 // A state is the list of the calls that have taken effect. A decision is right only on the state that its trial saw.
@@ -33,10 +33,11 @@ module forcedTrials {
   pure def execute(s: State, e: Entry): State =
     if (s.results.contains(e.call.id) or e.call.stamp < s.latest - TTL) s
     else {
-      rows: if (e.isRefused) s.rows else s.rows.append(e.call),
+      // N7: a migration has no trial. Each replica decides it here.
+      rows: if (e.isRefused or (e.call.seat == 0 and not(s.rows.append(e.call).fits()))) s.rows else s.rows.append(e.call),
       results: s.results.union(Set(e.call.id)),
       latest: later(s.latest, e.call.stamp),
-      isSound: s.isSound and e.saw == s.rows,
+      isSound: s.isSound and (e.call.seat == 0 or e.saw == s.rows),
     }
 
   pure def stateAfter(entries: List[Entry], count: int): State =
@@ -63,7 +64,11 @@ module forcedTrials {
   // A first attempt, or a retry.
   action request = {
     nondet x = CALLS.oneOf()
-    all { waiting' = waiting.append(x), log' = log, executed' = executed, committed' = committed }
+    all {
+      waiting' = if (x.seat == 0) waiting else waiting.append(x),
+      log' = if (x.seat == 0) log.append({ call: x, saw: [], isRefused: false }) else log,
+      executed' = executed, committed' = committed,
+    }
   }
 
   action trial = {

@@ -53,7 +53,7 @@ const EDITION_3_FAULTS = {
     ['a trial does not foresee an expiry', 'later(t.latest, e.call.stamp)', 't.latest'],
     ['decisions follow a declined one', 't.hasEnded or ', ''],
     ['a retry is tried as a new call', 't.ids.contains(e.call.id) or ', ''],
-    ['a migration is not tried', 'isRefused = not(', 'isRefused = x.seat != 0 and not('],
+    ['a migration ignores the rows', 'not(s.rows.append(e.call).fits())', 'false'],
   ],
 } as const;
 

@@ -358,6 +358,11 @@ export interface ServiceInput<
    */
   readonly edition?: Edition;
   /**
+   * The first version that had edition 3. Data of an earlier edition need this if they skip versions that migrate
+   * forced tables, as an old backup may. @default such data are refused
+   */
+  readonly editionSince?: number;
+  /**
    * For each version, the SQL that upgrades the previous version's tables: `{ 2: 'ALTER TABLE guests ADD COLUMN
    * seats INTEGER' }`. Versions connected by migrations can run side by side.
    *

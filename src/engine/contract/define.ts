@@ -80,7 +80,7 @@ import {
 import { expectEdition, ServiceEdition } from '../sql/edition.js';
 import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
 import { ForeignKeys } from '../sql/foreign-keys.js';
-import { Migrations } from '../sql/migrations/migrations.js';
+import { failedMigration, Migrations } from '../sql/migrations/migrations.js';
 import { quotedTextInSchema } from '../sql/mistakes.js';
 import { SCHEMA_AS_TEXT, schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
@@ -234,8 +234,11 @@ export interface Service {
   forget(db: Database, before: string): void;
   /** Makes the tables in an empty database. */
   createTables(db: StateDatabase): void;
-  /** Migrates an earlier version's tables to this version. Throws FatalError on failure. */
-  bringForward(db: StateDatabase): void;
+  /**
+   * Migrates an earlier version's tables to this version. Throws FatalError on failure. With `followsLog`, the forced log
+   * migrates the forced tables of edition 3 (rule N7).
+   */
+  bringForward(db: StateDatabase, followsLog?: boolean): void;
   /**
    * Fills the tables in one transaction, and reports the completed fraction to `progress`. Throws HearsayError
    * INVALID for invalid data; discard the database in that case. Returns a promise if `seed` is `async`.
@@ -355,7 +358,12 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     onDatabase: (db) => expectEdition(db, name, edition.number),
     ...(scopesByName.size > 0 && { onRows: tieWarner(localQueries, merged) }),
   });
-  const recording = recordingOf(definition, { tables: merged, updates, guard });
+  const recording = recordingOf(definition, {
+    tables: merged,
+    updates,
+    guard,
+    migrations: migrations.logged,
+  });
 
   /** Finds the requested operation and validates the user. */
   function asked<Definition extends Query | Update>(
@@ -574,6 +582,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       if (forced !== undefined) db.exec(forced);
       if (db.onMistake) for (const warning of quotedTextInSchema(db)) db.onMistake(warning);
       migrations.note(db);
+      migrations.logged?.settle(db);
       edition.note(db);
       recording?.note(db);
       foreignKeys.enable(db);
@@ -581,7 +590,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       hashOfState(guard.open(db, 'read', 'visibleState'), byKey);
     },
 
-    bringForward(db) {
+    bringForward(db, followsLog = false) {
       edition.expectData(db, migrations.oldest);
       recording?.expectData(db);
       migrations.bringForward(db, () => {
@@ -589,6 +598,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       });
       edition.note(db);
       recording?.note(db);
+      const pending = followsLog ? null : recording?.pendingMigration(db);
+      const refusal = pending && recording?.migrate(db, pending);
+      if (refusal) throw failedMigration(name, version, refusal);
     },
 
     seed(db, source, progress) {

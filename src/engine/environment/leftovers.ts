@@ -72,7 +72,7 @@ export function containLeftovers(
     applyForced: (db, operation, args, context) =>
       complete('apply', operation, () => service.applyForced(db, operation, args, context)),
     forget: (db, before) => complete('forget', null, () => service.forget(db, before)),
-    bringForward: (db) => start('a migration', null, () => service.bringForward(db)),
+    bringForward: (...given) => start('a migration', null, () => service.bringForward(...given)),
     seed: (db, source, progress) =>
       start('seed', null, () =>
         service.seed(db, source, (done) => runAs(null, () => progress(done))),

@@ -25,6 +25,7 @@ import type { Arguments, QueryCall } from '../../wire/messages.js';
 import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { argumentsForSchema } from './marked-updates.js';
 import type { OfferedUpdate } from '../../wire/log-fields.js';
+import { MIGRATE } from '../../wire/forced-migration.js';
 
 export type UnjudgedUpdate = Omit<UpdateBody, 'digest'> & Pick<OfferedUpdate, 'made'>;
 type Ordering = 'causal' | 'forced';
@@ -40,7 +41,9 @@ export class UpdateBodies {
 
   /** How an update is ordered; undefined when the service has no such update. */
   orderingOf(operation: string): Ordering | undefined {
-    return RESOLUTIONS.has(operation) ? 'forced' : this.#service.orderingOf(operation);
+    return RESOLUTIONS.has(operation) || operation === MIGRATE
+      ? 'forced'
+      : this.#service.orderingOf(operation);
   }
 
   /** Whether `bodyOf` runs no service code for this update, and so needs neither a limit nor the write time. */
@@ -166,6 +169,7 @@ export class UpdateBodies {
     if (call.decision !== undefined && ordering === 'causal')
       return 'only the primary supplies statements';
     if (call.decision !== undefined) return null;
+    if (call.operation === MIGRATE && ordering === 'forced' && this.#service.recording) return null;
     // Writes need no operation. If they are malformed, they fail at every replica alike.
     if (call.writes !== undefined) return ordering === 'causal' ? null : 'it has causal writes';
     const args = argumentsForSchema(this.#service, call);

@@ -23,6 +23,7 @@ import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
 import { assert } from '../../base/assert.js';
 import { decodeDecision, type LoggedDecision } from '../recorded/decision.js';
+import { type ForcedMigration, MIGRATE } from '../../wire/forced-migration.js';
 
 const NEEDS_EDITION_3 = 'only a service of edition 3 can store recorded writes';
 
@@ -119,6 +120,7 @@ export class UpdateRunner {
   applyForced(body: UpdateBody): ForcedResult {
     const { operation } = body;
     if (operation === RETRY.name || operation === DISCARD.name) return this.#resolve(body);
+    if (operation === MIGRATE) return this.#migrate(body.args as ForcedMigration);
     if (body.decision !== undefined) return this.#replay(body, decodeDecision(body.decision));
     try {
       return this.#database.atomically(() => this.#applyForced(body));
@@ -126,6 +128,14 @@ export class UpdateRunner {
       if (error instanceof ReturnedRefusal) return { kind: 'refused', message: error.message };
       return this.#refusalOf(operation, error);
     }
+  }
+
+  /** A migration has no time limit, as at a start. */
+  #migrate(migration: ForcedMigration): ForcedResult {
+    const { recording } = this.#service;
+    if (recording === undefined) throw new FatalError(`${NEEDS_EDITION_3}: upgrade the service`);
+    const message = recording.migrate(this.#database, migration);
+    return message === null ? { kind: 'value', value: null } : { kind: 'refused', message };
   }
 
   /** Returns the primary's result, even if its statements fail here. The state then differs already (rule A17). */
@@ -168,7 +178,8 @@ export class UpdateRunner {
   /** Tries an update and rolls it back. Returns what executing it would add to the state. */
   growthBy(body: UpdateBody): Growth {
     const { operation, args } = body;
-    if (operation === RETRY.name || operation === DISCARD.name) return NO_GROWTH;
+    if (operation === RETRY.name || operation === DISCARD.name || operation === MIGRATE)
+      return NO_GROWTH;
     const isCausal = body.writes !== undefined || this.#service.orderingOf(operation) === 'causal';
     try {
       return this.#database.growthBy(() =>

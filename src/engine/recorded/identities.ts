@@ -6,8 +6,9 @@
 import { FatalError } from '../../base/errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { NameMove } from '../merged/moved-names.js';
+import { readNote, writeNote } from '../sql/schema-notes.js';
 
-/** This view has the moves that the logged identities follow from. */
+/** This note has the moves that the logged identities follow from. */
 const STORED_MOVES = 'hearsay_moves';
 
 /** The names of all tables, or of one table's columns. */
@@ -57,7 +58,8 @@ export class Identities {
 
   /** Throws FatalError if the migrations have lost a rename or drop that these data have seen. */
   expectKept(db: StateDatabase): void {
-    const lost = storedMoves(db).find((move, at) => move !== this.#moves[at]);
+    const stored = (readNote(db, STORED_MOVES) ?? []) as readonly string[];
+    const lost = stored.find((move, at) => move !== this.#moves[at]);
     if (lost === undefined) return;
     throw new FatalError(
       `in these data, ${lost}, and logged writes depend on that: put that migration back unchanged`,
@@ -66,11 +68,7 @@ export class Identities {
 
   /** Records the moves in the data. */
   note(db: StateDatabase): void {
-    if (storedMoves(db).length === this.#moves.length) return;
-    const json = JSON.stringify(this.#moves).replaceAll("'", "''");
-    db.exec(
-      `DROP VIEW IF EXISTS ${STORED_MOVES}; CREATE VIEW ${STORED_MOVES} AS SELECT '${json}' AS moves`,
-    );
+    if (this.#moves.length > 0) writeNote(db, STORED_MOVES, this.#moves);
   }
 
   #columnsOf(table: string): Names {
@@ -85,9 +83,4 @@ export class Identities {
 function describe({ version, table, column, to }: NameMove): string {
   const name = column === undefined ? table : `${table}.${column}`;
   return `migration ${version} ${to === null ? `drops ${name}` : `renames ${name} to ${to}`}`;
-}
-
-function storedMoves(db: StateDatabase): readonly string[] {
-  if (db.get('SELECT 1 FROM sqlite_schema WHERE name = ?', [STORED_MOVES]) === undefined) return [];
-  return JSON.parse(String(db.get(`SELECT moves FROM ${STORED_MOVES}`)?.['moves'])) as string[];
 }

@@ -20,12 +20,16 @@ import { writesOf } from './recorder.js';
 import { Translation } from './translation.js';
 import { ForcedWrites, ImmediateWrites, type WriteSchedule } from '../merged/write-schedule.js';
 import { known, type Operation, type Operations } from '../contract/operations.js';
-import type { StatementGuard } from '../sql/statement-guard.js';
+import { StatementGuard } from '../sql/statement-guard.js';
 import { expectResult, expectSynchronous, ReturnedRefusal } from '../contract/returned-values.js';
 import { isRefusal } from '../../base/refusal.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { encodeDecision, type LoggedDecision, type LoggedStatement } from './decision.js';
 import { repeatStatements, StatementRecorder } from './statements.js';
+import type { ForcedMigration } from '../../wire/forced-migration.js';
+import type { LoggedMigrations } from '../sql/migrations/forced/logged.js';
+import { progressIn } from '../sql/migrations/forced/progress.js';
+import { runForcedMigration } from '../sql/migrations/forced/run.js';
 
 /** What a service of edition 3 adds. */
 export interface Recording {
@@ -49,11 +53,15 @@ export interface Recording {
   ): string;
   /** Runs a decision in the caller's transaction. */
   replayDecision(db: StatementDatabase, body: UpdateBody, decision: LoggedDecision): void;
+  /** Returns the migration that the forced tables still lack for this build, or null. */
+  pendingMigration(db: StateDatabase): ForcedMigration | null;
+  /** Executes a migration of any build. Returns null, or the reason why nothing has changed. */
+  migrate(db: StateDatabase, migration: ForcedMigration): string | null;
   /** Call this after a causal body without writes has run. The same call may have a recorded body too. */
   afterCall(db: StatementDatabase, body: UpdateBody): void;
   /** Throws FatalError if logged writes would mean other tables or columns than they did for these data. */
   expectData(db: StateDatabase): void;
-  /** Stores what `expectData` compares. */
+  /** Stores what `expectData` compares. Call it whenever a database has got new data. */
   note(db: StateDatabase): void;
 }
 
@@ -61,6 +69,7 @@ interface ServiceParts {
   readonly tables: MergedTables;
   readonly updates: Operations<Update>;
   readonly guard: StatementGuard;
+  readonly migrations: LoggedMigrations | null;
 }
 
 /** Sorts a recorded body after every body of the same call that has no writes. */
@@ -68,14 +77,26 @@ const RECORDED = '~';
 
 /** Returns undefined for editions 1 and 2. Throws InvariantError for a wrong `logs`. */
 export function recordingOf(
-  { name, version, edition = 1, migrations }: ServiceInput<Schemas, Schemas>,
-  { tables, updates, guard }: ServiceParts,
+  { name, version, migrations: texts }: ServiceInput<Schemas, Schemas>,
+  { tables, updates, guard, migrations }: ServiceParts,
 ): Recording | undefined {
-  if (edition < 3) return undefined;
+  if (migrations === null) return undefined;
   const recorded = new Map([...updates].filter(isCovered));
-  const identities = new Identities(movesIn(version, migrations));
+  const identities = new Identities(movesIn(version, texts));
   const translation = new Translation(tables, identities);
   const layout = writeLayoutOf(tables, identities);
+
+  /** The forced tables may belong to another version, so logged statements have a guard that follows the data. */
+  const replayGuards = new WeakMap<StatementDatabase, StatementGuard>();
+
+  function replayGuardOf(db: StatementDatabase): StatementGuard {
+    let found = replayGuards.get(db);
+    if (found === undefined) {
+      const forced = progressIn(db)?.tables.map((table) => [table, 'forced'] as const);
+      replayGuards.set(db, (found = new StatementGuard(name, new Map(forced), new Map(), 3)));
+    }
+    return found;
+  }
 
   const textOf = (writes: readonly MergedWrite[], args: Arguments): string =>
     encodeWrites(
@@ -143,7 +164,7 @@ export function recordingOf(
     },
 
     replayDecision(db, body, [, statements, text]) {
-      guard.lend(db, 'apply-forced', body.operation, (guarded) =>
+      replayGuardOf(db).lend(db, 'apply-forced', body.operation, (guarded) =>
         repeatStatements(guarded, statements),
       );
       if (text === null) return;
@@ -152,12 +173,23 @@ export function recordingOf(
       writes.run(db, stampText(body.stamp, body.session, body.digest));
     },
 
+    pendingMigration: (db) => migrations.pendingIn(db),
+
+    migrate(db, migration) {
+      replayGuards.delete(db);
+      guard.forgetStatements();
+      return runForcedMigration(db, migration);
+    },
+
     afterCall(db, body) {
       if (tables.size > 0) retractRivals(db, body, translation);
     },
 
     expectData: (db) => identities.expectKept(db),
-    note: (db) => identities.note(db),
+    note(db) {
+      replayGuards.delete(db);
+      identities.note(db);
+    },
   };
 }
 

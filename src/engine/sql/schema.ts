@@ -52,7 +52,7 @@ export function tablesOf(
   return tables;
 }
 
-function tableNamesIn(service: string, sql: string): string[] {
+export function tableNamesIn(service: string, sql: string): string[] {
   const tables: string[] = [];
   for (const statement of statementsIn(sql).map(outlineOf).filter(Boolean)) {
     assert(
@@ -144,13 +144,18 @@ export function tablesMadeBy(sql: string): TablesMade {
   };
 }
 
+/** Selects tables by their names in lower case. */
+export type TableFilter = (table: string) => boolean;
+
 /** Like `tablesMadeBy`, for the service's tables in a database. */
-export function tablesIn(db: Database): TablesMade {
+export function tablesIn(db: Database, isIncluded: TableFilter = () => true): TablesMade {
   // The automatic index of a key has no SQL of its own.
   const made = db.all<{ owner: string; sql: string }>(
     'SELECT tbl_name AS owner, sql FROM sqlite_schema WHERE sql IS NOT NULL',
   );
-  const own = made.filter(({ owner }) => !RESERVED_PREFIX.test(owner));
+  const own = made.filter(
+    ({ owner }) => !RESERVED_PREFIX.test(owner) && isIncluded(owner.toLowerCase()),
+  );
   return tablesMadeBy(own.map(({ sql }) => sql).join(';\n'));
 }
 

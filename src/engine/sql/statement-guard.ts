@@ -206,6 +206,12 @@ export class StatementGuard {
     return statement;
   }
 
+  /** Drops all analyses, because the tables change. */
+  forgetStatements(): void {
+    for (const allowed of Object.values(this.#allowed)) allowed.clear();
+    this.#added.clear();
+  }
+
   /** Like `check`, for a query whose `db` has further checks to make before a statement runs. */
   checkRead(db: Database, operation: string, sql: string, params: readonly SqlValue[]): void {
     this.check(this.#open(db, 'read', operation), sql, params);

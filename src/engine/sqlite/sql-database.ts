@@ -237,6 +237,29 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     this.commit();
   }
 
+  migrating(work: () => void): void {
+    this.commit();
+    const wasReady = this.#settings !== null;
+    const foreignKeys = Number(this.get('PRAGMA foreign_keys')?.['foreign_keys']);
+    // Otherwise each script would commit.
+    this.#settings = null;
+    // A step that rebuilds a parent table would delete the child rows.
+    this.exec('PRAGMA foreign_keys = OFF');
+    this.begin();
+    try {
+      work();
+    } catch (error) {
+      this.#expectSound();
+      // `OR ROLLBACK` has ended the transaction, and a savepoint begins one in that case.
+      this.exec('SAVEPOINT failed; ROLLBACK; BEGIN');
+      throw error;
+    } finally {
+      this.commit();
+      this.exec(`PRAGMA foreign_keys = ${foreignKeys}`);
+      if (wasReady) this.#readyForInterruption();
+    }
+  }
+
   growthBy(work: () => void): Growth {
     this.commit();
     const meter = this.#meter ?? new GrowthMeter(this.connection(), this);

@@ -168,6 +168,11 @@ export interface StateDatabase extends StatementDatabase {
   atomically<Result>(work: () => Result): Result;
   /** Runs `work`, and undoes all its writes. Throws what `work` throws. Only a test double may lack it. */
   inTrial?<Result>(work: () => Result): Result;
+  /**
+   * Runs `work`, which may change tables, in a transaction of its own and without foreign keys. If `work` throws, nothing
+   * has changed. It must not be interrupted. Only a test double may lack it.
+   */
+  migrating?(work: () => void): void;
   /** Like `inTrial`, and returns what the writes would have added. */
   growthBy(work: () => void): Growth;
   /** The size of tables and indexes, without free pages. */

@@ -42,6 +42,7 @@ import { serviceWork } from './work/service-work.js';
 import type { Standings } from './work/standings.js';
 import { SignatureNews } from './signature-news.js';
 import { SecondBodies } from './state/second-bodies.js';
+import { Migrator } from './state/migrator.js';
 
 /** What a start has read from the data directory. */
 export interface Recovery {
@@ -53,6 +54,7 @@ export interface Recovery {
   readonly builds: Builds;
   readonly history: RecoveredHistory;
   readonly reports: StoredReports;
+  readonly noteColumns: () => Promise<void>;
 }
 
 interface Driver {
@@ -68,7 +70,7 @@ export type Assembly = ReturnType<typeof assemble>;
 export function assemble(
   components: ReplicaComponents,
   context: ReplicaContext,
-  { recovered, backlog, standings, rollout, math, builds, history, reports }: Recovery,
+  { recovered, backlog, standings, rollout, math, builds, history, reports, noteColumns }: Recovery,
   { troubles, operations, address, report }: Driver,
 ) {
   const { init, state, service, loop, links, scheduler, sink } = context;
@@ -101,6 +103,7 @@ export function assemble(
       loop.handle({ kind: 'must-rejoin', reason: 'rolled-back', message, nowMs: loop.nowMs() }),
     onStranger: init.onStranger,
   });
+  const migrator = new Migrator(context, { ...components, rollout, noteColumns });
   const updates = { executed: 0 };
   const work = serviceWork(context, {
     troubles,
@@ -121,6 +124,7 @@ export function assemble(
     onExecuted: (result, body, isGivenUp) => {
       feed.history?.recorder.onExecuted(body, result, isGivenUp);
       updates.executed++;
+      migrator.onExecuted(body, result);
       if (result !== null) loop.handle({ kind: 'executed', result, nowMs: loop.nowMs() });
     },
   });
@@ -131,6 +135,7 @@ export function assemble(
     backlog,
     () => comparison.isHashing,
     feed.history,
+    () => !migrator.isPending,
   );
   const eventLog = new EventLog({ ...context, host: init.name });
   const eventRelay = new EventRelay({ ...context, host: init.name });
@@ -194,6 +199,7 @@ export function assemble(
     branchQuestions,
     rollout.peers,
     signatureNews,
+    migrator,
     math,
     builds,
     eventLog,
@@ -217,6 +223,6 @@ export function assemble(
     ...{ admission, work, peerConnections, disk, feed, status, comparison, notices, wholeTables },
     ...{ branchGuard, rebuilder, rejections, unsettled, losses, eventLog },
     ...{ forResubmission, storedInheritance },
-    ...{ branchReports, branchQuestions, signatureNews, secondBodies },
+    ...{ branchReports, branchQuestions, signatureNews, secondBodies, migrator },
   };
 }

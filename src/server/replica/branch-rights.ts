@@ -6,6 +6,7 @@ import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Hello, Message, MessageKind } from '../../wire/messages.js';
 import { ANONYMOUS } from '../shared/ask.js';
+import { MIGRATE } from '../../wire/forced-migration.js';
 
 /** Add a kind only if a stolen branch may send it with any content, or let `ownPartOf` remove the rest. */
 const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = {
@@ -45,7 +46,8 @@ const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = 
 export function isAllowedFromBranch(message: Message, from: Hello['role']): boolean {
   // A retry or discard of a failed update is an operator's request that travels as an update.
   const isResolution = 'operation' in message && RESOLUTIONS.has(message.operation);
-  return ALLOWED_FROM[from].has(message.kind) && !isResolution;
+  const isMigration = 'operation' in message && message.operation === MIGRATE;
+  return ALLOWED_FROM[from].has(message.kind) && !isResolution && !isMigration;
 }
 
 /** Whether the sender is a branch, its front end, or a process that is to become a branch. */

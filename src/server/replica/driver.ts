@@ -109,7 +109,6 @@ export class ReplicaDriver {
     expectRole(state);
     const history = await recoverHistory(components, init, state, recovered.snapshot);
     const rollout = await Rollout.open(components, state, effects);
-    await noteColumns();
     const builds = new Builds(components);
     await builds.onStart(() => replayedBodies(state, effects));
     const math = new MathWarnings(components);
@@ -118,8 +117,19 @@ export class ReplicaDriver {
       hasForced || effects.some(({ kind }) => kind === 'apply' || kind === 'execute'),
     );
     const reports = await readBranchReports(journal);
-    const recovery = { recovered, backlog, standings, rollout, math, builds, history, reports };
+    const recovery = {
+      recovered,
+      backlog,
+      standings,
+      rollout,
+      math,
+      builds,
+      history,
+      reports,
+      noteColumns,
+    };
     const driver = new ReplicaDriver(components, init, state, recovery);
+    if (!driver.awaitsMigration) await noteColumns();
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();
@@ -290,6 +300,11 @@ export class ReplicaDriver {
     return lostMajority(state) ?? `the primary to make it ${role}, once it has caught up`;
   }
 
+  /** Whether this start may still be refused, because the forced tables lack its migration (rule N7). */
+  get awaitsMigration(): boolean {
+    return this.#replica.migrator.isPending;
+  }
+
   /** Whether rejected records cut this replica off from the majority. */
   get isRejected(): boolean {
     return this.#replica.rejections.waitsFor !== null;
@@ -333,7 +348,9 @@ export class ReplicaDriver {
     const isSettled = this.#replica.service.settle();
     this.#stop('this replica is stopping');
     // Without a new snapshot, the next start replays the log.
-    await this.#replica.disk.finish(isSettled ? this.#replica.updates.executed : 0);
+    await this.#replica.disk.finish(
+      isSettled && !this.awaitsMigration ? this.#replica.updates.executed : 0,
+    );
     await this.#release();
   }
 

@@ -24,8 +24,12 @@ import type { Assembly } from './assembly.js';
 const DAY_MS = 24 * 3_600_000;
 
 /** Describes what a membership change or this start waits for; null if nothing. */
-export const obstacleOf = ({ state, rejections, work, feed }: Assembly): string | null =>
-  rejections.waitsFor ?? work.queue.waitsFor ?? waitsFor({ state }) ?? feed.waitsFor;
+export const obstacleOf = ({ state, rejections, work, feed, rollout }: Assembly): string | null =>
+  rejections.waitsFor ??
+  rollout.awaitedMigration ??
+  work.queue.waitsFor ??
+  waitsFor({ state }) ??
+  feed.waitsFor;
 
 /** This member's entry in `status --json`. The front end adds the lag. */
 export function replicaReport(replica: Assembly, withHash: boolean): MemberReport {

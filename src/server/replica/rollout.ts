@@ -32,9 +32,12 @@ import { upgradeRemedy, whyDefaultsDiffer, whyUnstorable } from '../shared/signa
 import { orElse } from '../../base/or-else.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import { mergedWritesOf } from '../../engine/recorded/decision.js';
+import { MIGRATE } from '../../wire/forced-migration.js';
 
 export class Rollout {
   readonly peers: PeerVersions;
+  /** Describes the migration that this replica awaits before it serves (rule N7); null if there is none. */
+  awaitedMigration: string | null = null;
   readonly #service: Service;
   readonly #state: ReplicaState;
   readonly #name: Name;
@@ -71,11 +74,18 @@ export class Rollout {
   /** Returns why a new update that this replica has validated must not enter a log yet. */
   objectionTo(body: UpdateBody): Objection | undefined {
     const { peers } = this;
+    // A forced update waits for its trial, or goes on to the primary.
+    if (this.awaitedMigration !== null && body.operation !== MIGRATE && !this.needsTrial(body))
+      return this.#migrationObjection;
     if (body.writes !== undefined) return this.#objectionToWrites(body.args, body.writes);
     if (!peers.areMixed) return undefined;
     if (!peers.isUnsure) return this.#objectionToParsed(body);
     const message = `${this.#name} does not know yet which updates the other members can execute`;
     return { code: 'UNAVAILABLE', message };
+  }
+
+  get #migrationObjection(): Objection {
+    return { code: 'UNAVAILABLE', message: `${this.#name} waits for ${this.awaitedMigration}` };
   }
 
   /** Whether the primary records this update (rules N5, N6). */
@@ -179,7 +189,8 @@ export class Rollout {
    * execute. The replica still counts for the quorum read, so one upgraded replica is enough for a fresh answer.
    */
   repliesInsteadOf(link: LinkId, query: Query, basis: AnswerBasis): Message[] | null {
-    if (!this.peers.areMixed && this.peers.own.permissions === undefined) return null;
+    const { areMixed, own } = this.peers;
+    if (!areMixed && own.permissions === undefined && this.awaitedMigration === null) return null;
     const { requestId, calls } = query;
     // Without outcomes, the front end sends each query of the group alone.
     if (calls?.some((call) => this.#objectionToQuery(link, call) !== undefined) === true)
@@ -191,6 +202,8 @@ export class Rollout {
   }
 
   #objectionToQuery(link: LinkId, query: QueryCall): Objection | undefined {
+    if (this.awaitedMigration !== null && this.#operations.has(query.operation))
+      return this.#migrationObjection;
     const unenforced = this.permissionObjectionTo(link, query);
     if (unenforced !== undefined || !this.peers.areMixed) return unenforced;
     if (query.made?.writes !== undefined) return this.#objectionToRecordedCheck(link, query);

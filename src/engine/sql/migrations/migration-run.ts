@@ -8,7 +8,7 @@ import { isMerged, MergedMigration, onlyRenameOrDrop } from '../../merged/migrat
 import { MERGED_MARK } from '../../merged/table.js';
 import type { MergedTables } from '../../merged/tables.js';
 import { quotedTextIn } from '../mistakes.js';
-import { quoted, type ServiceTables } from '../schema.js';
+import { quoted, type ServiceTables, type TableFilter } from '../schema.js';
 import {
   catalogOf,
   changesBetween,
@@ -38,8 +38,16 @@ export class MigrationRun {
   /** For other tables, the kind of the rows that a migration has put there. */
   readonly #derived = new Map<string, Ordering>();
   readonly #replicasViews: readonly string[];
+  readonly #mayUse: TableFilter;
 
-  constructor(db: StateDatabase, tables: ServiceTables, merged: MergedTables) {
+  /** In edition 3, a run may use only the forced tables, or only the others. */
+  constructor(
+    db: StateDatabase,
+    tables: ServiceTables,
+    merged: MergedTables,
+    mayUse: TableFilter = () => true,
+  ) {
+    this.#mayUse = mayUse;
     this.#db = db;
     this.#replicasViews = viewsIn(db);
     this.#mergedTables = merged;
@@ -58,12 +66,19 @@ export class MigrationRun {
     }
     this.#dropTemporaryTables();
     if (!isLast) return;
-    const view = viewsIn(this.#db).find((name) => !this.#replicasViews.includes(name));
+    const view = viewsIn(this.#db).find(
+      (name) => !REPLICAS_TABLE.test(name) && !this.#replicasViews.includes(name),
+    );
     assert(
       view === undefined,
       `it leaves the view ${view}, but a service has only tables and indexes: drop it at the end`,
     );
     for (const table of this.#mergedTables.values()) this.#merged.extend(table);
+  }
+
+  /** Runs one statement that concerns no merged table. `step` ends its version. */
+  statement(sql: string): void {
+    this.#run(sql, false);
   }
 
   /** Returns the tables that the statement has changed. */
@@ -86,7 +101,8 @@ export class MigrationRun {
       const wrong = violationOf(change, program) ?? this.#merged.follow(change, isLast);
       if (wrong !== undefined) refuse(wrong);
     }
-    if (!this.#followKinds(program, changes))
+    const touched = [...program.used, ...changes.flatMap(({ before }) => before ?? [])];
+    if (!touched.map(keyOf).every(this.#mayUse) || !this.#followKinds(program, changes))
       refuse('uses causal and forced tables in one statement, directly or through another table');
     return changes;
   }

@@ -16,18 +16,23 @@ import { migrationLiteral, proposeMigration } from './migration-proposal.js';
 import { MigrationRun } from './migration-run.js';
 import {
   meaningOf,
-  quoted,
   type ServiceTables,
   statementsIn,
+  type TableFilter,
   tablesIn,
   type TablesMade,
   tablesMadeBy,
 } from '../schema.js';
 import { respell } from '../spelling.js';
+import { renewIndexes } from './indexes.js';
+import { type LocalPart, LoggedMigrations } from './forced/logged.js';
 
 const VERBS = /^(?:create|alter|drop|insert|replace|update|delete|with) /;
 
-type Versions = Pick<ServiceInput<Schemas, Schemas>, 'name' | 'version' | 'migrations'> & {
+type Versions = Pick<
+  ServiceInput<Schemas, Schemas>,
+  'name' | 'version' | 'migrations' | 'edition' | 'editionSince' | 'foreignKeys'
+> & {
   readonly schema: Schema;
 };
 
@@ -36,21 +41,26 @@ export class Migrations {
   readonly #version: number;
   readonly #steps: ReadonlyMap<number, readonly string[]>;
   readonly #schema: string;
+  readonly #causalSchema: string;
   readonly #wanted: TablesMade;
   readonly #tables: ServiceTables;
   readonly #foreignKeys: ForeignKeys;
   readonly #merged: MergedTables;
 
+  /** Null before edition 3. */
+  readonly logged: LoggedMigrations | null;
   /** The oldest version that can be migrated. */
   readonly oldest: number;
 
   /** Throws InvariantError if a version has no migration, or a migration has a forbidden statement. */
   constructor(
-    { name, version, schema, migrations = {} }: Versions,
+    definition: Versions,
     tables: ServiceTables,
     foreignKeys: ForeignKeys,
     merged: MergedTables,
   ) {
+    const { name, version, schema, migrations = {}, edition = 1 } = definition;
+    this.#causalSchema = schema.causal ?? '';
     this.#merged = merged;
     this.#foreignKeys = foreignKeys;
     this.#service = name;
@@ -61,6 +71,7 @@ export class Migrations {
     this.#steps = new Map(
       Object.entries(migrations).map(([to, sql]) => [Number(to), statementsIn(sql)]),
     );
+    this.logged = edition < 3 ? null : new LoggedMigrations(definition, this.#steps, tables);
     this.oldest = version - this.#steps.size;
     for (let to = this.oldest + 1; to <= version; to++) {
       assert(
@@ -82,7 +93,10 @@ export class Migrations {
     db.exec(`PRAGMA user_version = ${this.#version}`);
   }
 
-  /** Throws FatalError unless the migrated tables match this version's schema, and `tryOut` can use them. */
+  /**
+   * Throws FatalError unless the migrated tables match this version's schema, and `tryOut` can use them. In edition 3, the
+   * forced tables stay as the log has left them.
+   */
   bringForward(db: StateDatabase, tryOut: () => void): void {
     const noted = notedIn(db);
     // Data without a recorded version belong to the oldest version.
@@ -112,35 +126,53 @@ export class Migrations {
     db.begin();
     upgradeRecentWrites(db);
     for (const table of this.#merged.values()) dropFrozenDefaults(db, table);
-    const run = new MigrationRun(db, this.#tables, this.#merged);
-    for (let to = written + 1; to <= this.#version; to++)
-      this.#migrating(to, () => run.step(this.#steps.get(to) ?? [], to === this.#version));
-    this.#expectTables(db, written);
+    this.#runSteps(db, written);
+    const apart = this.logged?.settle(db) ?? null;
+    const isOwn: TableFilter = (table) => apart?.has(table) !== true;
+    const schema = apart === null ? this.#schema : this.#causalSchema;
+    const wanted = apart === null ? this.#wanted : tablesMadeBy(schema);
+    this.#expectTables(db, written, tablesIn(db, isOwn).tables, wanted.tables);
     if (written < this.#version) this.#foreignKeys.expectSatisfied(db);
-    this.#renewIndexes(db);
+    renewIndexes(db, wanted.indexes, isOwn);
     // Also without a migration: a change of case needs no new version, and earlier releases kept the old spelling.
-    respell(db, this.#schema);
-    if (written < this.#version) this.#migrating(this.#version, tryOut);
+    respell(db, schema);
+    if (written < this.#version && apart === null) this.#migrating(this.#version, tryOut);
     if (noted !== this.#version) this.note(db);
     db.commit();
     this.#foreignKeys.enable(db);
+  }
+
+  #runSteps(db: StateDatabase, written: number): void {
+    const { logged } = this;
+    const since = logged?.firstVersionFor(db, written) ?? this.#version;
+    let local: LocalPart | undefined;
+    const run = new MigrationRun(
+      db,
+      this.#tables,
+      this.#merged,
+      (table) => local?.mayUse(table) ?? true,
+    );
+    for (let to = written + 1; to <= this.#version; to++) {
+      if (to > since) local ??= logged?.localPartIn(db, since);
+      const statements = local?.statementsOf(to) ?? this.#steps.get(to) ?? [];
+      this.#migrating(to, () => run.step(statements, to === this.#version));
+    }
   }
 
   #migrating(to: number, work: () => void): void {
     try {
       work();
     } catch (cause) {
-      throw new FatalError(
-        `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause)}; the data are ` +
-          'unchanged: fix the migration, then start again',
-        { cause },
-      );
+      throw failedMigration(this.#service, to, cause);
     }
   }
 
-  #expectTables(db: StateDatabase, written: number): void {
-    const there = tablesIn(db).tables;
-    const { tables: wanted } = this.#wanted;
+  #expectTables(
+    db: StateDatabase,
+    written: number,
+    there: readonly string[],
+    wanted: readonly string[],
+  ): void {
     const surplus = there.filter((table) => !wanted.includes(table));
     const missing = wanted.filter((table) => !there.includes(table));
     if (surplus.length + missing.length === 0) return;
@@ -188,20 +220,15 @@ export class Migrations {
       db.exec('ROLLBACK TO proposal; RELEASE proposal');
     }
   }
-
-  /** Creates and drops indexes to match the schema. A changed index needs no new service version. */
-  #renewIndexes(db: StateDatabase): void {
-    const there = tablesIn(db).indexes;
-    const wanted = this.#wanted.indexes;
-    for (const meaning of there.keys()) {
-      const [, , name = ''] = meaning.split(' ');
-      // The canonical form has no quotes around a plain name, which may be a keyword.
-      if (!wanted.has(meaning)) db.exec(`DROP INDEX ${name.replace(/^\w+$/, quoted)}`);
-    }
-    for (const [meaning, statement] of wanted) if (!there.has(meaning)) db.exec(statement);
-  }
 }
 
 /** Returns the version of the service that has written these data, or 0 if they record none. */
 export const notedIn = (db: StateDatabase): number =>
   db.get<{ user_version: number }>('PRAGMA user_version')?.user_version ?? 0;
+
+export const failedMigration = (service: string, version: number, cause: unknown): FatalError =>
+  new FatalError(
+    `the migration of ${service} to version ${version} failed: ${thrownText(cause)}; the data are ` +
+      'unchanged: fix the migration, then start again',
+    { cause },
+  );

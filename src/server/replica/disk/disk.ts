@@ -74,6 +74,7 @@ export class ReplicaDisk implements DriverPart {
     stored: StoredBacklog,
     isHashing: () => boolean,
     history: History | null = null,
+    maySave: () => boolean = () => true,
   ) {
     const {
       journal,
@@ -125,7 +126,7 @@ export class ReplicaDisk implements DriverPart {
         this.backlog.onSnapshotSaved();
         this.hold.onSaved(reflected);
       },
-      mayTake: () => this.#mayCopy(),
+      mayTake: () => maySave() && this.#mayCopy(),
       take: () => {
         this.#savedFailures = { count: service.failures, atMs: scheduler.monotonicMs() };
         this.#isSnapshotRequested = false;

@@ -111,7 +111,13 @@ export class ReplicaLifecycle {
   get isOfUse(): boolean {
     const { driver } = this;
     if (driver?.isBranch === true) return true;
-    return driver !== null && driver.isMember && driver.isStartGranted && !driver.isRejected;
+    return (
+      driver !== null &&
+      driver.isMember &&
+      driver.isStartGranted &&
+      !driver.isRejected &&
+      !driver.awaitsMigration
+    );
   }
 
   /** Answers the open requests and writes everything to disk, then stops. */

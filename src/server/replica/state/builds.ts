@@ -8,11 +8,12 @@ import type { Hello } from '../../../wire/messages.js';
 import type { ReplicaComponents } from '../components.js';
 import { readMetadata, writeMetadata } from '../metadata.js';
 import type { DriverPart } from '../parts.js';
+import { MIGRATE } from '../../../wire/forced-migration.js';
 
 type Init = Pick<ReplicaComponents, 'build' | 'journal' | 'scheduler' | 'sink'>;
 
 /** A body that carries its writes runs no code of the service. */
-const isCall = (body: UpdateBody): boolean => !isRecorded(body);
+const isCall = (body: UpdateBody): boolean => !isRecorded(body) && body.operation !== MIGRATE;
 
 export class Builds implements DriverPart {
   readonly #init: Init;

@@ -61,7 +61,7 @@ export class Replay {
 
   /** Migrates the state first, which equals migrating it after any of the updates. Rejects with FatalError. */
   static async open(init: ReplayInit): Promise<Replay> {
-    init.service.bringForward(init.database);
+    init.service.bringForward(init.database, true);
     await init.database.recovery?.prepare();
     return new Replay(init);
   }

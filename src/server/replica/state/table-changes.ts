@@ -23,7 +23,7 @@ export async function migrateTables(init: Init): Promise<() => Promise<void>> {
   const { database, service, sink } = init;
   const migrates = (notedIn(database) || service.oldestVersion) < service.version;
   const before = migrates ? constraintsIn(database) : null;
-  service.bringForward(database);
+  service.bringForward(database, true);
   const noteColumns = await reviewObjectColumns(init, migrates);
   for (const constraint of before === null
     ? []

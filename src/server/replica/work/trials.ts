@@ -8,7 +8,7 @@ import type { Assembly } from '../assembly.js';
 const TRIAL_MS = 50;
 
 export function runTrials({ state, service, loop, rollout, work }: Assembly): void {
-  while (!loop.isStopped && work.supervisor.isReady) {
+  while (!loop.isStopped && work.supervisor.isReady && rollout.awaitedMigration === null) {
     const bodies = nextTrial(state);
     if (bodies.length === 0) return;
     const untilMs = loop.nowMs() + TRIAL_MS;

@@ -1,0 +1,110 @@
+/**
+ * Submits this build's migration of the forced tables (rule N7). Until its outcome, a member neither serves nor saves
+ * a snapshot, so that the earlier build can start again after a refusal.
+ */
+
+import { FatalError } from '../../../base/errors.js';
+import { newSessionId } from '../../../base/session-owner.js';
+import { listed } from '../../../base/text/phrases.js';
+import { numberOf, type UpdateBody } from '../../../log/record.js';
+import type { ForcedResult } from '../../../log/results-table.js';
+import { isMember, stampToExceed, trustedTime } from '../../../replica/questions.js';
+import { nextStamp } from '../../../timestamp/stamp.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { checkArguments } from '../../../wire/arguments.js';
+import { bodyFrom } from '../../../wire/digest.js';
+import { type ForcedMigration, MIGRATE } from '../../../wire/forced-migration.js';
+import type { ReplicaComponents, ReplicaContext } from '../components.js';
+import type { DriverPart } from '../parts.js';
+import type { Rollout } from '../rollout.js';
+
+/** The answer to the request goes nowhere, because this replica executes the entry itself. */
+const NO_LINK = -1;
+const ATTEMPT_MS = 5000;
+/** A request gets a new id after this time, in case the primary rejects its stamp. */
+const RENEWAL_MS = 60_000;
+
+interface MigratorInit extends Pick<ReplicaComponents, 'service' | 'database' | 'random'> {
+  readonly rollout: Rollout;
+  /** Stores what would keep the earlier build from starting. */
+  readonly noteColumns: () => Promise<void>;
+}
+
+export class Migrator implements DriverPart {
+  readonly #context: ReplicaContext;
+  readonly #init: MigratorInit;
+  #pending: ForcedMigration | null = null;
+  #submitted: { readonly body: UpdateBody; readonly atMs: number } | null = null;
+  readonly #ownIds = new Set<string>();
+
+  constructor(context: ReplicaContext, init: MigratorInit) {
+    this.#context = context;
+    this.#init = init;
+    this.#review();
+  }
+
+  get isPending(): boolean {
+    return this.#pending !== null;
+  }
+
+  eachSecond(): void {
+    const { state, loop, scheduler } = this.#context;
+    const migration = this.#pending;
+    if (migration === null) return;
+    this.#explain();
+    if (!isMember(state) || this.#init.rollout.peers.unableToRecord.length > 0) return;
+    const [nowMs, wallMs] = [loop.nowMs(), scheduler.wallMs()];
+    if (this.#submitted === null || nowMs - this.#submitted.atMs > RENEWAL_MS)
+      this.#submitted = { body: this.#bodyOf(migration, nowMs), atMs: nowMs };
+    const { body } = this.#submitted;
+    const { session, n, stamp, operation, args, user } = body;
+    const request = {
+      ...({ kind: 'forward', session, n, stamp, operation, args, user } as const),
+      ...{ prev: VectorTimestamp.zero, answered: 0, timeoutMs: ATTEMPT_MS, wallMs, hops: 0 },
+    };
+    loop.handle({ kind: 'forward', link: NO_LINK, request, body, wallMs, nowMs });
+  }
+
+  /** Stops the replica if the cluster has refused its migration. */
+  onExecuted(body: UpdateBody, result: ForcedResult | null): void {
+    if (this.#pending === null || body.operation !== MIGRATE) return;
+    const { loop, onWriteFailure } = this.#context;
+    if (result?.kind === 'refused' && this.#ownIds.has(numberOf(body))) {
+      const { name, version } = this.#init.service;
+      const remedy = 'start the earlier version, and correct the rows or the migration';
+      const message = `the migration of ${name} to version ${version} failed: ${result.message}; the data are unchanged: ${remedy}`;
+      return loop.fail(new FatalError(message));
+    }
+    this.#review();
+    if (!this.isPending) this.#init.noteColumns().catch(onWriteFailure);
+  }
+
+  /** A branch submits nothing, and keeps serving until the entry arrives. */
+  #review(): void {
+    const { service, database } = this.#init;
+    if (this.#context.init.branch === true) return;
+    this.#pending = service.recording?.pendingMigration(database) ?? null;
+    if (this.#pending !== null) checkArguments(this.#pending);
+    this.#submitted = null;
+    this.#explain();
+  }
+
+  #explain(): void {
+    const { rollout, service } = this.#init;
+    const { unableToRecord } = rollout.peers;
+    const need =
+      unableToRecord.length > 0 ? `edition 3 at ${listed(unableToRecord)}` : 'a majority';
+    rollout.awaitedMigration =
+      this.#pending &&
+      `the migration of the forced tables to version ${service.version}, which needs ${need}`;
+  }
+
+  #bodyOf(migration: ForcedMigration, nowMs: number): UpdateBody {
+    const { state } = this.#context;
+    const stamp = nextStamp(stampToExceed(state), trustedTime(state, nowMs));
+    const session = newSessionId(this.#init.random, null);
+    const body = bodyFrom({ session, n: 1, stamp, operation: MIGRATE, user: '' }, migration);
+    this.#ownIds.add(numberOf(body));
+    return body;
+  }
+}
