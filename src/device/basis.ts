@@ -55,8 +55,9 @@ export class Basis {
     for (const done of doneAfter(state, this.#doneUpTo)) {
       const prediction = this.#ahead.has(done.n) ? [] : this.#writesOf(asSent(done));
       if (prediction.length > 0) this.#done.push(prediction);
-      if (!isSamePrediction(prediction, this.#listed?.byNumber.get(done.n) ?? []))
-        this.#listed = null;
+      const listed = this.#listed?.byNumber.get(done.n) ?? [];
+      if (listed.length !== prediction.length) this.#listed = null;
+      else if (!isSamePrediction(prediction, listed)) this.#device.queued.noteOldKeys();
       this.#doneUpTo = serialOf(done);
     }
     return true;
@@ -65,7 +66,7 @@ export class Basis {
   /** Appends to the list of the last call, unless an earlier prediction has changed. Call `follow` first. */
   predictions(): readonly Prediction[] {
     const { queued } = this.#device;
-    queued.follow();
+    queued.follow(this.#listed?.generation !== queued.generation);
     const { generation, last } = queued;
     if (this.#listed?.generation !== generation)
       this.#listed = { generation, all: [...this.#done], byNumber: new Map(), last: 0 };

@@ -462,6 +462,17 @@ describe('the edit of a row that a pending update creates', () => {
       for (const answer of answers) expect(answer).to.include('tiles');
     }));
 
+  it('shows all the time while a backlog gives its row another key', () =>
+    play({}, async (page) => {
+      await Promise.all(Array.from({ length: 300 }, () => page.call('start', { id: 'stamp' })));
+      await Promise.all(page.shownIds().map((id) => page.call('write', { id, notes: 'tiles' })));
+      const shown = page.watch('all');
+      await send(page);
+      await page.rows.agrees(shown, 'all');
+      const counts = shown.map(({ value }) => JSON.stringify(value).split('tiles').length - 1);
+      expect([...new Set(counts)]).to.deep.equal([301]);
+    })).timeout(30_000);
+
   it("leaves the page's own reading of the clock alone, although a new key has the same time", () =>
     play({}, async (page) => {
       const link = new Date(page.tab.scheduler.wallMs()).toISOString();

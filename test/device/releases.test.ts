@@ -258,11 +258,16 @@ describe('the rows on a device, after a release', function () {
     });
   }
 
-  for (const [page, cluster, row] of [
-    [1, 2, { id: 'a', n: 2 }],
-    [2, 1, { code: 'a', total: 2 }],
+  for (const [title, page, cluster, row] of [
+    [
+      'show removals and pending updates in a renamed table, to an old page',
+      1,
+      2,
+      { id: 'a', n: 2 },
+    ],
+    ['show them to a new page', 2, 1, { code: 'a', total: 2 }],
   ] as const)
-    it(`show removals and pending updates in a renamed table, to the page of version ${page}`, () =>
+    it(title, () =>
       RowScene.playIn({ service: tallyOf(cluster) }, async (rows) => {
         for (const id of 'ab') await rows.update('put', { id });
         await rows.update('add', { id: 'a' });
@@ -274,7 +279,8 @@ describe('the rows on a device, after a release', function () {
         tab.goOffline();
         await store.update('add', { ws: 'w', id: 'a' });
         expect(shown.at(-1)?.value).to.deep.equal([row]);
-      }));
+      }),
+    );
 
   it('leave the last value to a query that loses a column, beside the error', () =>
     play(async (rows) => {

@@ -271,7 +271,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
   {
     id: 'reused-name-unnoticed',
     rule: 'A44',
-    about: 'a page takes a name that is used again for the same column',
+    about: 'a page ignores which names the migrations have moved',
     wrappers: [
       wrap<typeof movedNames>('src/engine/merged/moved-names.ts', {
         nameHistoryOf: (original) => (version, migrations) => ({
@@ -281,7 +281,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
         }),
       }),
     ],
-    test: inFile('releases', 'whose name is used again, from steps'),
+    test: inFile('releases', 'show removals and pending updates in a renamed table'),
   },
   {
     id: 'old-page-drops-new-scope',

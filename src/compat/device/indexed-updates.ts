@@ -26,9 +26,9 @@ interface Open {
 /** The failed updates, the pending updates and the drafts, in this order. */
 export class OpenUpdates {
   readonly #writesOf: (update: QueuedUpdate) => Prediction;
-  readonly #isLinkable: (update: QueuedUpdate) => boolean;
+  readonly #linksOf: (update: QueuedUpdate) => readonly string[];
   #index = new RowIndex<Open>();
-  #linkable: Open[] = [];
+  #linkable: { readonly link: string; readonly open: Open }[] = [];
   #state = emptyStore();
   #mark = '';
   #n = 0;
@@ -37,14 +37,17 @@ export class OpenUpdates {
 
   constructor(
     writesOf: (update: QueuedUpdate) => Prediction,
-    isLinkable: (update: QueuedUpdate) => boolean,
+    linksOf: (update: QueuedUpdate) => readonly string[],
   ) {
     this.#writesOf = writesOf;
-    this.#isLinkable = isLinkable;
+    this.#linksOf = linksOf;
   }
 
-  get linkable(): QueuedUpdate[] {
-    return this.#linkable.filter((each) => this.#isOpen(each)).map(({ update }) => update);
+  /** Returns the updates whose provisional keys occur in a text. */
+  linkedIn(text: string): QueuedUpdate[] {
+    return this.#linkable
+      .filter(({ link, open }) => text.includes(link) && this.#isOpen(open))
+      .map(({ open }) => open.update);
   }
 
   follow(state: StoreState, drafts: Drafts): void {
@@ -82,7 +85,7 @@ export class OpenUpdates {
 
   #add(open: Open): void {
     this.#index.add(open, this.#writesOf(open.update));
-    if (this.#isLinkable(open.update)) this.#linkable.push(open);
+    for (const link of this.#linksOf(open.update)) this.#linkable.push({ link, open });
   }
 
   #isOpen({ n = Infinity }: Open): boolean {

@@ -69,10 +69,11 @@ export class NewRows {
   readonly #user: string;
   readonly #held: HeldRows;
   readonly #linkable = new WeakMap<QueuedUpdate, readonly Value[]>();
-  readonly #isLinkable = (update: QueuedUpdate): boolean =>
-    this.#linkableValuesOf(update).length > 0;
-  readonly #creators = new DoneCreators(this.#isLinkable);
-  readonly #open = new OpenUpdates((update) => this.#asCalled(update), this.#isLinkable);
+  readonly #creators = new DoneCreators((update) => this.#linkableValuesOf(update).length > 0);
+  readonly #open = new OpenUpdates(
+    (update) => this.#asCalled(update),
+    (update) => this.#linkableValuesOf(update).map(String),
+  );
 
   constructor(service: PageService, user: string, held: HeldRows) {
     this.#service = service;
@@ -96,17 +97,13 @@ export class NewRows {
       return { key, creator: creator.id, ...(mayExist && { mayExist }) };
     });
     const mentioned = new Set<Value>();
-    let text: string | undefined;
+    const text = JSON.stringify(call.args);
     for (const update of updatesOf(this.#creators.follow(state)).concat(
       recent,
-      this.#open.linkable,
+      this.#open.linkedIn(text),
     ))
       for (const value of this.#linkableValuesOf(update))
-        if (
-          (text ??= JSON.stringify(call.args)).includes(String(value)) &&
-          this.#meansRowOf(update, value)
-        )
-          mentioned.add(value);
+        if (text.includes(String(value)) && this.#meansRowOf(update, value)) mentioned.add(value);
     return [...edited, ...Array.from(mentioned, (value) => ({ key: [value] }))];
   }
 

@@ -13,6 +13,7 @@ import type { QueuedUpdate } from '../../offline/api.js';
 import type { TabContext } from '../../offline/context.js';
 import { QueueCursor } from '../../offline/log/queue-cursor.js';
 import type { TabGuard } from '../edition.js';
+import { LIMITS } from '../../base/limits.js';
 
 /** The list begins anew once it is this much longer than the queue, because it keeps done and replaced updates. */
 const SLACK = 1.25;
@@ -36,6 +37,8 @@ export class QueuedWrites {
   /** A `removeAll` without a key is under `undefined`. */
   readonly #byFirstValue = new Map<unknown, Queued[]>();
   #mayMove = false;
+  /** Done updates have other keys than the list shows. */
+  #hasOldKeys = false;
   #seen = { n: 0, assumption: '', claims: 0, changes: 0, settled: 0 };
 
   constructor(service: LocalService, context: TabContext, guard: TabGuard | undefined) {
@@ -49,25 +52,35 @@ export class QueuedWrites {
     return this.#all.at(-1)?.n ?? 0;
   }
 
-  /** Follows the store's queue and drafts. */
-  follow(): void {
+  noteOldKeys(): void {
+    this.#hasOldKeys = true;
+  }
+
+  /**
+   * Follows the store's queue and drafts. A changed key makes all groups apply the queue again. So while a backlog drains,
+   * the old keys stay until a further update, or until a caller `needsKeys` for other rows.
+   */
+  follow(needsKeys: boolean): void {
     const { state, drafts } = this.#context.journal;
     const { isAnew } = this.#cursor.advance(state);
     const { n, claims, changes, settled, pending } = state;
     const [seen, assumption] = [this.#seen, drafts.assumption(state)];
     this.#seen = { n, assumption, claims, changes, settled };
+    this.#hasOldKeys ||= this.#mayMove && settled !== seen.settled;
+    const keysMayWait =
+      !needsKeys && n === seen.n && drafts.length === 0 && pending.length > LIMITS.outboxBatch;
     if (!isAnew) this.#append();
     const continues =
       !isAnew &&
       this.#all.length <= SLACK * (pending.length + drafts.length) &&
       ((n === seen.n && assumption === seen.assumption) || this.#holdsFrom(seen.n)) &&
-      (settled === seen.settled || !this.#mayMove) &&
+      (!this.#hasOldKeys || keysMayWait) &&
       ((claims === seen.claims && changes === seen.changes) || this.#holdsForClaimed());
     if (continues) return;
     this.generation++;
     this.#all = [];
     this.#byFirstValue.clear();
-    this.#mayMove = false;
+    this.#mayMove = this.#hasOldKeys = false;
     this.#append();
   }
 
@@ -114,11 +127,13 @@ export class QueuedWrites {
 
   /** Whether the list is right for the claimed updates, whose arguments a lookup may have completed. */
   #holdsForClaimed(): boolean {
-    return claimedOf(this.#context.journal.state).every((pending) =>
-      isSamePrediction(
-        this.#predict(pending),
-        this.#all[countBelow(this.#all, pending.n, numberOf)]?.prediction,
-      ),
+    return claimedOf(this.#context.journal.state).every(
+      (pending) =>
+        this.#guard?.mayMove(pending) === true ||
+        isSamePrediction(
+          this.#predict(pending),
+          this.#all[countBelow(this.#all, pending.n, numberOf)]?.prediction,
+        ),
     );
   }
 
