@@ -7,7 +7,7 @@ import type { HearsayError } from '../../src/base/errors.js';
 import { refuse } from '../../src/base/refusal.js';
 import { ROWS } from '../../src/base/rows/rows-query.js';
 import { defineService } from '../../src/engine/contract/define.js';
-import { withKysely } from '../../src/kysely.js';
+import { keepsRows, withKysely } from '../../src/kysely.js';
 import type { Database } from '../../src/platform/ports/database.js';
 import { checkConvergence } from '../../src/testing.js';
 import { startWorld, type World } from './world.js';
@@ -31,10 +31,10 @@ const plugin: KyselyPlugin = {
 
 const UNFIT = ['barred', 'hanging', 'reordered', 'throwing'];
 
-function verdictOn(db: Database, name: string, used = plugin) {
+function verdictOn(db: Database, name: string) {
   // A wrapper hides which function is running.
   const wrapper: Database = { all: db.all.bind(db), get: db.get.bind(db), run: db.run.bind(db) };
-  const people = kysely.withPlugin(used).selectFrom('people').select('id');
+  const people = kysely.withPlugin(plugin).selectFrom('people').select('id');
   return get(wrapper, people.where('id', '>=', name).orderBy('id')) ? undefined : refuse('unknown');
 }
 
@@ -126,4 +126,40 @@ describe('an undeclared plugin in a rule or check', function () {
         user: random.below(2) === 0 ? 'al' : 'ann',
       }),
     }));
+});
+
+describe('typed statements in edition 3', function () {
+  this.timeout(30_000);
+
+  it('accept only a declared plugin, and mean the same in apply as in a query', async () => {
+    const typed = withKysely({
+      schema: { forced: 'CREATE TABLE seats (id TEXT PRIMARY KEY) WITHOUT ROWID' },
+    });
+    const seats = typed.kysely
+      .selectFrom('seats')
+      .select('id')
+      .where('id', 'in', [1 as never]);
+    const bookWith = (used: KyselyPlugin) => ({
+      ...({ about, ordering: 'forced', args: z.object({}) } as const),
+      check: (db: Database) => void typed.all(db, seats.withPlugin(used)),
+      apply(db: Database) {
+        db.run("INSERT INTO seats VALUES ('1')");
+        return typed.all(db, seats);
+      },
+    });
+    const updates = { undeclared: bookWith(plugin), declared: bookWith(keepsRows({ ...plugin })) };
+    const booking = defineService({
+      name: 'seats',
+      version: 1,
+      edition: 3,
+      schema: typed.schema,
+      queries: {},
+      updates,
+    });
+    const world = await startWorld({ service: booking, replicas: 1, frontends: 1 });
+    const ann = await world.client([], { user: 'ann' });
+    expect(await world.until(ann.update('undeclared', {}).catch(String))).to.include('keepsRows');
+    expect((await world.until(ann.update('declared', {}))).result).to.deep.equal([{ id: '1' }]);
+    await world.close();
+  });
 });
