@@ -24,7 +24,7 @@ const { tables, schema, kysely, all, get } = withKysely({
 export const service = defineService({
   name: 'task-app',
   version: 1,
-  edition: 2,
+  edition: 3,
   tables,
   schema,
   // Each user's device gets all rows of these tables. Keep private rows in other tables.
@@ -53,7 +53,7 @@ export const service = defineService({
       about: 'Add a task',
       ordering: 'causal',
       args: z.object({ id, title }),
-      // Stamps are unique, and keep the order of a device's updates. Updates that are sent together may share a `timeMs`.
+      // Stamps are unique, and keep the order of a device's updates. `timeMs` is only the device's clock.
       apply: (db, task, { user, stamp }) =>
         db.put('tasks', { ...task, author: user, added: stamp }),
     },

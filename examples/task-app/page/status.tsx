@@ -1,5 +1,18 @@
 import { useStatus, useStore } from './store.ts';
 
+/** A file with an update's arguments, so that the user can keep what they wrote. */
+function fileOf(args: object) {
+  const lines = Object.entries(args).map(
+    ([name, value]) => `${name}: ${typeof value === 'string' ? value : JSON.stringify(value)}\n`,
+  );
+  return new Blob(lines, { type: 'text/plain;charset=utf-8' });
+}
+
+function save(operation: string, args: object) {
+  const href = URL.createObjectURL(fileOf(args));
+  Object.assign(document.createElement('a'), { href, download: `${operation}.txt` }).click();
+}
+
 export function Status() {
   const { connection, pending, failed, error } = useStatus();
   const store = useStore();
@@ -19,6 +32,7 @@ export function Status() {
             <pre>{`${operation} ${JSON.stringify(args, null, 2)}`}</pre>
           </details>
           <button onClick={() => void store?.retry(id)}>Retry</button>{' '}
+          <button onClick={() => save(operation, args)}>Save the text</button>{' '}
           <button onClick={() => void store?.dismiss(id)}>Dismiss</button>
         </aside>
       ))}
