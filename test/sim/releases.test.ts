@@ -12,7 +12,7 @@ describe('the test of releases', () => {
         const { violations, plan } = await playReleases({
           seed,
           edition,
-          forced: edition < 3 && seed % 2 === 0,
+          forced: seed % 2 === 0,
         });
         expect(violations, plan).to.deep.equal([]);
       });

@@ -14,7 +14,7 @@ describe('releases of a service', () => {
         seed: 3,
         edition,
         releases,
-        forced: edition === 2,
+        forced: edition > 1,
       });
       expect([...violations, ...refusals]).to.deep.equal([]);
       expect(outcomes.filter((outcome) => outcome === 'calls done')).to.have.length.above(20);

@@ -93,6 +93,7 @@ export class Rollout {
     const earlier = this.#ledger.buildAt(site.name);
     try {
       await this.#start(site, build);
+      await this.#awaitMigration(site);
       return true;
     } catch (error) {
       if (!(error instanceof FatalError)) throw error;
@@ -100,6 +101,18 @@ export class Rollout {
       await this.#start(site, earlier);
       return false;
     }
+  }
+
+  /** Throws FatalError if the forced log refuses this start's migration (rule N7). Calls continue meanwhile. */
+  async #awaitMigration(site: ReplicaHost): Promise<void> {
+    const world = this.#world;
+    if (site.driver?.awaitsMigration === true) this.#callers.fire();
+    while (site.driver?.awaitsMigration === true) await world.pause(CALL_MS);
+    const index = world.halted.findIndex((text) =>
+      text.startsWith(`${site.name}: the migration of`),
+    );
+    if (index >= 0)
+      throw new FatalError(world.halted.splice(index, 1).join().replace(`${site.name}: `, ''));
   }
 
   #start(site: ReplicaHost, build: Build): Promise<void> {
