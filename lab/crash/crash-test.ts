@@ -8,16 +8,21 @@ import { SeededRandom } from '../../src/base/random.js';
 import { CRASHES } from './disk.js';
 import { type PlantedFault, Product } from './product.js';
 import { compileRecorder } from './recording.js';
-import { branch, loneMember, memberOfThree, migratingMember } from './replica-subjects.js';
+import {
+  branch,
+  loneMember,
+  memberOfThree,
+  migratingMember,
+  recordingMember,
+} from './replica-subjects.js';
 import { type Counts, type Finding, Search } from './search.js';
 import { offlineStore, onlineStore } from './store-subjects.js';
 import type { Subject } from './subject.js';
 
 export const SUBJECTS: readonly Subject[] = [
-  ...[loneMember, memberOfThree, branch, migratingMember].flatMap((subjectWith) => [
-    subjectWith('memory'),
-    subjectWith('disk'),
-  ]),
+  ...[loneMember, memberOfThree, branch, migratingMember, recordingMember].flatMap(
+    (subjectWith) => [subjectWith('memory'), subjectWith('disk')],
+  ),
   ...[onlineStore(), offlineStore(false), offlineStore(true)],
 ];
 

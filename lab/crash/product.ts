@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { assert } from '../../src/base/assert.js';
-import { serviceText } from './services.js';
+import { serviceText, type Version, VERSIONS } from './services.js';
 
 /** Each fault replaces a text in the command's bundle. The test must find all of them. */
 export const PLANTED_FAULTS = {
@@ -59,12 +59,11 @@ export class Product {
     this.command = join(copy, 'dist/src/program/main.js');
     this.tillLibrary = join(folder, 'till.mjs');
     writeFileSync(this.tillLibrary, TILL_LIBRARY);
-    for (const version of [1, 2] as const)
-      writeFileSync(this.service(version), serviceText(version));
+    for (const version of VERSIONS) writeFileSync(this.service(version), serviceText(version));
     if (fault !== null) plant(join(copy, 'dist/src/program'), fault);
   }
 
-  service(version: 1 | 2): string {
+  service(version: Version): string {
     return join(this.#folder, `service-${version}.mjs`);
   }
 }

@@ -96,6 +96,16 @@ export const migratingMember = (state: State): Subject => ({
   ],
 });
 
+/** A lone member of edition 3, whose forced tables migrate through the log (rule N7). */
+export const recordingMember = (state: State): Subject => ({
+  name: `forced-migration-${state}`,
+  weight: 1,
+  phases: [
+    alone('version 3', { state, service: ownService(3) }, (stage) => sellBoth(stage, 60)),
+    alone('migration', { state, service: ownService(4) }, sellAndStop),
+  ],
+});
+
 /** All three members crash at the same moment. Peers that ran on would be ahead of the subject's recorded past. */
 export function memberOfThree(state: State): Subject {
   const setup = { state, service: KV };

@@ -2,6 +2,10 @@
 
 export type SaleKind = 'small' | 'large' | 'forced';
 
+/** Versions 1 and 2 have edition 2. Versions 3 and 4 have edition 3, and begin with new data. */
+export const VERSIONS = [1, 2, 3, 4] as const;
+export type Version = (typeof VERSIONS)[number];
+
 export interface Call {
   readonly route: string;
   readonly args: object;
@@ -9,7 +13,7 @@ export interface Call {
 
 export interface SalesService {
   /** `kv`, or the version of the test's own service. */
-  readonly name: 'kv' | 1 | 2;
+  readonly name: 'kv' | Version;
   sell(kind: SaleKind, id: string): Call;
   /** Returns the `id` and `times` of each sale. */
   readonly list: Call;
@@ -35,7 +39,7 @@ export const KV: SalesService = {
   },
 };
 
-export const ownService = (name: 1 | 2): SalesService => ({
+export const ownService = (name: Version): SalesService => ({
   name,
   sell: (kind, id) => ({
     route: kind === 'forced' ? 'update/order' : 'update/sell',
@@ -44,8 +48,29 @@ export const ownService = (name: 1 | 2): SalesService => ({
   list: { route: 'query/sales', args: { shop: 'a' } },
 });
 
+/** Version 4 divides the stored counts by 10. So `times` also shows a migration that ran twice, or at another position. */
+const recordingText = (
+  version: Version,
+  unit = version === 3 ? 10 : 1,
+): string => `import { defineService } from 'hearsay';
+import { z } from 'zod';
+const args = z.object({ id: z.string(), padding: z.string() });
+const [sales, index] = ${version === 3 ? "['sales', '']" : "['sold', 'CREATE UNIQUE INDEX once ON orders (id, count)']"};
+export default defineService({
+  name: 'sales', version: ${version}, edition: 3,
+  ${version === 3 ? '' : "migrations: { 4: 'ALTER TABLE sales RENAME TO sold; UPDATE orders SET count = count / 10; ' + index },"}
+  tables: { [sales]: { key: { id: z.string() }, counters: ['times'] } },
+  schema: { forced: 'CREATE TABLE orders (id TEXT PRIMARY KEY, count INTEGER) WITHOUT ROWID; ' + index },
+  queries: { sales: { about: 'Lists', args: z.object({ shop: z.string() }), run: (db) => db.all('SELECT id, count / ${unit} AS times FROM orders UNION ALL SELECT id, times FROM ' + sales) } },
+  updates: {
+    sell: { about: 'Sells', ordering: 'causal', args, apply(db, { id }) { db.put(sales, { id }); db.add(sales, { id }, { times: 1 }); } },
+    order: { about: 'Orders', ordering: 'forced', args, apply: (db, { id }) => db.run('INSERT INTO orders VALUES (?, ${unit}) ON CONFLICT DO UPDATE SET count = count + ${unit}', [id]) },
+  },
+});
+`;
+
 /** `times` shows an update that took effect twice, and the migration of version 2 fails if it runs twice. */
-export const serviceText = (version: 1 | 2): string => `import { defineService } from 'hearsay';
+const callingText = (version: Version): string => `import { defineService } from 'hearsay';
 import { z } from 'zod';
 const [shop, id, padding] = [z.string(), z.string(), z.string()];
 const sale = (ordering) => ({
@@ -65,3 +90,6 @@ export default defineService({
   updates: { sell: sale('causal'), order: sale('forced') },
 });
 `;
+
+export const serviceText = (version: Version): string =>
+  version <= 2 ? callingText(version) : recordingText(version);
