@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { defineService } from '../../src/engine/contract/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 
 /** Returns the first job of a forced update, with an index that lists the later job first. */
 async function firstJob(edition: 2 | 3, source: string) {
@@ -18,7 +19,7 @@ async function firstJob(edition: 2 | 3, source: string) {
       },
     },
   });
-  const database = await openSqlDatabase({ edition });
+  const database: StateDatabase = await openSqlDatabase({ edition });
   const warnings: string[] = [];
   database.onMistake = (warning) => void warnings.push(warning);
   service.createTables(database);

@@ -26,6 +26,7 @@ import { PERMISSION_MUTANTS } from './permission-mutants.js';
 import { REPLICA_MUTANTS } from './replica-mutants.js';
 import { REQUEST_MUTANTS } from './request-mutants.js';
 import { SAFEGUARD_MUTANTS } from './safeguard-mutants.js';
+import { RECORDING_MUTANTS } from './recording-mutants.js';
 import { TABLE_MUTANTS } from './table-mutants.js';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -46,6 +47,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...IDENTITY_MUTANTS,
   ...SAFEGUARD_MUTANTS,
   ...TABLE_MUTANTS,
+  ...RECORDING_MUTANTS,
   ...CHECKPOINT_MUTANTS,
   ...BACKLOG_MUTANTS,
   ...BURST_MUTANTS,

@@ -37,6 +37,14 @@ describe('the test of releases', () => {
     );
   });
 
+  it('holds the strict rule through second bodies, renames and new columns', async function () {
+    this.timeout(300_000);
+    for (let seed = 11; seed <= 30; seed++) {
+      const { violations, plan } = await playReleases({ seed, edition: 3, forced: seed % 2 === 0 });
+      expect(violations, plan).to.deep.equal([]);
+    }
+  });
+
   it('plays a seed alike each time', async () => {
     const play = () => playReleases({ seed: 1, edition: 2, forced: true, trace: true });
     expect(await play()).to.deep.equal(await play());

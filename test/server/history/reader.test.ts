@@ -146,6 +146,6 @@ describe('a consumer', () => {
 
   it('is told to upgrade for a newer format', () => {
     expect(() => readCursor(`0.${btoa('[2]')}`)).to.throw('format 2');
-    expect(() => decodeAs(anything, pack([[], [], 2, null]))).to.throw('format 2');
+    expect(() => decodeAs(anything, pack([[], [], 3, null]))).to.throw('format 3');
   });
 });
