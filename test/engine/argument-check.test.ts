@@ -31,7 +31,7 @@ describe('the rejection of an argument', () => {
     ],
     [z.iso.date(), '1.2.', 'x must be a date as YYYY-MM-DD, not "1.2."'],
     [z.coerce.date(), 'soon', 'x must be a valid date, not "soon"'],
-    [z.coerce.date().min(0), -1, 'x must be 1 Jan 1970, 00:00 UTC or later, not -1'],
+    [z.coerce.date().min(0), -1, 'x must be 1970-01-01T00:00:00.000Z or later, not -1'],
     [z.ulid(), 'a', 'x must be text in the format ulid, not "a"'],
     [z.string().regex(/^\d+$/), 'a', 'x must match /^\\d+$/, not "a"'],
     [z.string().startsWith('#'), 'a', 'x must begin with "#", not "a"'],

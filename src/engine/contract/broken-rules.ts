@@ -2,6 +2,7 @@
 
 import type { z } from 'zod';
 import { counted } from '../../base/text/phrases.js';
+import { isoTimeOf } from '../environment/update-time.js';
 import { allowedBy, formatWords, oneOfWords, type Shape } from './argument-shapes.js';
 
 export type Issue = z.core.$ZodIssue;
@@ -66,7 +67,7 @@ function boundRule(
   const bound = Number(isLow ? issue.minimum : issue.maximum);
   const inclusive = issue.exact === true ? 'exactly' : isLow ? 'at least' : 'at most';
   const relation = issue.inclusive === false ? (isLow ? 'more than' : 'less than') : inclusive;
-  if (issue.origin === 'date') return `be ${utcText(bound)} UTC or ${isLow ? 'later' : 'earlier'}`;
+  if (issue.origin === 'date') return `be ${isoTimeOf(bound)} or ${isLow ? 'later' : 'earlier'}`;
   if (issue.origin === 'array' || issue.origin === 'set')
     return `have ${relation} ${counted(bound, 'item')}`;
   if (issue.origin === 'string') {
@@ -80,13 +81,6 @@ function boundRule(
   const isImplied = Math.abs(bound) >= Number.MAX_SAFE_INTEGER;
   return `be ${allowedBy(shape)}${isImplied ? ` and ${relation} ${bound}` : ''}`;
 }
-
-const utcText = (ms: number): string =>
-  new Intl.DateTimeFormat('en-GB', {
-    dateStyle: 'medium',
-    timeStyle: 'short',
-    timeZone: 'UTC',
-  }).format(ms);
 
 function formatRule(issue: z.core.$ZodStringFormatIssues): string {
   switch (issue.format) {

@@ -25,6 +25,8 @@ interface Globals {
 
 const SYSTEM: Globals = { date: Date, random: Math.random };
 
+export const isoTimeOf = (ms: number): string => new SYSTEM.date(ms).toISOString();
+
 let pin: Pin | null = null;
 /** What the outermost pin has replaced. */
 let replaced: Globals | null = null;
@@ -119,11 +121,7 @@ export const isRealReading = (value: unknown): boolean =>
 /** Returns how the real time begins as a number of seconds or milliseconds, in base 36, and as an ISO time. */
 export function presentAsText(): string[] {
   const ms = SYSTEM.date.now();
-  return [
-    String(ms).slice(0, 7),
-    ms.toString(36).slice(0, 5),
-    new SYSTEM.date(ms).toISOString().slice(0, 16),
-  ];
+  return [String(ms).slice(0, 7), ms.toString(36).slice(0, 5), isoTimeOf(ms).slice(0, 16)];
 }
 
 /** 52 bits: a double holds them exactly. */
