@@ -125,6 +125,11 @@ function Waiting() {
   ));
 }
 
+function saveText(text) {
+  const href = URL.createObjectURL(new Blob([text], { type: 'text/plain;charset=utf-8' }));
+  Object.assign(document.createElement('a'), { href, download: 'task.txt' }).click();
+}
+
 function Failures() {
   const store = useStore();
   return useStatus().failed.map(({ id, operation, args, outcome, message }) => (
@@ -133,6 +138,7 @@ function Failures() {
         <Described operation={operation} args={args} /> {outcome === 'refused' ? 'failed' : 'may have failed'}: {message}
       </span>
       {outcome === 'refused' && <button onClick={() => store.retry(id)}>Retry</button>}
+      {(args.note ?? args.title) && <button onClick={() => saveText(args.note ?? args.title)}>Save the text</button>}
       <button onClick={() => store.dismiss(id)}>Dismiss</button>
     </p>
   ));

@@ -71,9 +71,10 @@ const accountOf = (db, name) =>
 
 export const service = defineService({
   name: 'board',
-  version: 2,
-  migrations: { 2: '' },
-  edition: 2,
+  version: 3,
+  migrations: { 2: '', 3: '' },
+  edition: 3,
+  editionSince: 3,
   tables,
   schema,
   // A member's device holds all tasks of a board, and runs these queries and the causal updates itself.
@@ -153,7 +154,7 @@ export const service = defineService({
       about: 'Add a task',
       ordering: 'causal',
       args: z.object({ board: BOARD, title: TITLE }),
-      // Stamps keep the order of a device's updates. Updates that are sent together may share a `timeMs`.
+      // Stamps keep the order of a device's updates. `timeMs` is only the device's clock.
       apply: (db, task, { id, user, stamp }) => db.put('tasks', { ...task, id, author: user, created: stamp }),
     },
     editTask: {
@@ -172,7 +173,8 @@ export const service = defineService({
       about: 'Like a task',
       ordering: 'causal',
       args: z.object(TASK),
-      apply: (db, task) => db.add('tasks', task, { likes: 1 }),
+      // Nobody needs to hear that a removed task has missed a like.
+      apply: (db, task) => db.add('tasks', task, { likes: 1 }, { ifMissing: 'skip' }),
     },
     removeTask: {
       about: 'Remove a task',

@@ -52,6 +52,7 @@ const CAPABILITIES = {
     branchReports: '0.4.0', // K11, K12
     storedAtReplicas: '0.4.0', // A6
     madeBodies: 'next', // A24
+    callTimes: 'next', // N8
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

@@ -53,6 +53,8 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
   const update = kind === 'client-update' ? request : null;
   if ((kind === 'get-time' || update?.isStored === true) && lacks('storedUpdates'))
     return refuse('send stored updates');
+  if (update?.calledAtMs !== undefined && lacks('callTimes'))
+    return refuse('send updates of edition 3');
   if (update?.durability === 'two-zones' && lacks('durability')) return refuse('use minZones');
   if (kind === 'set-credential' && lacks('credentials')) return refuse('enrol or revoke a branch');
   if (kind === 'get-changes' && lacks('history')) return refuse('read changes');

@@ -57,3 +57,13 @@ export const lacksSql = ({ code, message }: Failure): boolean =>
 export const lacksOperation = ({ code, message }: Failure): boolean =>
   code === 'INVALID' &&
   / has no (query|update) | takes no argument| must be | needs /.test(message);
+
+/** The primary declines a forced update with this, and the front end then confirms the miss (rule N9). */
+export const PRIMARY_LACKS_ROW = 'the primary lacks a row that the update edits';
+
+/** The cluster would run the update with another time than its device has shown (rule N8). */
+export const AWAITS_EDITION_3 = {
+  code: 'VERSION',
+  message:
+    'the update comes from a page of edition 3, and waits until the front end and all replicas run that edition',
+} as const;

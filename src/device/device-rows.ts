@@ -5,6 +5,7 @@ import type { Service } from '../engine/contract/define.js';
 import type { RowKey } from '../engine/merged/table.js';
 import type { OnDevice } from '../offline/api.js';
 import type { DeviceHost, DeviceRows, LiveQuery } from '../offline/stored-rows.js';
+import type { StoredCall } from '../offline/log/state.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { Arguments } from '../wire/arguments.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
@@ -44,7 +45,7 @@ class TabRows implements DeviceRows {
   /** The open groups without a holder, oldest first. */
   readonly #lingering = new Set<Open>();
   readonly #visits: Visits;
-  readonly #guard: TabGuard | undefined;
+  readonly #guard: TabGuard;
   /** Each subscribes a local query at the cluster while the device cannot answer that query. */
   readonly #fallbacks = new Set<() => void>();
   /** The subscribed queries that have met other tables at the cluster. */
@@ -56,7 +57,7 @@ class TabRows implements DeviceRows {
   constructor(host: DeviceHost, service: LocalService, load: () => Promise<SqlJs>) {
     const storage = new RowStorage(host);
     const eviction = new Eviction(host.context, storage);
-    this.#guard = service.edition.guardOf?.({
+    this.#guard = service.edition.guardOf({
       service,
       context: host.context,
       covers: (table, key) => [...this.#open.values()].some(({ held }) => held.covers(table, key)),
@@ -112,15 +113,15 @@ class TabRows implements DeviceRows {
     };
   }
 
-  complete(operation: string, args: Arguments): Arguments {
+  complete(operation: string, args: Arguments): StoredCall {
     const { service, context } = this.#device;
-    return service.complete({ operation, args, timeMs: context.scheduler.wallMs() }, context);
+    return service.complete(operation, args, context);
   }
 
   advance(): void {
     for (const { held } of this.#open.values()) held.advance();
     for (const follow of this.#fallbacks) follow();
-    this.#guard?.advance();
+    this.#guard.advance();
     this.updates.advance();
     this.#visits.advance();
     this.#device.eviction.advance();
@@ -137,7 +138,7 @@ class TabRows implements DeviceRows {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#guard?.close();
+    this.#guard.close();
     this.#visits.close();
     for (const open of this.#open.values()) this.#close(open);
     await Promise.all([...this.#closing, this.#device.eviction.close()]);

@@ -13,11 +13,12 @@ import type { Prediction, Recording } from './prediction/prediction.js';
 import type { Gap, OwnRun } from './row-gaps.js';
 
 export interface DeviceEdition {
+  /** For an update without fixed inputs. */
   inputsOf(update: LocalUpdate): UpdateInputs;
-  /** Absent if the cluster refuses the edit of a missing row. */
-  guardOf?(tab: GuardedTab): TabGuard;
-  /** Whether the cluster's answer may show in place of a run that has read dropped names. If absent, it never does. */
-  canStandIn?(answer: unknown, run: OwnRun, gaps: readonly Gap[]): boolean;
+  /** Guards the updates without fixed inputs. A store of edition 3 may still hold some. */
+  guardOf(tab: GuardedTab): TabGuard;
+  /** Whether the cluster's answer may show in place of a run that has read dropped names. */
+  canStandIn(answer: unknown, run: OwnRun, gaps: readonly Gap[]): boolean;
 }
 
 /** Chooses the time, the random numbers and the defaults with which one operation runs on a device. */

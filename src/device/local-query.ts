@@ -128,7 +128,7 @@ export class LocalQuery {
     const { copy, statements, value: own } = run;
     const selections = Array.from(statements.keys(), (sql) => copy.db.columnsOf(sql));
     this.#judged = { value, gaps };
-    this.#accepted = this.#service.edition.canStandIn?.(value, { value: own, selections }, moved)
+    this.#accepted = this.#service.edition.canStandIn(value, { value: own, selections }, moved)
       ? value
       : undefined;
     return this.#accepted !== undefined;

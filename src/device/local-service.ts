@@ -26,6 +26,8 @@ import type { Stamp } from '../timestamp/stamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { GroupSchema } from './group-schema.js';
 import { Group, partNamesIn, scopeNameOf } from './group.js';
+import type { StoredCall } from '../offline/log/state.js';
+import { FixedInputs } from './prediction/fixed-inputs.js';
 import { LocalUpdate } from './prediction/local-update.js';
 import { NO_WRITES, type Recording } from './prediction/prediction.js';
 import type { ScopedQuery, ScopeGuard } from './scope-guard.js';
@@ -42,7 +44,8 @@ export interface LocalCall extends ScopedQuery {
 }
 
 export class LocalService {
-  readonly edition: DeviceEdition = GUESSES;
+  readonly edition: DeviceEdition;
+  readonly #isEdition3: boolean;
   /** The tables that a scope lists. */
   readonly heldTables: readonly string[];
   readonly #scopes: ReadonlyMap<string, Scope>;
@@ -52,7 +55,8 @@ export class LocalService {
   readonly #schemas = new Map<string, GroupSchema>();
   readonly #checks = new Map<string, ArgumentCheck>();
   readonly #updates = new Map<string, LocalUpdate>();
-  readonly #inputs = new Map<LocalUpdate, UpdateInputs>();
+  readonly #guessed = new Map<LocalUpdate, UpdateInputs>();
+  readonly #fixed = new Map<LocalUpdate, UpdateInputs>();
   /** By the arguments of each update, and then by its id and stamp. */
   readonly #predictions = new WeakMap<Arguments, Map<string, Recording>>();
   readonly #asCalled = new WeakMap<QueuedUpdate, Recording>();
@@ -63,6 +67,8 @@ export class LocalService {
     const definition = service?.scopes?.definition as ServiceInput<Schemas, Schemas> | undefined;
     if (definition === undefined) throw noScopes();
     this.#definition = definition;
+    this.#isEdition3 = (definition.edition ?? 1) >= 3;
+    this.edition = this.#isEdition3 ? { ...GUESSES, canStandIn: () => false } : GUESSES;
     try {
       this.#tables = mergedTablesOf(definition.tables ?? {}, {});
       this.#scopes = scopesOf(definition, this.#tables);
@@ -154,10 +160,11 @@ export class LocalService {
     if (local === null || (local.hasLookup && args === undefined)) return NO_WRITES;
     const given = args ?? update.args;
     const known = this.#predictions.get(given) ?? new Map<string, Recording>();
-    // The id of a draft can still change.
-    const key = `${update.id} ${stamp?.physicalMs} ${stamp?.logical}`;
+    // The id and time of a draft can still change.
+    const key = `${update.id} ${update.timeMs} ${stamp?.physicalMs} ${stamp?.logical}`;
     const recording =
-      known.get(key) ?? this.#inputsOf(local).predict({ ...update, args: given }, user, stamp);
+      known.get(key) ??
+      this.#inputsOf(local, update).predict({ ...update, args: given }, user, stamp);
     // A waiting update gets a new stamp at each attempt.
     if (known.size > PREDICTIONS_KEPT && !known.has(key))
       known.delete([...known.keys()].at(-1) ?? '');
@@ -176,15 +183,28 @@ export class LocalService {
     return this.#objections.get(update.args);
   }
 
-  /** Returns the arguments of a new update, with the values that make its writes final. */
-  complete(call: Omit<QueuedUpdate, 'id'>, context: TabContext): Arguments {
-    const local = this.#updateOf(call.operation);
-    return local === null ? call.args : this.#inputsOf(local).complete(call, context);
+  /** Returns a new call, with the values that make its writes final. */
+  complete(operation: string, args: Arguments, context: TabContext): StoredCall {
+    const { state, drafts } = context.journal;
+    const [local, wallMs] = [this.#updateOf(operation), context.scheduler.wallMs()];
+    // Replicas run a logged call at its write time.
+    const logsCall =
+      local !== null && 'logs' in local.definition && local.definition.logs === 'call';
+    const call: StoredCall =
+      this.#isEdition3 && !logsCall
+        ? { operation, args, timeMs: drafts.nextTimeMs(state, wallMs), isFixed: true }
+        : { operation, args, timeMs: wallMs };
+    return local === null
+      ? call
+      : { ...call, args: this.#inputsOf(local, call).complete(call, context) };
   }
 
-  #inputsOf(local: LocalUpdate): UpdateInputs {
-    const inputs = this.#inputs.get(local) ?? this.edition.inputsOf(local);
-    this.#inputs.set(local, inputs);
+  /** An update keeps the rules of the page that has queued it. */
+  #inputsOf(local: LocalUpdate, { isFixed }: StoredCall): UpdateInputs {
+    const known = isFixed ? this.#fixed : this.#guessed;
+    const inputs =
+      known.get(local) ?? (isFixed ? new FixedInputs(local) : this.edition.inputsOf(local));
+    known.set(local, inputs);
     return inputs;
   }
 

@@ -101,7 +101,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   }
 
   /** Returns the decisions of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */
-  tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): string[] {
+  tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): (string | null)[] {
     const { service, database, supervisor } = this;
     return tryForced({ service, database, supervisor, troubles: this.#troubles }, bodies, isTimeUp);
   }

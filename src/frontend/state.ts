@@ -3,6 +3,7 @@
  * travel with each request as `prev`, so a client may move to another front end at any time.
  */
 
+import type { TrialTerms } from '../log/record.js';
 import { FollowedRequests } from '../base/followed-requests.js';
 import type { MemberId, Name, SessionId } from '../base/ids.js';
 import { TimeSlots } from '../base/collections/time-slots.js';
@@ -154,8 +155,9 @@ export type MadeUpdate = ClientUpdate &
     readonly rejection?: Rejection;
     /** The digest of the made body, if the update has a check and may be a retry. */
     readonly digest?: string;
-    /** The check only asks whether the update has executed. */
+    /** The check only asks whether the update has executed, and whether its rows exist. */
     readonly isProbed?: boolean;
+    readonly trial?: TrialTerms;
     /** The call has an idempotency key, so its first attempt here may be a retry. */
     readonly hasKey?: boolean;
   };

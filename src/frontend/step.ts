@@ -28,6 +28,7 @@ import {
   onForcedDeclined,
   onForcedHeld,
   tickForced,
+  endForMiss,
 } from './updates/on-forced.js';
 import { forgetAbsent, onConfiguration } from './on-configuration.js';
 import {
@@ -39,6 +40,7 @@ import {
   startQuery,
   tickQuery,
   advanceQuery,
+  confirmMiss,
 } from './queries/on-query.js';
 import { advanceUpdate, onAcknowledged, onUpdateDeclined } from './updates/on-update.js';
 import { sendGathered } from './updates/start-update.js';
@@ -316,8 +318,11 @@ function onAnswerToPending(
       return;
     case 'declined':
       if (pending.kind === 'update') onUpdateDeclined(turn, pending, replica, message);
-      else if (pending.kind === 'forced') onForcedDeclined(turn, pending, replica, message);
-      else onQueryDeclined(turn, pending, replica, message);
+      else if (pending.kind === 'forced') {
+        const request = endForMiss(turn, pending, message);
+        if (request === null) onForcedDeclined(turn, pending, replica, message);
+        else confirmMiss(turn, { ...pending, request }, 'forced');
+      } else onQueryDeclined(turn, pending, replica, message);
       return;
     default:
       unreachable(message);

@@ -32,6 +32,16 @@ export interface UpdateBody extends UpdateId {
   readonly writes?: string | undefined;
   /** What a forced `apply` has written and returned at the primary (rule N6). The digest does not cover it. */
   readonly decision?: string | undefined;
+  /** Only on a forced update's way to the primary. No log stores it. */
+  readonly trial?: TrialTerms | undefined;
+}
+
+/** What a front end of edition 3 asks of the primary's trial. */
+export interface TrialTerms {
+  /** The time of the call (rule N8). Absent for an update that was queued without it. */
+  readonly calledAtMs?: number | undefined;
+  /** The update's dependencies include a quorum read, so a missing row refuses the update (rule N9). */
+  readonly isAfterRead?: boolean | undefined;
 }
 
 /** Whether replicas execute this update without service code (rule N1). */

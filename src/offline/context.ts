@@ -1,6 +1,7 @@
 /** What the sender and the watches of one tab share. */
 
 import type { OperationDescription } from '../base/operation-description.js';
+import type { Random } from '../base/random.js';
 import type { ClientOptions } from '../client/api.js';
 import type { Past } from '../timestamp/past.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
@@ -11,6 +12,7 @@ import { type CachedAnswer, type Pending, plainPast, type Seen } from './log/sta
 
 export interface TabContext {
   readonly scheduler: Scheduler;
+  readonly random: Random;
   readonly journal: StoreLog;
   readonly link: StoreLink;
   readonly options: Required<ClientOptions>;

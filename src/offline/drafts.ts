@@ -4,7 +4,14 @@
  */
 
 import type { QueuedUpdate } from './api.js';
-import { type Entry, type EntryOf, frozen, type Pending, type StoreState } from './log/state.js';
+import {
+  callIn,
+  type Entry,
+  type EntryOf,
+  frozen,
+  type Pending,
+  type StoreState,
+} from './log/state.js';
 
 type QueueEntry = EntryOf<'queue'>;
 
@@ -17,6 +24,12 @@ export class Drafts {
 
   get length(): number {
     return this.#entries.length;
+  }
+
+  /** Returns the time for a call with fixed inputs. These times ascend strictly, so that each is fit for a key (rule N8). */
+  nextTimeMs({ calledAtMs }: StoreState, wallMs: number): number {
+    const draftedAtMs = this.#entries.findLast(({ isFixed }) => isFixed)?.timeMs ?? 0;
+    return Math.max(Math.floor(wallMs), calledAtMs + 1, draftedAtMs + 1);
   }
 
   add(entry: QueueEntry): void {
@@ -48,10 +61,7 @@ export class Drafts {
 
   #updateOf(entry: QueueEntry, id: string): QueuedUpdate {
     let update = this.#updates.get(entry);
-    if (update?.id !== id) {
-      const { operation, args, timeMs } = entry;
-      this.#updates.set(entry, (update = frozen({ id, operation, args, timeMs })));
-    }
+    if (update?.id !== id) this.#updates.set(entry, (update = frozen({ id, ...callIn(entry) })));
     return update;
   }
 }

@@ -39,7 +39,7 @@ import { Readables } from './readables.js';
 import { LossCheck } from './sending/loss-check.js';
 import { followsLaterUpdate, hasLostItsBasis } from './log/retry.js';
 import { Sender } from './sending/sender.js';
-import { type EntryOf, numberIn, type Pending, sizeOf } from './log/state.js';
+import { type EntryOf, numberIn, type Pending, sizeOf, type StoredCall } from './log/state.js';
 import {
   clearRows,
   type DeviceHost,
@@ -160,6 +160,7 @@ export class OfflineStore implements Store {
       isWatched,
       awaitsLossCheck: () => this.#lossCheck.isDue,
       scheduler: components.scheduler,
+      random: components.random,
       journal,
       link,
       options: settings,
@@ -239,7 +240,11 @@ export class OfflineStore implements Store {
     const { scheduler, journal } = this.#context;
     const { dependsOn = null, edits, replaces } = options;
     const checked = argumentsOf(operation, given);
-    const completed = this.#rows?.complete(operation, checked) ?? checked;
+    const { args: completed, ...inputs }: StoredCall = this.#rows?.complete(operation, checked) ?? {
+      operation,
+      args: checked,
+      timeMs: scheduler.wallMs(),
+    };
     // If the generated values exceed a limit, the front end fills them in.
     const args =
       completed === checked ? checked : orElse(() => argumentsOf(operation, completed), checked);
@@ -252,20 +257,17 @@ export class OfflineStore implements Store {
     this.#storing.updates++;
     this.#storing.bytes += bytes;
     try {
-      const timeMs = scheduler.wallMs();
       const { state, drafts } = journal;
       const call = {
         id: `${state.session}:${state.n + drafts.length + 1}`,
-        operation,
+        ...inputs,
         args,
-        timeMs,
       };
-      const newKeys = this.#rows?.updates.guard?.keysNeededBy(call) ?? [];
+      const newKeys = call.isFixed ? [] : (this.#rows?.updates.guard.keysNeededBy(call) ?? []);
       const stored = journal.append({
         kind: 'queue',
-        operation,
+        ...inputs,
         args,
-        timeMs,
         dependsOn,
         ...(dependsOn !== null &&
           isOldFailure(state, successorOf(state, dependsOn)) && { dependsOnFailure: true }),
@@ -307,8 +309,8 @@ export class OfflineStore implements Store {
     this.#expectOpen();
     const { journal } = this.#context;
     if (hasLostItsBasis(journal.state, id)) return null;
-    const creates = this.#rows?.updates.guard?.creates;
-    const goesLast = creates !== undefined && followsLaterUpdate(journal.state, id, creates);
+    const judge = this.#rows?.updates;
+    const goesLast = judge !== undefined && followsLaterUpdate(journal.state, id, judge);
     const applied = await journal.append({
       kind: 'retry',
       id,

@@ -1,5 +1,6 @@
 /** Where a store keeps the rows of scopes, and what it needs of `hearsay/device` (rule A42). */
 
+import type { StoredCall } from './log/state.js';
 import type { HearsayError } from '../base/errors.js';
 import type { SharedLog } from '../platform/ports/shared-log.js';
 import type { TextStore } from '../platform/ports/text-store.js';
@@ -73,8 +74,8 @@ export interface DeviceRows {
   readonly error: HearsayError | null;
   /** Returns `remote` unless the query is local. */
   query(operation: string, args: Arguments, remote: LiveQuery): LiveQuery;
-  /** Returns an update's arguments, with the generated values that the device may fill in. */
-  complete(operation: string, args: Arguments): Arguments;
+  /** Returns a call with the inputs that the device fixes. Throws HearsayError INVALID if a key of edition 3 would not be final. */
+  complete(operation: string, args: Arguments): StoredCall;
   advance(): void;
   /** Deletes the stored rows, and stores none from now on. */
   erase(): Promise<void>;

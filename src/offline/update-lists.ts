@@ -3,13 +3,22 @@
 import { HearsayError } from '../base/errors.js';
 import { isMarked, withoutMark } from '../wire/random-mark.js';
 import type { QueuedUpdate, StoreStatus } from './api.js';
-import { frozen, pendingWith, pendingWithId, type StoreState } from './log/state.js';
+import {
+  frozen,
+  pendingWith,
+  pendingWithId,
+  type StoredUpdate,
+  type StoreState,
+} from './log/state.js';
 import { QueueCursor } from './log/queue-cursor.js';
 
 type Lists = Pick<StoreStatus, 'pending' | 'waiting' | 'failed' | 'lost'>;
 
-const asCalled = <Update extends QueuedUpdate>(update: Update): Update =>
-  isMarked(update.args) ? frozen({ ...update, args: withoutMark(update.args) }) : update;
+function asCalled<Update extends StoredUpdate>(update: Update): Update {
+  if (update.isFixed !== true && !isMarked(update.args)) return update;
+  const { isFixed: _, ...called } = update;
+  return frozen({ ...called, args: withoutMark(update.args) }) as Update;
+}
 
 export class UpdateLists {
   readonly #cursor = new QueueCursor();

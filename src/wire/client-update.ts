@@ -6,7 +6,7 @@ import type { ClientUpdate, Updated } from './messages.js';
 /** What every attempt of an update repeats (rule A6). */
 type Body = Pick<ClientUpdate, 'session' | 'n' | 'stamp' | 'operation' | 'args' | 'user'>;
 type Attempt = Pick<ClientUpdate, 'requestId' | 'answered' | 'attempt' | 'timeoutMs'> & {
-  readonly [Key in 'follows' | 'isStored']?: ClientUpdate[Key] | undefined;
+  readonly [Key in 'follows' | 'isStored' | 'calledAtMs']?: ClientUpdate[Key] | undefined;
 };
 type Copies = { readonly minCopies: number; readonly durability?: ClientUpdate['durability'] };
 
@@ -37,6 +37,7 @@ export function updateMessage(body: Body, past: Past, copies: Copies, how: Attem
   if (copies.durability !== undefined) update.durability = copies.durability;
   if (how.follows !== undefined) update.follows = how.follows;
   if (how.isStored === true) update.isStored = true;
+  if (how.calledAtMs !== undefined) update.calledAtMs = how.calledAtMs;
   return update;
 }
 

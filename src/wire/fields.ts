@@ -353,7 +353,7 @@ export function outcomeOrDecline<
 
 // ---- Times and views ----
 
-const physicalMs = whole(0, PHYSICAL_MAX_MS);
+export const physicalMs = whole(0, PHYSICAL_MAX_MS);
 const logical = whole(0, 2 ** 32 - 1);
 
 /** `[physical ms, logical]`. Read into a literal, so that all stamps share one hidden class in V8. */

@@ -11,6 +11,7 @@ import {
   isRecorded,
   type RecordBody,
   type TravellingRecord,
+  type TrialTerms,
   type UpdateBody,
   type UpdateGroup,
 } from '../log/record.js';
@@ -32,6 +33,7 @@ import {
   optional,
   origin,
   outcome,
+  physicalMs,
   publicKey,
   session,
   since,
@@ -43,6 +45,7 @@ import {
 import { FrameReader, FrameWriter } from './frame.js';
 import { packWellFormed } from './msgpack.js';
 import { malformed } from './unpack.js';
+import type { Stamp } from '../timestamp/stamp.js';
 import type { Arguments } from './arguments.js';
 
 const natural = whole();
@@ -90,13 +93,32 @@ export interface Made {
   /** The parsed arguments, unless they equal those of the call. */
   readonly args?: Arguments | undefined;
   readonly writes?: string | undefined;
+  /** The indexes of the writes whose rows a check must find (rule N9). */
+  readonly needs?: readonly number[] | undefined;
+  /** The stamp of an update that logs its call. A check runs `apply` with it, to learn those rows. */
+  readonly needsAt?: Stamp | undefined;
 }
 
-export const made = since(10, optional(fields<Made>({ args: optional(args), writes })));
+export const made = since(
+  10,
+  optional(
+    fields<Made>({
+      args: optional(args),
+      writes,
+      needs: optional(list(natural, LIMITS.recordedBytes)),
+      needsAt: optional(stamp),
+    }),
+  ),
+);
+
+export const trial = since(
+  10,
+  optional(fields<TrialTerms>({ calledAtMs: optional(physicalMs), isAfterRead: optional(flag) })),
+);
 
 /** An update as a front end sends it, with the arguments of the client. */
 export interface OfferedUpdate
-  extends Omit<UpdateBody, 'digest' | 'sent' | 'parsed' | 'writes' | 'decision'> {
+  extends Omit<UpdateBody, 'digest' | 'sent' | 'parsed' | 'writes' | 'decision' | 'trial'> {
   readonly follows?: number;
   /** Absent while an earlier release takes part. Each replica then parses the arguments itself. */
   readonly made?: Made | undefined;

@@ -38,6 +38,7 @@ import {
   origin,
   outcome,
   outcomeOrDecline,
+  physicalMs,
   requestId,
   session,
   since,
@@ -49,7 +50,7 @@ import {
 } from './fields.js';
 import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './messages/forced.js';
 import { HELLO_MESSAGES, knownSignatures } from './messages/hello.js';
-import { made, offeredUpdate, record } from './log-fields.js';
+import { made, offeredUpdate, record, trial } from './log-fields.js';
 import { MEMBERSHIP_MESSAGES } from './messages/membership.js';
 import { HISTORY_MESSAGES } from './messages/history.js';
 import { PACING_MESSAGES } from './messages/pacing.js';
@@ -182,6 +183,8 @@ export const MESSAGES = {
     follows: since(5, optional(whole(1))),
     /** The sender has stored this id and stamp, so the front end never asks for another stamp (rule A28). */
     isStored: since(5, optional(flag)),
+    /** The time of the call by its device, which the schema and `apply` see (rule N8). */
+    calledAtMs: since(10, optional(physicalMs)),
   }),
 
   updated: message(12, 'frontend > client', {
@@ -376,6 +379,7 @@ export const MESSAGES = {
     /** The front end answers only once both holders have the update, so its gossip may wait (rule A48). */
     isPaired: since(9, optional(flag)),
     made,
+    trial,
   }),
 
   acknowledged: message(31, 'replica > frontend', {
@@ -449,7 +453,7 @@ export const MESSAGES = {
      * A precondition `holds`, or was skipped because the update is already `executed`. Only a `caller` is `denied`.
      * A watched query may be `postponed` by so many ms (rule A23).
      */
-    outcome: outcome(['holds', 'executed'], ['denied'], ['postponed']),
+    outcome: outcome(['holds', 'executed'], ['denied', 'missing'], ['postponed']),
     /** Entries of `valueTimestamp` that no other member is known to hold (rule A16). */
     unshared: since(4, optional(timestamp)),
     /** With the outcome `executed`: the digest of that update. */
@@ -463,7 +467,7 @@ export const MESSAGES = {
       5,
       optional(
         list(
-          outcomeOrDecline(['holds', 'executed'], ['denied'], ['postponed']),
+          outcomeOrDecline(['holds', 'executed'], ['denied', 'missing'], ['postponed']),
           LIMITS.groupQueries,
         ),
       ),

@@ -27,14 +27,16 @@ export const UNROLLED: {
         to.version >= 4 && shape.durability.encode(message.durability, to),
         to.version >= 5 && shape.follows.encode(message.follows, to),
         to.version >= 5 && shape.isStored.encode(message.isStored, to),
+        to.version >= 10 && shape.calledAtMs.encode(message.calledAtMs, to),
       ];
+      if (to.version < 10) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(13, 16);
+      const count = from.fieldsBetween(13, 17);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -51,6 +53,7 @@ export const UNROLLED: {
       const durability = count > 13 ? shape.durability.read(from) : undefined;
       const follows = count > 14 ? shape.follows.read(from) : undefined;
       const isStored = count > 15 ? shape.isStored.read(from) : undefined;
+      const calledAtMs = count > 16 ? shape.calledAtMs.read(from) : undefined;
       const message: Writable<MessageOf<'client-update'>> = {
         kind: 'client-update',
         requestId,
@@ -70,6 +73,7 @@ export const UNROLLED: {
       if (durability !== undefined) message.durability = durability;
       if (follows !== undefined) message.follows = follows;
       if (isStored !== undefined) message.isStored = isStored;
+      if (calledAtMs !== undefined) message.calledAtMs = calledAtMs;
       return message;
     },
   }),
@@ -94,7 +98,9 @@ export const UNROLLED: {
         to.version >= 8 && shape.isStored.encode(message.isStored, to),
         to.version >= 9 && shape.isPaired.encode(message.isPaired, to),
         to.version >= 10 && shape.made.encode(message.made, to),
+        to.version >= 10 && shape.trial.encode(message.trial, to),
       ];
+      if (to.version < 10) encoded.pop();
       if (to.version < 10) encoded.pop();
       if (to.version < 9) encoded.pop();
       if (to.version < 8) encoded.pop();
@@ -104,7 +110,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(12, 18);
+      const count = from.fieldsBetween(12, 19);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -123,6 +129,7 @@ export const UNROLLED: {
       const isStored = count > 15 ? shape.isStored.read(from) : undefined;
       const isPaired = count > 16 ? shape.isPaired.read(from) : undefined;
       const made = count > 17 ? shape.made.read(from) : undefined;
+      const trial = count > 18 ? shape.trial.read(from) : undefined;
       const message: Writable<MessageOf<'update'>> = {
         kind: 'update',
         requestId,
@@ -144,6 +151,7 @@ export const UNROLLED: {
       if (isStored !== undefined) message.isStored = isStored;
       if (isPaired !== undefined) message.isPaired = isPaired;
       if (made !== undefined) message.made = made;
+      if (trial !== undefined) message.trial = trial;
       return message;
     },
   }),

@@ -1,10 +1,14 @@
 /**
  * Draws histories of releases, and upgrades pages and cluster in any order, with pending edits (rules A44, A47). Each
- * value names the column that it was written to, so a value under another name shows.
+ * value names the column that it was written to, so a value under another name shows. Edition 3 adds keys of
+ * every kind, removals by a colleague, and a restore (rules N8, N9).
  */
 
 import { expect } from 'chai';
 import { z } from 'zod';
+import { MemoryLogs } from '../../lab/sim/memory-logs.js';
+import { backUp } from '../../lab/sim/restore.js';
+import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import { refuse } from '../../src/base/refusal.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
@@ -35,6 +39,18 @@ interface Release {
 }
 
 type Row = Record<string, string>;
+
+/** A key is its row's name, and then one of these. */
+const KEY_ENDS: Record<string, (context: ApplyContext, args: Row) => string> = {
+  given: () => '',
+  id: ({ id }) => `#${id}`,
+  time: ({ timeMs }) => `#${timeMs}`,
+  date: () => `#${new Date().toISOString()}`,
+  random: ({ random }) => `#${random()}`,
+  default: (_, { drawn }) => `#${drawn}`,
+};
+
+const rowNameIn = (key = ''): string => key.replace(/#.*/, '');
 
 const pick = <Item>(random: Random, items: readonly Item[]): Item | undefined =>
   items.length === 0 ? undefined : items[random.below(items.length)];
@@ -77,27 +93,40 @@ function releaseAfter({ tables }: Release, id: string, random: Random): Release 
 }
 
 /** Each column has an update, and an optional argument of the update that creates a row. */
-function serviceOf(releases: readonly Release[], isClosed: () => boolean): Service {
+function serviceOf(releases: readonly Release[], edition: 2 | 3, isClosed: () => boolean): Service {
   const { tables } = releases.at(-1) as Release;
   const [text, kind] = [z.string(), { about: 'A test', ordering: 'causal' }];
   const key = { ws: text, id: text };
   const each = <Value>(items: readonly Named[], entryOf: (item: Named) => [string, Value]) =>
     Object.fromEntries(items.map(entryOf));
+  let draws = 0;
+  const keyArguments = edition === 3 && {
+    by: text.optional(),
+    drawn: z.int().default(() => draws++),
+  };
   type Db = MergedDatabase<TableDefinitions>;
   const updatesOf = ({ id: table, name, columns }: Table): [string, object][] => [
     [
       `create${table}`,
       {
         ...kind,
-        args: z.object({ ...key, ...each(columns, ({ id }) => [id, text.optional()]) }),
+        args: z.object({
+          ...key,
+          ...keyArguments,
+          ...each(columns, ({ id }) => [id, text.optional()]),
+        }),
         check: () => (isClosed() ? refuse('closed') : undefined),
-        apply: (db: Db, args: Row) =>
+        apply: (db: Db, args: Row, context: ApplyContext) =>
           db.put(name, {
             ws: 'w',
-            id: args['id'],
+            id: `${args['id']}${KEY_ENDS[args['by'] ?? 'given']?.(context, args)}`,
             ...each(columns, (column) => [column.name, args[column.id]]),
           }),
       },
+    ],
+    [
+      `remove${table}`,
+      { ...kind, args: z.object(key), apply: (db: Db, row: Row) => db.remove(name, row) },
     ],
     ...columns.map((column): [string, object] => [
       `set${column.id}`,
@@ -110,7 +139,7 @@ function serviceOf(releases: readonly Release[], isClosed: () => boolean): Servi
     ]),
   ];
   return defineService({
-    ...{ name: 'history', edition: 2, version: releases.length },
+    ...{ name: 'history', edition, version: releases.length },
     migrations: Object.fromEntries(
       releases.slice(1).map(({ migration }, at) => [at + 2, migration]),
     ),
@@ -150,8 +179,22 @@ interface Edit {
 
 const valueOf = (row: string, column: string): string => `${column} of ${row}`;
 
+function shows({ columns }: Table, row: Row, edit: Edit): boolean {
+  const column = columns.find(({ id }) => id === edit.column);
+  return (
+    rowNameIn(row['id']) === edit.row &&
+    (column === undefined || row[column.name] === valueOf(edit.row, column.id))
+  );
+}
+
 class History {
-  readonly counts = { values: 0, hidden: 0, done: 0, listed: 0 };
+  readonly counts = { values: 0, hidden: 0, done: 0, listed: 0, missed: 0, lost: 0 };
+  readonly #edition: 2 | 3;
+  readonly #logs = new MemoryLogs();
+  /** The key under which the page has first shown each row. */
+  readonly #keys = new Map([['first 0', 'first 0']]);
+  /** The edits that had taken effect when a colleague removed their row. */
+  readonly #removed = new Set<Edit>();
   readonly #random: Random;
   readonly #releases: Release[];
   readonly #services: Service[];
@@ -163,10 +206,12 @@ class History {
   #rows!: RowScene;
   #page!: RowTab;
   #at = { cluster: 0, page: 0 };
+  #events = 0;
   #isOffline = false;
   #isClosed = false;
 
-  constructor(seed: number) {
+  constructor(seed: number, edition: 2 | 3) {
+    this.#edition = edition;
     const random = (this.#random = new SeededRandom(seed));
     const columns = ['a', 'b'].map((name) => ({ id: `first${name}`, name }));
     const releases = [
@@ -176,22 +221,66 @@ class History {
       releases.push(releaseAfter(releases.at(-1) as Release, `v${releases.length + 1}`, random));
     this.#releases = releases;
     this.#services = releases.map((_, at) =>
-      serviceOf(releases.slice(0, at + 1), () => this.#isClosed),
+      serviceOf(releases.slice(0, at + 1), edition, () => this.#isClosed),
     );
     this.#order = pick(random, [undefined, 'dependencies'] as const);
   }
 
-  play(): Promise<void> {
-    return RowScene.playIn({ service: this.#services[0] as Service, replicas: 1 }, async (rows) => {
+  async play(): Promise<void> {
+    let restored: Parameters<typeof RowScene.playIn>[0] | undefined;
+    await RowScene.playIn({ service: this.#services[0] as Service, replicas: 1 }, async (rows) => {
       this.#rows = rows;
       await rows.update('createfirst', { id: 'first 0', firsta: valueOf('first 0', 'firsta') });
       await this.#load(0);
-      for (let event = 0; event < EVENTS; event++) {
-        await this.#act(event + 1);
-        await rows.scene.world.pause(pick(this.#random, [0, 0, 3000]) as number);
-      }
+      await this.#actFor(EVENTS);
+      if (this.#edition === 2 || this.#random.below(2) === 0) return this.#settle();
+      const { world } = rows.scene;
+      const backup = {
+        ...(await backUp(world)),
+        service: this.#services[this.#at.cluster] as Service,
+      };
+      await this.#actFor(EVENTS / 2);
+      await this.#page.store.close();
+      restored = {
+        ...backup,
+        replicas: 1,
+        seed: 2,
+        wallStartMs: world.scheduler.wallMs() + 60_000,
+      };
+    });
+    if (restored === undefined) return;
+    await RowScene.playIn(restored, async (rows) => {
+      this.#rows = rows;
+      await this.#upgrade(this.#at.cluster);
+      await this.#load(this.#at.page);
+      await this.#actFor(EVENTS / 2);
       await this.#settle();
     });
+  }
+
+  async #actFor(events: number): Promise<void> {
+    for (let count = 0; count < events; count++) {
+      if (this.#edition === 3 && this.#random.below(8) === 0) await this.#removeRow();
+      await this.#act(++this.#events);
+      await this.#rows.scene.world.pause(pick(this.#random, [0, 0, 3000]) as number);
+    }
+  }
+
+  /** A removal wins over an edit in flight, so the page is offline meanwhile. */
+  async #removeRow(): Promise<void> {
+    this.#page.tab.goOffline();
+    await this.#rows.scene.world.pause(3000);
+    const table = pick(this.#random, this.#tablesAt(this.#at.cluster)) as Table;
+    const row = pick(this.#random, await this.#read(table));
+    if (row !== undefined) {
+      for (const edit of this.#edits) if (shows(table, row, edit)) this.#removed.add(edit);
+      await this.#rows.update(`remove${table.id}`, { id: row['id'] });
+    }
+    this.#setOffline(this.#isOffline);
+  }
+
+  #read({ name }: Table): Promise<Row[]> {
+    return this.#rows.query('read', { table: name, columns: '*' }) as Promise<Row[]>;
   }
 
   #tablesAt(version: number): readonly Table[] {
@@ -213,6 +302,7 @@ class History {
     const known = this.#rowIds.get(table.id) ?? new Set(table.id === 'first' ? ['first 0'] : []);
     this.#rowIds.set(table.id, known);
     const isFree = (row: string): boolean =>
+      this.#keys.has(row) &&
       this.#edits.every((each) => each.row !== row || each.column !== column);
     const edited =
       choice > 8 && column !== undefined ? pick(random, [...known].filter(isFree)) : undefined;
@@ -220,7 +310,15 @@ class History {
     known.add(row);
     const fields = column && { [edited === undefined ? column : 'value']: valueOf(row, column) };
     const operation = edited === undefined ? `create${table.id}` : `set${column}`;
-    await this.#page.store.update(operation, { ws: 'w', id: row, ...fields });
+    const by =
+      this.#edition === 3 && edited === undefined ? pick(random, Object.keys(KEY_ENDS)) : undefined;
+    if (edited === undefined && (by ?? 'given') === 'given') this.#keys.set(row, row);
+    await this.#page.store.update(operation, {
+      ws: 'w',
+      id: this.#keys.get(row) ?? row,
+      ...(by && { by }),
+      ...fields,
+    });
     this.#edits.push({ operation, table: table.id, row, column });
   }
 
@@ -243,6 +341,7 @@ class History {
       service: this.#services[version] as Service,
       isOffline: this.#isOffline,
       order: this.#order,
+      logs: this.#logs,
     };
     this.#page = await this.#rows.open(init);
     for (const table of this.#tablesAt(version))
@@ -263,7 +362,11 @@ class History {
     if (isKept && error?.message.startsWith('the query reads'))
       this.#faults.push(`the page of ${JSON.stringify(this.#at)} fails at a mere rename`);
     for (const row of value as Row[]) {
-      const id = row['id'] ?? '';
+      const { id: key = '' } = row;
+      const id = rowNameIn(key);
+      if (!this.#keys.has(id)) this.#keys.set(id, key);
+      if (this.#keys.get(id) !== key)
+        this.#faults.push(`the key ${this.#keys.get(id)} has become ${key}`);
       const isOwn = (column: Named): boolean =>
         row[column.name] === valueOf(id, column.id) ||
         (row[column.name] === '' && (id !== 'first 0' || column.id !== 'firsta'));
@@ -281,13 +384,23 @@ class History {
     await this.#upgrade(VERSIONS - 1);
     await this.#load(VERSIONS - 1);
     const { store } = this.#page;
+    // A live answer follows the search for lost updates.
+    const [{ name }] = this.#tablesAt(VERSIONS - 1) as [Table];
+    await this.#rows.becomes(
+      this.#page.watch('read', { table: name, columns: 'id' }),
+      'a live answer',
+      ({ guarantee }) => guarantee === 'fresh',
+    );
     for (const isRetried of [false, true]) {
       this.#isClosed &&= !isRetried;
       for (const { id } of isRetried ? store.status.get().failed : []) await store.retry(id);
       await this.#rows.drained(store);
-      const listed = store.status
-        .get()
-        .failed.map(({ operation, args }) => `${operation} ${String(args['id'])}`);
+      const { failed } = store.status.get();
+      const listed = failed.map(
+        ({ operation, args }) => `${operation} ${rowNameIn(String(args['id']))}`,
+      );
+      this.counts.missed += failed.filter(({ message }) => message.includes('was removed')).length;
+      this.counts.lost += failed.filter(({ message }) => message.includes('restore')).length;
       this.counts.listed += listed.length;
       for (const edit of this.#edits)
         if (!listed.includes(`${edit.operation} ${edit.row}`)) await this.#expectStored(edit);
@@ -296,33 +409,28 @@ class History {
     expect(this.#faults.slice(0, 3), story).to.deep.equal([]);
   }
 
-  async #expectStored({ table: tableId, row, column: columnId }: Edit): Promise<void> {
-    const table = this.#tablesAt(VERSIONS - 1).find(({ id }) => id === tableId);
-    if (table === undefined) return;
-    const column = table.columns.find(({ id }) => id === columnId);
-    const rows = (await this.#rows.query('read', { table: table.name, columns: '*' })) as Row[];
-    const stored = rows.find(({ id }) => id === row);
+  async #expectStored(edit: Edit): Promise<void> {
+    const table = this.#tablesAt(VERSIONS - 1).find(({ id }) => id === edit.table);
+    if (table === undefined || this.#removed.has(edit)) return;
     this.counts.done++;
-    if (
-      stored === undefined ||
-      (column !== undefined && stored[column.name] !== valueOf(row, column.id))
-    )
-      this.#faults.push(`the edit of ${columnId} in ${row} is neither stored nor listed`);
+    if (!(await this.#read(table)).some((row) => shows(table, row, edit)))
+      this.#faults.push(`the edit of ${edit.column} in ${edit.row} is neither stored nor listed`);
   }
 }
 
 describe('a history of releases', function () {
   this.timeout(60_000);
-  const totals = { values: 0, hidden: 0, done: 0, listed: 0 };
+  const totals = { values: 0, hidden: 0, done: 0, listed: 0, missed: 0, lost: 0 };
 
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    it(`shows no value of another column, and stores or lists each edit (seed ${seed})`, async () => {
-      const history = new History(seed);
-      await history.play();
-      for (const [name, count] of Object.entries(history.counts))
-        totals[name as keyof typeof totals] += count;
-    });
-  }
+  for (const edition of [2, 3] as const)
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      it(`shows no value of another column, and stores or lists each edit (edition ${edition}, seed ${seed})`, async () => {
+        const history = new History(seed, edition);
+        await history.play();
+        for (const [name, count] of Object.entries(history.counts))
+          totals[name as keyof typeof totals] += count;
+      });
+    }
 
   it('has shown values, hidden answers, and both stored and listed edits', () => {
     for (const [name, count] of Object.entries(totals)) expect(count, name).to.be.above(0);

@@ -172,9 +172,14 @@ describe('the application of `hearsay new --app`', () => {
     await tab.close();
   });
 
-  it('shows a refused edit, and sends it again', async () => {
+  it('shows a refused edit, saves its text, and sends it again', async () => {
     await page.getByText('Not saved').click();
     await page.getByText(/^remove \{\s+"id"/).waitFor();
+    const [file] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByText('Save the text').click(),
+    ]);
+    expect(readFileSync(await file.path(), 'utf8')).to.match(/^id: \S+\n$/);
     await sendUpdate(page, () => page.getByText('Retry').click());
     await page.getByText('Dismiss').click();
     await page.getByText('Not saved').waitFor({ state: 'detached' });

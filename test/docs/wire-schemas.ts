@@ -61,7 +61,7 @@ const outcome = (...bare: string[]): z.ZodType =>
   z.union([tuple(z.enum(['value', ...bare]), z.unknown()), tuple(z.literal('refused'), longText)]);
 const answered = z.union([
   outcome('holds', 'executed'),
-  tuple(z.literal('denied'), longText),
+  tuple(z.enum(['denied', 'missing']), longText),
   tuple(z.literal('postponed'), whole),
 ]);
 const caller = tuple(textOf(LIMITS.claimsBytes), z.boolean().nullable());
@@ -85,7 +85,7 @@ const change = z.union([
 ]);
 const body = [stamp, text, args, text];
 const writes = textOf(LIMITS.recordedBytes).nullable();
-const made = tuple(args.nullable(), writes);
+const made = tuple(args.nullable(), writes, z.array(whole).nullable(), stamp.nullable());
 const issues = z
   .array(tuple(z.array(z.union([z.string(), z.number()])), text))
   .max(LIMITS.argumentIssues);
@@ -213,6 +213,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   ]),
   offer: tuple(session, count, ...body, count.nullable(), made.nullish()),
   made,
+  trial: tuple(whole.nullable(), flag.nullable()),
   known: z.object({
     signatures: z.array(z.instanceof(Uint8Array)),
     replicas: z.array(z.object({ id: memberId })),

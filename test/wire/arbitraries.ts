@@ -44,7 +44,10 @@ const anOutcome: fc.Arbitrary<Outcome> = fc.oneof(
   fc.record({ kind: fc.constant('value' as const), value: json }),
   fc.record({ kind: fc.constantFrom('holds' as const, 'executed' as const) }),
   fc.record({ kind: fc.constant('postponed' as const), value: whole }),
-  fc.record({ kind: fc.constantFrom('refused' as const, 'denied' as const), message: text }),
+  fc.record({
+    kind: fc.constantFrom('refused' as const, 'denied' as const, 'missing' as const),
+    message: text,
+  }),
 );
 
 const someClaims = fc.record(
@@ -121,7 +124,15 @@ const branchHealth = fc.record({
   failedUpdates: whole,
 });
 
-const made = maybe(fc.record({ args: someArguments, writes: text }, { requiredKeys: [] }));
+const made = maybe(
+  fc.record(
+    { args: someArguments, writes: text, needs: fc.array(whole), needsAt: aStamp },
+    { requiredKeys: [] },
+  ),
+);
+const trial = maybe(
+  fc.record({ calledAtMs: fc.nat(), isAfterRead: fc.boolean() }, { requiredKeys: [] }),
+);
 const issues = maybe(fc.constant([{ path: ['items', 0], message: 'is required' }]));
 
 export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<Kind>> } = {
@@ -143,6 +154,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     durability: maybe(fc.constantFrom('one-copy', 'two-zones')),
     follows: maybe(positive),
     isStored: maybe(fc.boolean()),
+    calledAtMs: maybe(fc.nat()),
     timeoutMs,
   }),
   'client-query': of('client-query', {
@@ -250,6 +262,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   events: of('events', { events: fc.array(anEvent, { maxLength: 4 }) }),
   update: of('update', {
     made,
+    trial,
     requestId,
     session,
     n: positive,
@@ -447,6 +460,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   signatures: of('signatures', { known: fc.constant({ signatures: [], replicas: [] }) }),
   forward: of('forward', {
     sent: maybe(digest),
+    trial,
     session,
     n: positive,
     answered: whole,

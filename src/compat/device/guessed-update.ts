@@ -6,10 +6,8 @@ import type { Arguments } from '../../engine/contract/contract.js';
 import { GeneratedValues } from '../../engine/contract/generated-values.js';
 import { atTime, hasDrawn, presentAsText } from '../../engine/environment/update-time.js';
 import type { QueuedUpdate } from '../../offline/api.js';
-import { numberIn, sessionIn } from '../../offline/log/state.js';
-import { type Stamp, stampText } from '../../timestamp/stamp.js';
-import { copyArguments } from '../../wire/arguments.js';
-import { bodyDigest } from '../../wire/digest.js';
+import type { Stamp } from '../../timestamp/stamp.js';
+import { provisionalStampOf, stampTextOf } from '../../device/prediction/stamp-texts.js';
 import { isMarked, withMark } from '../../wire/random-mark.js';
 import { isTime } from './distinctive.js';
 import { GeneratedArguments } from './generated-arguments.js';
@@ -33,17 +31,6 @@ import { STAYS_HIDDEN, warnOnce } from './warnings.js';
  * that value is a link to the row. The odd number avoids the periods of timers.
  */
 const BEFORE_CALL_MS = 1013;
-
-/** Stands in until the update is sent. The number keeps the calls of one millisecond apart. */
-const provisionalStampOf = ({ id, timeMs }: QueuedUpdate): string =>
-  stampText({ physicalMs: timeMs, logical: numberIn(id) }, sessionIn(id), '');
-
-/** The digest covers the parsed arguments, which the cluster logs. */
-function stampTextOf(update: QueuedUpdate, parsed: Arguments, user: string, sent: Stamp): string {
-  const logged = copyArguments(isMarked(update.args) ? withMark(parsed) : parsed);
-  const session = sessionIn(update.id);
-  return stampText(sent, session, bodyDigest(update.operation, logged, user, sent, session));
-}
 
 const haveSameKeys = (writes: Prediction, others: Prediction): boolean =>
   writes.every(({ key }, at) => isSame(key, others[at]?.key));
@@ -145,9 +132,14 @@ export class GuessedUpdate implements UpdateInputs {
       const stamp = sent ? stampTextOf(update, args, user, sent) : provisionalStampOf(update);
       const run = { user, stamp, id, isMarked: isMarked(update.args) };
       const context = applyContextOf(run);
-      const random = (): number => ((isRandom = true), context.random());
+      const draw = context.random;
+      const random = (): number => ((isRandom = true), draw());
       return atTime(timeMs, seedOf(run), () => {
-        const returned: unknown = this.#local.definition.apply(db, args, { ...context, random });
+        const returned: unknown = this.#local.definition.apply(
+          db,
+          args,
+          Object.assign(context, { random }),
+        );
         isRandom ||= hasDrawn();
         return returned;
       });

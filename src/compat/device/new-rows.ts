@@ -14,6 +14,7 @@ import {
   type Pending,
   pendingWithId,
   type Reason,
+  type StoredUpdate,
   type StoreState,
 } from '../../offline/log/state.js';
 import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
@@ -28,15 +29,13 @@ import {
   valuesIn,
   type Write,
 } from '../../device/prediction/prediction.js';
+import { MUCH_LATER_MS } from '../../device/prediction/stamp-texts.js';
 import type { HeldRows, PageService } from '../../device/edition.js';
 import { DoneUpdates, OpenUpdates } from './indexed-updates.js';
 import { isOn, lastCreationOrRemoval, type Row } from './row-index.js';
 
 /** A page may hold the key of a row that so many done updates ago was still pending. Only a provisional key is sought further back. */
 const DONE_SEARCHED = 256;
-
-/** A stamp that is this much later differs in every unit, from the millisecond to the year. */
-const MUCH_LATER_MS = 400 * 86_400_000 + 3_661_001;
 
 /** An update is `open` while it is pending or listed, and `gone` after its withdrawal or dismissal. Of a `forgotten` done update, only the id is left. */
 type Fate = 'forgotten' | 'open' | 'gone';
@@ -278,7 +277,8 @@ export class NewRows {
   }
 
   /** Returns the provisional key values that the store can recognise in a later update's arguments. */
-  #linkableValuesOf(update: QueuedUpdate): readonly Value[] {
+  #linkableValuesOf(update: StoredUpdate): readonly Value[] {
+    if (update.isFixed === true) return [];
     let values = this.#linkable.get(update);
     if (values === undefined) {
       // A value that lasts for longer than a second may be meant as it is.

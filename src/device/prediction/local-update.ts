@@ -18,8 +18,8 @@ export class LocalUpdate {
   /** Has the arguments of the call, and those of the lookup. */
   readonly schema: Update['args'];
   readonly check: ArgumentCheck;
+  readonly callCheck: ArgumentCheck;
   readonly #heldTables: readonly string[];
-  readonly #callCheck: ArgumentCheck;
 
   constructor(
     operation: string,
@@ -35,13 +35,13 @@ export class LocalUpdate {
     this.schema = lookup === undefined ? args : args.safeExtend(lookup.found.shape);
     this.check = new ArgumentCheck(operation, this.schema);
     this.#heldTables = heldTables;
-    this.#callCheck = new ArgumentCheck(operation, args);
+    this.callCheck = new ArgumentCheck(operation, args);
   }
 
   /** Returns why the schema rejects a call, or null. */
   objectionTo({ id, args, timeMs }: QueuedUpdate): string | null {
     try {
-      atTime(timeMs, id, () => this.#callCheck.parse(copyArguments(withoutMark(args))));
+      atTime(timeMs, id, () => this.callCheck.parse(copyArguments(withoutMark(args))));
       return null;
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;

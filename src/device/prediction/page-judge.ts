@@ -9,7 +9,7 @@ import { withoutMark } from '../../wire/random-mark.js';
 import type { LocalService } from '../local-service.js';
 import { QueueCursor } from '../../offline/log/queue-cursor.js';
 import { pendingWithId } from '../../offline/log/state.js';
-import { patchedCellsOf, shownIn, valuesIn } from './prediction.js';
+import { creates, patchedCellsOf, shownIn, valuesIn } from './prediction.js';
 
 const namesOf = (operation: string, args: readonly string[]): string[] => [
   operation,
@@ -26,7 +26,7 @@ const namesDescribed = (operation: OperationDescription): string[] =>
   );
 
 export class PageJudge implements UpdateJudge {
-  readonly guard: RowGuard | undefined;
+  readonly guard: RowGuard;
   readonly #service: LocalService;
   readonly #context: TabContext;
   /** The operations and arguments that any front end has described to this tab. */
@@ -36,7 +36,7 @@ export class PageJudge implements UpdateJudge {
   #invalid: QueuedUpdate[] = [];
   #error: HearsayError | null = null;
 
-  constructor(service: LocalService, context: TabContext, guard: RowGuard | undefined) {
+  constructor(service: LocalService, context: TabContext, guard: RowGuard) {
     this.#service = service;
     this.#context = context;
     this.guard = guard;
@@ -51,6 +51,15 @@ export class PageJudge implements UpdateJudge {
 
   readonly hasKnownRows: UpdateJudge['hasKnownRows'] = ({ update }) =>
     this.#service.predict(update, this.#context.options.user).writes.length > 0;
+
+  rowUseOf(update: QueuedUpdate): ReturnType<UpdateJudge['rowUseOf']> {
+    const { writes } = this.#service.predict(update, this.#context.options.user);
+    return {
+      created: writes.filter(creates).map(({ key }) => key.at(-1)),
+      edited: writes.filter((write) => !creates(write)).map(({ key }) => key.at(-1)),
+      named: writes.length === 0 ? [update.id, ...valuesIn(update.args)] : [],
+    };
+  }
 
   cellsOf(call: QueuedUpdate): string | null {
     return patchedCellsOf(shownIn(this.#service.predict(call, this.#context.options.user)));

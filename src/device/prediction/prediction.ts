@@ -3,10 +3,11 @@
  * follow from the update alone, and are recorded once.
  */
 
-import { assert, InvariantError } from '../../base/assert.js';
+import { InvariantError } from '../../base/assert.js';
 import { isRefusal } from '../../base/refusal.js';
-import type { Fields, MergedTable, RowKey } from '../../engine/merged/table.js';
-import type { MergedTables } from '../../engine/merged/tables.js';
+import type { MergedTable, RowKey } from '../../engine/merged/table.js';
+import { type MergedTables, TableWriter } from '../../engine/merged/tables.js';
+import type { MergedWrite } from '../../engine/merged/write.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import type { Group } from '../group.js';
 import { isContainer, isSameJson } from '../../base/json/same-values.js';
@@ -53,11 +54,12 @@ export const NO_WRITES: Recording = { writes: [], rejection: null };
 
 /** Returns the writes of `apply`. An update that fails, or that reads a table with SQL, has none. */
 export function recordWrites(tables: MergedTables, apply: (db: Database) => unknown): Recording {
-  const recorder = new Recorder(tables);
+  const writes: Write[] = [];
+  const recorder = new Recorder(tables, (write) => writes.push(predicted(write)));
   try {
     const returned = apply(recorder);
     if (recorder.hasRead || isRefusal(returned)) return NO_WRITES;
-    return { writes: recorder.writes, rejection: null };
+    return { writes, rejection: null };
   } catch (error) {
     // Other errors may concern only the device.
     const isRejected = error instanceof InvariantError && !recorder.hasRead;
@@ -92,14 +94,8 @@ export function runWrite(db: Database, tables: MergedTables, write: Write): void
 }
 
 /** The `db` of a predicted `apply`. It validates each write as a replica does, also for tables outside any scope. */
-class Recorder implements Database {
-  readonly writes: Write[] = [];
+class Recorder extends TableWriter implements Database {
   hasRead = false;
-  readonly #tables: MergedTables;
-
-  constructor(tables: MergedTables) {
-    this.#tables = tables;
-  }
 
   all(): never {
     this.hasRead = true;
@@ -118,56 +114,15 @@ class Recorder implements Database {
   run(): number {
     return 1;
   }
+}
 
-  put(name: string, row: Fields): void {
-    this.#writeRow('put', name, row);
-  }
-
-  ensure(name: string, row: Fields): void {
-    this.#writeRow('ensure', name, row);
-  }
-
-  patch(name: string, key: Fields, changes: Fields): void {
-    const table = this.#table(name);
-    this.#writeAt('patch', table, key, Object.fromEntries(table.changesOf(changes)));
-  }
-
-  add(name: string, key: Fields, amounts: Fields): void {
-    const table = this.#table(name);
-    this.#writeAt('add', table, key, Object.fromEntries(table.amountsOf(amounts)));
-  }
-
-  remove(name: string, key: Fields): void {
-    this.#writeAt('remove', this.#table(name), key, {});
-  }
-
-  removeAll(name: string, prefix: Fields): void {
-    const key = this.#table(name).prefixOf(prefix);
-    this.writes.push({ method: 'removeAll', table: name, key, values: {} });
-  }
-
-  #writeRow(method: 'put' | 'ensure', name: string, row: Fields): void {
-    const table = this.#table(name);
-    table.expectFields(method, row);
-    const values = Object.fromEntries(
-      table.columns.map((column) => [column.name, column.parse(row[column.name])]),
-    );
-    this.writes.push({ method, table: name, key: table.keyOf(row), values });
-  }
-
-  #writeAt(
-    method: Write['method'],
-    table: MergedTable,
-    key: Fields,
-    values: Write['values'],
-  ): void {
-    table.expectFields('key', key);
-    this.writes.push({ method, table: table.name, key: table.keyOf(key), values });
-  }
-
-  #table(name: string): MergedTable {
-    const table = this.#tables.get(name);
-    assert(table !== undefined, `there is no merged table ${name}`);
-    return table;
-  }
+function predicted(write: MergedWrite): Write {
+  const { method, table, key } = write;
+  const values =
+    'values' in write
+      ? table.columns.map(({ name }, at) => [name, write.values[at] as SqlValue] as const)
+      : 'changes' in write
+        ? write.changes
+        : [];
+  return { method, table: table.name, key, values: Object.fromEntries<SqlValue>(values) };
 }

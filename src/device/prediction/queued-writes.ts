@@ -30,7 +30,7 @@ export class QueuedWrites {
   generation = 0;
   readonly #service: LocalService;
   readonly #context: TabContext;
-  readonly #guard: TabGuard | undefined;
+  readonly #guard: TabGuard;
   readonly #cursor = new QueueCursor();
   /** Ordered by number. */
   #all: Queued[] = [];
@@ -41,7 +41,7 @@ export class QueuedWrites {
   #hasOldKeys = false;
   #seen = { n: 0, assumption: '', claims: 0, changes: 0, settled: 0 };
 
-  constructor(service: LocalService, context: TabContext, guard: TabGuard | undefined) {
+  constructor(service: LocalService, context: TabContext, guard: TabGuard) {
     this.#service = service;
     this.#context = context;
     this.#guard = guard;
@@ -129,7 +129,7 @@ export class QueuedWrites {
   #holdsForClaimed(): boolean {
     return claimedOf(this.#context.journal.state).every(
       (pending) =>
-        this.#guard?.mayMove(pending) === true ||
+        this.#guard.mayMove(pending) ||
         isSamePrediction(
           this.#predict(pending),
           this.#all[countBelow(this.#all, pending.n, numberOf)]?.prediction,
@@ -156,7 +156,7 @@ export class QueuedWrites {
       return asCalled.length > 0 ? asCalled : this.#shown(update, body?.args ?? completed);
     }
     const prediction = this.#shown(update, completed);
-    if (this.#guard?.mayMove(pending) !== true) return prediction;
+    if (!this.#guard.mayMove(pending)) return prediction;
     this.#mayMove = true;
     return this.#guard.moved(pending, prediction);
   }

@@ -87,13 +87,22 @@ export interface UpdateContext extends QueryContext {
 
 /** The context that `apply` gets. Every value in it is the same at every replica. */
 export interface ApplyContext extends UpdateContext {
-  /** The update's write time in ms since 1970, from its stamp. Use it instead of `Date.now()`. */
+  /**
+   * The update's time in ms since 1970. Use it instead of `Date.now()`. In edition 3, a device sends the time of the call
+   * by its own clock, which may be wrong or forged. Otherwise this is the write time.
+   */
   readonly timeMs: number;
   /**
    * Returns the next number, from 0 up to but not including 1, of a sequence that the update determines. Use it
    * instead of `Math.random()`. The update's client can predict the numbers, so make no secrets from them.
    */
   readonly random: () => number;
+}
+
+/** Apart from ApplyContext, so that a context that a program has built for release 0.5.0 still compiles. */
+export interface WriteTime {
+  /** The time of `stamp` in ms since 1970. The cluster checks it against its own clocks. */
+  readonly writeTimeMs: number;
 }
 
 export type { Json };
@@ -210,7 +219,7 @@ export interface CausalUpdate<
    * `apply`, so its effect must never change. @default 'writes'
    */
   readonly logs?: 'writes' | 'call';
-  apply(db: Db, args: Complete<Args, Found>, context: ApplyContext): void;
+  apply(db: Db, args: Complete<Args, Found>, context: ApplyContext & WriteTime): void;
 }
 
 /**
@@ -227,7 +236,7 @@ export interface ForcedUpdate<
 > extends UpdateBase<Args, Found, Known> {
   readonly ordering: 'forced';
   // TypeScript infers the parameters of `apply` only if both orderings have the same `db`.
-  apply(db: Db, args: Complete<Args, Found>, context: ApplyContext): Result | Refusal;
+  apply(db: Db, args: Complete<Args, Found>, context: ApplyContext & WriteTime): Result | Refusal;
 }
 
 export type Update<

@@ -86,6 +86,8 @@ export function containLeftovers(
         ...recording,
         record: (operation, args, context) =>
           complete('apply', operation, () => recording.record(operation, args, context)),
+        missingForCall: (db, operation, ...rest) =>
+          complete('apply', operation, () => recording.missingForCall(db, operation, ...rest)),
         decide: (db, operation, ...rest) =>
           complete('apply', operation, () => recording.decide(db, operation, ...rest)),
       },

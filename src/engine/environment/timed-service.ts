@@ -1,6 +1,6 @@
 /** Runs a service's writing code at the time of its update (rule A24). */
 
-import { type RunContext, seedOf } from '../contract/apply-context.js';
+import { during } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
 import { abandonCall } from './service-calls.js';
 import { atTime, endPins, timeOfStamp } from './update-time.js';
@@ -14,9 +14,6 @@ export const atWriteTime = (service: Service): Service => ({
     during(context, () => service.applyForced(db, operation, args, context)),
   forget: (db, before) => atTime(timeOfStamp(before), before, () => service.forget(db, before)),
 });
-
-const during = <Result>(context: RunContext, work: () => Result): Result =>
-  atTime(timeOfStamp(context.stamp), seedOf(context), work);
 
 /** Ends all pins and the current call. Call it after terminating service code, which skips `finally`. */
 export function restoreRealTime(): void {

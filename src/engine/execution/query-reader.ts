@@ -21,7 +21,9 @@ import { type ScopeHost, ScopeServer } from '../scopes/scope-server.js';
 import { answerSql } from '../sql/read-only-sql.js';
 import { RoundedIntegers } from './rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
-import type { UpdateBodies } from './update-bodies.js';
+import { madeBodyOf, type UpdateBodies } from './update-bodies.js';
+import { contextOf } from './update-runner.js';
+import { during } from '../contract/apply-context.js';
 import { argumentsForSchema } from './marked-updates.js';
 import type { UpdateId } from '../../log/record.js';
 import { copyArguments } from '../../wire/arguments.js';
@@ -66,7 +68,8 @@ export class QueryReader {
   }
 
   read(query: QueryCall): Outcome {
-    if (query.operation === NOW.name) return { kind: 'value', value: null };
+    if (query.operation === NOW.name && query.made === undefined)
+      return { kind: 'value', value: null };
     try {
       return this.#supervisor.limit(() => this.#read(query));
     } catch (error) {
@@ -109,6 +112,7 @@ export class QueryReader {
     claims: Claims | undefined,
   ): Outcome {
     const { operation, user, toParse } = call;
+    if (operation === NOW.name) return this.#findRows(call, id);
     const logged =
       toParse &&
       this.#bodies.argumentsOf({ ...call, ...id, stamp: toParse.stamp }, toParse.hasPeers);
@@ -117,7 +121,23 @@ export class QueryReader {
       : this.#bodies.argumentsOfCheck(call, id);
     const refusal = this.#service.check(this.#database, operation, args, user, claims);
     if (refusal !== undefined) return { kind: 'refused', message: failureText(refusal.refused) };
-    return logged ? { kind: 'value', value: logged } : { kind: 'holds' };
+    return logged ? { kind: 'value', value: logged } : this.#findRows(call, id);
+  }
+
+  /** The implied check of edition 3. It follows the rule, so that it shows no row to a caller without access (rule N9). */
+  #findRows(call: QueryCall, id: Pick<UpdateId, 'session' | 'n'>): Outcome {
+    const { recording } = this.#service;
+    const { args = call.args, writes, needs, needsAt } = call.made ?? {};
+    let message: string | null = null;
+    if (recording && needs && writes !== undefined)
+      message = recording.missingFor(this.#database, args, { writes, needs });
+    else if (recording && needsAt) {
+      const context = contextOf(madeBodyOf({ ...call, ...id, stamp: needsAt }));
+      message = during(context, () =>
+        recording.missingForCall(this.#database, call.operation, withoutMark(args), context),
+      );
+    }
+    return message === null ? { kind: 'holds' } : { kind: 'missing', message };
   }
 
   /** Only a watched query shares runs. The reads of no other query are recorded. */

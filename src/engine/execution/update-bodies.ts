@@ -27,7 +27,8 @@ import { argumentsForSchema } from './marked-updates.js';
 import type { OfferedUpdate } from '../../wire/log-fields.js';
 import { MIGRATE } from '../../wire/forced-migration.js';
 
-export type UnjudgedUpdate = Omit<UpdateBody, 'digest'> & Pick<OfferedUpdate, 'made'>;
+export type UnjudgedUpdate = Omit<UpdateBody, 'digest'> &
+  Pick<OfferedUpdate, 'made'> & { readonly calledAtMs?: number | undefined };
 type Ordering = 'causal' | 'forced';
 
 export class UpdateBodies {
@@ -56,6 +57,11 @@ export class UpdateBodies {
     call: UnjudgedUpdate & { readonly kind?: 'update' | 'forward' },
     hasPeers = true,
   ): UpdateBody {
+    const body = this.#loggedBodyOf(call, hasPeers);
+    return call.trial === undefined ? body : { trial: call.trial, ...body };
+  }
+
+  #loggedBodyOf(call: Parameters<UpdateBodies['bodyOf']>[0], hasPeers: boolean): UpdateBody {
     // The forwarding replica has the body. A second parse could make another one.
     if (call.kind === 'forward') return bodyFrom(call, call.args, undefined, call.sent);
     const { made } = call;
@@ -228,7 +234,7 @@ const bodyOfCall = (call: UnjudgedUpdate, args: Arguments): UpdateBody =>
   );
 
 const during = <Result>(call: UnjudgedUpdate, work: () => Result): Result =>
-  atTime(call.stamp.physicalMs, numberOf(call), work);
+  atTime(call.calledAtMs ?? call.trial?.calledAtMs ?? call.stamp.physicalMs, numberOf(call), work);
 
 const notExecutable = (what: string, reason: string): HearsayError =>
   new HearsayError('INVALID', `${what} cannot be executed here: ${reason}`);

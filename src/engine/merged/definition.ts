@@ -57,23 +57,30 @@ type PrefixBy<Whole, Names extends readonly string[]> = Names extends unknown
     }
   : never;
 
+export interface EditOptions {
+  /** In edition 3, a missing row refuses the whole update. With `'skip'`, only this write has no effect, as in earlier editions. */
+  readonly ifMissing?: 'refuse' | 'skip';
+}
+
 /** The database of `apply` and of `seed`, in a service with merged tables. */
 export interface MergedDatabase<Tables extends TableDefinitions> extends Database {
   /** Creates a row, or replaces all its columns. An omitted column gets its default. Counters keep their values. */
   put<Name extends keyof Tables>(table: Name, row: Row<Tables[Name]>): void;
   /** Creates a row like `put`, but only if the row is missing. An existing row stays as it is. */
   ensure<Name extends keyof Tables>(table: Name, row: Row<Tables[Name]>): void;
-  /** Changes the given columns of a row, if the row exists. Undefined values are skipped. */
+  /** Changes the given columns of an existing row. Undefined values are skipped. */
   patch<Name extends keyof Tables>(
     table: Name,
     key: Key<Tables[Name]>,
     changes: Changes<Tables[Name]>,
+    options?: EditOptions,
   ): void;
-  /** Adds whole numbers to the counters of a row, if the row exists. */
+  /** Adds whole numbers to the counters of an existing row. */
   add<Name extends keyof Tables>(
     table: Name,
     key: Key<Tables[Name]>,
     amounts: Amounts<Tables[Name]>,
+    options?: EditOptions,
   ): void;
   /** Deletes a row. This wins over a concurrent `patch` or `add`. Only a later `put` or `ensure` creates the row again. */
   remove<Name extends keyof Tables>(table: Name, key: Key<Tables[Name]>): void;

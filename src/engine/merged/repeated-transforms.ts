@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { show } from '../../base/text/phrases.js';
 import { isSame } from '../../base/json/same-values.js';
-import type { ApplyContext, Arguments, Update } from '../contract/contract.js';
+import type { ApplyContext, Arguments, Update, WriteTime } from '../contract/contract.js';
 import { type AnySchema, transformsIn } from '../contract/schema-parts.js';
 import { atTime } from '../environment/update-time.js';
 import type { TableDefinitions } from './definition.js';
@@ -164,7 +164,8 @@ function holds(value: unknown, example: Example): boolean {
   return areTexts && !String(given).includes(once) && value.includes(once);
 }
 
-const CONTEXT: ApplyContext = {
+const CONTEXT: ApplyContext & WriteTime = {
+  writeTimeMs: 0,
   user: 'user',
   stamp: '',
   id: 'session:1',

@@ -4,7 +4,7 @@ import { assert, InvariantError } from '../../base/assert.js';
 import type { Schema } from '../contract/contract.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { tablesMadeBy } from '../sql/schema.js';
-import type { TableDefinitions } from './definition.js';
+import type { EditOptions, TableDefinitions } from './definition.js';
 import { type Fields, MergedTable, NEEDS_ORDER, type RowKey } from './table.js';
 import type { MergedWrite } from './write.js';
 
@@ -43,16 +43,28 @@ export class TableWriter {
     this.#writeRow('ensure', name, row);
   }
 
-  patch(name: string, key: Fields, given: Fields): void {
+  patch(name: string, key: Fields, given: Fields, options?: EditOptions): void {
     const table = this.#table(name);
     const changes = table.changesOf(given);
-    this.#onWrite({ method: 'patch', table, key: wholeKeyOf(table, key), changes });
+    this.#onWrite({
+      method: 'patch',
+      table,
+      key: wholeKeyOf(table, key),
+      changes,
+      ifMissing: options?.ifMissing,
+    });
   }
 
-  add(name: string, key: Fields, amounts: Fields): void {
+  add(name: string, key: Fields, amounts: Fields, options?: EditOptions): void {
     const table = this.#table(name);
     const changes = table.amountsOf(amounts);
-    this.#onWrite({ method: 'add', table, key: wholeKeyOf(table, key), changes });
+    this.#onWrite({
+      method: 'add',
+      table,
+      key: wholeKeyOf(table, key),
+      changes,
+      ifMissing: options?.ifMissing,
+    });
   }
 
   remove(name: string, key: Fields): void {

@@ -9,6 +9,8 @@ export type MergedWrite = {
   readonly table: MergedTable;
   /** For `removeAll`, only the leading values. */
   readonly key: RowKey;
+  /** The option of a `patch` or `add`, unchecked. Only edition 3 reads it (rule N9). */
+  readonly ifMissing?: unknown;
 } & (
   | { readonly method: 'put' | 'ensure'; readonly values: readonly SqlValue[] }
   | { readonly method: 'patch'; readonly changes: readonly (readonly [string, SqlValue])[] }

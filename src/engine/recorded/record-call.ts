@@ -10,14 +10,20 @@ import { bodyDigest } from '../../wire/digest.js';
 import type { ClientUpdate } from '../../wire/messages.js';
 import { packWellFormed } from '../../wire/msgpack.js';
 import { isMarked, withoutMark } from '../../wire/random-mark.js';
-import { seedOf } from '../contract/apply-context.js';
-import { atTime } from '../environment/update-time.js';
-import type { Recording } from './recording.js';
+import { during } from '../contract/apply-context.js';
+import type { Recorded, Recording } from './recording.js';
 
-type Call = Pick<ClientUpdate, 'session' | 'n' | 'stamp' | 'operation' | 'user'>;
+type Call = Pick<
+  ClientUpdate,
+  'session' | 'n' | 'stamp' | 'operation' | 'user' | 'calledAtMs' | 'isStored'
+>;
+
+/** A store that sends no time may have predicted its update by the rules of edition 2, so that update keeps them (rule N8). */
+export const callTimeOf = ({ calledAtMs, isStored, stamp }: Call): number | undefined =>
+  calledAtMs ?? (isStored === true ? undefined : stamp.physicalMs);
 
 /** Returns the writes for the parsed `args`. A retry through the same build gets the same text. Throws what `apply` throws. */
-export function recordCall(recording: Recording, call: Call, args: Arguments): string {
+export function recordCall(recording: Recording, call: Call, args: Arguments): Recorded {
   const { session, stamp, operation, user } = call;
   const context = {
     user,
@@ -25,10 +31,9 @@ export function recordCall(recording: Recording, call: Call, args: Arguments): s
     stamp: stampText(stamp, session, bodyDigest(operation, args, user, stamp, session)),
     id: numberOf(call),
     isMarked: isMarked(args),
+    calledAtMs: callTimeOf(call),
   };
-  return atTime(stamp.physicalMs, seedOf(context), () =>
-    recording.record(operation, withoutMark(args), context),
-  );
+  return during(context, () => recording.record(operation, withoutMark(args), context));
 }
 
 /** Writes of this length fit beside the longest text that arguments can have. */

@@ -16,7 +16,8 @@ import { noteAdditions, retractRivals } from './additions.js';
 import { decodeWrites, encodeWrites, type LoggedWrite } from './format.js';
 import { Identities } from './identities.js';
 import { unstorableIn, type WriteLayout, writeLayoutOf } from './layout.js';
-import { writesOf } from './recorder.js';
+import { missingIn, needsIn } from './needed-rows.js';
+import { foreseenWritesOf, writesOf } from './recorder.js';
 import { Translation } from './translation.js';
 import { ForcedWrites, ImmediateWrites, type WriteSchedule } from '../merged/write-schedule.js';
 import { known, type Operation, type Operations } from '../contract/operations.js';
@@ -31,18 +32,33 @@ import type { LoggedMigrations } from '../sql/migrations/forced/logged.js';
 import { progressIn } from '../sql/migrations/forced/progress.js';
 import { runForcedMigration } from '../sql/migrations/forced/run.js';
 
+export interface Recorded {
+  readonly writes: string;
+  /** The indexes of the writes whose rows must exist (rule N9). */
+  readonly needs: readonly number[];
+}
+
 /** What a service of edition 3 adds. */
 export interface Recording {
   readonly layout: WriteLayout;
   /** Whether a front end records the writes of this update. */
   covers(operation: string): boolean;
   /** Runs a causal `apply` on parsed arguments, and returns its writes. Throws if `apply` throws or refuses. */
-  record(operation: string, args: Arguments, context: RunContext): string;
+  record(operation: string, args: Arguments, context: RunContext): Recorded;
+  /** Returns the refusal of writes whose row is missing, or null. It runs no service code. */
+  missingFor(db: StatementDatabase, args: Arguments, recorded: Recorded): string | null;
+  /** The same for an update that logs its call. It runs `apply`, and changes nothing. */
+  missingForCall(
+    db: StatementDatabase,
+    operation: string,
+    args: Arguments,
+    context: RunContext,
+  ): string | null;
   /** Runs a body's writes in the caller's transaction. Throws HearsayError INVALID, before any write, if they do not fit. */
   replay(db: StatementDatabase, body: UpdateBody, writes: string): void;
   /**
    * Runs a forced `apply` in the caller's trial, and returns its decision. Throws if `apply` throws or refuses. The caller must
-   * then undo the `statements` that this has added.
+   * then undo the `statements` that this has added. With `needsRows`, the edit of a missing row returns its refusal, and must be undone too.
    */
   decide(
     db: StatementDatabase,
@@ -50,7 +66,8 @@ export interface Recording {
     args: Arguments,
     context: RunContext,
     statements: LoggedStatement[],
-  ): string;
+    needsRows: boolean,
+  ): string | { readonly missing: string };
   /** Runs a decision in the caller's transaction. */
   replayDecision(db: StatementDatabase, body: UpdateBody, decision: LoggedDecision): void;
   /** Returns the migration that the forced tables still lack for this build, or null. */
@@ -134,7 +151,28 @@ export function recordingOf(
       const writes = writesOf(tables, operation, (db) =>
         update.apply(db, copyArguments(args), applyContextOf(context)),
       );
-      return textOf(writes, args);
+      return { writes: textOf(writes, args), needs: needsIn(writes) };
+    },
+
+    missingFor(db, args, { writes: text, needs }) {
+      const writes = decodeWrites(text, args);
+      // This replica would decline the update itself (rule N4).
+      if (unstorableIn(layout, writes) !== null) return null;
+      return missingIn(
+        db,
+        writes.map((write) => translation.current(write)),
+        needs,
+      );
+    },
+
+    missingForCall(db, operation, args, context) {
+      const { definition: update } = known(updates, operation);
+      const writes = guard.lend(db, 'read', operation, (readable) =>
+        foreseenWritesOf(readable, tables, (recorder) =>
+          update.apply(recorder, copyArguments(args), applyContextOf(context)),
+        ),
+      );
+      return missingIn(db, writes, needsIn(writes));
     },
 
     replay(db, body, text) {
@@ -143,7 +181,7 @@ export function recordingOf(
       if (noteAdditions(db, body, stamp, writes)) retractRivals(db, body, translation);
     },
 
-    decide(db, operation, args, context, statements) {
+    decide(db, operation, args, context, statements, needsRows) {
       const { definition: update, allDefaults } = known(updates, operation);
       const writes: MergedWrite[] = [];
       const value: unknown = guard.lend(db, 'apply-forced', operation, (guarded) =>
@@ -156,6 +194,8 @@ export function recordingOf(
       expectSynchronous(operation, value);
       if (isRefusal(value)) throw new ReturnedRefusal('REFUSED', failureText(value));
       expectResult(name, operation, value);
+      const missing = needsRows ? missingIn(db, writes, needsIn(writes)) : null;
+      if (missing !== null) return { missing };
       return encodeDecision(
         { kind: 'value', value },
         statements,

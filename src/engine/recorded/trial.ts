@@ -8,10 +8,9 @@ import { forcedFailure, OVERRAN } from '../../compat/stored-errors.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
-import { seedOf } from '../contract/apply-context.js';
+import { during } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
 import { ReturnedRefusal } from '../contract/returned-values.js';
-import { atTime } from '../environment/update-time.js';
 import { contextOf } from '../execution/update-runner.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { encodeRefusal, type LoggedStatement } from './decision.js';
@@ -28,20 +27,24 @@ interface Tried {
   readonly decision: string;
   /** The state has the statements of an update that was then refused. */
   readonly isSpoiled: boolean;
+  readonly lacksRow?: true;
 }
 
-/** Returns the decisions of the first updates, and of at least one. */
+/** Returns the decisions of the first updates, and of at least one. Null stands for a missing row that a quorum read must confirm (rule N9). */
 export function tryForced(
   init: TrialInit,
   bodies: readonly UpdateBody[],
   isTimeUp: () => boolean,
-): string[] {
+): (string | null)[] {
   const { service, database, supervisor, troubles } = init;
-  const decisions: string[] = [];
+  const decisions: (string | null)[] = [];
   const tryAll = (): void => {
     let length = 0;
     for (const body of bodies) {
-      const { decision, isSpoiled } = tryOne(init, body);
+      const { decision, isSpoiled, lacksRow } = tryOne(init, body);
+      // A trial does not write merged tables, so an earlier update may create the row.
+      if (lacksRow && decisions.length > 0) return;
+      if (lacksRow && body.trial?.isAfterRead !== true) return void decisions.push(null);
       decisions.push(decision);
       length += decision.length;
       // The log would not take more at once, so the rest would be tried again.
@@ -61,8 +64,8 @@ export function tryForced(
 function tryOne({ service, database, supervisor, troubles }: TrialInit, body: UpdateBody): Tried {
   const { recording, name } = service;
   assert(recording !== undefined, 'only edition 3 records forced updates');
-  const { operation, args, stamp } = body;
-  const context = contextOf(body);
+  const { operation, args, trial } = body;
+  const context = { ...contextOf(body), calledAtMs: trial?.calledAtMs };
   const statements: LoggedStatement[] = [];
   // A primary that is silent for longer loses its role, and the next primary would try the same update.
   supervisor.allowUpdate(
@@ -72,10 +75,12 @@ function tryOne({ service, database, supervisor, troubles }: TrialInit, body: Up
   );
   try {
     const decision = supervisor.limit(() =>
-      atTime(stamp.physicalMs, seedOf(context), () =>
-        recording.decide(database, operation, args, context, statements),
+      during(context, () =>
+        recording.decide(database, operation, args, context, statements, trial !== undefined),
       ),
     );
+    if (typeof decision !== 'string')
+      return { decision: encodeRefusal(decision.missing), isSpoiled: true, lacksRow: true };
     expectFitting(operation, args, decision);
     return { decision, isSpoiled: false };
   } catch (error) {

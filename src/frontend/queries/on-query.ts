@@ -41,6 +41,7 @@ import { type Given, pickAnswer, pickAnswerNow } from './sharing.js';
 import { answersOfRound, isReady, noteReport, readyStandby } from './standbys.js';
 import {
   type ClientUpdateEvent,
+  type CheckCall,
   type LinkId,
   type PendingQuery,
   type ReadCall,
@@ -48,7 +49,7 @@ import {
   readQuorum,
   type WaitingFollower,
 } from '../state.js';
-import { currentId, noteAnswer, openCall, stopAsking, type Turn } from '../turn.js';
+import { closeCall, currentId, noteAnswer, openCall, stopAsking, type Turn } from '../turn.js';
 
 export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
   if (request.consistency === 'fresh') reachMembers(turn);
@@ -77,6 +78,26 @@ export function startCheck(
     startedAtMs: turn.nowMs,
     ...openCall(turn, 'query', client, request, turn.nowMs),
   });
+}
+
+/** Repeats a check as a quorum read, because one replica may only be late in getting a row (rule N9). */
+export function confirmMiss(
+  turn: Turn,
+  { client, request, deadlineMs }: Pick<CheckCall, 'client' | 'request' | 'deadlineMs'>,
+  ordering: CheckCall['ordering'],
+): void {
+  const startedAtMs = deadlineMs - request.timeoutMs;
+  const call: CheckCall = {
+    isCheck: true,
+    ordering,
+    followers: [],
+    level: levelAt(turn, 'auto'),
+    // A forced update will depend on the answer (rule A16).
+    acceptsOneCopy: ordering === 'causal',
+    startedAtMs,
+    ...openCall(turn, 'query', client, request, startedAtMs),
+  };
+  advanceQuery(turn, openQuery(turn, [call]));
 }
 
 /** A branch waits for its link only if the client demands that (rule K4). */
@@ -251,6 +272,9 @@ function finish(turn: Turn, pending: PendingQuery, given: Given, guarantee: Guar
       const alone = openQuery(turn, [call], requestId);
       alone.tried.add(name);
       onQueryDeclined(turn, alone, { name }, { ...outcome, requestId });
+    } else if (outcome.kind === 'missing' && call.isCheck && call.level !== levelAt(turn, 'auto')) {
+      closeCall(turn, call);
+      confirmMiss(turn, call, call.ordering);
     } else
       deliver(turn, call, requestId, outcome, detailsOf(pending, answer, index), given, guarantee);
   }

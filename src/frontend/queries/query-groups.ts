@@ -51,8 +51,11 @@ const keyOf = ({ level, acceptsOneCopy, isCheck, request }: ReadCall): number =>
 
 export function callOf({ isCheck, request }: ReadCall): QueryCall {
   const precondition = isCheck ? { session: request.session, n: request.n } : null;
-  if (isCheck && request.isProbed === true)
-    return { precondition, operation: NOW.name, args: {}, user: '' };
+  if (isCheck && request.isProbed === true) {
+    const { args, made } = request;
+    const probe = { precondition, operation: NOW.name, args: {}, user: '' };
+    return made?.needs === undefined ? probe : { ...probe, args, made };
+  }
   return {
     precondition,
     operation: request.operation,

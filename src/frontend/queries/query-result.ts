@@ -24,7 +24,7 @@ import { returnsForStamp } from '../updates/bursts.js';
 export type Guarantee = 'causal' | 'fresh';
 
 /** The error for each outcome that ends a request. */
-const CODES = { refused: 'REFUSED', denied: 'UNAUTHORIZED' } as const;
+const CODES = { refused: 'REFUSED', missing: 'REFUSED', denied: 'UNAUTHORIZED' } as const;
 
 const POSTPONED = {
   kind: 'failed',
@@ -93,16 +93,22 @@ export function deliver(
 
 /** Adds to an update what its check has found: the parsed arguments, or the body that has executed. */
 function afterCheck(request: MadeUpdate, outcome: Outcome, answer: Answer): CheckedUpdate {
-  const { digest: repeats, valueTimestamp } = answer;
+  const { digest: repeats } = answer;
+  if (request.trial?.isAfterRead === true && repeats === undefined)
+    return dependingOn(request, answer);
   if (request.toParse !== undefined && outcome.kind === 'value')
     return { ...request, made: { args: outcome.value as Arguments } };
   if (repeats === undefined) return request;
-  const { digest = repeats, toParse, rejection, prev, alternative = prev } = request;
+  const { digest = repeats, toParse, rejection } = request;
   if ((toParse ?? rejection) === undefined && digest === repeats) return { ...request, repeats };
   // A replica must not log this body, so it first fetches the executed one.
+  return { ...dependingOn(request, answer), repeats };
+}
+
+function dependingOn(request: MadeUpdate, { valueTimestamp }: Answer): MadeUpdate {
+  const { prev, alternative = prev } = request;
   return {
     ...request,
-    repeats,
     prev: prev.merge(valueTimestamp),
     alternative: alternative.merge(valueTimestamp),
   };

@@ -4,7 +4,7 @@
  * primary.
  */
 
-import { FORCED_NEEDS } from '../../compat/wording.js';
+import { FORCED_NEEDS, PRIMARY_LACKS_ROW } from '../../compat/wording.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { asShown } from '../../compat/stored-errors.js';
@@ -20,6 +20,7 @@ import {
   isMember,
   type LinkId,
   majorityWords,
+  type MadeUpdate,
   type PendingForced,
   type Replica,
 } from '../state.js';
@@ -197,6 +198,21 @@ function succeed(turn: Turn, pending: PendingForced, from: Name, message: Forced
     client,
     message: { kind: 'updated', requestId, copies, timestamp, latest, result, ...repeated },
   });
+}
+
+/** If the primary lacks a row, ends the request, and returns the update to send after a quorum read (rule N9). */
+export function endForMiss(
+  turn: Turn,
+  pending: PendingForced,
+  { message }: Declined,
+): MadeUpdate | null {
+  const { request } = pending;
+  // A forwarding replica puts the primary's name first.
+  if (!message.endsWith(PRIMARY_LACKS_ROW) || request.trial?.isAfterRead === true) return null;
+  conclude(turn, pending);
+  // A forwarded copy may still be ordered, so later errors are those of a retry.
+  const attempt = request.attempt + 1;
+  return { ...request, attempt, isProbed: true, trial: { ...request.trial, isAfterRead: true } };
 }
 
 export function onForcedDeclined(

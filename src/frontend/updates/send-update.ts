@@ -45,6 +45,7 @@ export function sendUpdate(
     // A forced update has no holders, because the primary distributes its body.
     holders: pending.kind === 'update' ? names : [],
     ...(request.made === undefined ? {} : { made: request.made }),
+    ...(request.trial === undefined ? {} : { trial: request.trial }),
     ...(alternative === undefined ? {} : { alternative }),
     ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
     ...(request.follows === undefined ? {} : { follows: request.follows }),

@@ -26,7 +26,7 @@ export const NEWEST_FORMAT = 6;
 /** Release 3ff2e899 reads format 1, 0.2.0 format 2, 0.3.0 format 3, 0.4.0 format 4, and 0.5.0 format 5. Their tabs work until an entry needs more, and then ask for a reload. */
 function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'summary') return entry.format ?? 1;
-  if (entry.kind === 'queue' && entry.replaces !== undefined) return 6;
+  if (entry.kind === 'queue' && (entry.replaces ?? entry.isFixed) !== undefined) return 6;
   if (entry.kind === 'retry' && entry.goesLast === true) return 5;
   if (entry.kind === 'resend') return 4;
   if ('passes' in entry || (entry.kind === 'lost' && entry.runs?.[0] !== undefined)) return 3;
@@ -57,6 +57,7 @@ type LaterField =
   | 'isRestored'
   | 'hasUsedBranch'
   | 'withdrawn'
+  | 'calledAtMs'
   | 'replaced'
   | 'settled'
   | 'doneRuns'

@@ -10,6 +10,7 @@ import {
   type Attempt,
   type Authorship,
   type Body,
+  callIn,
   claimedOf,
   type Done,
   type EntryOf,
@@ -26,16 +27,22 @@ import { isFromOutdatedTab } from './format.js';
 import { reasonOf } from '../../base/errors.js';
 import { dropIfReplaced, successorOf } from './replacements.js';
 
-/** Returns the id of the new update. */
+/** Returns the id of the new update. Another tab may have taken the call's time, which may become a key (rule N8). */
 export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
-  const { operation, args, timeMs, mayOvertake, edits, replaces, newKeys } = entry;
+  if (entry.isFixed !== true) return queueAtItsTime(state, entry);
+  state.calledAtMs = Math.max(entry.timeMs, state.calledAtMs + 1);
+  return queueAtItsTime(state, { ...entry, timeMs: state.calledAtMs });
+}
+
+export function queueAtItsTime(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
+  const { mayOvertake, edits, replaces, newKeys } = entry;
   const dependsOn = entry.dependsOn && successorOf(state, entry.dependsOn);
   const isOrphan = isFromOutdatedTab(state, entry) || undefined;
   const { session } = state;
   assert(session !== null, 'an update was queued before its store was opened');
   const settledAtCall = settledOf(state);
   const n = ++state.n;
-  const update: QueuedUpdate = frozen({ id: `${session}:${n}`, operation, args, timeMs });
+  const update: QueuedUpdate = frozen({ id: `${session}:${n}`, ...callIn(entry) });
   state.bytes += sizeOf(update);
   state.changes++;
   const cause = describeIfFailed(state, dependsOn, entry.dependsOnFailure);

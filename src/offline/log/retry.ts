@@ -5,8 +5,9 @@ import { LIMITS } from '../../base/limits.js';
 import { storeOf } from '../../base/session-owner.js';
 import { isInRun } from './done.js';
 import { describeIfFailed, dismiss } from './failures.js';
-import { queue, UNSENT } from './outbox.js';
+import { queueAtItsTime, UNSENT } from './outbox.js';
 import {
+  callIn,
   type EntryOf,
   frozen,
   numberIn,
@@ -17,7 +18,8 @@ import {
   sizeOf,
   type StoreState,
 } from './state.js';
-import type { RowGuard } from '../sending/update-judge.js';
+import { CreatedRows } from '../sending/created-rows.js';
+import type { UpdateJudge } from '../sending/update-judge.js';
 
 /** An earlier release has listed the update, and has not recorded whether its id is unused. */
 const UNRECORDED: Repeat = { dependsOn: null, keepsId: false };
@@ -39,12 +41,18 @@ export function hasLostItsBasis(state: StoreState, id: string): boolean {
 
 /** Whether a listed update needs a new row that a later update of the queue creates (rule A47). */
 export function followsLaterUpdate(
-  { repeats, pending }: StoreState,
+  { repeats, pending, failed }: StoreState,
   id: string,
-  creates: RowGuard['creates'],
+  judge: UpdateJudge,
 ): boolean {
+  const listed = failed.find((update) => update.id === id);
+  const later = new CreatedRows(judge);
+  for (const { update, n } of pending) if (n > numberIn(id)) later.add(update);
+  if (listed !== undefined && later.areNeededBy(listed)) return true;
   const { newKeys = [] } = repeats.get(id) ?? {};
-  return newKeys.some((key) => (pending.find((each) => creates(each, key))?.n ?? 0) > numberIn(id));
+  return newKeys.some(
+    (key) => (pending.find((each) => judge.guard.creates(each, key))?.n ?? 0) > numberIn(id),
+  );
 }
 
 /** Returns the update's id, or false if no retry can queue the update. The dependant of a listed update stays listed. */
@@ -58,7 +66,6 @@ export function retry(
     state.repeats.get(id) ?? UNRECORDED;
   if (describeIfFailed(state, dependsOn) !== null)
     return state.failed.some((update) => update.id === dependsOn) && id;
-  const { operation, args, timeMs } = failed;
   const n = numberIn(id);
   dismiss(state, id);
   // The queue is ordered by numbers, and an update must stay behind the update that it depends on.
@@ -67,7 +74,7 @@ export function retry(
     goesLast !== true &&
     (dependsOn === null || (pendingWithId(state, dependsOn)?.n ?? 0) < n)
   ) {
-    const update = frozen({ id, operation, args, timeMs });
+    const update = frozen({ id, ...callIn(failed) });
     const pending = { update, session: sessionIn(id), n, dependsOn, mayOvertake, completed };
     state.settled = settledOf(state);
     const at = countBelow(state.pending, n, (each) => each.n);
@@ -86,8 +93,8 @@ export function retry(
     state.rollbacks++;
     return id;
   }
-  const call = { operation, args, timeMs, dependsOn, mayOvertake, edits, newKeys };
-  const newId = queue(state, { kind: 'queue', reads: state.format, ...call });
+  const call = { ...callIn(failed), dependsOn, mayOvertake, edits, newKeys };
+  const newId = queueAtItsTime(state, { kind: 'queue', reads: state.format, ...call });
   const queued = pendingWithId(state, newId);
   if (queued !== undefined && rank?.most !== undefined)
     Object.assign(queued, { rank, isOvertaken: true });

@@ -48,8 +48,22 @@ export interface NewKey {
   readonly mayExist?: true;
 }
 
+export type StoredUpdate = QueuedUpdate & {
+  /** The update runs with its own `timeMs`, and with random numbers from its id (rule N8). */
+  readonly isFixed?: true;
+};
+
+export type StoredCall = Omit<StoredUpdate, 'id'>;
+
+export const callIn = ({ operation, args, timeMs, isFixed }: StoredCall): StoredCall => ({
+  operation,
+  args,
+  timeMs,
+  ...(isFixed && { isFixed }),
+});
+
 export interface Pending {
-  readonly update: QueuedUpdate;
+  readonly update: StoredUpdate;
   readonly session: SessionId;
   readonly n: number;
   readonly dependsOn: string | null;
@@ -178,6 +192,8 @@ export interface StoreState {
   /** The session of new updates. Numbers continue across sessions. */
   session: SessionId | null;
   n: number;
+  /** The time of the latest call with fixed inputs. */
+  calledAtMs: number;
   /** Ordered by number. */
   pending: Pending[];
   /** Why pending updates wait, by their numbers. */
@@ -275,7 +291,7 @@ export type Entry =
       /** The tab is about to send the last update, which therefore stays despite `replaces`. */
       readonly keepsLast?: true;
     } & Pick<Pending, 'dependsOn' | 'mayOvertake' | 'edits' | 'replaces' | 'newKeys'> &
-      Omit<QueuedUpdate, 'id'>)
+      StoredCall)
   /** A tab may send these updates once, if no other claim came first. */
   | {
       readonly kind: 'claim';
@@ -358,6 +374,7 @@ export const emptyStore = (): StoreState => ({
   erasures: 0,
   session: null,
   n: 0,
+  calledAtMs: 0,
   pending: [],
   waiting: new Map(),
   failed: [],

@@ -2,6 +2,7 @@
 
 import { isLackOfRoom } from '../../compat/wording.js';
 import { type Pending, sizeOf, type StoreState } from '../log/state.js';
+import { CreatedRows } from './created-rows.js';
 import type { UpdateJudge } from './update-judge.js';
 
 /** A batch ends once its arguments are this large. */
@@ -18,7 +19,7 @@ interface Choice {
   /** The queue is stalled, so every update may overtake, or every update of other rows. */
   readonly passes: Passing;
   /** Absent without the option `device`. */
-  readonly rowsOf: UpdateJudge['rowsOf'] | undefined;
+  readonly judge: UpdateJudge | undefined;
 }
 
 /** A stamped forced update may still be ordered, and would then undo a later edit (rule B4). */
@@ -28,12 +29,12 @@ export const blocksEdits = ({ body, edits }: Pending): boolean =>
 /** Returns the oldest accepted update that no earlier update holds back, with its followers. */
 export function nextBatch(
   { pending, waiting }: StoreState,
-  { accepts, mayFollow, size, passes, rowsOf }: Choice,
+  { accepts, mayFollow, size, passes, judge }: Choice,
 ): Pending[] {
   const batch: Pending[] = [];
   const passed = new Set<string | null>();
   const edited = new Set<string | undefined>();
-  const rows = rowsOf && new PassedRows(rowsOf);
+  const rows = judge && new PassedRows(judge);
   let bytes = 0;
   for (const next of pending) {
     const mayPass = passes !== 'none' || next.mayOvertake === true;
@@ -65,19 +66,22 @@ class PassedRows {
   readonly #written = new Set<unknown>();
   /** Every later update of these rows waits too. */
   readonly #held = new Set<unknown>();
+  readonly #created: CreatedRows;
 
-  constructor(rowsOf: UpdateJudge['rowsOf']) {
-    this.#rowsOf = rowsOf;
+  constructor(judge: UpdateJudge) {
+    this.#rowsOf = judge.rowsOf;
+    this.#created = new CreatedRows(judge);
   }
 
   add(pending: Pending, holdsItsRows: boolean): void {
     this.#unread.push(pending);
+    this.#created.add(pending.update);
     if (holdsItsRows) for (const row of this.#rowsOf(pending)) this.#held.add(row);
   }
 
   holdsBack(next: Pending): boolean {
     if (this.#held.size > 0 && this.#rowsOf(next).some((row) => this.#held.has(row))) return true;
-    if (next.newKeys === undefined) return false;
+    if (next.newKeys === undefined) return this.#created.areNeededBy(next.update);
     for (const row of this.#unread.splice(0).flatMap(this.#rowsOf)) this.#written.add(row);
     return next.newKeys.some(({ key }) => this.#written.has(key.at(-1)));
   }

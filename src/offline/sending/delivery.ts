@@ -97,7 +97,7 @@ export class Delivery {
       await this.#context.journal.append({ kind: 'withdraw', id: update.id });
       return null;
     }
-    const renewal = this.#judge?.guard?.renewRowsOf(this.#first) ?? null;
+    const renewal = this.#judge?.guard.renewRowsOf(this.#first) ?? null;
     if (renewal !== null && !(await renewal.then(() => this.isConnected))) return null;
     const isRetry = body !== null;
     const lookups = isRetry ? [] : await Promise.all(this.#batch.map((each) => this.#lookUp(each)));
@@ -137,7 +137,7 @@ export class Delivery {
       const pending = this.#batch[at] as Pending;
       const { update } = pending;
       const { args = update.args } = body;
-      let verdict = guard.judge(pending, body, earlier);
+      let verdict = update.isFixed ? { args } : guard.judge(pending, body, earlier);
       if ('args' in verdict && pending.body !== null && !isSame(verdict.args, args))
         verdict = OUTDATED_KEY;
       if (!('args' in verdict)) return at === 0 ? { bodies, refusal: verdict } : { bodies };
@@ -327,6 +327,7 @@ export class Delivery {
       timeoutMs,
       follows: predecessor?.n,
       isStored: true,
+      calledAtMs: update.isFixed && update.timeMs,
     };
     const reply = await link.ask<Updated>((requestId) =>
       updateMessage(body, past, copies, { requestId, answered, ...how }),

@@ -120,7 +120,7 @@ export class Sender {
       mayFollow: (pending) => mayFollow(this.#context, operationOf(this.#context, pending)),
       size,
       passes,
-      rowsOf: this.#judge?.rowsOf,
+      judge: this.#judge,
     });
   }
 

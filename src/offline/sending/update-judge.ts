@@ -30,11 +30,13 @@ export interface RowGuard {
 }
 
 export interface UpdateJudge {
-  readonly guard: RowGuard | undefined;
+  readonly guard: RowGuard;
   /** Names the rows and columns that a call patches. Returns null unless the call is valid, shows at once, and only patches. */
   cellsOf(call: QueuedUpdate): string | null;
   /** Names each row that an update may write, by the last value of its key. */
   readonly rowsOf: (pending: Pending) => readonly unknown[];
+  /** Like `rowsOf`, by the kind of write. An update that the device cannot run has only `named`: its id and its arguments. */
+  rowUseOf(update: QueuedUpdate): Record<'created' | 'edited' | 'named', readonly unknown[]>;
   /** Whether the device can run an update, so that `rowsOf` is no guess. */
   readonly hasKnownRows: (pending: Pending) => boolean;
   /** Whether the page's service accepts the update, and the front end in use runs an older service. */

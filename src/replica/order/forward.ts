@@ -28,7 +28,7 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
   if (isBusy && pending.forwardedTo.at(-1) === peer.name) return;
   pending.wasForwardedTwice = pending.forwardedTo.length > 0;
   if (pending.forwardedTo.at(-1) !== peer.name) pending.forwardedTo.push(peer.name);
-  const { session, n, stamp, operation, args, user, sent } = pending.body;
+  const { session, n, stamp, operation, args, user, sent, trial } = pending.body;
   const { prev, alternative, answered } = pending;
   traceRequest(turn, pending.body, () => ({
     event: `forwarded ${operation}`,
@@ -51,6 +51,7 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
     wallMs: pending.wallMs,
     hops: pending.hops + 1,
     ...(sent === undefined ? {} : { sent }),
+    ...(trial === undefined ? {} : { trial }),
   });
 }
 

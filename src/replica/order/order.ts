@@ -45,7 +45,7 @@ export function order(turn: OrderTurn, pending: PendingForced, decision?: string
   const full = whyLogIsFull(state, forced.log.lastUpdate - forced.log.base);
   if (full !== null) return declineAll(turn, pending, 'OVERLOADED', full);
   if (pending.needsTrial && decision === undefined) return void forced.untried.add(pending);
-  const body = decision === undefined ? pending.body : { decision, ...pending.body };
+  const body = loggedBodyOf(pending.body, decision);
   const bytes = weightOf(body) + weightOfPast(past);
   if (isFull(turn, bytes)) forced.blocked.add(pending);
   else append(turn, pending, body, past, bytes);
@@ -146,4 +146,10 @@ export function mayOrderChange({ state }: OrderTurn): boolean {
     forced.executed >= forced.proposedUpTo &&
     membership.proposed === null
   );
+}
+
+function loggedBodyOf(body: UpdateBody, decision?: string): UpdateBody {
+  if ((decision ?? body.trial) === undefined) return body;
+  const { trial: _, ...logged } = body;
+  return decision === undefined ? logged : { decision, ...logged };
 }

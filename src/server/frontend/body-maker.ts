@@ -2,10 +2,11 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { failureText } from '../../base/text/failure-text.js';
+import { AWAITS_EDITION_3 } from '../../compat/wording.js';
 import type { Service } from '../../engine/contract/define.js';
 import { isUnchanged, UpdateBodies } from '../../engine/execution/update-bodies.js';
-import { expectFitting, recordCall } from '../../engine/recorded/record-call.js';
-import type { Recording } from '../../engine/recorded/recording.js';
+import { callTimeOf, expectFitting, recordCall } from '../../engine/recorded/record-call.js';
+import type { Recorded, Recording } from '../../engine/recorded/recording.js';
 import type { MadeUpdate } from '../../frontend/state.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Arguments } from '../../wire/arguments.js';
@@ -37,12 +38,24 @@ export class BodyMaker {
   make(request: Draft): void {
     const { service, rollout } = this.#init;
     const { recording } = service;
+    const isAdopted = recording !== undefined && rollout.allLogMadeBodies && rollout.allStoreWrites;
+    if (request.calledAtMs !== undefined && !isAdopted) {
+      request.rejection = AWAITS_EDITION_3;
+      return;
+    }
     if (!rollout.allLogMadeBodies) return;
-    const isRecorded = recording?.covers(request.operation) === true && rollout.allStoreWrites;
+    const isRecorded = isAdopted && recording.covers(request.operation);
+    const isForced = isAdopted && service.orderingOf(request.operation) === 'forced';
+    if (isForced) request.trial = { calledAtMs: callTimeOf(request) };
     try {
       const args = this.#parse(request);
       if (isRecorded) return this.#record(recording, request, args);
-      if (rollout.suitsAll(request, args)) return setArguments(request, args);
+      if (rollout.suitsAll(request, args)) {
+        setArguments(request, args);
+        if (isAdopted && !isForced && Object.keys(recording.layout.tables).length > 0)
+          request.made = { ...request.made, needsAt: request.stamp };
+        return;
+      }
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (isRecorded || error.code !== 'INVALID') {
@@ -67,14 +80,16 @@ export class BodyMaker {
     rollout.expectUnderstood(request);
     // If `apply` fails, the check still runs, and its refusal comes first.
     setArguments(request, args);
-    const writes = this.#writesOf(recording, request, args);
+    const { writes, needs } = this.#writesOf(recording, request, args);
     expectFitting(request.operation, args, writes);
-    request.made = { args: request.made?.args, writes };
     const rejection = rollout.rejectionOfWrites(args, writes);
+    // An update that has to wait for an upgrade is not refused meanwhile.
+    const isChecked = needs.length > 0 && rejection === null;
+    request.made = { args: request.made?.args, writes, needs: isChecked ? needs : undefined };
     if (rejection !== null) request.rejection = rejection;
   }
 
-  #writesOf(recording: Recording, request: Draft, args: Arguments): string {
+  #writesOf(recording: Recording, request: Draft, args: Arguments): Recorded {
     const { limits, troubles } = this.#init;
     try {
       return limits.limit('apply', request, () => recordCall(recording, request, args));

@@ -81,9 +81,11 @@ export class UpdateIntake {
     // Only a quorum read is sure to find an earlier attempt.
     const seeksAttempt = isUnmade ? mayBeRetry(request) : this.#mayBeSecondBody(request, nowMs);
     const isDoubted = isUnmade || seeksAttempt || rollout.doubts(request);
-    const needsService = made === undefined ? rejection === undefined : hasCheck;
-    if (isDoubted && !needsService) request.isProbed = true;
-    const hasPrecondition = hasCheck || isDoubted;
+    const needsService =
+      made === undefined ? rejection === undefined : hasCheck || made.needsAt !== undefined;
+    const needsRows = (made?.needs ?? made?.needsAt) !== undefined;
+    if ((isDoubted || needsRows) && !needsService) request.isProbed = true;
+    const hasPrecondition = hasCheck || isDoubted || needsRows;
     if (hasPrecondition && made && mayBeRetry(request)) request.digest = madeBodyOf(request).digest;
     loop.handle({
       kind: 'client-update',

@@ -3,6 +3,7 @@
  * A25), so the updates of one turn are validated together under the watchdog.
  */
 
+import { AWAITS_EDITION_3 } from '../../compat/wording.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { queryMsWithin } from '../../base/service-limits.js';
@@ -206,7 +207,9 @@ export class Admission implements DriverPart {
       made.sent === undefined ||
       made.writes !== undefined ||
       clusterSupports(version, 'sentDigests');
-    const body = isReadable ? made : bodyFrom(made, made.args);
+    const body = isReadable
+      ? made
+      : { ...bodyFrom(made, made.args), ...(made.trial && { trial: made.trial }) };
     const mayMerge = this.#context.service.mergesForcedWrites;
     return {
       body,
@@ -222,6 +225,9 @@ export class Admission implements DriverPart {
     const known = knownOrderingOf(this.#context.state, body);
     if (known !== null && known !== this.#orderingOf(body))
       return { code: 'INVALID', message: sentBefore(body) };
+    const { physicalMs } = body.stamp;
+    if ((body.trial?.calledAtMs ?? physicalMs) !== physicalMs && !rollout.needsTrial(body))
+      return AWAITS_EDITION_3;
     try {
       return (
         rollout.permissionObjectionTo(link, body) ??

@@ -30,6 +30,7 @@ import { PeerVersions } from './peer-versions.js';
 import type { ServiceState } from './state/service-state.js';
 import { upgradeRemedy, whyDefaultsDiffer, whyUnstorable } from '../shared/signatures/members.js';
 import { orElse } from '../../base/or-else.js';
+import { NOW } from '../../base/operation-description.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import { mergedWritesOf } from '../../engine/recorded/decision.js';
 import { MIGRATE } from '../../wire/forced-migration.js';
@@ -236,6 +237,7 @@ export class Rollout {
     link: LinkId,
     { operation, args, made }: QueryCall,
   ): Objection | undefined {
+    if (operation === NOW.name) return undefined;
     const sender = this.peers.at(link);
     const call = { operation, args: made?.args ?? args };
     const what = sender?.signature && obstacle(this.peers.own, sender.signature, call);

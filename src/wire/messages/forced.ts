@@ -29,7 +29,7 @@ import {
   type ValueOf,
   whole,
 } from '../fields.js';
-import { entry, forcedOutcome } from '../log-fields.js';
+import { entry, forcedOutcome, trial } from '../log-fields.js';
 
 /**
  * The end of a durable forced log: its last normal view, and its last entry other than a no-op (0 if none).
@@ -98,6 +98,7 @@ export const FORCED_MESSAGES = {
     hops: whole(1, 2),
     /** As in the update's body. */
     sent: since(10, optional(digest)),
+    trial,
   }),
 
   /** The result of a forwarded update, or the reason why the primary did not order it. */

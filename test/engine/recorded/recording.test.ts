@@ -42,7 +42,7 @@ const callOf = (n: number, physicalMs = n) => ({
 });
 
 const recorded = (service: Service, call = callOf(5), args = {}): UpdateBody =>
-  bodyFrom(call, args, recordCall(service.recording as Recording, call, args));
+  bodyFrom(call, args, recordCall(service.recording as Recording, call, args).writes);
 
 const ordersOf = <Item>(items: readonly Item[]): Item[][] =>
   items.length === 0

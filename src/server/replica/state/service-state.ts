@@ -183,7 +183,7 @@ export class ServiceState {
   }
 
   /** See `Engine.tryForced`. */
-  tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): string[] {
+  tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): (string | null)[] {
     this.#stopHashing();
     return this.#engine.tryForced(bodies, isTimeUp);
   }

@@ -1,11 +1,14 @@
 /** Runs the primary's trials of forced updates, and passes their outcomes to the core (rule N6). */
 
+import { PRIMARY_LACKS_ROW } from '../../../compat/wording.js';
 import type { UpdateBody } from '../../../log/record.js';
 import { nextTrial } from '../../../replica/questions.js';
 import type { Assembly } from '../assembly.js';
 
 /** A trial takes no further update after this time, so that the primary stays responsive. */
 const TRIAL_MS = 50;
+
+const UNCONFIRMED = { code: 'UNAVAILABLE', message: PRIMARY_LACKS_ROW } as const;
 
 export function runTrials({ state, service, loop, rollout, work }: Assembly): void {
   while (!loop.isStopped && work.supervisor.isReady && rollout.awaitedMigration === null) {
@@ -14,9 +17,10 @@ export function runTrials({ state, service, loop, rollout, work }: Assembly): vo
     const untilMs = loop.nowMs() + TRIAL_MS;
     const outcomes = service
       .tryForced(bodies, () => loop.nowMs() >= untilMs)
-      .map(
-        (decision, at) =>
-          rollout.objectionToDecision(bodies[at] as UpdateBody, decision) ?? decision,
+      .map((decision, at) =>
+        decision === null
+          ? UNCONFIRMED
+          : (rollout.objectionToDecision(bodies[at] as UpdateBody, decision) ?? decision),
       );
     loop.handle({ kind: 'tried', outcomes, nowMs: loop.nowMs() });
   }

@@ -1,0 +1,42 @@
+/** Finds the rows that an update edits, and so needs (rule N9). */
+
+import { assert } from '../../base/assert.js';
+import { failureText } from '../../base/text/failure-text.js';
+import { show } from '../../base/text/phrases.js';
+import type { Database } from '../../platform/ports/database.js';
+import type { MergedWrite } from '../merged/write.js';
+
+function needsRow({ method, ifMissing = 'refuse' }: MergedWrite): boolean {
+  if (ifMissing === 'refuse') return method === 'patch' || method === 'add';
+  assert(ifMissing === 'skip', `ifMissing must be 'refuse' or 'skip', not ${show(ifMissing)}`);
+  return false;
+}
+
+/** Returns the index of the first edit of each row that no earlier write creates. Throws InvariantError for a wrong option. */
+export function needsIn(writes: readonly MergedWrite[]): number[] {
+  if (!writes.some(needsRow)) return [];
+  const met = new Set<string>();
+  return writes.flatMap((write, at) => {
+    const isNeeded = needsRow(write);
+    if (!isNeeded && !('values' in write)) return [];
+    const row = JSON.stringify([write.table.name, write.key]);
+    if (met.has(row)) return [];
+    met.add(row);
+    return isNeeded ? [at] : [];
+  });
+}
+
+/** Returns the refusal for the first needed row that `db` lacks, or null. A write to a dropped table is null. */
+export function missingIn(
+  db: Database,
+  writes: readonly (MergedWrite | null)[],
+  needs: readonly number[],
+): string | null {
+  const write = needs.map((at) => writes[at]).find((each) => each && !each.table.has(db, each.key));
+  // The key may come from data that the caller must not read.
+  return write
+    ? failureText(
+        `the update edits a row of ${write.table.name} that was removed or never created; create the row, then retry`,
+      )
+    : null;
+}

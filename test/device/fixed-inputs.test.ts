@@ -1,0 +1,225 @@
+/** In edition 3, a shown key is final, and an edit reaches its row or is listed (rules N8, N9). */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { refuse } from '../../src/base/refusal.js';
+import type { ApplyContext, WriteTime } from '../../src/engine/contract/contract.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { recordWarnings, RowScene } from './scene.js';
+
+const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
+const key = { ws: text, id: text };
+let [serial, isClosed] = [0, false];
+
+const KEYS: Record<string, (context: ApplyContext & WriteTime) => unknown> = {
+  id: ({ id }) => id,
+  timeMs: ({ timeMs }) => timeMs,
+  date: () => new Date().toISOString(),
+  random: ({ random }) => random(),
+  math: () => Math.random(),
+};
+const MOVING: typeof KEYS = {
+  stamp: ({ stamp }) => stamp.slice(-4),
+  day: ({ writeTimeMs }) => new Date(writeTimeMs).toISOString().slice(0, 10),
+  crypto: () => crypto.randomUUID(),
+};
+
+const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
+  defineService({
+    ...{ name: 'notes', edition, version: edition - 1, migrations: edition === 3 ? { 2: '' } : {} },
+    tables: { notes: { key, columns: { note: text.default('') } } },
+    scopes: { workspace: { by: ['ws'], tables: ['notes'], queries: ['all'], allow: () => true } },
+    queries: {
+      all: {
+        ...{ about, args: z.object({ ws: text }) },
+        run: (db, { ws }) => db.all('SELECT id, note FROM notes WHERE ws = ? ORDER BY id', [ws]),
+      },
+    },
+    updates: {
+      start: {
+        ...{ about, ordering, args: z.object({ ws: text, by: text }) },
+        check: () => (isClosed ? refuse('closed') : undefined),
+        apply: (db, { ws, by }, context) =>
+          db.put('notes', { ws, id: String((KEYS[by] ?? MOVING[by])?.(context)) }),
+      },
+      defaults: {
+        ...{ about, ordering },
+        args: z.object({
+          ws: text,
+          counted: z.int().default(() => serial++),
+          chance: z.number().default(() => Math.random()),
+          lines: z.array(
+            z.object({
+              setting: text.default(() => setting),
+              at: z.int().default(() => Date.now()),
+            }),
+          ),
+          doubled: z
+            .int()
+            .transform((n) => 2 * n)
+            .default(1),
+        }),
+        apply: (db, { ws, ...rest }) => db.put('notes', { ws, id: JSON.stringify(rest) }),
+      },
+      write: {
+        ...{ about, ordering, args: z.object({ ...key, note: text }) },
+        apply: (db, { note, ...row }) => db.patch('notes', row, { note }),
+      },
+      close: {
+        ...{ about, ordering, args: z.object(key) },
+        apply(db, row) {
+          db.patch('notes', row, { note: 'closed' });
+          db.remove('notes', row);
+        },
+      },
+      order: {
+        ...{ about, ordering: 'forced', args: z.object(key) },
+        apply(db, row, { timeMs, writeTimeMs }) {
+          if (isClosed) return refuse('closed');
+          db.put('notes', row);
+          return [timeMs, Date.now(), writeTimeMs - timeMs >= 5000];
+        },
+      },
+    },
+  });
+
+const [SECOND, THIRD, PAGE] = [serviceOf(2), serviceOf(3), serviceOf(3, 'page')];
+
+async function offlinePage(rows: RowScene, init: Parameters<RowScene['open']>[0] = {}) {
+  const { tab, store, watch } = await rows.open({ service: PAGE, ...init });
+  const states = watch('all');
+  await rows.answered(states);
+  tab.goOffline();
+  return {
+    ...{ tab, store },
+    shown: () => states.at(-1)?.value as { id: string; note: string }[],
+    call: (operation: string, args: object) => store.update(operation, { ws: 'w', ...args }),
+    send: async (): Promise<void> => {
+      await rows.scene.world.pause(5000);
+      tab.goOnline();
+      await rows.drained(store);
+    },
+  };
+}
+
+const play = (test: (rows: RowScene) => Promise<void>, service = THIRD): Promise<void> =>
+  RowScene.playIn({ service }, test);
+
+describe('an update of edition 3 on a device', function () {
+  this.timeout(60_000);
+  recordWarnings();
+  beforeEach(() => void (isClosed = false));
+
+  it('keeps every shown key, also if two tabs call within one millisecond', () =>
+    play(async (rows) => {
+      const [page, other] = [await offlinePage(rows), await offlinePage(rows)];
+      await Promise.all(
+        [page, other, page].flatMap(({ call }) => [
+          ...Object.keys(KEYS).map((by) => call('start', { by })),
+          call('defaults', { lines: [{}] }),
+        ]),
+      );
+      await rows.scene.becomes('all rows', () => page.shown().length === 18);
+      for (const { id } of page.shown()) await page.call('write', { id, note: 'edited' });
+      const shown = page.shown();
+      expect(JSON.parse(shown.at(-1)?.id ?? '')).to.nested.include({
+        doubled: 1,
+        'lines.0.setting': 'page',
+      });
+      await page.send();
+      expect(await rows.query('all')).to.deep.equal(shown);
+    }));
+
+  it('is rejected at its call if its key would change', () =>
+    play(async (rows) => {
+      const { call, store } = await offlinePage(rows);
+      for (const by of Object.keys(MOVING))
+        expect(await call('start', { by }).catch(String)).to.include('another key of notes');
+      expect(store.status.get().pending).to.deep.equal([]);
+    }));
+
+  it('takes its time to the primary, beside the write time', () =>
+    play(async (rows) => {
+      const { call, store, send } = await offlinePage(rows);
+      const id = await call('order', { id: 'a' });
+      const [queued] = store.status.get().pending;
+      expect(queued).to.have.keys('id', 'operation', 'args', 'timeMs');
+      await send();
+      expect(await store.outcome(id)).to.deep.include({
+        result: [queued?.timeMs, queued?.timeMs, true],
+      });
+    }));
+
+  it('is listed with its arguments without its row, and a retry in order restores both', () =>
+    play(async (rows) => {
+      const { call, store, send, shown } = await offlinePage(rows);
+      await call('start', { by: 'timeMs' });
+      await call('order', { id: 'a' });
+      const edits = [shown()[0]?.id, 'a'].map((id) => ({ id, note: 'a day of work' }));
+      for (const edit of edits) await call('write', edit);
+      isClosed = true;
+      await send();
+      const { failed } = store.status.get();
+      expect(failed.slice(2).map(({ outcome, args }) => [outcome, args])).to.deep.equal(
+        edits.map((edit) => ['refused', { ws: 'w', ...edit }]),
+      );
+      isClosed = false;
+      for (const { id } of failed) await store.retry(id);
+      await send();
+      expect(await rows.query('all')).to.deep.equal(edits);
+    }));
+
+  it('is done after a lost answer, although its row is gone since', () =>
+    play(async (rows) => {
+      await rows.update('order', { id: 'a' });
+      const { call, store, tab } = await offlinePage(rows);
+      const id = await call('close', { id: 'a' });
+      tab.loses = ['updated'];
+      tab.goOnline();
+      while (((await rows.query('all')) as object[]).length > 0) await rows.scene.world.pause(500);
+      tab.loses = [];
+      expect(await store.outcome(id)).to.include({ outcome: 'done' });
+    }));
+
+  it('does not overtake the waiting update that creates its row', () =>
+    play(async (rows) => {
+      const { call, store, tab, send } = await offlinePage(rows, { order: 'dependencies' });
+      const replica = rows.scene.world.replica('rm-2');
+      await replica.shutDown();
+      await rows.scene.world.pause(10_000);
+      await call('order', { id: 'a' });
+      await call('write', { id: 'a', note: 'later' });
+      const unrelated = await call('start', { by: 'id' });
+      tab.goOnline();
+      await store.outcome(unrelated);
+      await replica.start();
+      await send();
+      expect(await rows.query('all')).to.deep.include({ id: 'a', note: 'later' });
+    }));
+
+  it('waits for a cluster of edition 2', () =>
+    play(async (rows) => {
+      const { call, store, tab, send, shown } = await offlinePage(rows);
+      await call('start', { by: 'timeMs' });
+      const before = shown();
+      tab.goOnline();
+      await rows.scene.becomes(
+        'a reason',
+        () => store.status.get().error?.message.includes('edition 3') === true,
+      );
+      await rows.release(THIRD);
+      await send();
+      expect(await rows.query('all')).to.deep.equal(before);
+    }, SECOND));
+
+  it('keeps the rules of the page of edition 2 that has queued it', () =>
+    play(async (rows) => {
+      const { call, store, shown } = await offlinePage(rows, { service: SECOND });
+      await call('start', { by: 'date' });
+      await call('write', { id: shown()[0]?.id, note: 'kept' });
+      await store.close();
+      await rows.release(THIRD);
+      await rows.drained((await rows.open({ service: PAGE })).store);
+      expect(await rows.query('all')).to.have.nested.property('0.note', 'kept');
+    }, SECOND));
+});
