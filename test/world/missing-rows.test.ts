@@ -6,7 +6,7 @@ import type { HearsayError } from '../../src/base/errors.js';
 import { refuse } from '../../src/base/refusal.js';
 import type { Client } from '../../src/client/api.js';
 import { defineService } from '../../src/engine/contract/define.js';
-import { between, cut, expectRest } from './crowd.js';
+import { between, cut, expectRest, mend } from './crowd.js';
 import { World } from './world.js';
 
 const args = z.object({ id: z.string() });
@@ -105,8 +105,14 @@ describe('the edit of a missing row, in edition 3', function () {
       for (let round = 0; round < 8; round++) {
         const bob = await world.client(['fe-2'], { user: 'bob' });
         const eve = await world.client(['fe-1'], { user: 'eve' });
+        // The primary must be able to fetch the row, and gossip is slow enough for a forced update.
+        const links =
+          operation === 'number' ? [] : between(['fe-1', 'rm-4', 'rm-5'], ['rm-1', 'rm-2', 'rm-3']);
+        cut(world, links, 0);
         await call('put', `r${round}`, eve);
         expect(await call(operation, `r${round}`, bob)).to.be.oneOf(['done', round + 1]);
+        mend(world, links);
+        await expectRest(world, 20_000);
       }
     });
   }
