@@ -19,6 +19,7 @@ const INTERFACES = {
     'CallerContext',
     'UpdateContext',
     'ApplyContext',
+    'WriteTime',
   ],
 };
 

@@ -96,10 +96,18 @@ const NAMED: Readonly<Record<string, Samples>> = {
   },
   made: {
     good: [
-      [null, null],
-      [{}, '[1]'],
+      [null, null, null, [1, 0]],
+      [{}, '[1]', [0], null],
     ],
-    bad: [[{}], [null, 1], null],
+    bad: [[{}], [null, 1, null, null], [null, null, [-1], null], null],
+  },
+  time: { good: [0, 36 ** 9 - 1], bad: [-1, 0.5, 36 ** 9, null] },
+  trial: {
+    good: [
+      [null, null],
+      [1, true],
+    ],
+    bad: [[1], [36 ** 9, null], null],
   },
   known: { good: [{ signatures: [], replicas: [] }], bad: [{}, null] },
   issues: { good: [[], [[['items', 0], 'is required']]], bad: [[[[true], 'no']], [[[]]], null] },

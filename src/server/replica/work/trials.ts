@@ -12,8 +12,10 @@ const UNCONFIRMED = { code: 'UNAVAILABLE', message: PRIMARY_LACKS_ROW } as const
 
 export function runTrials({ state, service, loop, rollout, work }: Assembly): void {
   while (!loop.isStopped && work.supervisor.isReady && rollout.awaitedMigration === null) {
+    // A trial looks for rows, so the causal updates that may wait (rule A48) run first.
+    if (!work.queue.isCurrent && nextTrial(state).length > 0) work.queue.run();
     const bodies = nextTrial(state);
-    if (bodies.length === 0) return;
+    if (bodies.length === 0 || !work.queue.isCurrent) return;
     const untilMs = loop.nowMs() + TRIAL_MS;
     const outcomes = service
       .tryForced(bodies, () => loop.nowMs() >= untilMs)
