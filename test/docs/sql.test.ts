@@ -10,7 +10,9 @@ const PAGE = 'docs/reference/sql.md';
 
 describe(PAGE, () => {
   it('has a SELECT whose ties are ordered, and an UPDATE that repairs text of edition 1', async () => {
-    const [select = '', update = '', ...others] = blocks(PAGE, '\\w*');
+    const [select = '', update = '', ...others] = [PAGE, 'docs/reference/upgrades.md'].flatMap(
+      (page) => blocks(page, '\\w*'),
+    );
     expect(others).to.deep.equal([]);
     const service = defineService({
       name: 'shop',

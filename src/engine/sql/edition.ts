@@ -1,4 +1,4 @@
-/** Checks a service's `edition` against its schema, its data and the database that runs it (docs/reference/sql.md). */
+/** Checks a service's `edition` against its schema, its data and the database that runs it (docs/reference/upgrades.md). */
 
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';

@@ -1,5 +1,5 @@
 /**
- * Runs an allowed statement as the service's edition defines it (docs/reference/sql.md). Each time that the other edition could
+ * Runs an allowed statement as the service's edition defines it (docs/reference/upgrades.md). Each time that the other edition could
  * give another result, the statement reports that to the database's `onDifference`.
  */
 

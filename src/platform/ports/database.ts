@@ -25,7 +25,7 @@ export interface Database {
   readonly walk?: (sql: string) => Iterable<readonly SqlValue[]>;
 }
 
-/** Selects what a service's SQL means, and what its updates log (docs/reference/sql.md). */
+/** Selects what a service's SQL means, and what its updates log (docs/reference/upgrades.md). */
 export type Edition = 1 | 2 | 3;
 
 /** A statement that could have had another result or effect in the other edition. */
