@@ -20,7 +20,7 @@ const FLAGS = {
     'the different crash states to try',
     wholeNumber(1, 1_000_000),
   ).default(3200),
-  subject: flag('--subject', 'try only this subject', oneOf(SUBJECTS.map(({ name }) => name))),
+  subject: flag('--subject NAME', 'try only this subject', oneOf(SUBJECTS.map(({ name }) => name))),
   seed: flag('--seed N', 'determines the choice of states', seed).default(1),
   jobs: flag('--jobs N', 'the subjects that run at a time', wholeNumber(1, 64)).default(3),
   findings: flag('--findings N', 'stop after so many findings', wholeNumber(1, 1000)).default(1),
