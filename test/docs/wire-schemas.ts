@@ -54,8 +54,8 @@ const session = z.string().refine(isSessionId);
 const code = z.enum(Object.keys(ERROR_CODES));
 const publicKey = z.string().regex(/^[\w-]{43}$/);
 const digest = z.string().regex(/^[0-9a-f]{32}$/);
-const time = whole.lt(36 ** 9);
-const stamp = tuple(time, whole.lt(2 ** 32));
+const moment = whole.lt(36 ** 9);
+const stamp = tuple(moment, whole.lt(2 ** 32));
 const args = z.record(z.string(), z.json());
 const ballot = z.union([tuple(z.literal(0), z.null()), tuple(count, memberId)]);
 const outcome = (...bare: string[]): z.ZodType =>
@@ -214,8 +214,8 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   ]),
   offer: tuple(session, count, ...body, count.nullable(), made.nullish()),
   made,
-  time,
-  trial: tuple(time.nullable(), flag.nullable()),
+  moment,
+  trial: tuple(moment.nullable(), flag.nullable()),
   known: z.object({
     signatures: z.array(z.instanceof(Uint8Array)),
     replicas: z.array(z.object({ id: memberId })),

@@ -101,7 +101,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
     ],
     bad: [[{}], [null, 1, null, null], [null, null, [-1], null], null],
   },
-  time: { good: [0, 36 ** 9 - 1], bad: [-1, 0.5, 36 ** 9, null] },
+  moment: { good: [0, 36 ** 9 - 1], bad: [-1, 0.5, 36 ** 9, null] },
   trial: {
     good: [
       [null, null],
