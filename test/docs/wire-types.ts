@@ -86,7 +86,17 @@ const NAMED: Readonly<Record<string, Samples>> = {
   call: {
     good: [
       [null, 'get', {}, 'ann', null, null, null, null, null],
-      [null, 'get', {}, 'ann', ['{}', null], true, 'V1StGXR8_Z5jdHi6', [{}, '[1]'], [[0, 0], true]],
+      [
+        null,
+        'get',
+        {},
+        'ann',
+        ['{}', null],
+        true,
+        'V1StGXR8_Z5jdHi6',
+        [{}, '[1]', null, null],
+        [[0, 0], true],
+      ],
     ],
     bad: [[null, 'get', {}], [null, 'get', null, 'ann'], null],
   },
@@ -206,7 +216,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
   offer: {
     good: [
       [...update, null, null],
-      [...update, 1, [null, '[1]']],
+      [...update, 1, [null, '[1]', null, null]],
     ],
     bad: [update, [...update, 0], null],
   },
