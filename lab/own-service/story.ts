@@ -48,9 +48,10 @@ const HAPPENINGS_SHOWN = 12;
 export async function storyOf(init: StoryInit): Promise<string> {
   const { service, seed, finding } = init;
   const again = `Seed ${seed} shows it again: simulate(service, workload, { seed: ${seed} })`;
-  if (finding.kind === 'query') {
+  if ('words' in finding) {
     const heading = `${service.name}, at ${finding.replica}: ${finding.words}`;
-    return paragraphs([heading], ['A query answers in every state, or says refuse(…).'], [again]);
+    const duty = finding.kind === 'query' ? 'A query answers' : 'An update succeeds';
+    return paragraphs([heading], [`${duty} in every state, or says refuse(…).`], [again]);
   }
   const [one, other] =
     finding.kind === 'update' ? [finding.at, finding.at] : [finding.one, finding.other];

@@ -10,8 +10,13 @@ import type { Arguments, Ordering, UpdateContext } from '../../src/engine/contra
 import type { HistoryUpdate } from '../../src/tools/kit/convergence/history.js';
 import { brokenPromise, type Promises } from '../../src/tools/kit/convergence/promises.js';
 import { rowsChanged } from '../../src/tools/kit/convergence/replica.js';
+import { withRemedy } from '../../src/tools/kit/convergence/report.js';
 import { rowsOf } from '../../src/tools/kit/convergence/trial.js';
 import type { Service } from '../../src/engine/contract/define.js';
+import { ReturnedRefusal } from '../../src/engine/contract/returned-values.js';
+import { contextOf } from '../../src/engine/execution/update-runner.js';
+import type { Recording } from '../../src/engine/recorded/recording.js';
+import type { UpdateBody } from '../../src/log/record.js';
 
 /** What one replica had executed at one moment, in its order, and what was to be seen there then. */
 export interface Sight {
@@ -33,7 +38,8 @@ export type Finding =
   | { readonly kind: 'results'; readonly one: Sight; readonly other: Sight }
   /** The last update threw, or broke a promise, or refused after it had written. */
   | { readonly kind: 'update'; readonly at: Sight }
-  | { readonly kind: 'query'; readonly replica: string; readonly words: string };
+  /** A query threw, or an `apply` threw while it was recorded. */
+  | { readonly kind: 'query' | 'recording'; readonly replica: string; readonly words: string };
 
 const TABLE = `CREATE TABLE hearsay_executions (
   place INTEGER PRIMARY KEY, id TEXT NOT NULL, atMs INTEGER NOT NULL)`;
@@ -70,6 +76,7 @@ export class Witness {
     const { service } = init;
     this.service = {
       ...service,
+      ...(service.recording && { recording: this.#witnessed(service.recording) }),
       createTables(db) {
         service.createTables(db);
         db.exec(TABLE);
@@ -100,6 +107,46 @@ export class Witness {
   /** The database is the state of this replica. */
   introduce(db: StateDatabase, replica: string): void {
     this.#replicas.set(db, replica);
+  }
+
+  #witnessed(recording: Recording): Recording {
+    const execute = (db: Database, body: UpdateBody, ordering: Ordering, run: () => void): void =>
+      this.#execute(
+        db,
+        { operation: body.operation, args: body.args, context: contextOf(body), ordering },
+        run,
+      );
+    return {
+      ...recording,
+      record: (operation, args, context) =>
+        this.#record('a front end', operation, args, () =>
+          recording.record(operation, args, context),
+        ),
+      decide: (db, operation, args, ...rest) =>
+        this.#record(this.#nameOf(db), operation, args, () =>
+          recording.decide(db, operation, args, ...rest),
+        ),
+      replay: (db, body, writes) =>
+        execute(db, body, 'causal', () => recording.replay(db, body, writes)),
+      replayDecision(db, body, decision) {
+        const replay = (): void => recording.replayDecision(db, body, decision);
+        // A refusal has no writes, so no story needs it.
+        if (decision[0].kind === 'refused') replay();
+        else execute(db, body, 'forced', replay);
+      },
+    };
+  }
+
+  #record<Result>(replica: string, operation: string, args: Arguments, run: () => Result): Result {
+    try {
+      return run();
+    } catch (error) {
+      if (!(error instanceof ReturnedRefusal)) {
+        const words = `apply of ${operation} ${JSON.stringify(args)} throws: ${withRemedy(error)}`;
+        this.#resolve({ kind: 'recording', replica, words });
+      }
+      throw error;
+    }
   }
 
   #query(...call: Parameters<Service['query']>): ReturnType<Service['query']> {

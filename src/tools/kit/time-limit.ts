@@ -71,8 +71,18 @@ export async function limitingCalls<Result>(
   const inSchema = <Value>(operation: string, work: () => Value): Value =>
     service.parsesPlainly(operation) ? work() : limited(`a schema of ${operation}`, work);
 
+  const { recording } = service;
   const outcome = test({
     ...service,
+    ...(recording && {
+      recording: {
+        ...recording,
+        record: (...call) => limited(`apply of ${call[0]}`, () => recording.record(...call)),
+        decide: (...call) => limited(`apply of ${call[1]}`, () => recording.decide(...call)),
+        missingForCall: (...call) =>
+          limited(`apply of ${call[1]}`, () => recording.missingForCall(...call)),
+      },
+    }),
     parse: (...call) => inSchema(call[1], () => service.parse(...call)),
     generatedArgument: (...call) => inSchema(call[0], () => service.generatedArgument(...call)),
     authorizeLookup: (...call) =>

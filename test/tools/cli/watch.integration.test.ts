@@ -12,18 +12,24 @@ import { HearsayProcess, PROGRAM, until } from './hearsay-process.js';
 import { hasTmux, Tmux } from '../terminal/tmux.js';
 
 interface Edit {
+  readonly edition?: number;
   readonly top?: string;
   readonly header?: string;
   readonly columns?: string;
 }
 
-const sourceOf = ({ top = '', header = 'version: 1', columns = '' }: Edit): string => `${top}
+const sourceOf = ({
+  edition = 2,
+  top = '',
+  header = 'version: 1',
+  columns = '',
+}: Edit): string => `${top}
 import { defineService } from 'hearsay';
 import { z } from 'zod';
 import { STEP } from './step.js';
 const plain = { about: '', anonymous: true, args: z.object({}) };
 export default defineService({
-  name: 'tally', edition: 2, ${header},
+  name: 'tally', edition: ${edition}, ${header},
   claims: z.object({ role: z.string().default('none') }), tables: { causal: { key: { k: z.int() }, counters: ['n'] } },
   schema: { forced: 'CREATE TABLE forced (k INTEGER PRIMARY KEY, n INTEGER${columns}) WITHOUT ROWID' },
   queries: {
@@ -274,6 +280,28 @@ describe('hearsay up --watch', () => {
     } finally {
       terminal.close();
     }
+  });
+
+  it('migrates forced tables through the log in edition 3, also after a refusal', async () => {
+    await client.close();
+    await HearsayProcess.endAll();
+    save('tally.ts', sourceOf({ edition: 3 }));
+    saveStep(1);
+    await start('1', '3', '--watch', '--reset');
+    for (const update of ['add', 'append', 'append']) await client.update(update, {});
+    const migrating = (change: string): Edit => ({
+      edition: 3,
+      columns: ', m TEXT',
+      header: `version: 2, migrations: { 2: 'ALTER TABLE forced ADD COLUMN m TEXT; UPDATE forced SET ${change}' }`,
+    });
+    await edit(migrating('k = 0'), /UNIQUE constraint failed[^]*keeps running/);
+    await client.update('append', {});
+    expect(await ask('sums')).to.deep.equal([1, 3]);
+    await edit(migrating('n = n * 100'), /^reloaded tally, version 2/m);
+    await printedAfter(() => saveStep(10), /^reloaded/m);
+    for (const update of ['add', 'append']) await client.update(update, {});
+    expect(await ask('sums')).to.deep.equal([11, 310]);
+    await expectEqualReplicas();
   });
 
   it('needs a service file and a data folder', async () => {

@@ -5,8 +5,11 @@
  */
 
 import type { Claims } from '../../../base/claims.js';
+import type { SessionId } from '../../../base/ids.js';
 import type { Random } from '../../../base/random.js';
 import type { Arguments, Ordering } from '../../../engine/contract/contract.js';
+import { timeOfStamp } from '../../../engine/environment/update-time.js';
+import { type Stamp, stampText } from '../../../timestamp/stamp.js';
 import type { Promises } from './promises.js';
 import type { Variation } from './variation.js';
 
@@ -16,7 +19,7 @@ export interface HistoryUpdate {
   /** As the service's `parse` gave them. */
   readonly args: Arguments;
   /** The arguments in the update's body, which each replica parses. @default `args` are applied without a `check` */
-  readonly sent?: Arguments;
+  readonly sent?: Arguments | undefined;
   readonly user: string;
   /** For the check only. @default none */
   readonly claims?: Claims;
@@ -69,7 +72,12 @@ interface Session extends Seen {
 }
 
 /** A history of `length` updates; `make` says what each does. */
-export function randomHistory(random: Random, length: number, make: () => MadeUpdate): History {
+export function randomHistory(
+  random: Random,
+  length: number,
+  make: () => MadeUpdate,
+  textOf = readableStamp,
+): History {
   const sessions = Array.from({ length: SESSIONS }, (_, number) => newSession(random, number));
   /** The forced updates so far. Seeing one implies seeing all earlier ones. */
   const sequence: Seen = { updates: new Set(), physicalMs: 0, logical: 0 };
@@ -83,7 +91,8 @@ export function randomHistory(random: Random, length: number, make: () => MadeUp
     }
     session.made += 1;
     const update = make();
-    const stamp = nextStamp(random, session);
+    advanceStamp(random, session);
+    const stamp = textOf(session, session.name);
     // The stamp was given before the update found its place in the sequence.
     if (update.ordering === 'forced') showAll(session, sequence);
     const after = new Set(session.updates);
@@ -133,8 +142,7 @@ function showAll(to: Seen, from: Seen): void {
   to.physicalMs = from.physicalMs;
 }
 
-/** Text whose order is that of the physical part, the logical part, then the session. */
-function nextStamp(random: Random, session: Session): string {
+function advanceStamp(random: Random, session: Session): void {
   session.clockMs += random.below(2);
   if (session.clockMs > session.physicalMs) {
     session.physicalMs = session.clockMs;
@@ -142,6 +150,20 @@ function nextStamp(random: Random, session: Session): string {
   } else {
     session.logical += 1;
   }
-  const digits = (part: number): string => String(part).padStart(6, '0');
-  return `${digits(session.physicalMs)}-${digits(session.logical)}-${session.name}`;
 }
+
+/** Text whose order is that of the physical part, the logical part, then the session. */
+function readableStamp({ physicalMs, logical }: Stamp, session: string): string {
+  const digits = (part: number): string => String(part).padStart(6, '0');
+  return `${digits(physicalMs)}-${digits(logical)}-${session}`;
+}
+
+/** A replica derives this text for recorded writes, so all stamps of their history must have its form. */
+export const clusterStamp = (stamp: Stamp, session: string): string =>
+  stampText(stamp, session as SessionId, '');
+
+/** Reverses `clusterStamp`. */
+export const partsOfStamp = (text: string): { stamp: Stamp; session: SessionId } => ({
+  stamp: { physicalMs: timeOfStamp(text), logical: Number.parseInt(text.slice(8, 15), 36) },
+  session: text.slice(15) as SessionId,
+});

@@ -14,8 +14,15 @@ import type { StateDatabase } from '../../../platform/ports/database.js';
 import type { Source } from '../../../platform/ports/source.js';
 import type { Arguments } from '../../../engine/contract/contract.js';
 import type { Service } from '../../../engine/contract/define.js';
-import { type MadeUpdate, type Order, randomHistory, randomOrder } from './history.js';
+import {
+  clusterStamp,
+  type MadeUpdate,
+  type Order,
+  randomHistory,
+  randomOrder,
+} from './history.js';
 import type { Promises } from './promises.js';
+import { isRecorded } from './recorded.js';
 import { SameForAll } from './same-for-all.js';
 import { ConvergenceError, Trial } from './trial.js';
 import { type Environment, LOCALES, type Variation } from './variation.js';
@@ -48,7 +55,8 @@ export interface ConvergenceInit {
   readonly source?: Source;
   /**
    * The previous version, to test the migration. `makeUpdate` must then return updates of that version. Executing
-   * them before the migration must equal executing them after it. @default no migration is tested
+   * them before the migration must equal executing them after it. Recorded updates keep the writes of that version, so
+   * their `apply` may change. @default no migration is tested
    */
   readonly earlier?: Service;
   /** @default 50 */
@@ -63,7 +71,7 @@ export interface ConvergenceInit {
 export interface ConvergenceSummary {
   /** Updates that were executed. */
   readonly updates: number;
-  /** Updates that were left out, because `authorize` or the schema of the claims denied them. */
+  /** Updates that were left out, because `authorize` or the schema of the claims denied them. In edition 3, also edits of missing rows and refusals of a causal `apply`. */
   readonly denied: number;
   /** How many of the executed updates were forced. */
   readonly forced: number;
@@ -89,6 +97,18 @@ const variedIn = (count: number): readonly (readonly Variation[])[] => [
 
 /** Throws ConvergenceError, with a small counterexample, when two replicas could end up different. */
 export function convergenceProperty(service: Service, init: ConvergenceInit): ConvergenceSummary {
+  const { summary, initialState } = tryHistories(service, init);
+  const { earlier, ...upgraded } = init;
+  // So far, this version has only executed what the earlier version has logged.
+  if (earlier !== undefined && service.recording !== undefined)
+    tryHistories(service, { ...upgraded, initialState });
+  return summary;
+}
+
+function tryHistories(
+  service: Service,
+  init: ConvergenceInit & { readonly initialState?: Uint8Array },
+): { summary: ConvergenceSummary; initialState: Uint8Array } {
   const { random, histories = 50, updates = 24, orders = 4 } = init;
   const sameForAll = new SameForAll(service);
   const trial = new Trial(service, {
@@ -98,16 +118,16 @@ export function convergenceProperty(service: Service, init: ConvergenceInit): Co
   let reorderings = 0;
   let forced = 0;
   let denied = 0;
-  const hasPermissions = (init.earlier ?? service).permissions !== undefined;
+  const author = init.earlier ?? service;
+  const mayDeny = author.permissions !== undefined || author.recording !== undefined;
   for (let count = 0; count < histories; count++) {
     const draws = random.child(`history ${count}`);
-    const made = randomHistory(draws, updates, () => {
-      return checked(init.earlier ?? service, service, init.makeUpdate(draws));
-    });
+    const make = (): MadeUpdate => checked(author, service, init.makeUpdate(draws));
+    const made = randomHistory(draws, updates, make, author.recording && clusterStamp);
     // oxlint-disable-next-line no-restricted-globals -- `makeUpdate` may have read the real clock
     const clockAheadMs = Date.now();
     const history = made.map((update) => ({ ...update, clockAheadMs }));
-    const asMade: Order = hasPermissions ? trial.permitted(history) : [...history.keys()];
+    const asMade: Order = mayDeny ? trial.permitted(history) : [...history.keys()];
     denied += history.length - asMade.length;
     forced += asMade.filter((number) => history[number]?.ordering === 'forced').length;
     const permitted = new Set(asMade);
@@ -139,14 +159,16 @@ export function convergenceProperty(service: Service, init: ConvergenceInit): Co
   }
   if (denied > 0 && denied === histories * updates) {
     const cause = `${service.name} denied every update that makeUpdate drew`;
-    const remedy = 'return a `user` and `claims` that may write';
+    const rows = author.recording ? ', and updates that create the edited rows' : '';
+    const remedy = `return a \`user\` and \`claims\` that may write${rows}`;
     throw new HearsayError('INVALID', `this proves nothing: ${cause}; ${remedy}`);
   }
   sameForAll.expectAllCompared();
-  return { updates: histories * updates - denied, denied, forced, reorderings };
+  const summary = { updates: histories * updates - denied, denied, forced, reorderings };
+  return { summary, initialState: trial.initialState };
 }
 
-/** Parses an update. Both versions must parse it alike, since they run side by side during an upgrade. */
+/** Parses an update. Both versions must parse a logged call alike, since they run side by side during an upgrade. */
 function checked(
   earlier: Service,
   service: Service,
@@ -171,6 +193,7 @@ function checked(
       `${what}: it was ${ordering}; give the changed operation a new name`,
     );
   }
+  if (isRecorded(earlier, operation)) return made;
   const [before, now] = [parsed, service.parse('update', operation, parsed, user)].map((each) =>
     JSON.stringify(each),
   );

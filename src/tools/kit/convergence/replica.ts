@@ -17,6 +17,7 @@ import { atTime, timeOfStamp } from '../../../engine/environment/update-time.js'
 import type { Recorder } from './cause.js';
 import type { History, HistoryUpdate, Order } from './history.js';
 import { brokenPromise, type Promises } from './promises.js';
+import { isRecorded, loggedBody } from './recorded.js';
 import { describeResult, describeVerdict, type Mistake, type Stage } from './report.js';
 import { changesGlobals, type Environment, plainEnvironment, type Variation } from './variation.js';
 import { ignoringConditions } from '../../../engine/sql/running-calls.js';
@@ -27,6 +28,8 @@ export interface ReplicaInit {
   readonly promises?: Promises;
   readonly earlier?: Service;
   readonly environment?: Environment;
+  /** @default new tables, filled from `source` */
+  readonly initialState?: Uint8Array;
 }
 
 export interface Run {
@@ -51,12 +54,18 @@ export interface Done<State> {
   readonly results: readonly string[];
   /** One line for each `check`, in order. */
   readonly verdicts: readonly string[];
-  /** Whether the last `check` failed with UNAUTHORIZED. */
+  /** Whether the last `check` failed with UNAUTHORIZED, or the cluster would log no writes for the candidate. */
   readonly isDenied: boolean;
 }
 
+type Notes = Omit<Done<unknown>, 'state'>;
+
+const NO_NOTES: Notes = { kind: 'done', results: [], verdicts: [], isDenied: false };
+
 /** A run in progress. */
 interface Progress {
+  /** The version that has accepted the updates. A later version only executes what that version has logged. */
+  readonly author: Service;
   readonly database: StateDatabase;
   readonly recorder: Recorder | undefined;
   readonly runsQueries: boolean;
@@ -77,21 +86,25 @@ export class ModelReplica {
   readonly #service: Service;
   readonly #earlier: Service;
   readonly #environment: Environment;
-  readonly #initialState: Uint8Array;
+  readonly initialState: Uint8Array;
   readonly #promises: Promises;
 
   constructor(
     service: Service,
-    { database, source, promises = {}, earlier, environment }: ReplicaInit,
+    { database, source, promises = {}, earlier, environment, initialState }: ReplicaInit,
   ) {
     this.#service = service;
     this.#earlier = earlier ?? service;
     this.#environment = environment ?? plainEnvironment(database);
     this.#promises = promises;
+    this.initialState = initialState ?? this.#seeded(source);
+  }
+
+  #seeded(source: Source | undefined): Uint8Array {
     const first = this.#environment.databaseFor(this.#earlier, false);
     this.#earlier.createTables(first);
     if (source !== undefined) this.#earlier.seed(first, source, () => {});
-    this.#initialState = first.export();
+    return first.export();
   }
 
   /** Returns the first mistake, or the results and what `read` finds in the final state. */
@@ -100,15 +113,53 @@ export class ModelReplica {
   }
 
   #execute<State>(run: Run, read: (database: Database) => State): Done<State> | Mistake {
-    const { history, order, forgets, variations = [], recorder, candidate } = run;
-    const service = run.migratesLast === true ? this.#earlier : this.#service;
-    const database = this.#open(service, this.#initialState, variations);
+    const { history, order, variations = [], recorder } = run;
+    const migratesAt = this.#migrationPlace(run);
+    const floors = run.forgets === true ? floorsOf(history, order) : [];
+    let [state, before] = [this.initialState, NO_NOTES];
+    if (migratesAt > 0) {
+      const old = this.#open(this.#earlier, state, variations);
+      const notes = this.#play(
+        this.#earlier,
+        old,
+        { ...run, order: order.slice(0, migratesAt) },
+        floors,
+        before,
+      );
+      if (notes.kind !== 'done') return notes;
+      [state, before] = [old.export(), notes];
+    }
+    const database = this.#open(this.#service, state, variations);
+    const rest = { ...run, order: order.slice(migratesAt) };
+    const notes = this.#play(this.#service, database, rest, floors.slice(migratesAt), before);
+    if (notes.kind !== 'done') return notes;
+    return { ...notes, state: read(recorder?.observe(database, null, 'visibleState') ?? database) };
+  }
+
+  /** Returns how many updates run before the migration. A decision never meets later forced tables than its own (rule N7). */
+  #migrationPlace({ history, order, migratesLast }: Run): number {
+    if (this.#earlier === this.#service) return 0;
+    if (migratesLast === true) return order.length;
+    if (this.#earlier.recording === undefined) return 0;
+    return order.findLastIndex((number) => history[number]?.ordering === 'forced') + 1;
+  }
+
+  #play(
+    service: Service,
+    database: StateDatabase,
+    run: Run,
+    floors: readonly string[],
+    before: Notes,
+  ): Notes | Mistake {
+    const { history, order, variations = [], recorder, candidate } = run;
+    if (order.length === 0) return before;
     const progress: Progress = {
+      author: this.#earlier,
       database,
       recorder,
       runsQueries: !changesGlobals(variations),
-      results: [],
-      verdicts: [],
+      results: [...before.results],
+      verdicts: [...before.verdicts],
       candidate,
       faults: new Map(),
       current: null,
@@ -123,13 +174,15 @@ export class ModelReplica {
     });
     const promises =
       service === this.#service && progress.runsQueries ? (run.promises ?? this.#promises) : {};
-    const floors = forgets === true ? floorsOf(history, order) : [];
     let [place, number] = [0, 0];
     let mistake = null as Mistake | null;
     const isFinished = this.#environment.finishes(() => {
       number = order[place] ?? -1;
-      const update = history[number];
-      if (update === undefined) return false;
+      const made = history[number];
+      if (made === undefined) return false;
+      // Another version neither parses nor checks a recorded update.
+      const isForeign = service !== this.#earlier && isRecorded(this.#earlier, made.operation);
+      const update = isForeign ? { ...made, sent: undefined } : made;
       progress.current = { number, update };
       mistake = mistakeIn(engine, progress, number, update, floors[place++]);
       if (mistake === null && candidate === undefined) {
@@ -144,13 +197,8 @@ export class ModelReplica {
       return { kind: 'endless', number, stage: progress.stage };
     }
     if (mistake !== null) return mistake;
-    const last =
-      service === this.#service
-        ? database
-        : this.#open(this.#service, database.export(), variations);
-    const state = read(recorder?.observe(last, null, 'visibleState') ?? last);
     const { results, verdicts, isDenied } = progress;
-    return { kind: 'done', state, results, verdicts, isDenied };
+    return { kind: 'done', results, verdicts, isDenied };
   }
 
   #open(service: Service, state: Uint8Array, variations: readonly Variation[]): StateDatabase {
@@ -178,8 +226,17 @@ function observed(service: Service, progress: Progress): Service {
     const seed = stage === 'apply' ? `${id} ${stamp}` : id;
     return atTime(clockAheadMs + timeOfStamp(stamp), seed, () => work(db, { user, id, stamp }));
   }
+  const { recording } = service;
   return {
     ...service,
+    ...(recording && {
+      recording: {
+        ...recording,
+        replay: (_, ...logged) => during('apply', (db) => recording.replay(db, ...logged)),
+        replayDecision: (_, ...logged) =>
+          during('apply', (db) => recording.replayDecision(db, ...logged)),
+      },
+    }),
     parse: (...call) => during('args', () => service.parse(...call)),
     generatedArgument: (...call) => during('args', () => service.generatedArgument(...call)),
     check: (_, ...call) => during('check', (db) => service.check(db, ...call)),
@@ -206,10 +263,11 @@ function mistakeIn(
   engine: Engine,
   progress: Progress,
   number: number,
-  { operation, ordering, args, sent, user, claims = NO_CLAIMS, id }: HistoryUpdate,
+  update: HistoryUpdate,
   floor: string | undefined,
 ): Mistake | null {
-  const { recorder, faults } = progress;
+  const { operation, ordering, args, sent, user, claims = NO_CLAIMS, id } = update;
+  const { author, database, recorder, faults } = progress;
   const expectNoFault = (name: string): void => {
     if (faults.has(name)) throw faults.get(name);
   };
@@ -232,10 +290,17 @@ function mistakeIn(
       progress.verdicts.push(describeVerdict(number, verdict === 'holds'));
       progress.isDenied = verdict === 'denied';
     }
-    if (number === progress.candidate) return null;
+    const isCandidate = number === progress.candidate;
+    if (isCandidate && progress.isDenied) return null;
+    progress.stage = 'apply';
+    const logged = author.recording
+      ? loggedBody(author.recording, database, update, body, isCandidate)
+      : body;
+    progress.isDenied = logged === null;
+    if (isCandidate || logged === null) return null;
     let result: ForcedResult | undefined;
-    if (ordering === 'forced') result = engine.applyForced(body);
-    else engine.apply(body);
+    if (ordering === 'forced') result = engine.applyForced(logged);
+    else engine.apply(logged);
     expectNoFault(operation);
     if (result?.kind === 'refused' && progress.hasWritten)
       return { kind: 'wrote', number, refusal: result.message };

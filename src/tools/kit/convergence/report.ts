@@ -182,7 +182,7 @@ export const nameOf = (number: number): string => `#${number + 1}`;
 export const namesOf = (order: Order): string => order.map(nameOf).join(' ');
 
 /** An update's error has the words that released replicas store, which may lack the remedy. */
-function withRemedy(error: unknown): string {
+export function withRemedy(error: unknown): string {
   const hint: unknown = Reflect.get(Object(error), 'hint') ?? remedyFor(String(error));
   return typeof hint === 'string' ? `${String(error)} (${hint})` : String(error);
 }

@@ -35,6 +35,10 @@ export class Trial {
     this.#replica = new ModelReplica(service, init);
   }
 
+  get initialState(): Uint8Array {
+    return this.#replica.initialState;
+  }
+
   /**
    * Whether an update makes a mistake, or the two orders end in different states or results. Throws ConvergenceError
    * for code that does not end, since no further order can run after that.
@@ -54,7 +58,7 @@ export class Trial {
   }
 
   /**
-   * Returns the updates that the service's permissions allow. As in a cluster, each update is judged once, by a
+   * Returns the updates that a cluster would log. As in a cluster, each update is judged once, by a
    * replica that has executed its dependencies. Throws ConvergenceError if that replica meets a mistake.
    */
   permitted(history: History): Order {

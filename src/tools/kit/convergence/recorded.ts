@@ -1,0 +1,67 @@
+/** Records an update of a history, as its front end or the primary would (rules N2, N6 and N9). */
+
+import { assert } from '../../../base/assert.js';
+import { during, type RunContext } from '../../../engine/contract/apply-context.js';
+import type { Service } from '../../../engine/contract/define.js';
+import { ReturnedRefusal } from '../../../engine/contract/returned-values.js';
+import { timeOfStamp } from '../../../engine/environment/update-time.js';
+import { encodeRefusal } from '../../../engine/recorded/decision.js';
+import { expectFitting } from '../../../engine/recorded/record-call.js';
+import type { Recording } from '../../../engine/recorded/recording.js';
+import type { UpdateBody } from '../../../log/record.js';
+import type { StateDatabase } from '../../../platform/ports/database.js';
+import { type HistoryUpdate, partsOfStamp } from './history.js';
+
+/** Whether the log holds this update's writes instead of its call. */
+export const isRecorded = (service: Service, operation: string): boolean =>
+  service.recording !== undefined &&
+  (service.recording.covers(operation) || service.orderingOf(operation) === 'forced');
+
+/**
+ * Returns the body to log, or null if the cluster logs no writes for the call. With `needsRows`, that includes the edit of
+ * a missing row. Throws what `apply` throws.
+ */
+export function loggedBody(
+  recording: Recording,
+  database: StateDatabase,
+  { user, id, stamp, ordering, clockAheadMs = 0 }: HistoryUpdate,
+  call: UpdateBody,
+  needsRows: boolean,
+): UpdateBody | null {
+  const { operation, args } = call;
+  const context = { user, id, stamp, calledAtMs: clockAheadMs + timeOfStamp(stamp) };
+  const body = { ...call, ...partsOfStamp(stamp), digest: '' };
+  try {
+    return during(context, () => {
+      if (ordering === 'forced') return decided(recording, database, body, context, needsRows);
+      if (!recording.covers(operation))
+        return needsRows && recording.missingForCall(database, operation, args, context) !== null
+          ? null
+          : call;
+      const recorded = recording.record(operation, args, context);
+      expectFitting(operation, args, recorded.writes);
+      if (needsRows && recording.missingFor(database, args, recorded) !== null) return null;
+      return { ...body, writes: recorded.writes };
+    });
+  } catch (error) {
+    if (!(error instanceof ReturnedRefusal)) throw error;
+    return ordering === 'forced' ? { ...body, decision: encodeRefusal(error.message) } : null;
+  }
+}
+
+function decided(
+  recording: Recording,
+  database: StateDatabase,
+  body: UpdateBody,
+  context: RunContext,
+  needsRows: boolean,
+): UpdateBody | null {
+  const { operation, args } = body;
+  assert(database.inTrial !== undefined, 'the database cannot undo a trial');
+  const decision = database.inTrial(() =>
+    recording.decide(database, operation, args, context, [], needsRows),
+  );
+  if (typeof decision !== 'string') return null;
+  expectFitting(operation, args, decision);
+  return { ...body, decision };
+}
