@@ -1,15 +1,9 @@
 /** Shows the choice of situations and exercises, and the controls that move through time. */
 
 import { EXERCISES } from '../exercises/index.js';
-import type { Player } from '../player.js';
 import { PARTS, SITUATIONS } from '../situations.js';
 import { openGuide } from './guide-view.js';
-
-export interface Controlled {
-  readonly player: Player;
-  /** Changes the player, and redraws. */
-  readonly change: (how: (player: Player) => void) => void;
-}
+import type { Controlled } from './props.js';
 
 /** The names of the exercises that the student has solved since the page was loaded. */
 type Props = Controlled & { readonly solved: ReadonlySet<string> };

@@ -7,11 +7,9 @@ import { contentsOf } from '../message-contents.js';
 import type { Player } from '../player.js';
 import { labelOfTrip, type Trip } from '../trips.js';
 import { shownTrips } from './map-view.js';
+import type { Select, Selection } from './props.js';
 import { Prose } from './prose.js';
 import { VectorsView } from './vectors-view.js';
-
-export type Selection = { readonly link: Link } | { readonly trip: Trip };
-export type Select = (selection: Selection | null) => void;
 
 interface Props {
   readonly player: Player;

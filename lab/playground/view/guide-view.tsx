@@ -1,7 +1,7 @@
 /** Explains the playground's terms in a dialog, which also holds the rarely used controls. */
 
 import { SEED_MAX } from '../address.js';
-import type { Controlled } from './controls-view.js';
+import type { Controlled } from './props.js';
 import { Prose } from './prose.js';
 
 const TERMS = [

@@ -6,7 +6,7 @@ import { mapLayoutOf, placeTrips, PROCESS_SIZE } from '../map-layout.js';
 import type { Player } from '../player.js';
 import { linksOf } from '../script.js';
 import { arrowOf, labelOfTrip, type Trip } from '../trips.js';
-import type { Select, Selection } from './details-view.js';
+import type { Select, Selection } from './props.js';
 
 interface Props {
   readonly player: Player;

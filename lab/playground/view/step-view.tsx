@@ -3,7 +3,7 @@
 import { ruleOf } from '../narration/rules.js';
 import type { Player } from '../player.js';
 import { isPlain } from '../script.js';
-import type { Select } from './details-view.js';
+import type { Select } from './props.js';
 import { Prose } from './prose.js';
 import { VectorsView } from './vectors-view.js';
 

@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { type Answer, ANSWER_MAX, type Posed, type Prediction } from '../exercises/exercise.js';
 import { EXERCISES } from '../exercises/index.js';
 import type { Verdict } from '../exercises/verdict.js';
-import type { Controlled } from './controls-view.js';
+import type { Controlled } from './props.js';
 import { Prose } from './prose.js';
 
 type Props = Controlled & { readonly posed: Posed; readonly verdict: Verdict };
