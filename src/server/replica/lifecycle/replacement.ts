@@ -38,20 +38,27 @@ export interface ReplacementInit {
   readonly others: readonly MemberAddress[];
 }
 
+/** An attempt passes these phases in order. The predecessor serves until `switched`. */
+type Phase =
+  | { readonly kind: 'looking' }
+  | { readonly kind: 'joining'; readonly successor: Successor }
+  | {
+      readonly kind: 'resubmitting' | 'switched';
+      readonly successor: Successor;
+      readonly resubmission: Resubmission;
+    }
+  | { readonly kind: 'failed'; readonly successor: Successor; readonly hasSwitched: boolean };
+
 export class Replacement {
-  /** True once the predecessor has stopped serving. */
-  hasSwitched = false;
   readonly #context: LifecycleContext;
   readonly #predecessor: Predecessor;
   readonly #former: FormerIdentity & ClusterName;
   readonly #wish: JoinWish;
   /** The addresses at which a branch looks for its cluster. Null for a member, which never changes its cluster. */
   readonly #office: AddressSource | null;
-  #successor: Successor | null = null;
-  #resubmission: Resubmission | null = null;
-  #isStopped = false;
-  /** The stop of the successor, which a kill must not interrupt. */
-  #stopping: Promise<void> | undefined;
+  #phase: Phase = { kind: 'looking' };
+  /** Set by `stop`, in any phase. A kill must not interrupt that stop of the successor. */
+  #stop: { ended?: Promise<void> | undefined } | null = null;
   readonly #wakers = new Set<() => void>();
 
   constructor(context: LifecycleContext, { identity, predecessor, note, others }: ReplacementInit) {
@@ -65,9 +72,24 @@ export class Replacement {
     this.#office = isBranch ? context.addressBook(this.#wish.addresses) : null;
   }
 
+  /** True once the predecessor has stopped serving. */
+  get hasSwitched(): boolean {
+    const phase = this.#phase;
+    return phase.kind === 'failed' ? phase.hasSwitched : phase.kind === 'switched';
+  }
+
+  get #successor(): Successor | null {
+    return this.#phase.kind === 'looking' ? null : this.#phase.successor;
+  }
+
+  get #isStopped(): boolean {
+    return this.#stop !== null;
+  }
+
   get waitsFor(): string {
     const { failure, waitsFor } = this.#successor ?? {};
-    return this.#resubmission?.waitsFor ?? failure?.message ?? waitsFor ?? 'its cluster';
+    const resubmission = 'resubmission' in this.#phase ? this.#phase.resubmission : null;
+    return resubmission?.waitsFor ?? failure?.message ?? waitsFor ?? 'its cluster';
   }
 
   /**
@@ -81,36 +103,38 @@ export class Replacement {
         await this.#attempt(await this.#findCluster());
         return 'complete';
       } catch (error) {
-        this.#resubmission = null;
-        await this.#stopping;
-        await this.#successor?.stop('kill');
+        const successor = this.#successor;
+        if (successor !== null)
+          this.#phase = { kind: 'failed', successor, hasSwitched: this.hasSwitched };
+        await this.#stop?.ended;
+        await successor?.stop('kill');
         if (!(error instanceof Interrupted) && !this.#isStopped) throw error;
       } finally {
         if (this.hasSwitched) await this.#predecessor.close();
       }
       if (this.hasSwitched || this.#isStopped) break;
       await this.#pauseAfterFailure();
-      this.#successor = null;
+      this.#phase = { kind: 'looking' };
     }
     return this.#isStopped ? 'stopped' : 'again';
   }
 
   async stop(how: 'close' | 'kill'): Promise<void> {
-    this.#isStopped = true;
+    this.#stop = {};
     this.#wakeAll();
-    this.#stopping = this.#successor?.stop(how);
-    await this.#stopping;
+    this.#stop.ended = this.#successor?.stop(how);
+    await this.#stop.ended;
   }
 
   async #attempt({ clusterId, initialHash }: ClusterName): Promise<void> {
     if (this.#isStopped) throw new Interrupted();
     const successor = new Successor(this.#context, { ...this.#wish, clusterId, initialHash });
-    this.#successor = successor;
+    this.#phase = { kind: 'joining', successor };
     void this.#stopIfReplaced(successor, clusterId);
     const { resubmission, records } = await this.#resubmitWhileServing(successor);
     this.#expectRunning(successor);
     this.#context.components.sink.say('info', 'switches to its new identity, which has caught up');
-    this.hasSwitched = true;
+    this.#phase = { kind: 'switched', successor, resubmission };
     this.#wakeAll();
     this.#predecessor.stop();
     await resubmission.offer(records.unshared(), { isSwitching: true });
@@ -129,7 +153,7 @@ export class Replacement {
       const driver = await this.#established(successor, ended);
       const resubmission = driver.resubmissionFrom(this.#former);
       const records = new InheritedRecords(this.#predecessor, memberId, note);
-      this.#resubmission = resubmission;
+      this.#phase = { kind: 'resubmitting', successor, resubmission };
       try {
         await resubmission.offer(records.history(resubmission.mayLack));
         await resubmission.offer(records.unshared());
@@ -137,7 +161,8 @@ export class Replacement {
         return { resubmission, records };
       } catch (error) {
         if (!(error instanceof Interrupted)) throw error;
-        [ended, this.#resubmission] = [driver, null];
+        ended = driver;
+        this.#phase = { kind: 'joining', successor };
       }
     }
   }
