@@ -50,7 +50,7 @@ import { firstPortsOf, PortClaims } from '../cli/ports.js';
 import { ClusterNote } from '../cli/running-clusters.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import { finishInterruptedRun } from '../reload/interrupted-run.js';
-import type { Reloader, ReloaderInit } from '../reload/reloader.js';
+import type { Reloader } from '../reload/reloader.js';
 import { followTypedLines } from '../reload/typed-lines.js';
 import { checkUser, CLIENT_OPTIONS, interruption, serveClient } from './client.js';
 
@@ -222,143 +222,215 @@ function withOwnTokens({ tokenKey: keyFile }: UpOptions, surroundings: Surroundi
 
 async function runUp(given: UpOptions, surroundings: Surroundings): Promise<number> {
   const options = { ...defaultsFor(given), ...given };
-  const { scheduler, random, stdin, stderr } = surroundings;
-  const firstPorts = firstPortsOf(surroundings.environment);
-  const ports = new PortClaims();
-  let service = await loadService(options.service);
-  const interrupted = interruption(surroundings);
-  const notices = new Notices(stderr);
-  for (const warning of service.warnings) notices.say(`warning: ${warning}`);
-  const { say } = notices;
-  let activity = (): string => `reading the data of ${service.name} …`;
-  const stopReporting = notices.breakSilence(scheduler, () => activity());
-  const data = await dataFolder(options, service, say);
-  const unlock = data === null ? null : await lockDataFolder(data);
-  const note = new ClusterNote();
-  await note.write({ service: service.name, data, frontends: [] });
-  const importFrom = options.importFrom === null ? null : resolve(options.importFrom);
-  const scratch =
-    data === null && importFrom !== null ? await mkdtemp(join(tmpdir(), 'hearsay-import-')) : null;
-  const removeScratch = async (): Promise<void> => {
-    if (scratch !== null) await rm(scratch, { recursive: true, force: true });
-  };
-  const planFor = (planned: Service): Promise<ClusterPlan> => {
-    const request = { ...options, service: planned, data, importFrom, scratch, onNotice: say };
-    return showingProgress(importFrom ?? '', stderr, (onProgress) =>
-      planCluster({ ...request, onProgress }, random),
-    );
-  };
-  let cluster: LocalCluster<ProcessSupervisor> | undefined;
-  let reloader: Reloader | undefined;
+  const launch = new Launch(options, surroundings, await loadService(options.service));
+  await launch.claimFolders();
   let hasFailed = false;
-  let isReady = false;
-  const clusterFor = (running: Service, code: string, plan: ClusterPlan, isFinal = true) => {
-    // The names of all settings decide how a front end's flags are spelled.
-    const settings = settingsOf(running, options.settings);
-    const pageUser = options.user ?? options.userArgument ?? '1';
-    const branches = isFinal ? options.branches : 0;
-    return new LocalCluster(
-      { ...options, service: code, data, pageUser, settings, branches },
-      plan,
-      {
-        ...surroundings,
-        ports,
-        firstPorts,
-        newRunner: () =>
-          new ProcessSupervisor(
-            {
-              spawnChild: reloader?.standbys.spawnChild ?? spawnChild,
-              checkReadiness,
-              scheduler,
-              say,
-            },
-            {
-              ...options,
-              stateBytes: plan.stateBytes,
-              announces: isFinal && !isReady,
-              cluster: () => (isReady ? cluster : undefined),
-            },
-          ),
-      },
-    );
-  };
-  const settle = async (earlier: Service, code: string): Promise<boolean> => {
-    const plan = await Promise.race([planFor(earlier), interrupted]);
-    if (plan === 'interrupted') return false;
-    cluster = clusterFor(earlier, code, plan, false);
-    await cluster.start();
-    return cluster.runner.stopSettled();
-  };
   try {
-    if (options.reset && data !== null) await resetData(data, say);
-    if (options.watch && data !== null) {
-      reloader = await newReloader({
-        ...{ data, importFrom, scheduler, say, planFor },
-        file: resolve(options.service),
-        userClaimsFile: options.userClaimsFile,
-        settings: options.settings,
-        canReset: isInDataFolder(options.state),
-        onRestarted: (name) => note.write({ service: name, data, frontends: cluster?.urls ?? [] }),
-      });
-      service = await reloader.open();
-    } else if (isServiceFile(options.service)) {
-      if (data !== null) {
-        const finishing = finishInterruptedRun({ data, file: options.service, say, settle });
-        if ((await Promise.race([finishing, interrupted])) === 'interrupted') return NOT_READY;
-      }
-      for (const warning of await sqlWarnings(service, options.service)) say(`warning: ${warning}`);
-    }
-    const plan = await Promise.race([planFor(service), interrupted]);
-    if (plan === 'interrupted') return NOT_READY;
-
-    cluster = clusterFor(service, reloader?.serviceFile ?? options.service, plan);
-    activity = () => `starting ${cluster?.runner.notReady.join(', ') || 'the cluster'} …`;
-    // A second signal ends the wait for a clean stop.
-    void interrupted.then(() => surroundings.onEndSignal(() => cluster?.runner.kill()));
-    const frontends = await Promise.race([cluster.start(), interrupted]);
-    if (frontends === 'interrupted') return NOT_READY;
-    await note.write({ service: service.name, data, frontends });
-    await removeScratch();
-
-    activity = () => `retiring ${plan.surplus.join(', ')} …`;
-    const retiring = retireSurplus(cluster, plan.surplus, say);
-    if ((await Promise.race([retiring, interrupted])) === 'interrupted') return NOT_READY;
-
-    for (const line of describeRegions(cluster.processes)) say(line);
-    if (options.page) say(`page ${(frontends[0] ?? '').replace('ws:', 'http:')}/`);
-    stopReporting();
-    isReady = true;
-    if (reloader !== undefined) {
-      const following = reloader.follow(cluster, plan);
-      if ((await Promise.race([following, interrupted])) === 'interrupted') return NOT_READY;
-      followTypedLines(surroundings, reloader.onLine);
-      say(`watching ${options.service} and the files that it imports`);
-    }
-    say('ready');
-    if (!options.withClient || options.watch) {
-      await interrupted;
-      return 0;
-    }
-    const client = { ...options, cluster: { frontends } };
-    const status = await serveClient(client, interrupted, notices, surroundings);
-    if (stdin.isTTY !== true && !stdin.readableDidRead) say(WITHOUT_INPUT);
-    return status;
+    const frontends = (await launch.prepareCode()) ? await launch.start() : null;
+    return frontends === null ? NOT_READY : await launch.serve(frontends);
   } catch (error) {
     hasFailed = true;
     throw error;
   } finally {
-    stopReporting();
-    await reloader?.close(hasFailed);
-    await cluster?.stop();
-    note.remove();
-    await removeScratch();
-    await unlock?.();
+    await launch.close(hasFailed);
   }
 }
 
-async function newReloader(init: ReloaderInit): Promise<Reloader> {
-  const { Reloader } = await import('../reload/reloader.js');
-  return new Reloader(init);
+type LaunchOptions = UpOptions & ReturnType<typeof defaultsFor>;
+
+/** The steps of one `hearsay up`, and what they have opened. */
+class Launch {
+  readonly #options: LaunchOptions;
+  readonly #surroundings: Surroundings;
+  readonly #firstPorts: ReturnType<typeof firstPortsOf>;
+  readonly #ports = new PortClaims();
+  readonly #note = new ClusterNote();
+  readonly #notices: Notices;
+  readonly #interrupted: Promise<'interrupted'>;
+  readonly #stopReporting: () => void;
+  readonly #importFrom: string | null;
+  #service: Service;
+  #activity = (): string => `reading the data of ${this.#service.name} …`;
+  #data: string | null = null;
+  #scratch: string | null = null;
+  #unlock: (() => Promise<void>) | undefined;
+  #cluster: LocalCluster<ProcessSupervisor> | undefined;
+  #reloader: Reloader | undefined;
+  #isReady = false;
+
+  constructor(options: LaunchOptions, surroundings: Surroundings, service: Service) {
+    this.#options = options;
+    this.#surroundings = surroundings;
+    this.#service = service;
+    this.#firstPorts = firstPortsOf(surroundings.environment);
+    this.#importFrom = options.importFrom === null ? null : resolve(options.importFrom);
+    this.#interrupted = interruption(surroundings);
+    this.#notices = new Notices(surroundings.stderr);
+    for (const warning of service.warnings) this.#notices.say(`warning: ${warning}`);
+    this.#stopReporting = this.#notices.breakSilence(surroundings.scheduler, () =>
+      this.#activity(),
+    );
+  }
+
+  async claimFolders(): Promise<void> {
+    const data = await dataFolder(this.#options, this.#service, this.#notices.say);
+    this.#data = data;
+    if (data !== null) this.#unlock = await lockDataFolder(data);
+    await this.#note.write({ service: this.#service.name, data, frontends: [] });
+    if (data === null && this.#importFrom !== null)
+      this.#scratch = await mkdtemp(join(tmpdir(), 'hearsay-import-'));
+  }
+
+  /** Makes the data ready for the code that starts first. Returns false after an interruption. */
+  async prepareCode(): Promise<boolean> {
+    const { reset, watch, service: file } = this.#options;
+    const { say } = this.#notices;
+    const data = this.#data;
+    if (reset && data !== null) await resetData(data, say);
+    if (watch && data !== null) {
+      this.#reloader = await this.#newReloader(data);
+      this.#service = await this.#reloader.open();
+    } else if (isServiceFile(file)) {
+      if (data !== null) {
+        const finishing = finishInterruptedRun({ data, file, say, settle: this.#settle });
+        if ((await this.#race(finishing)) === 'interrupted') return false;
+      }
+      for (const warning of await sqlWarnings(this.#service, file)) say(`warning: ${warning}`);
+    }
+    return true;
+  }
+
+  /** Returns the addresses of the front ends, or null after an interruption. */
+  async start(): Promise<readonly string[] | null> {
+    const [options, service, reloader] = [this.#options, this.#service, this.#reloader];
+    const { say } = this.#notices;
+    const plan = await this.#race(this.#planFor(service));
+    if (plan === 'interrupted') return null;
+
+    const cluster = this.#newCluster(service, reloader?.serviceFile ?? options.service, plan);
+    this.#activity = () => `starting ${cluster.runner.notReady.join(', ') || 'the cluster'} …`;
+    // A second signal ends the wait for a clean stop.
+    void this.#interrupted.then(() => this.#surroundings.onEndSignal(() => cluster.runner.kill()));
+    const frontends = await this.#race(cluster.start());
+    if (frontends === 'interrupted') return null;
+    await this.#note.write({ service: service.name, data: this.#data, frontends });
+    await this.#removeScratch();
+
+    this.#activity = () => `retiring ${plan.surplus.join(', ')} …`;
+    if ((await this.#race(retireSurplus(cluster, plan.surplus, say))) === 'interrupted')
+      return null;
+
+    for (const line of describeRegions(cluster.processes)) say(line);
+    if (options.page) say(`page ${(frontends[0] ?? '').replace('ws:', 'http:')}/`);
+    this.#stopReporting();
+    this.#isReady = true;
+    if (reloader !== undefined) {
+      if ((await this.#race(reloader.follow(cluster, plan))) === 'interrupted') return null;
+      followTypedLines(this.#surroundings, reloader.onLine);
+      say(`watching ${options.service} and the files that it imports`);
+    }
+    say('ready');
+    return frontends;
+  }
+
+  /** Returns the exit status once the client has ended, or a signal has arrived. */
+  async serve(frontends: readonly string[]): Promise<number> {
+    if (!this.#options.withClient || this.#options.watch) {
+      await this.#interrupted;
+      return 0;
+    }
+    const client = { ...this.#options, cluster: { frontends } };
+    const status = await serveClient(client, this.#interrupted, this.#notices, this.#surroundings);
+    const { stdin } = this.#surroundings;
+    if (stdin.isTTY !== true && !stdin.readableDidRead) this.#notices.say(WITHOUT_INPUT);
+    return status;
+  }
+
+  async close(hasFailed: boolean): Promise<void> {
+    this.#stopReporting();
+    await this.#reloader?.close(hasFailed);
+    await this.#cluster?.stop();
+    this.#note.remove();
+    await this.#removeScratch();
+    await this.#unlock?.();
+  }
+
+  #race<Value>(work: Promise<Value>): Promise<Value | 'interrupted'> {
+    return Promise.race([work, this.#interrupted]);
+  }
+
+  async #removeScratch(): Promise<void> {
+    if (this.#scratch !== null) await rm(this.#scratch, { recursive: true, force: true });
+  }
+
+  readonly #planFor = (service: Service): Promise<ClusterPlan> => {
+    const { random, stderr } = this.#surroundings;
+    const folders = { data: this.#data, importFrom: this.#importFrom, scratch: this.#scratch };
+    const request = { ...this.#options, ...folders, service, onNotice: this.#notices.say };
+    return showingProgress(this.#importFrom ?? '', stderr, (onProgress) =>
+      planCluster({ ...request, onProgress }, random),
+    );
+  };
+
+  readonly #settle = async (earlier: Service, code: string): Promise<boolean> => {
+    const plan = await this.#race(this.#planFor(earlier));
+    if (plan === 'interrupted') return false;
+    const cluster = this.#newCluster(earlier, code, plan, false);
+    await cluster.start();
+    return cluster.runner.stopSettled();
+  };
+
+  #newCluster(
+    running: Service,
+    code: string,
+    plan: ClusterPlan,
+    isFinal = true,
+  ): LocalCluster<ProcessSupervisor> {
+    const options = this.#options;
+    // The names of all settings decide how a front end's flags are spelled.
+    const settings = settingsOf(running, options.settings);
+    const pageUser = options.user ?? options.userArgument ?? '1';
+    const branches = isFinal ? options.branches : 0;
+    const newRunner = (): ProcessSupervisor =>
+      new ProcessSupervisor(
+        {
+          spawnChild: this.#reloader?.standbys.spawnChild ?? spawnChild,
+          checkReadiness,
+          scheduler: this.#surroundings.scheduler,
+          say: this.#notices.say,
+        },
+        {
+          ...options,
+          stateBytes: plan.stateBytes,
+          announces: isFinal && !this.#isReady,
+          cluster: () => (this.#isReady ? this.#cluster : undefined),
+        },
+      );
+    this.#cluster = new LocalCluster(
+      { ...options, service: code, data: this.#data, pageUser, settings, branches },
+      plan,
+      { ...this.#surroundings, ports: this.#ports, firstPorts: this.#firstPorts, newRunner },
+    );
+    return this.#cluster;
+  }
+
+  async #newReloader(data: string): Promise<Reloader> {
+    const { Reloader } = await import('../reload/reloader.js');
+    const { service, userClaimsFile, settings, state } = this.#options;
+    return new Reloader({
+      data,
+      userClaimsFile,
+      settings,
+      file: resolve(service),
+      importFrom: this.#importFrom,
+      canReset: isInDataFolder(state),
+      scheduler: this.#surroundings.scheduler,
+      say: this.#notices.say,
+      planFor: this.#planFor,
+      onRestarted: (name) =>
+        this.#note.write({ service: name, data, frontends: this.#cluster?.urls ?? [] }),
+    });
+  }
 }
 
 async function dataFolder(
