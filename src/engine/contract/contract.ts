@@ -114,8 +114,8 @@ export type Arguments = Readonly<Record<string, unknown>>;
 export type Schemas = Readonly<Record<string, z.ZodObject>>;
 
 interface OperationBase<Args extends z.ZodObject> {
-  /** One line of help. */
-  readonly about: string;
+  /** One line of help. @default none */
+  readonly about?: string;
   /**
    * The schema that validates the arguments, types the handler and generates the client's form. Unknown arguments
    * are rejected; use `z.strictObject` for nested objects too.
@@ -319,7 +319,7 @@ type NeedOf<Scopes extends string, Prefixes> = {
 export interface TypedNeeds<Names extends PropertyKey, Scopes extends string, Prefixes> {
   readonly queries: {
     readonly [Name in Names]: {
-      readonly about: string;
+      readonly args: unknown;
       needs?(args: never, context: never): readonly NeedOf<Scopes, Prefixes>[];
     };
   };
@@ -347,8 +347,22 @@ export interface ScopeDefinition<
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- only its lack of keys matters
 export type NoTables = Record<never, never>;
 
-/** A service as its author writes it; `defineService` infers the type parameters from the `args`. */
+/** A service with its version. */
 export interface ServiceInput<
+  Queries extends Schemas,
+  Updates extends Schemas,
+  Tables extends TableDefinitions = NoTables,
+  ClaimsSchema extends z.ZodObject = z.ZodObject,
+  Value extends Returned = Json,
+  MoreOfAttempt = unknown,
+  Scopes extends string = never,
+  By extends string = string,
+> extends ServiceFields<Queries, Updates, Tables, ClaimsSchema, Value, MoreOfAttempt, Scopes, By> {
+  readonly version: number;
+}
+
+/** A service as its author writes it; `defineService` infers the type parameters from the `args`. */
+export interface ServiceFields<
   Queries extends Schemas,
   Updates extends Schemas,
   Tables extends TableDefinitions = NoTables,
@@ -359,8 +373,8 @@ export interface ServiceInput<
   By extends string = string,
 > {
   readonly name: string;
-  /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
-  readonly version: number;
+  /** A whole number from 1, raised when tables change; replicas compare it in the handshake. @default 1 */
+  readonly version?: number;
   /**
    * Selects what the service's SQL means, and what its updates log. Declare 3 in a new service. An existing service adopts it
    * with a new version, and cannot go back. @default 1

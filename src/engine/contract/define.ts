@@ -28,6 +28,7 @@ import type {
   Schemas,
   ScopeColumns,
   ScopePrefixes,
+  ServiceFields,
   ServiceInput,
   Setting,
   TypedAttempt,
@@ -35,6 +36,7 @@ import type {
   Update,
   UpdateContext,
 } from './contract.js';
+import { withVersion } from './default-version.js';
 import { failureText } from '../../base/text/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
 import { movesIn } from '../merged/moved-names.js';
@@ -310,7 +312,7 @@ export function defineService<
   By extends string = string,
   const Bys = unknown,
 >(
-  definition: ServiceInput<
+  definition: ServiceFields<
     Queries,
     Updates,
     Tables,
@@ -325,7 +327,8 @@ export function defineService<
     TypedNeeds<NoInfer<keyof Queries>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
     JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
 ): TypedService<CallsOf<Queries, Updates, Values, Orderings, Results>>;
-export function defineService(definition: ServiceInput<Schemas, Schemas>): Service {
+export function defineService(fields: ServiceFields<Schemas, Schemas>): Service {
+  const definition = withVersion(fields);
   const { name, version, schema: handWritten = {}, settings = {} } = definition;
   checkHeader(definition);
   const merged = mergedTablesOf(definition.tables ?? {}, handWritten);

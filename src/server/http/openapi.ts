@@ -262,7 +262,7 @@ export function openApiOf(service: Service): Json {
 /** Its arguments are those of the query, as JSON in the address. */
 const watchOf = ({ name, about }: OperationDescription, { content }: Json): Json => ({
   operationId: `watch-${name}`,
-  summary: `${about}, each time it changes`,
+  summary: `${about || 'The answer'}, each time it changes`,
   parameters: [
     ...parameters('user', 'consistency', 'timestamp'),
     {

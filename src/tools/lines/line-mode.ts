@@ -207,5 +207,6 @@ function helpOn(operation: OperationDescription): string[] {
   const details = operation.arguments.map(
     ({ name, type, about }) => `${name}: ${type}${about === '' ? '' : ` (${about})`}`,
   );
-  return [`${usageOf(operation)} (${operation.kind}): ${operation.about}`, ...details];
+  const help = operation.about === '' ? '' : `: ${operation.about}`;
+  return [`${usageOf(operation)} (${operation.kind})${help}`, ...details];
 }

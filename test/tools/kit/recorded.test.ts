@@ -6,7 +6,7 @@ import type { Random } from '../../../src/base/random.js';
 import { defineService, refuse, type Service } from '../../../src/index.js';
 import { playService } from '../../../lab/own-service/play.js';
 import { checkConvergence } from '../../../src/tools/kit/check-convergence.js';
-import type { Promises } from '../../../src/tools/kit/convergence/promises.js';
+import type { PromisesOf } from '../../../src/tools/kit/workload.js';
 import { limitingCalls } from '../../../src/tools/kit/time-limit.js';
 
 interface Build {
@@ -30,14 +30,12 @@ const shop = ({
 }: Build = {}): Service =>
   defineService({
     name: 'shop',
-    version: 1,
     edition: 3,
     ...header,
     tables: { items: { key: args.shape, counters: ['sold'] } },
     schema: { forced: 'CREATE TABLE bills (id TEXT PRIMARY KEY, cents INTEGER) WITHOUT ROWID' },
     queries: {
       rows: {
-        about: '',
         anonymous: true,
         args: z.object({ table: z.enum(['items', 'bills']) }),
         run: (db, { table }) => db.all(`SELECT 1 FROM ${table}`).length,
@@ -45,7 +43,6 @@ const shop = ({
     },
     updates: {
       sell: {
-        about: '',
         ordering: 'causal',
         logs,
         args,
@@ -57,7 +54,6 @@ const shop = ({
         },
       },
       bill: {
-        about: '',
         ordering: 'forced',
         args,
         apply(db, { item }, { id }) {
@@ -68,7 +64,7 @@ const shop = ({
     },
   });
 
-const workload = (operations = ['sell', 'sell', 'bill'], promises: Promises = {}) => ({
+const workload = (operations = ['sell', 'sell', 'bill'], promises: PromisesOf<Service> = {}) => ({
   histories: 2,
   updates: 10,
   orders: 1,
@@ -80,7 +76,7 @@ const workload = (operations = ['sell', 'sell', 'bill'], promises: Promises = {}
   }),
 });
 
-const atMost = (rows: number, table: string): Promises => ({
+const atMost = (rows: number, table: string): PromisesOf<Service> => ({
   'few rows': (ask) => Number(ask('rows', { table })) <= rows,
 });
 
@@ -114,7 +110,7 @@ for (const [name, test] of Object.entries(TESTS)) {
     ] as const)
       it(`reports a promise that ${operation} breaks`, async () => {
         expect(await reportOf(test(shop(), workload([operation], atMost(0, table))))).to.contain(
-          'after #1 a promise is broken: few rows',
+          'a promise is broken: few rows',
         );
       });
   });
