@@ -1,6 +1,6 @@
 /**
  * Measures the memory of browser connections at one `hearsay serve`, and how their joint return delays updates.
- * Usage: `node dist/bench/connections-main.js [CONNECTIONS]`. docs/internals/benchmarks.md gives the method.
+ * Usage: `node dist/bench/connections-main.js [CONNECTIONS]`. bench/README.md gives the method.
  */
 
 import { once } from 'node:events';

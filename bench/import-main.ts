@@ -1,6 +1,6 @@
 /**
  * Measures the manual's import recipe on a merged table, beside PostgreSQL's statement for many rows.
- * Usage: `node dist/bench/import-main.js [TURNS] [ROWS_AN_UPDATE] [IN_FLIGHT]`. docs/internals/benchmarks.md gives the method.
+ * Usage: `node dist/bench/import-main.js [TURNS] [ROWS_AN_UPDATE] [IN_FLIGHT]`. bench/README.md gives the method.
  */
 
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:page`: runs the commands of docs/internals/benchmarks.md one after another, and prints their tables. The
+ * `npm run bench:page`: runs the commands of bench/README.md one after another, and prints their tables. The
  * full reports go to standard error. The exit status is 1 if a command failed, and 2 for wrong flags.
  */
 

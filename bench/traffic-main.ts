@@ -1,6 +1,6 @@
 /**
  * Counts what the links among distant sites carry: while idle, for an update and for a read.
- * Usage: `node dist/bench/traffic-main.js [--star] [SITES…]`. docs/internals/benchmarks.md gives the method.
+ * Usage: `node dist/bench/traffic-main.js [--star] [SITES…]`. bench/README.md gives the method.
  */
 
 import { measureSiteTraffic } from './site-traffic.js';

@@ -1,6 +1,6 @@
 /**
  * Measures what idle watchers cost updates, and how soon a change reaches a watcher, beside etcd.
- * Usage: `node dist/bench/watch-main.js [ROUNDS]`. docs/internals/benchmarks.md gives the method.
+ * Usage: `node dist/bench/watch-main.js [ROUNDS]`. bench/README.md gives the method.
  */
 
 import { once } from 'node:events';

@@ -1,5 +1,5 @@
 /**
- * Measures rows on a device in Chromium, beside Triplit in alternating turns. docs/internals/benchmarks.md gives the method.
+ * Measures rows on a device in Chromium, beside Triplit in alternating turns. bench/README.md gives the method.
  * Usage: `node dist/bench/device/device-main.js ROWS TURNS [FOLDER_WITH_TRIPLIT]`. With 0 turns, it measures only edits.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Measures a replica with many open scopes. docs/internals/benchmarks.md gives the method.
+ * Measures a replica with many open scopes. bench/README.md gives the method.
  * Usage: `node dist/bench/device/many-scopes-main.js WORKSPACES ROWS`.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Measures a device's CPU time to fill, reopen and drain a short and a long queue, in Node and in Chromium.
- * docs/internals/benchmarks.md gives the method. Usage: `node dist/bench/device/queue-main.js`.
+ * bench/README.md gives the method. Usage: `node dist/bench/device/queue-main.js`.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

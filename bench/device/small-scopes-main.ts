@@ -1,5 +1,5 @@
 /**
- * Measures a page in Chromium that reads many scopes of one row. docs/internals/benchmarks.md gives the method.
+ * Measures a page in Chromium that reads many scopes of one row. bench/README.md gives the method.
  * Usage: `node dist/bench/device/small-scopes-main.js SCOPES`.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Measures what an edit costs while each user watches their own list, beside CouchDB's filtered changes feeds.
- * Usage: `node dist/bench/live/live-main.js [WATCHERS [EDITS_A_SECOND [TURNS]]]`. docs/internals/benchmarks.md gives the method.
+ * Usage: `node dist/bench/live/live-main.js [WATCHERS [EDITS_A_SECOND [TURNS]]]`. bench/README.md gives the method.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

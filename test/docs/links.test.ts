@@ -63,7 +63,7 @@ describe('links and citations', () => {
     );
     expect(words(prose('README.md'))).to.be.below(700);
     expect(words(guides.map(read).join('\n')), 'move rare cases to docs/reference').to.be.below(
-      28_000,
+      27_000,
     );
   });
 

@@ -21,7 +21,10 @@ export function filesIn(folder: string, ending: string): string[] {
 /** Every page for people: those at the root, in docs, and beside the code. */
 export function allPages(): string[] {
   const atRoot = readdirSync(ROOT).filter((name) => name.endsWith('.md'));
-  return [...atRoot, ...['docs', 'src', 'db', 'examples'].flatMap((each) => filesIn(each, '.md'))];
+  return [
+    ...atRoot,
+    ...['docs', 'src', 'db', 'examples', 'bench'].flatMap((each) => filesIn(each, '.md')),
+  ];
 }
 
 /** Returns the text under a heading, up to the next heading. */

@@ -97,7 +97,9 @@ function amountOf([name, value]: readonly [string, number]): string {
 }
 
 function limitSections(): string[] {
-  const limits = documented<number>('src/base/limits.ts', LIMITS);
+  const limits = documented<number>('src/base/limits.ts', LIMITS).filter(
+    ({ group }) => !group.startsWith('Internal'),
+  );
   return [...new Set(limits.map(({ group }) => group))].flatMap((heading) => {
     const rows = limits
       .filter(({ group }) => group === heading)
