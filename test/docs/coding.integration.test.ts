@@ -84,7 +84,7 @@ describe('the code blocks of the coding pages', () => {
 describe('a page of the coding part or the reference', () => {
   /** The pages that vite.integration.test.ts, sql.test.ts and operating.integration.test.ts follow. */
   const OTHERS =
-    /coding\/(react|vite)\.md|reference\/(sql|built-in-services|cli|deployment|errors|formats|limits|metrics)\.md/;
+    /coding\/(react|vite)\.md|reference\/(sql|upgrades|built-in-services|cli|deployment|errors|formats|limits|metrics)\.md/;
 
   it('has code blocks only if a test follows it', () => {
     const unfollowed = ['docs/coding', 'docs/reference']

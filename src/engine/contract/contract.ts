@@ -138,7 +138,12 @@ export interface Query<
   Args extends z.ZodObject = z.ZodObject,
   Value extends Returned = Json,
   Known = Claims,
-> extends OperationBase<Args> {
+> extends QueryFields<Args, Value, Known> {
+  readonly about: string;
+}
+
+interface QueryFields<Args extends z.ZodObject, Value extends Returned, Known>
+  extends OperationBase<Args> {
   /** Replaces some of the service's limits for this query. */
   readonly limits?: Partial<QueryLimits>;
   /**
@@ -212,6 +217,15 @@ export interface CausalUpdate<
   Found extends z.ZodObject = z.ZodObject,
   Db extends Database = Database,
   Known = Claims,
+> extends CausalUpdateFields<Args, Found, Db, Known> {
+  readonly about: string;
+}
+
+interface CausalUpdateFields<
+  Args extends z.ZodObject,
+  Found extends z.ZodObject,
+  Db extends Database,
+  Known,
 > extends UpdateBase<Args, Found, Known> {
   readonly ordering: 'causal';
   /**
@@ -233,6 +247,16 @@ export interface ForcedUpdate<
   Result extends Returned = Json,
   Db extends Database = Database,
   Known = Claims,
+> extends ForcedUpdateFields<Args, Found, Result, Db, Known> {
+  readonly about: string;
+}
+
+interface ForcedUpdateFields<
+  Args extends z.ZodObject,
+  Found extends z.ZodObject,
+  Result extends Returned,
+  Db extends Database,
+  Known,
 > extends UpdateBase<Args, Found, Known> {
   readonly ordering: 'forced';
   // TypeScript infers the parameters of `apply` only if both orderings have the same `db`.
@@ -347,7 +371,7 @@ export interface ScopeDefinition<
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- only its lack of keys matters
 export type NoTables = Record<never, never>;
 
-/** A service with its version. */
+/** A service with `version` and each `about`, which programs may read. */
 export interface ServiceInput<
   Queries extends Schemas,
   Updates extends Schemas,
@@ -359,6 +383,18 @@ export interface ServiceInput<
   By extends string = string,
 > extends ServiceFields<Queries, Updates, Tables, ClaimsSchema, Value, MoreOfAttempt, Scopes, By> {
   readonly version: number;
+  readonly queries: {
+    readonly [Name in keyof Queries]: Query<Queries[Name], Value, z.output<ClaimsSchema>>;
+  };
+  readonly updates: {
+    readonly [Name in keyof Updates]: Update<
+      Updates[Name],
+      z.ZodObject,
+      Value,
+      DatabaseWith<Tables>,
+      z.output<ClaimsSchema>
+    >;
+  };
 }
 
 /** A service as its author writes it; `defineService` infers the type parameters from the `args`. */
@@ -451,16 +487,18 @@ export interface ServiceFields<
    */
   forget?(db: Database, before: string): void;
   readonly queries: {
-    readonly [Name in keyof Queries]: Query<Queries[Name], Value, z.output<ClaimsSchema>>;
+    readonly [Name in keyof Queries]: QueryFields<Queries[Name], Value, z.output<ClaimsSchema>>;
   };
   readonly updates: {
-    readonly [Name in keyof Updates]: Update<
-      Updates[Name],
-      z.ZodObject,
-      Value,
-      DatabaseWith<Tables>,
-      z.output<ClaimsSchema>
-    >;
+    readonly [Name in keyof Updates]:
+      | CausalUpdateFields<Updates[Name], z.ZodObject, DatabaseWith<Tables>, z.output<ClaimsSchema>>
+      | ForcedUpdateFields<
+          Updates[Name],
+          z.ZodObject,
+          Value,
+          DatabaseWith<Tables>,
+          z.output<ClaimsSchema>
+        >;
   };
 }
 

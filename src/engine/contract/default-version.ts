@@ -5,6 +5,7 @@ import type { Schemas, ServiceFields, ServiceInput } from './contract.js';
 export const withVersion = (
   fields: ServiceFields<Schemas, Schemas>,
 ): ServiceInput<Schemas, Schemas> =>
-  fields.version === undefined
-    ? { ...fields, version: 1 }
-    : (fields as ServiceInput<Schemas, Schemas>);
+  (fields.version === undefined ? { ...fields, version: 1 } : fields) as ServiceInput<
+    Schemas,
+    Schemas
+  >;
