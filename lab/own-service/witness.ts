@@ -13,7 +13,7 @@ import { rowsChanged } from '../../src/tools/kit/convergence/replica.js';
 import { withRemedy } from '../../src/tools/kit/convergence/report.js';
 import { rowsOf } from '../../src/tools/kit/convergence/trial.js';
 import type { Service } from '../../src/engine/contract/define.js';
-import { ReturnedRefusal } from '../../src/engine/contract/returned-values.js';
+import { isReturnedRefusal } from '../../src/engine/contract/returned-values.js';
 import { contextOf } from '../../src/engine/execution/update-runner.js';
 import type { Recording } from '../../src/engine/recorded/recording.js';
 import type { UpdateBody } from '../../src/log/record.js';
@@ -141,7 +141,7 @@ export class Witness {
     try {
       return run();
     } catch (error) {
-      if (!(error instanceof ReturnedRefusal)) {
+      if (!isReturnedRefusal(error)) {
         const words = `apply of ${operation} ${JSON.stringify(args)} throws: ${withRemedy(error)}`;
         this.#resolve({ kind: 'recording', replica, words });
       }

@@ -10,7 +10,16 @@ import { isRefusal } from '../../base/refusal.js';
 import type { Json } from './contract.js';
 
 /** An `apply` returned `refuse(…)`, as opposed to throwing. */
-export class ReturnedRefusal extends HearsayError {}
+export class ReturnedRefusal extends HearsayError {
+  readonly isReturned = true;
+}
+
+/**
+ * Also matches a refusal from another copy of this package, which a service file imports. Logged calls use `instanceof`, so
+ * that they replay as they first ran.
+ */
+export const isReturnedRefusal = (error: unknown): error is ReturnedRefusal =>
+  error instanceof HearsayError && 'isReturned' in error;
 
 /** True for null, booleans, finite numbers, text, and arrays and plain objects of these. */
 export const isJson = (value: unknown): value is Json => isJsonWithin(value, LIMITS.frameNesting);

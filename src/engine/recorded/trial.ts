@@ -10,7 +10,7 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import { during } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
-import { ReturnedRefusal } from '../contract/returned-values.js';
+import { isReturnedRefusal } from '../contract/returned-values.js';
 import { contextOf } from '../execution/update-runner.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { encodeRefusal, type LoggedStatement } from './decision.js';
@@ -88,8 +88,7 @@ function tryOne({ service, database, supervisor, troubles }: TrialInit, body: Up
     if (isMachineFailure(error))
       throw new FatalError(`${operation} ran out of memory`, { cause: error, isExhaustion: true });
     const isSpoiled = statements.length > 0;
-    if (error instanceof ReturnedRefusal)
-      return { decision: encodeRefusal(error.message), isSpoiled };
+    if (isReturnedRefusal(error)) return { decision: encodeRefusal(error.message), isSpoiled };
     troubles.tellFault(operation, error);
     return {
       decision: encodeRefusal(forcedFailure(name, operation, failureText(error))),

@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.js';
 import { during, type RunContext } from '../../../engine/contract/apply-context.js';
 import type { Service } from '../../../engine/contract/define.js';
-import { ReturnedRefusal } from '../../../engine/contract/returned-values.js';
+import { isReturnedRefusal } from '../../../engine/contract/returned-values.js';
 import { timeOfStamp } from '../../../engine/environment/update-time.js';
 import { encodeRefusal } from '../../../engine/recorded/decision.js';
 import { expectFitting } from '../../../engine/recorded/record-call.js';
@@ -44,7 +44,7 @@ export function loggedBody(
       return { ...body, writes: recorded.writes };
     });
   } catch (error) {
-    if (!(error instanceof ReturnedRefusal)) throw error;
+    if (!isReturnedRefusal(error)) throw error;
     return ordering === 'forced' ? { ...body, decision: encodeRefusal(error.message) } : null;
   }
 }
