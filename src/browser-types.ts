@@ -11,8 +11,12 @@ export {
   defineService,
   defineTable,
   defineUpdate,
+  describeFile,
+  downloadFile,
+  file,
   refuse,
   rowsAsArrays,
+  uploadFile,
 } from './index.js';
 export type * from './browser.js';
 export { connect, HearsayError } from './browser.js';

@@ -57,6 +57,11 @@ export type {
   TypedService,
 } from './engine/contract/define.js';
 export { rowsAsArrays } from './engine/sql/rows-as-arrays.js';
+export type { FileReference, ScopeKey } from './base/file-reference.js';
+export { file } from './engine/merged/file.js';
+export type { FileOptions } from './engine/merged/file.js';
+export type { TransferOptions } from './files/api.js';
+export { describeFile, downloadFile, uploadFile } from './files/transfer.js';
 export { defineTable } from './engine/merged/definition.js';
 export type { MergedDatabase, TableDefinition } from './engine/merged/definition.js';
 export type { OrderLine, Shortage } from './services/hungry/cart.js';

@@ -12,6 +12,7 @@ import { OfflineStore } from './offline/store.js';
 import { countIn } from './offline/storage/unsent.js';
 import type { Service } from './engine/contract/define.js';
 
+export { withFiles } from './files/indexed-db.js';
 export * from './offline/exports.js';
 
 /**

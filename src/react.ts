@@ -32,6 +32,8 @@ import type {
 import { ArgumentDamper, isAnswered } from './offline/argument-damper.js';
 import { LatestProps } from './offline/latest-props.js';
 import { openChecked, StoreHolder } from './offline/store-holder.js';
+import type { FileReference, ScopeKey } from './base/file-reference.js';
+import type { FileState } from './files/api.js';
 
 export interface ProviderProps {
   /** The store's user. Without a user, the provider opens no store. */
@@ -75,6 +77,13 @@ export interface Hooks<Known extends Operations, Props = unknown> {
     ...given: Queueable<Known['updates'][Name]['args']>
   ) => Promise<UpdateId<Known['updates'][Name]['result']>>;
 
+  /** Loads a file that a row of this scope names. The store needs the option `files`. */
+  readonly useFile: (
+    file: FileReference | null | undefined,
+    scope: string,
+    key: ScopeKey,
+  ) => FileState;
+
   readonly useStatus: () => Status<Known>;
 
   /** Returns the store, for `outcome`, `withdraw`, `retry`, `dismiss` and `erase`. Null until the store is open. */
@@ -105,6 +114,9 @@ const NO_STATUS = constant<StoreStatus>({
   failed: [],
   error: null,
 });
+
+const withoutBytes = (state: FileState['state']): Readable<FileState> =>
+  constant({ state, blob: undefined, url: undefined, progress: null, error: null });
 
 const nothing = (): null => null;
 
@@ -175,6 +187,20 @@ export function createHooks<Known extends Operations, Props = unknown>(
     );
   }
 
+  function useFile(
+    file: FileReference | null | undefined,
+    scope: string,
+    key: ScopeKey,
+  ): FileState {
+    const store = useStore();
+    const { subscribe, get } = useMemo(
+      () =>
+        file ? (store?.file(file, scope, key) ?? withoutBytes('loading')) : withoutBytes('none'),
+      [store, JSON.stringify([file?.hash, file?.type, scope, key])],
+    );
+    return useSyncExternalStore(subscribe, get, get);
+  }
+
   function useStatus(): Status {
     const holder = useHolder();
     const store = useStoreOf(holder);
@@ -192,7 +218,7 @@ export function createHooks<Known extends Operations, Props = unknown>(
     );
   }
 
-  const hooks: unknown = { StoreProvider, useQuery, useUpdate, useStatus, useStore };
+  const hooks: unknown = { StoreProvider, useQuery, useUpdate, useFile, useStatus, useStore };
   return hooks as Hooks<Known, Props>;
 }
 

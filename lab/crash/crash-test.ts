@@ -12,6 +12,7 @@ import {
   branch,
   loneMember,
   memberOfThree,
+  memberWithFiles,
   migratingMember,
   recordingMember,
 } from './replica-subjects.js';
@@ -23,6 +24,7 @@ export const SUBJECTS: readonly Subject[] = [
   ...[loneMember, memberOfThree, branch, migratingMember, recordingMember].flatMap(
     (subjectWith) => [subjectWith('memory'), subjectWith('disk')],
   ),
+  memberWithFiles(),
   ...[onlineStore(), offlineStore(false), offlineStore(true)],
 ];
 

@@ -1,7 +1,7 @@
 /** The workloads of a lone member, a member of three, and a branch. */
 
 import type { Ledger } from './history.js';
-import { KV, ownService, type SalesService } from './services.js';
+import { KV, ownService, RECEIPTS, type SalesService } from './services.js';
 import { type ProcessName, type Stage, SUBJECT } from './stage.js';
 import { expectSales, type Phase, type Subject } from './subject.js';
 
@@ -104,6 +104,15 @@ export const recordingMember = (state: State): Subject => ({
     alone('version 3', { state, service: ownService(3) }, (stage) => sellBoth(stage, 60)),
     alone('migration', { state, service: ownService(4) }, sellAndStop),
   ],
+});
+
+/** A lone member, whose folder has the only copy of each file. */
+export const memberWithFiles = (): Subject => ({
+  name: 'files',
+  weight: 2,
+  phases: ['first uploads', 'uploads after a kill'].map((name) =>
+    alone(name, { state: 'memory', service: RECEIPTS }, (stage) => stage.sell(SUBJECT, 6)),
+  ),
 });
 
 /** All three members crash at the same moment. Peers that ran on would be ahead of the subject's recorded past. */

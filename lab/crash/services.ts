@@ -1,9 +1,11 @@
 /** How the test sends and reads its updates, which it calls sales, in each service. */
 
+import { receiptOf, RECEIPTS_TEXT } from './receipts.js';
+
 export type SaleKind = 'small' | 'large' | 'forced';
 
-/** Versions 1 and 2 have edition 2. Versions 3 and 4 have edition 3, and begin with new data. */
-export const VERSIONS = [1, 2, 3, 4] as const;
+/** Versions 1 and 2 have edition 2. Versions 3 and 4 have edition 3, and begin with new data. Version 5 has files. */
+export const VERSIONS = [1, 2, 3, 4, 5] as const;
 export type Version = (typeof VERSIONS)[number];
 
 export interface Call {
@@ -37,6 +39,12 @@ export const KV: SalesService = {
         UNION ALL SELECT key, 1 FROM entries UNION ALL SELECT key, 1 FROM forced_entries`,
     },
   },
+};
+
+export const RECEIPTS: SalesService = {
+  name: 5,
+  sell: (_, id) => ({ route: 'update/sell', args: { id, receipt: receiptOf(id) } }),
+  list: { route: 'query/sales', args: {} },
 };
 
 export const ownService = (name: Version): SalesService => ({
@@ -92,4 +100,8 @@ export default defineService({
 `;
 
 export const serviceText = (version: Version): string =>
-  version <= 2 ? callingText(version) : recordingText(version);
+  version === RECEIPTS.name
+    ? RECEIPTS_TEXT
+    : version <= 2
+      ? callingText(version)
+      : recordingText(version);

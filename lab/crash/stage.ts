@@ -7,8 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { until } from '../processes/until.js';
 import type { Product } from './product.js';
 import type { Failure, Recording } from './recording.js';
-import { type Call, KV, type SaleKind, type SalesService } from './services.js';
+import { type Call, KV, RECEIPTS, type SaleKind, type SalesService } from './services.js';
 import type { TillReading, TillRequest } from './till-main.js';
+import { hasReceipt, sendReceipt } from './receipts.js';
 
 const TILL = fileURLToPath(new URL('./till-main.js', import.meta.url));
 
@@ -136,6 +137,13 @@ export class Stage {
   async sales(name: ProcessName, consistency: 'fresh' | 'causal'): Promise<readonly Sale[] | null> {
     const options = `consistency=${consistency}&copies=${consistency === 'causal' ? 1 : 2}`;
     const value = (await this.#post(name, this.#service.list, options))?.value;
+    if (this.#service === RECEIPTS && value !== undefined) {
+      const sales = value as Sale[];
+      const found = await Promise.all(
+        sales.map(({ id }) => hasReceipt(this.address(name, 'clients'), id)),
+      );
+      return sales.filter((_, at) => found[at]);
+    }
     if (value === undefined || Array.isArray(value)) return (value as Sale[] | undefined) ?? null;
     const { rows } = value as { rows: [id: string, times: number][] };
     return rows.map(([id, times]) => ({ id, times }));
@@ -146,6 +154,15 @@ export class Stage {
     const send = async (): Promise<boolean> => {
       const id = this.#newId();
       const answer = await this.#post(name, this.#service.sell(kind, id), 'minCopies=1');
+      if (
+        answer !== null &&
+        this.#service === RECEIPTS &&
+        !(await sendReceipt(this.address(name, 'clients'), id))
+      ) {
+        // A replica outlives a failed write of a file.
+        if (this.#init.failure !== null) throw new Stopped(`${name} has refused a file`);
+        return false;
+      }
       if (answer !== null) this.#acknowledge(id);
       return answer !== null;
     };

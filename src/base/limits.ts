@@ -118,6 +118,14 @@ export const LIMITS = {
   keySuccessions: 100,
   /** Default size of the change feed's history. Beyond: the oldest is dropped. */
   historyBytes: 1024 * 1024 * 1024,
+  /** The highest `maxBytes` of a file column. */
+  fileBytes: 2 * 1024 * 1024 * 1024,
+  /** All files, unless `--file-quota` is given. Beyond: REFUSED, and devices keep their files. */
+  fileQuotaBytes: 64 * 1024 * 1024 * 1024,
+  /** A file that no row names. Beyond: it is deleted. */
+  unnamedFileMs: 30 * 24 * 3_600_000,
+  /** A pause in an upload. Beyond: the upload begins again. */
+  partialFileMs: 7 * 24 * 3_600_000,
   /** Default duration of a branch's history, which refills a restored office (rule L6). Beyond: the oldest is dropped. */
   branchHistoryMs: 8 * 24 * 3_600_000,
   /** Least wait of a refilled cluster for branches that opened after its backup (rule L6). Beyond: their old updates are unsettled or lost. */
@@ -168,6 +176,8 @@ export const LIMITS = {
    * are dropped, but none that a tab has subscribed to in the last ten minutes.
    */
   storedRowBytes: 256 * 1024 * 1024,
+  /** Sent and downloaded files on a device. Beyond: the oldest are deleted. */
+  cachedFileBytes: 256 * 1024 * 1024,
   /** Scopes whose digests a store caches, beside `cachedAnswers`. Beyond: the oldest is dropped. */
   cachedScopes: 20_000,
   /** Scopes that one tab watches. Beyond: it asks for further scopes once a minute. */
@@ -296,6 +306,12 @@ export const LIMITS = {
   unsettledBatch: 1000,
   /** One piece of a snapshot. Beyond: another message. */
   snapshotPartBytes: 512 * 1024,
+  /** One piece of a file. */
+  filePieceBytes: 256 * 1024,
+  /** Pieces of files that a front end passes on at once. Beyond: they wait. */
+  filePieces: 8,
+  /** Pieces that wait there. Beyond: OVERLOADED. */
+  waitingFilePieces: 256,
   /** Out-of-order records in memory. Beyond: fetched later. */
   earlyRecords: 20_000,
   /**

@@ -20,6 +20,7 @@ import type {
 import type { ClusterStatus, MemberStatus } from '../wire/status.js';
 import type { ClientEvent, ClientListener } from './events.js';
 import type { ServiceFault } from '../base/service-fault.js';
+import type { ClientFile, FileReply, StoredFile } from '../wire/messages/files.js';
 
 export type { ClusterStatus, MemberStatus, ProcessVersions } from '../wire/status.js';
 
@@ -331,6 +332,8 @@ export interface BackupClient extends InspectingClient {
   readonly isAtBranch?: boolean;
   /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. */
   snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
+  /** Sends one request for a piece of a file. */
+  askFile(request: ClientFile | StoredFile): Promise<FileReply>;
   /** Like `changes`, but yields whole batches, with all that a replay needs. */
   changeBatches(options?: ChangesOptions): AsyncIterableIterator<ChangeBatch>;
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */

@@ -59,6 +59,7 @@ import { Preparer, readPrepared } from './prepared-updates.js';
 import type { SessionCall, StoredIdentity } from './session/events.js';
 import type { WatchOfQuery } from './watches.js';
 import type { ServiceFault } from '../base/service-fault.js';
+import type { ClientFile, FileReply, StoredFile } from '../wire/messages/files.js';
 
 type Args = Readonly<Record<string, unknown>>;
 
@@ -290,6 +291,12 @@ export class SessionClient implements ConsoleClient, BackupClient {
   async snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart> {
     const part = { kind: 'get-backup', name: nameOf(name), resume, isStreamed: true } as const;
     return this.#ask((requestId) => ({ ...part, requestId }));
+  }
+
+  async askFile(request: ClientFile | StoredFile): Promise<FileReply> {
+    if (!this.#driver.isOpen())
+      throw new HearsayError('UNAVAILABLE', 'the client was closed', { retriable: false });
+    return this.#ask((requestId) => ({ ...request, requestId }));
   }
 
   async failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage> {

@@ -211,6 +211,7 @@ export class SessionDriver {
       case 'status-report':
       case 'members-changed':
       case 'backup-part':
+      case 'file-reply':
       case 'time':
       case 'token-expiring':
       case 'quiet':

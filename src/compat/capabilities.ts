@@ -51,6 +51,7 @@ const CAPABILITIES = {
     obsoleteUpdates: '0.4.0', // K9
     branchReports: '0.4.0', // K11, K12
     storedAtReplicas: '0.4.0', // A6
+    files: 'next',
     madeBodies: 'next', // A24
     callTimes: 'next', // N8
   },

@@ -57,6 +57,8 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
     return refuse('send updates of edition 3');
   if (update?.durability === 'two-zones' && lacks('durability')) return refuse('use minZones');
   if (kind === 'set-credential' && lacks('credentials')) return refuse('enrol or revoke a branch');
+  if ((kind === 'client-file' || kind === 'stored-file') && lacks('files'))
+    return refuse('use files');
   if (kind === 'get-changes' && lacks('history')) return refuse('read changes');
   if (kind === 'get-failed-updates' && lacks('failedUpdates')) return refuse('list failed updates');
   if (kind === 'unsettled' && lacks('unsettledUpdates')) return refuse('list unsettled updates');

@@ -6,6 +6,8 @@ import type { ErrorCode, HearsayError, ArgumentIssue } from '../base/errors.js';
 import type { ConnectInput, Given, Queries, Updates } from '../client/api.js';
 import type { ReconnectOptions } from '../client/api.js';
 import type { Service, TypedService } from '../engine/contract/define.js';
+import type { FileReference, ScopeKey } from '../base/file-reference.js';
+import type { FilesStatus, FileState, WithFiles } from '../files/api.js';
 
 type Args = Readonly<Record<string, unknown>>;
 
@@ -62,6 +64,8 @@ export interface StoreOptions<Known extends Operations = AnyOperations>
   readonly user?: string;
   /** `onDevice(service)`: the store holds the rows of the service's scopes, and runs their queries itself. */
   readonly device?: OnDevice;
+  /** `withFiles()`: the store keeps, sends and loads the bytes of file columns. */
+  readonly files?: WithFiles;
   readonly optimistic?: Optimistic<Known>;
   /**
    * What an update that must wait holds back: all later updates of the queue, or only those that name it in `dependsOn`.
@@ -186,6 +190,8 @@ export interface StoreStatus<Known extends Operations = AnyOperations> {
   readonly lost?: readonly LostUpdates[];
   /** With the option `device`: the connected cluster runs a later version of the service than this page. */
   readonly isOutdated?: boolean;
+  /** Present with the option `files`. */
+  readonly files?: FilesStatus;
   /** Why the storage fails or the queue pauses, that a pending update is invalid, or that `lost` has entries. Being offline is no error. */
   readonly error: HearsayError | null;
 }
@@ -227,6 +233,18 @@ export interface Store<Known extends Operations = AnyOperations> {
     ...given: Given<Known['updates'][Name]['args'], QueueOptions>
   ): Promise<UpdateId<Known['updates'][Name]['result']>>;
 
+  /**
+   * Stores a file on the device, and resolves with its reference for an update. The store sends the bytes once a row of
+   * this scope names them. Rejects with HearsayError TOO_LARGE if the device is full.
+   */
+  addFile(blob: Blob, scope: string, key: ScopeKey): Promise<FileReference>;
+
+  /** Returns a file that a row of this scope names. The store loads the file while it has a subscriber. */
+  file(file: FileReference, scope: string, key: ScopeKey): Readable<FileState>;
+
+  /** Deletes an unsent or unattached file from the device. */
+  discardFile(file: FileReference, scope: string, key: ScopeKey): Promise<void>;
+
   /** Resolves when the update is no longer pending, whichever tab has sent it. Rejects if the store closes first. */
   outcome<Result>(id: UpdateId<Result>): Promise<Outcome<Result>>;
 
@@ -248,7 +266,7 @@ export interface Store<Known extends Operations = AnyOperations> {
 
   /**
    * Deletes this user's answers, rows and results from the device, and closes the store in all tabs. Pending and failed
-   * updates stay for the user's return, unless `updates` is true.
+   * updates and unsent files stay for the user's return, unless `updates` is true.
    */
   erase(options?: { readonly updates?: boolean }): Promise<void>;
 

@@ -24,3 +24,5 @@ export type {
   UpdateId,
   WaitingUpdate,
 } from './api.js';
+export type { FileReference, ScopeKey } from '../base/file-reference.js';
+export type { FilesStatus, FileState, ScopedFile, WithFiles } from '../files/api.js';

@@ -14,7 +14,7 @@ import type { StoreOptions, UnsentOptions } from './api.js';
 
 const OPTIONS = [
   ...['storage', 'user', 'optimistic', 'order', 'cacheVersion', 'keep', 'reconnect', 'token', 'ca'],
-  ...['device', 'convert', 'consistency', 'timeoutMs', 'minCopies', 'minZones', 'copies'],
+  ...['device', 'files', 'convert', 'consistency', 'timeoutMs', 'minCopies', 'minZones', 'copies'],
 ];
 
 function expectKnown(call: string, given: object, names: readonly string[]): void {
@@ -55,6 +55,8 @@ export function settingsOf(options: StoreOptions): Required<ClientOptions> {
     throw wrong('keep', 'a list with the names of queries', keep);
   if (options.device !== undefined && typeof options.device?.attach !== 'function')
     throw new HearsayError('INVALID', "device must be onDevice(service), from 'hearsay/device'");
+  if (options.files !== undefined && typeof options.files?.open !== 'function')
+    throw new HearsayError('INVALID', "files must be withFiles(), from 'hearsay/offline'");
   const isTable = typeof convert === 'object' && (convert as unknown) !== null;
   if (!isTable || Object.values(convert).some((each) => typeof each !== 'function'))
     throw wrong('convert', 'an object with a function for each query', convert);

@@ -54,6 +54,9 @@ import { Watches } from './watches.js';
 import { digestOf } from '../base/digest.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { successorOf } from './log/replacements.js';
+import type { FileReference, ScopeKey } from '../base/file-reference.js';
+import type { FileState } from '../files/api.js';
+import type { FilesHost, StoreFiles } from '../files/store-files.js';
 
 /** A tab reads the log this often, because another tab may die before it has announced an entry. */
 const REFRESH_MS = 5000;
@@ -86,6 +89,8 @@ export class OfflineStore implements Store {
   readonly #watches: Watches;
   /** Absent without the option `device`. */
   readonly #rows: DeviceRows | undefined;
+  /** Absent without the option `files`. */
+  #files: StoreFiles | undefined;
   readonly #clearRows: () => Promise<void>;
   /** Why the rows are still stored after an erasure. */
   #unerased: Error | null = null;
@@ -127,7 +132,7 @@ export class OfflineStore implements Store {
         settings,
         predict,
       });
-      await store.#start(network.components);
+      await store.#start(network);
       return store;
     } catch (error) {
       await (store ?? network.components.discovery)?.close();
@@ -188,18 +193,53 @@ export class OfflineStore implements Store {
     };
   }
 
-  async #start({ random }: ClientComponents): Promise<void> {
+  async #start(network: Network): Promise<void> {
     const { journal, link } = this.#context;
     // Reading first leaves a newer format untouched.
     await journal.read();
     await journal.append({
       kind: 'open',
-      session: newStoreSession(random, this.user, journal.state.session),
+      session: newStoreSession(network.components.random, this.user, journal.state.session),
     });
     this.#erasures = journal.state.erasures;
     this.#openedAt = journal.position;
+    if (this.#options.files !== undefined) await this.#openFiles(network);
     this.#refreshLater();
     void link.start();
+  }
+
+  async #openFiles(network: Network): Promise<void> {
+    const { journal } = this.#context;
+    const host: FilesHost = {
+      ...network,
+      context: this.#context,
+      options: this.#options,
+      queues: () => this.#lists.of(journal.state),
+      onStatus: () => this.#readables.notify(),
+    };
+    const files = (await this.#options.files?.open(host as never)) as StoreFiles;
+    this.#files = files;
+    journal.makeRoom = async () =>
+      void (await Promise.allSettled([files.erase(), this.#rows?.makeRoom()]));
+  }
+
+  async addFile(blob: Blob, scope: string, key: ScopeKey): Promise<FileReference> {
+    this.#expectOpen();
+    return this.#neededFiles.add(blob, scope, key);
+  }
+
+  file(file: FileReference, scope: string, key: ScopeKey): Readable<FileState> {
+    return this.#neededFiles.watch({ file, scope, key });
+  }
+
+  async discardFile(file: FileReference, scope: string, key: ScopeKey): Promise<void> {
+    this.#expectOpen();
+    return this.#neededFiles.discard({ file, scope, key });
+  }
+
+  get #neededFiles(): StoreFiles {
+    if (this.#files !== undefined) return this.#files;
+    throw new HearsayError('INVALID', 'this store has no files: open it with files: withFiles()');
   }
 
   query(operation: string, given: Arguments = {}): Readable<QueryState> {
@@ -279,7 +319,9 @@ export class OfflineStore implements Store {
       });
       // A controlled input loses its cursor and later keys unless its value changes within the event.
       this.#readables.notifyWithinCall();
-      return (await stored) as string;
+      const id = (await stored) as string;
+      if (this.#files !== undefined) await this.#files.uploads.onUpdate(args);
+      return id;
     } catch (error) {
       throw error instanceof HearsayError && error.definite ? error : mayBeStored(error);
     } finally {
@@ -308,6 +350,7 @@ export class OfflineStore implements Store {
     expectId('retry', id);
     this.#expectOpen();
     const { journal } = this.#context;
+    if (this.#files !== undefined) await this.#files.uploads.reclaim();
     if (hasLostItsBasis(journal.state, id)) return null;
     const judge = this.#rows?.updates;
     const goesLast = judge !== undefined && followsLaterUpdate(journal.state, id, judge);
@@ -330,6 +373,7 @@ export class OfflineStore implements Store {
     this.#expectOpen();
     // The rows go first, because nothing would delete them if this tab died after the entry.
     if (this.#rows !== undefined) await this.#rows.erase();
+    if (this.#files !== undefined) await this.#files.erase(updates);
     await this.#context.journal.append({ kind: 'erase', updates });
     await this.close();
     if (this.#unerased !== null) throw this.#unerased;
@@ -355,6 +399,8 @@ export class OfflineStore implements Store {
     const isErased = this.#erasures !== null && journal.state.erasures !== this.#erasures;
     // Each tab deletes the rows that it was still writing.
     if (isErased) await this.#clearRows().catch((error: Error) => (this.#unerased = error));
+    if (this.#files !== undefined)
+      await this.#files.close(isErased).catch((error: Error) => (this.#unerased = error));
     await journal.close({ summarizes: isErased });
     this.#outcomes.close(journal.state);
     this.#readables.notify();
@@ -379,6 +425,7 @@ export class OfflineStore implements Store {
     this.#waitingSender.advance();
     this.#watches.advance();
     this.#rows?.advance();
+    this.#files?.advance();
     this.#outcomes.settle(state);
     this.#readables.notify();
   }
@@ -422,6 +469,7 @@ export class OfflineStore implements Store {
       connection: this.#connection,
       ...this.#lists.of(journal.state),
       ...(this.#rows?.isOutdated === true && { isOutdated: true }),
+      ...(this.#files && { files: this.#files.status }),
       offlineReason: link.frontend === null && this.#closing === null ? link.trouble : null,
       error:
         journal.error ??
@@ -431,6 +479,7 @@ export class OfflineStore implements Store {
         this.#misnamed ??
         this.#lists.error ??
         this.#rows?.error ??
+        this.#files?.error ??
         null,
     };
   }

@@ -268,6 +268,15 @@ export const REPLICA_FLAGS = {
     'refuse updates that add data once the state has this size (default: 2GiB in memory, otherwise none)',
     byteSize,
   ),
+  fileStore: flag(
+    '--files URL',
+    'keep files in s3://BUCKET/FOLDER (default: every member keeps them in --data)',
+  ),
+  fileQuotaBytes: flag(
+    '--file-quota SIZE',
+    "refuse uploads once all files have this size; at a branch, the cache's size (default: 64GiB)",
+    byteSize,
+  ),
   logLimit: flag(
     '--log-limit N',
     `updates to keep in memory for absent members; more wait on disk (default: ${LIMITS.logRecords})`,

@@ -723,6 +723,7 @@ export const MESSAGES = {
   ...MEMBERSHIP_MESSAGES,
   ...OVERRUN_MESSAGES,
   ...HISTORY_MESSAGES,
+  ...FILE_MESSAGES,
   ...BRANCH_MESSAGES,
 };
 
@@ -762,6 +763,7 @@ export type {
   MembersChanged,
   Recover,
 } from './messages/membership.js';
+import { FILE_MESSAGES } from './messages/files.js';
 
 export type ClientToFrontend = Sent<'client > frontend'>;
 export type FrontendToClient = Sent<'frontend > client'>;

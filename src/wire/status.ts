@@ -57,6 +57,8 @@ export interface MemberStatus extends ProcessVersions {
     readonly bytes: number;
     readonly isCopying: boolean;
   } | null;
+  /** Present if the member's service has a file column. */
+  readonly files?: FilesReport;
   /** The member's data disk; null if unknown. At the level `full` the member refuses updates that add data. */
   readonly disk?: {
     readonly level: 'ok' | 'low' | 'full';
@@ -168,4 +170,19 @@ export interface ClusterStatus {
 export interface SecondBodiesReport {
   readonly count: number;
   readonly latest: readonly SecondBody[];
+}
+
+/** The files of a member, or the cache of a branch. */
+export interface FilesReport {
+  readonly count: number;
+  readonly bytes: number;
+  readonly quotaBytes: number;
+  /** Files that rows name, and that the member lacks. Their devices may not have sent them yet. */
+  readonly missing: number;
+  /** Damaged files that the replica has found since its start. */
+  readonly damaged: number;
+  /** The member has not yet asked the other members for all missing files. */
+  readonly isCopying: boolean;
+  /** Why the member cannot copy, list or delete files. */
+  readonly error: string | null;
 }

@@ -27,6 +27,10 @@ describe('examples', () => {
     );
   });
 
+  it('photos gets its file back', async () => {
+    expect(await output('photos')).to.equal('1000000 image/jpeg\n');
+  });
+
   it('own-service converges, and serves', async () => {
     expect(await output('own-service')).to.match(
       /^\d+ updates under \d+ faults: every promise held\n\d+ updates in \d+ other orders: always the same state\n\d+ updates by both versions: always the same state\n\[ 'Ann' \]\n$/,

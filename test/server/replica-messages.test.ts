@@ -24,6 +24,7 @@ const FROM_FRONTENDS: readonly MessageKind[] = [
     'set-credential',
     'unsettled',
     'get-changes',
+    'stored-file',
     'rebuild',
   ] as const),
 ];
@@ -42,6 +43,7 @@ const FROM_REPLICAS: readonly MessageKind[] = [
   ...(['frozen', 'claim-granted', 'claim-refused', 'retired', 'leave', 'state-check'] as const),
   ...(['state-cut', 'snapshot-turn', 'hold-log', 'overrun', 'get-segment', 'segment'] as const),
   'signatures',
+  ...(['stored-file', 'file-reply', 'file-error'] as const),
   ...(['recover-halt', 'recover-halted', 'recover-release'] as const),
   ...(['branch-report', 'branch-news', 'unsettled', 'get-failed-updates'] as const),
   ...(['status-report', 'declined'] as const),

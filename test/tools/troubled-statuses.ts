@@ -5,6 +5,16 @@ import type { ClusterStatus, MemberStatus } from '../../src/client/api.js';
 import type { WarningKind } from '../../src/client/status/warnings.js';
 import { MEMBER } from './terminal/fake-client.js';
 
+const FILES = {
+  count: 1,
+  bytes: 1,
+  quotaBytes: 9,
+  missing: 0,
+  damaged: 0,
+  isCopying: false,
+  error: null,
+};
+
 const BACKUP: MemberStatus = { ...MEMBER, name: 'rm-2', role: 'backup' };
 
 /** Two members, with changes to each. */
@@ -63,6 +73,8 @@ export const TROUBLED: Readonly<Record<WarningKind, readonly [ClusterStatus, ...
     }),
     'update s:1 (sell) has a second body',
   ],
+  missingFiles: [statusWith({ files: { ...FILES, missing: 2 } }), 'rm-1 lacks 2 of the files'],
+  files: [statusWith({ files: { ...FILES, bytes: 9 } }), 'raise --file-quota'],
   recording: [statusWith({ recordingWaitsFor: ['rm-2'] }), 'as calls until rm-2 runs edition 3'],
   failedUpdates: [statusWith({ failedUpdates: 2 }), 'failed updates: 2 at rm-1'],
   disk: [

@@ -76,6 +76,7 @@ const aRange = fc.record({ origin: anOrigin, from: positive, to: positive });
 const records = fc.array(aRecord, { maxLength: 8 });
 const entries = fc.array(anEntry, { maxLength: 8 });
 const updateMark = fc.record({ session, n: positive, digest, position: whole });
+const filePiece = { offset: whole, length: whole, content: fc.uint8Array() };
 const counted = fc.boolean();
 
 /** A field that may be absent. */
@@ -590,6 +591,27 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     isLast: fc.boolean(),
     isIdle: fc.boolean(),
   }),
+  'client-file': of('client-file', {
+    requestId,
+    action: fc.constantFrom('read', 'write'),
+    user: fc.string(),
+    file: someArguments,
+    ...filePiece,
+  }),
+  'stored-file': of('stored-file', {
+    requestId,
+    action: fc.constantFrom('read', 'write', 'list', 'offer'),
+    id: fc.string(),
+    ...filePiece,
+  }),
+  'file-reply': of('file-reply', {
+    requestId,
+    outcome: fc.constantFrom('done', 'partial', 'busy', 'missing', 'unnamed'),
+    offset: whole,
+    suffices: fc.boolean(),
+    content: fc.uint8Array(),
+  }),
+  'file-error': of('file-error', { requestId, code: fc.constant('REFUSED'), message: fc.string() }),
   'get-segment': of('get-segment', { requestId, before: fc.string() }),
   segment: of('segment', {
     requestId,

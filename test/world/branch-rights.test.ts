@@ -18,7 +18,7 @@ const ALLOWED: Readonly<Record<keyof Hellos, string>> = {
   joiner: 'get-snapshot',
   frontend: 'cancel follow-ranges follow-table query status-request update',
   replica:
-    'branch-report declined status-report fetch fetched forward frozen get-segment get-state gossip gossip-acknowledged heartbeat offer overrun prepare-ok snapshot-turn state-check',
+    'branch-report declined status-report fetch fetched forward frozen get-segment get-state gossip gossip-acknowledged heartbeat offer overrun prepare-ok snapshot-turn state-check stored-file',
 };
 
 /** The link handles these itself. They concern only the sender's own connection. */

@@ -63,7 +63,10 @@ export async function rebuildReplica(
 }
 
 /** Waits while other members copy history, because the replica that leaves may have the only copy (rule A30). */
-async function historyHandedOver(name: Name, { scheduler, status }: ClusterAccess): Promise<void> {
+async function historyHandedOver(
+  name: Name,
+  { scheduler, status }: ClusterAccess,
+): Promise<readonly MemberStatus[]> {
   let progress = { copies: '', atMs: 0 };
   for (;;) {
     // Without a status, the change itself reports what is wrong.
@@ -74,10 +77,37 @@ async function historyHandedOver(name: Name, { scheduler, status }: ClusterAcces
       .filter((member) => member.name !== name && (member.id === null || member.history?.isCopying))
       .map(({ id, history }) => `${id} ${history?.sinceMs}`)
       .join();
-    if (!hasHistory || copies === '') return;
+    if (!hasHistory || copies === '') return members;
     const nowMs = scheduler.monotonicMs();
     if (copies !== progress.copies) progress = { copies, atMs: nowMs };
-    else if (nowMs - progress.atMs >= STALLED_MS) return;
+    else if (nowMs - progress.atMs >= STALLED_MS) return members;
+    await pause(scheduler, POLL_MS);
+  }
+}
+
+/** Waits until two other members, or all that remain, have the files of the member that leaves. */
+async function filesHandedOver(
+  name: Name,
+  first: readonly MemberStatus[],
+  { scheduler, status }: ClusterAccess,
+): Promise<void> {
+  let progress = { copies: '', atMs: 0 };
+  for (let members = first; ; { members } = await status()) {
+    const own = members.find((member) => member.name === name)?.files;
+    if (!own?.count) return;
+    const others = members.filter((member) => member.name !== name);
+    const done = others.filter(
+      ({ files }) => files?.isCopying === false && files.missing <= own.missing,
+    );
+    if (done.length >= Math.min(2, others.length)) return;
+    const copies = others.map(({ files }) => `${files?.bytes}`).join();
+    const nowMs = scheduler.monotonicMs();
+    if (copies !== progress.copies) progress = { copies, atMs: nowMs };
+    else if (nowMs - progress.atMs >= STALLED_MS)
+      throw new HearsayError(
+        'REFUSED',
+        `too few other members have the files of ${name}: see hearsay status`,
+      );
     await pause(scheduler, POLL_MS);
   }
 }
@@ -139,7 +169,7 @@ export async function retireReplica(
   cluster: ClusterAccess,
 ): Promise<MembersChange> {
   const change = { kind: 'change-members', action: 'retire', name, force } as const;
-  if (!force) await historyHandedOver(name, cluster);
+  if (!force) await filesHandedOver(name, await historyHandedOver(name, cluster), cluster);
   const rule = 'retiring a replica needs a majority, even with --force';
   return askPrimary((requestId) => ({ ...change, requestId }), rule, cluster);
 }

@@ -78,6 +78,24 @@ const WARNINGS = {
       ),
     remedies: () => ['upgrade or retire each of these replicas before you change an apply'],
   },
+  missingFiles: {
+    severity: 'notice',
+    find: eachReplica(({ name, files }) =>
+      files?.missing ? `${name} lacks ${files.missing} of the files that rows name` : [],
+    ),
+    remedies: () => [
+      'members copy files from each other; a file that all lack is still on its device, or needs a backup',
+    ],
+  },
+  files: {
+    severity: 'fault',
+    find: ({ members }) =>
+      members.flatMap(({ name, files }) => {
+        if (files?.error) return `${name} cannot keep its files: ${files.error}`;
+        if (files === undefined || files.bytes < 0.9 * files.quotaBytes) return [];
+        return `the files of ${name} take ${describeBytes(files.bytes)} of ${describeBytes(files.quotaBytes)}: raise --file-quota`;
+      }),
+  },
   disk: {
     severity: 'fault',
     find: eachReplica(diskShortage),

@@ -92,6 +92,7 @@ import { applyContextOf } from './apply-context.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
 import { type Recording, recordingOf } from '../recorded/recording.js';
 import type { ArgumentPath } from './argument-defaults.js';
+import { checkFileColumns } from '../merged/file-columns.js';
 
 // A service's file imports this module before it runs its own top level.
 prepareGlobals();
@@ -354,6 +355,7 @@ export function defineService(fields: ServiceFields<Schemas, Schemas>): Service 
   const users = new UserCheck(definition.user);
   const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
   const scopesByName = scopesOf(definition, merged);
+  checkFileColumns(merged, scopesByName, edition.number);
   const localQueries = [...queries.keys()].filter((each) =>
     isLocal(definition, scopesByName, each),
   );

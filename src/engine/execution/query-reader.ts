@@ -28,6 +28,8 @@ import { argumentsForSchema } from './marked-updates.js';
 import type { UpdateId } from '../../log/record.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
+import { FILE } from '../../base/file-reference.js';
+import { answerFile } from '../merged/file-columns.js';
 
 /** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */
 const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
@@ -77,7 +79,10 @@ export class QueryReader {
       if (error instanceof HearsayError) {
         if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
         // As an outcome, a denial must be as fresh as an answer, and yields to a replica that executed the update.
-        const isJudged = query.caller !== undefined || query.operation === ROWS.name;
+        const isJudged =
+          query.caller !== undefined ||
+          query.operation === ROWS.name ||
+          query.operation === FILE.name;
         if (error.code === 'UNAUTHORIZED' && isJudged)
           return { kind: 'denied', message: failureText(error) };
         throw error;
@@ -101,6 +106,11 @@ export class QueryReader {
     }
     if (precondition === null && operation === ROWS.name)
       return { kind: 'value', value: this.scopes?.answer(query, claims) ?? { kind: 'foreign' } };
+    if (precondition === null && operation === FILE.name)
+      return {
+        kind: 'value',
+        value: answerFile(this.#service.scopes, this.#database, query, claims),
+      };
     if (precondition === null) return { kind: 'value', value: this.#answer(query, claims) };
     return this.#check(query, precondition, claims);
   }

@@ -7,6 +7,7 @@ import { generatesValues } from '../contract/generated-values.js';
 import { placeOf, show } from '../../base/text/phrases.js';
 import { schemasIn } from '../contract/schema-parts.js';
 import { usesTimeOrChance } from '../environment/update-time.js';
+import { FILE_MARK } from '../../base/file-reference.js';
 
 type Shape = z.core.JSONSchema.JSONSchema;
 
@@ -37,6 +38,7 @@ export class Column {
   readonly isChoice: boolean;
   /** The JSON Schema of a column of objects or lists. Null for other columns. */
   readonly objectShape: object | null;
+  readonly isFile: boolean;
   readonly #title: string;
   readonly #schema: z.ZodType;
 
@@ -58,6 +60,11 @@ export class Column {
     );
     this.type = type;
     this.objectShape = type === JSON_TEXT ? shape : null;
+    this.isFile = JSON.stringify(this.objectShape).includes(`"${FILE_MARK}":true`);
+    assert(
+      !this.isFile || isFileOrNull(shape),
+      `${this.#title} has a file inside a list or an object: give each file its own column or row`,
+    );
     assert(
       ![...schemasIn(schema).keys()].some(generatesValues),
       `the default of ${this.#title} would differ between replicas: write () => Date.now() or () => Math.random(), ` +
@@ -104,6 +111,9 @@ export class Column {
 function kindsOf({ type, anyOf, oneOf }: Shape): string[] {
   return (anyOf ?? oneOf)?.flatMap(kindsOf) ?? [type ?? 'any'].flat();
 }
+
+const isFileOrNull = ({ anyOf, type, properties = {} }: Shape): boolean =>
+  anyOf?.every(isFileOrNull) ?? (type === 'null' || FILE_MARK in Object(properties['hash']));
 
 const isChoice = (shape: Shape): boolean =>
   (shape.anyOf ?? shape.oneOf)?.every(isChoice) ??

@@ -61,7 +61,11 @@ export class MergedTable {
     this.key = columnsOf(key);
     this.columns = columnsOf(columns);
     this.counters = counters;
-    this.indexes = indexes;
+    // A replica finds a file's rows by its hash.
+    this.indexes = [
+      ...indexes,
+      ...this.columns.flatMap((each) => (each.isFile ? [[each.name]] : [])),
+    ];
     assert(
       this.key.every(({ canBeKey }) => canBeKey),
       `each key column of ${name} must be a text, number or boolean, without null or a default`,
@@ -91,7 +95,7 @@ export class MergedTable {
     this.additions = [...optional, ...counted, ...marks];
     this.schema = [
       `CREATE TABLE "${name}" ${this.layout}`,
-      ...indexes.map(
+      ...this.indexes.map(
         (index, n) => `CREATE INDEX hearsay_${name}_${n} ON "${name}" (${listOf(index)})`,
       ),
     ].join(';\n');

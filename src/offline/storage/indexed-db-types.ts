@@ -30,11 +30,11 @@ export interface IdbTransaction extends Events {
 
 export interface IdbObjectStore {
   add(text: string): unknown;
-  put(text: string, key: number | string): unknown;
+  put(value: string | Blob, key: number | string): unknown;
   delete(keys: object | number): unknown;
   clear(): unknown;
   count(key: number): IdbRequest<number>;
-  getAll(range: object): IdbRequest<string[]>;
+  getAll<Value = string>(range: object): IdbRequest<NoInfer<Value>[]>;
   getAllKeys<Key>(range: object): IdbRequest<Key[]>;
 }
 

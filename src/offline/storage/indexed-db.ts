@@ -179,7 +179,7 @@ class IndexedDbTexts implements TextStore {
 }
 
 /** A connection to one database, which opens again after a failure. */
-class Connection {
+export class Connection {
   readonly #name: string;
   readonly #identity: string | undefined;
   #database: IdbDatabase | null = null;

@@ -102,7 +102,7 @@ export class TokenGate implements Transport {
           return withChallenge(answer, urlToken ?? bearerOf(request.headers['authorization']));
         }
         // A spread would give each request its own hidden class.
-        const { method, path, query, headers, objection, accepted, readBody } = request;
+        const { method, path, query, headers, objection, accepted, readBody, body } = request;
         return service.answer({
           method,
           path,
@@ -111,6 +111,7 @@ export class TokenGate implements Transport {
           objection,
           accepted,
           readBody,
+          body,
           visitor,
           signal: this.#signalFor(visitor, request.signal),
         });

@@ -63,6 +63,8 @@ export interface HttpAnswer {
   readonly more?: AsyncIterable<string>;
   /** Sent between them now and then: proxies end a connection on which nothing comes. */
   readonly lifeSign?: string;
+  /** Replaces the body. The headers state its length, and an error closes the connection. */
+  readonly content?: AsyncIterable<Uint8Array>;
 }
 
 /** A request over HTTP, its head read and its body still to come. */
@@ -86,6 +88,8 @@ export interface HttpRequest {
   readonly signal: RequestSignal;
   /** Reads the body; null: it is longer than `LIMITS.httpBodyBytes`. */
   readonly readBody: () => Promise<Uint8Array | null>;
+  /** The body as it arrives, without a limit. Use either this or `readBody`. */
+  readonly body?: AsyncIterable<Uint8Array> | undefined;
   /** This connection no longer counts as a silent one; false: there is no room for it. */
   readonly accepted: () => boolean;
 }

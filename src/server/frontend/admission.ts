@@ -24,6 +24,7 @@ import type {
 } from '../../wire/messages.js';
 import { expectOperator, type Requester } from '../shared/operator-guard.js';
 import type { MadeUpdate } from '../../frontend/state.js';
+import { FILE } from '../../base/file-reference.js';
 
 export type ClientRequest = MadeUpdate | ClientQuery | ClientLookup;
 
@@ -70,6 +71,7 @@ export class RequestCheck {
     const found = this.#operations.get(operation) ?? RESOLUTIONS.get(operation);
     if (found === undefined && wanted === 'query' && operation === NOW.name) return NOW;
     if (wanted === 'query' && operation === ROWS.name) return ROWS;
+    if (wanted === 'query' && operation === FILE.name) return FILE;
     // `parse` throws an error that suggests similar names.
     if (found?.kind !== wanted) this.#service.parse(wanted, operation, args, user);
     assert(found?.kind === wanted, `${operation} is not among the operations, but was parsed`);

@@ -9,6 +9,7 @@ import type { Service } from '../../engine/contract/define.js';
 import { selectClaims } from '../../engine/contract/permissions.js';
 import type { CallerClaims } from '../../wire/messages.js';
 import type { ClientRequest } from './admission.js';
+import { FILE } from '../../base/file-reference.js';
 
 const encoder = new TextEncoder();
 
@@ -22,7 +23,7 @@ export class RequestClaims {
   constructor(service: Service, userClaims: ReadonlyMap<string, Claims> = new Map()) {
     this.#userClaims = userClaims;
     this.#service = service;
-    const guarded = service.permissions === undefined ? [] : [...service.operations, ROWS];
+    const guarded = service.permissions === undefined ? [] : [...service.operations, ROWS, FILE];
     this.#operations = new Set(guarded.map(({ name }) => name));
   }
 

@@ -28,6 +28,9 @@ import type { FrontendComponents, FrontendInit, FrontendParts } from './parts.js
 import { partsOf } from './parts.js';
 import { onMessage, onRequest } from './messages.js';
 import type { Service } from '../../engine/contract/define.js';
+import type { SessionId } from '../../base/ids.js';
+import { candidates, UNTRIED } from '../../frontend/routing.js';
+import type { FilesHost } from './files-part.js';
 
 const OTHER_CLUSTER = new HearsayError(
   'UNAVAILABLE',
@@ -128,6 +131,14 @@ export class FrontendDriver {
   /** The service, with limits on its schemas. */
   get limitedService(): Service {
     return this.#parts.limitedService;
+  }
+
+  get filesHost(): FilesHost {
+    const replicasFor = (id: string): LinkId[] =>
+      candidates(this.#state, UNTRIED, id.slice(0, 16) as SessionId, this.#loop.nowMs()).flatMap(
+        ({ link }) => link ?? [],
+      );
+    return { scheduler: this.#parts.scheduler, links: this.#links, here: this.here, replicasFor };
   }
 
   get reachableReplicas(): number {
@@ -276,6 +287,7 @@ export class FrontendDriver {
       this.#parts.rollout.onLinkChange(this.#loop.nowMs());
       if (isLasting) this.#parts.live.onReplicaDown(link);
       this.#parts.changes.questions.failAll('a replica disconnected before it answered', link);
+      this.#parts.files?.().holders.onLinkDown(link);
       return this.#parts.operators.onReplicaDown(link);
     }
     this.#parts.crowd.delete(link);

@@ -39,7 +39,6 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'change-members':
     case 'set-credential':
     case 'recover':
-    case 'get-backup':
     case 'get-failed-updates':
     case 'inspect':
     case 'get-faults':
@@ -47,6 +46,18 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'rebuild':
     case 'control':
       return parts.operators.onRequest(link, message);
+    case 'get-backup':
+      if (parts.files === undefined || parts.links.supports(link, 'files'))
+        return parts.operators.onRequest(link, message);
+      return refuse(
+        parts,
+        link,
+        message,
+        new HearsayError('VERSION', 'this release would back up no files: upgrade the command'),
+      );
+    case 'client-file':
+    case 'stored-file':
+      return void onFileRequest(parts, link, message);
     case 'get-changes':
       return void parts.changes.onRequest(link, message);
     case 'renew-token':
@@ -61,6 +72,23 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
       return parts.loop.flushSoon();
     default:
       parts.links.reject(link, misdirected(message));
+  }
+}
+
+async function onFileRequest(
+  parts: FrontendParts,
+  link: LinkId,
+  request: MessageOf<'client-file' | 'stored-file'>,
+): Promise<void> {
+  try {
+    if (parts.files === undefined)
+      throw new HearsayError('INVALID', `${parts.service.name} has no file column`);
+    if (request.kind === 'client-file') parts.clients.expectRate(link, parts.loop.nowMs());
+    const reply = await parts.files().answer(request, parts.clients.senderAt(link));
+    parts.links.send(link, { ...reply, requestId: request.requestId });
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    refuse(parts, link, request, error);
   }
 }
 
@@ -187,6 +215,9 @@ function onReplicaMessage(parts: FrontendParts, link: LinkId, message: Message):
       const declined = parts.rollout.translate(link, message);
       return parts.loop.handle({ kind: 'replica-message', link, message: declined, nowMs });
     }
+    case 'file-reply':
+    case 'file-error':
+      return parts.files?.().holders.onReply(link, message);
     case 'changes':
       return parts.changes.questions.onPiece(message);
     case 'ranges-changed':

@@ -44,6 +44,7 @@ import type { FrontendRollout } from './rollout.js';
 import { type ClientAnswer, RequestCheck } from './admission.js';
 import { CodeLimits, withLimitedSchemas } from './code-limits.js';
 import { UpdateIntake } from './update-intake.js';
+import type { FilesPart } from './files-part.js';
 
 export interface FrontendComponents {
   readonly scheduler: Scheduler;
@@ -60,6 +61,8 @@ export interface FrontendComponents {
   readonly visitorAt?: (connection: Connection) => Visitor | null;
   /** Absent if the front end checks tokens. */
   readonly accessWarnings?: AccessWarnings;
+  /** Absent if the service has no file column. */
+  readonly files?: (() => FilesPart) | undefined;
   /** Absent if metrics are off. */
   readonly meter?: OperationMeter;
   /** Limits the service's code. Absent if the front end runs none. */

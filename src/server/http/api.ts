@@ -58,6 +58,8 @@ type Asked = Pick<HttpCall, 'request' | 'options' | 'user'>;
 export interface ApiInit extends CallInit {
   /** Without it, each request goes to the front end at once. */
   readonly waves?: Pick<Waves, 'join'>;
+  /** Answers under `/v1/files/`. Absent if the service has no file column. */
+  readonly files?: HttpService['answer'] | undefined;
 }
 
 export class Api implements HttpService {
@@ -92,6 +94,7 @@ export class Api implements HttpService {
     const { path, method, query } = request;
     const [, what = '', name = ''] = /^\/v1\/([^/]*(?:\/|$))([^/]*)$/.exec(path) ?? [];
     if (!isRoute(what)) {
+      if (this.#init.files && path.startsWith('/v1/files/')) return this.#init.files(request);
       const message = `there is no ${path} here; /v1/openapi.json lists all routes`;
       return errorAnswer(new HearsayError('INVALID', message), {}, 404);
     }
@@ -174,7 +177,7 @@ export class Api implements HttpService {
   }
 }
 
-function expectRoom(request: HttpRequest): void {
+export function expectRoom(request: HttpRequest): void {
   expectOpen(request);
   if (request.accepted()) return;
   const message = 'no room for another connection: try again in 1 s';

@@ -5,6 +5,7 @@ import type { OperationDescription } from '../../base/operation-description.js';
 import { SQL } from '../../base/sql-query.js';
 import type { Service } from '../../engine/contract/define.js';
 import { STATUS_OF } from './answers.js';
+import { fileColumnsOf } from '../../engine/merged/file-columns.js';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -242,6 +243,7 @@ export function openApiOf(service: Service): Json {
       },
     };
   }
+  if (fileColumnsOf(service.scopes).length > 0) paths['/v1/files/{scope}/{hash}'] = fileRoute();
   return {
     openapi: '3.1.0',
     info: { title: `hearsay: ${service.name}`, version: String(service.version) },
@@ -322,4 +324,33 @@ function hoistDefinitions(
       key === '$ref' && targets.has(value) ? `#/components/schemas/${nameOf(value)}` : value,
     ) as Json;
   return { schema: rewritten(root), definitions };
+}
+
+function fileRoute(): Json {
+  const schema = { type: 'string' };
+  const content = { '*/*': {} };
+  const failed = { default: ref('responses', 'Error') };
+  return {
+    parameters: [
+      ...['scope', 'hash'].map((name) => ({ name, in: 'path', required: true, schema })),
+      { name: 'args', in: 'query', description: "The scope's key, as JSON.", schema },
+      ref('parameters', 'user'),
+    ],
+    get: {
+      operationId: 'download',
+      summary: 'A file that a row of the scope names',
+      responses: { 200: { description: 'The bytes.', content }, ...failed },
+    },
+    put: {
+      operationId: 'upload',
+      summary: 'Sends such a file, or a part of it',
+      parameters: [{ name: 'Upload-Offset', in: 'header', schema: { type: 'integer' } }],
+      requestBody: { content },
+      responses: {
+        200: { description: 'The file is durable.' },
+        202: { description: 'Continue at `offset`.' },
+        ...failed,
+      },
+    },
+  };
 }

@@ -20,6 +20,10 @@ import { AccessWarnings } from '../frontend/access-warnings.js';
 import { FrontendDriver } from '../frontend/driver.js';
 import { httpOutside } from '../frontend/outside.js';
 import { readUserClaims } from '../../platform/access/user-claims.js';
+import { fileColumnsOf } from '../../engine/merged/file-columns.js';
+import { newSessionId } from '../../base/session-owner.js';
+import { FrontendFiles } from '../files/frontend-files.js';
+import { answerFileRequest } from '../files/http.js';
 
 /** Starts a front end; resolves once it serves. Rejects with FatalError or HearsayError. */
 export async function runFrontend(options: FrontendOptions): Promise<Running> {
@@ -68,6 +72,12 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
       })),
     waitsFor,
   );
+  let started: FrontendFiles | undefined;
+  const files =
+    fileColumnsOf(service.scopes).length === 0
+      ? undefined
+      : (): FrontendFiles =>
+          (started ??= new FrontendFiles(driver.filesHost, newSessionId(components.random, '')));
   const driver: FrontendDriver = new FrontendDriver(
     {
       ...components,
@@ -75,6 +85,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
       service,
       outside: httpOutside(settings),
       watchdog,
+      files,
       ...(gate === null ? {} : { visitorAt: (connection) => gate.visitorAt(connection) }),
       ...(accessWarnings === null ? {} : { accessWarnings }),
       ...(meter === null ? {} : { meter }),
@@ -105,6 +116,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     ...components,
     service: driver.limitedService,
     frontend: driver.here,
+    files: files && ((request) => answerFileRequest(files(), request)),
     waves: new Waves(scheduler),
   });
   const releaseLimits = runsCode ? useLimits(sinks) : null;

@@ -27,7 +27,7 @@ import { isBuiltIn } from '../../services/registry.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { ReplicaMeter } from '../replica/meter.js';
-import { REPLICA_METRICS } from '../replica/metrics.js';
+import { FILE_METRICS, REPLICA_METRICS } from '../replica/metrics.js';
 import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
 import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
@@ -46,6 +46,8 @@ import type {
 } from '../replica/lifecycle/components.js';
 import { ReplicaLifecycle } from '../replica/lifecycle/lifecycle.js';
 import { quotaFrom } from '../replica/state/quota.js';
+import { fileColumnsOf } from '../../engine/merged/file-columns.js';
+import type { OpenFiles } from '../files/open.js';
 
 /** Other processes of a new cluster are probably still starting until then. */
 const WARM_UP_AFTER_MS = 2000;
@@ -89,12 +91,14 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     // A failure, such as a lack of memory, only postpones the optimization.
     if ((options.state ?? 'memory') === 'memory') warmUpSqlite().catch(() => {});
   });
+  let files: OpenFiles | undefined;
   let released: Promise<void> | null = null;
   const release = (): Promise<void> => {
     released ??= (async () => {
       warmUp.cancel();
       releaseLimits();
       loopDelay.close();
+      await files?.close();
       await discovery?.close();
       await sinks.close();
     })();
@@ -116,6 +120,12 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     return { service, data, importFrom, onProgress: importProgress(say), onNotice: say };
   };
   try {
+    const fileColumns = fileColumnsOf(service.scopes);
+    if (fileColumns.length > 0) {
+      const { openFiles } = await import('../files/open.js');
+      // oxlint-disable-next-line node/no-process-env -- The keys of S3 must not appear in a command line.
+      files = await openFiles(options, fileColumns, process.env);
+    }
     lifecycle = await ReplicaLifecycle.start(
       {
         ...components,
@@ -123,6 +133,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
         ...stateStorage(options, (warning, topic) => sinks.sink.say('warn', warning, topic)),
         service,
+        filesPart: files?.partOf,
         watchdog: threadWatchdog(),
         arithmetic: isBuiltIn(options.service) ? undefined : new Arithmetic(service),
         build: isBuiltIn(options.service) ? undefined : buildOf(service),
@@ -160,7 +171,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         onHttp: processEndpoints(
           isReady,
           meter &&
-            serveMetrics(name, REPLICA_METRICS, async () => {
+            serveMetrics(name, [...REPLICA_METRICS, ...(files ? FILE_METRICS : [])], async () => {
               const figures = lifecycle?.driver?.figures;
               return figures === undefined
                 ? null

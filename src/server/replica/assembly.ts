@@ -43,6 +43,7 @@ import type { Standings } from './work/standings.js';
 import { SignatureNews } from './signature-news.js';
 import { SecondBodies } from './state/second-bodies.js';
 import { Migrator } from './state/migrator.js';
+import { isLongAbsent, withoutFiles } from './files-part.js';
 
 /** What a start has read from the data directory. */
 export interface Recovery {
@@ -178,9 +179,24 @@ export function assemble(
       loop.handle({ kind: 'status', value, source, nowMs: loop.nowMs() });
     },
   });
+  const files =
+    components.filesPart?.({
+      ...context,
+      database: components.database,
+      spareBytes: () => {
+        const { freeBytes = Infinity, reserveBytes = 0 } = disk.reserve.reading ?? {};
+        return freeBytes - 2 * reserveBytes;
+      },
+      mayLackUpdates: () =>
+        !state.counted ||
+        rollout.peers.areMixed ||
+        service.failedCount + unsettled.count + (state.membership.absent?.length ?? 0) > 0 ||
+        disk.backlog.progress.lags.some((lag) => isLongAbsent(lag, scheduler.wallMs())),
+    }) ?? withoutFiles(context);
   const parts: readonly DriverPart[] = [
     admission,
     branchGuard,
+    files,
     work.queue,
     work.verdicts,
     peerConnections,
@@ -223,6 +239,6 @@ export function assemble(
     ...{ admission, work, peerConnections, disk, feed, status, comparison, notices, wholeTables },
     ...{ branchGuard, rebuilder, rejections, unsettled, losses, eventLog },
     ...{ forResubmission, storedInheritance },
-    ...{ branchReports, branchQuestions, signatureNews, secondBodies, migrator },
+    ...{ branchReports, branchQuestions, signatureNews, secondBodies, migrator, files },
   };
 }

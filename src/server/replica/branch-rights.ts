@@ -30,6 +30,8 @@ const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = 
     'forward',
     'frozen',
     'get-segment',
+    // A branch holds all rows, and a member verifies the hash of each file.
+    'stored-file',
     'overrun',
     'state-check',
     'branch-report',
@@ -47,6 +49,7 @@ export function isAllowedFromBranch(message: Message, from: Hello['role']): bool
   // A retry or discard of a failed update is an operator's request that travels as an update.
   const isResolution = 'operation' in message && RESOLUTIONS.has(message.operation);
   const isMigration = 'operation' in message && message.operation === MIGRATE;
+  if (message.kind === 'stored-file' && message.action === 'offer') return false;
   return ALLOWED_FROM[from].has(message.kind) && !isResolution && !isMigration;
 }
 

@@ -39,6 +39,8 @@ import type { StateLoading } from './disk/recovery.js';
 import type { ReplicaMeter } from './meter.js';
 import type { ServiceState } from './state/service-state.js';
 import type { LossNote } from './rejoin/loss-note.js';
+import type { FilesReport } from '../../wire/status.js';
+import type { DriverPart } from './parts.js';
 
 export interface ReplicaComponents {
   readonly scheduler: Scheduler;
@@ -67,6 +69,8 @@ export interface ReplicaComponents {
   readonly arithmetic?: Arithmetic | undefined;
   /** Absent for a built-in service, whose updates have the same effects in every build, time zone and locale. */
   readonly build?: ServiceBuild | undefined;
+  /** Absent if the service has no file column. */
+  readonly filesPart?: ((context: FilesContext) => FilesPart) | undefined;
   /** Absent if metrics are off. */
   readonly meter?: ReplicaMeter;
 }
@@ -161,6 +165,18 @@ export interface ReplicaContext extends Omit<ReplicaComponents, 'service' | 'dat
   readonly links: Links;
   /** Halts the replica after a failed write to its data directory. */
   readonly onWriteFailure: (error: unknown) => void;
+}
+
+export interface FilesContext extends ReplicaContext {
+  readonly database: StateDatabase;
+  /** The space on the disk that the rows can spare. */
+  readonly spareBytes: () => number;
+  /** Whether updates may exist that name a file, and that this replica has not executed. */
+  readonly mayLackUpdates: () => boolean;
+}
+
+export interface FilesPart extends DriverPart {
+  readonly report?: () => FilesReport;
 }
 
 export function identityOf(init: ReplicaInit, { membership }: SnapshotState): ReplicaIdentity {

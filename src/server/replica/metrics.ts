@@ -47,6 +47,32 @@ const ofHistory =
   ({ figures: { history } }: ReplicaReading): readonly Sample[] =>
     history === null ? [] : [{ labels: {}, value: value(history) }];
 
+const ofFiles =
+  (key: 'count' | 'bytes' | 'quotaBytes' | 'missing' | 'damaged') =>
+  ({ figures: { files } }: ReplicaReading): readonly Sample[] =>
+    files === undefined ? [] : [{ labels: {}, value: files[key] }];
+
+/** Served only if the service has a file column. */
+export const FILE_METRICS: readonly Metric<ReplicaReading>[] = [
+  gauge('hearsay_files', 'Stored files, if the service has a file column.', ofFiles('count')),
+  gauge(
+    'hearsay_files_bytes',
+    'Size of the stored files and unfinished uploads.',
+    ofFiles('bytes'),
+  ),
+  gauge(
+    'hearsay_files_quota_bytes',
+    'The size at which uploads are refused.',
+    ofFiles('quotaBytes'),
+  ),
+  gauge('hearsay_files_missing', 'Files that rows name and this member lacks.', ofFiles('missing')),
+  counter(
+    'hearsay_files_damaged_total',
+    'Damaged files that this replica has found.',
+    ofFiles('damaged'),
+  ),
+];
+
 export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   // The state and the members.
   counter(

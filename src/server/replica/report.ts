@@ -67,6 +67,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): MemberRepor
     ...(state.membership.configuration.branches !== undefined && { branches: lags.branches }),
     ...(state.self.branch !== undefined && { outdated: state.branches.outdated }),
     history: replica.feed.report,
+    ...(replica.files.report && { files: replica.files.report() }),
     failedUpdates: service.failedCount,
     secondBodies: replica.secondBodies.report,
     recordingWaitsFor: rollout.peers.unableToRecord,
@@ -177,6 +178,7 @@ export function replicaFigures(replica: Assembly) {
     stateBytes: service.usedBytes,
     quotaBytes: state.tuning.quotaBytes,
     disk: reserve.reading,
+    ...(replica.files.report && { files: replica.files.report() }),
     history: history && {
       bytes: history.bytes,
       ageMs: Math.max(0, scheduler.wallMs() - history.sinceMs),

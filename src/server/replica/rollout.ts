@@ -34,6 +34,7 @@ import { NOW } from '../../base/operation-description.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import { mergedWritesOf } from '../../engine/recorded/decision.js';
 import { MIGRATE } from '../../wire/forced-migration.js';
+import { FILE } from '../../base/file-reference.js';
 
 export class Rollout {
   readonly peers: PeerVersions;
@@ -69,7 +70,7 @@ export class Rollout {
     this.#service = service;
     this.#state = state;
     this.#name = state.self.name;
-    this.#operations = new Set([...service.operations, ROWS].map((each) => each.name));
+    this.#operations = new Set([...service.operations, ROWS, FILE].map((each) => each.name));
   }
 
   /** Returns why a new update that this replica has validated must not enter a log yet. */

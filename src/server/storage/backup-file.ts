@@ -25,12 +25,23 @@ import { fileBytes } from '../../platform/files/file-bytes.js';
 
 const MAGIC = 'hearsay backup';
 const FORMAT = 1;
+/** Files follow the snapshot. An earlier release must reject such a backup, since it would drop them. */
+const FILES_FORMAT = 2;
 const FIRST_LINE = /^hearsay backup ([0-9]{1,6}) ([0-9a-f]{64})$/;
 const LINE_FEED = 0x0a;
 
 /** The longest first line there may be, in bytes. */
 const FIRST_LINE_BYTES = 128;
 const HEADER_BYTES_MAX = 64 * 1024;
+
+export interface FilesSummary {
+  readonly count: number;
+  readonly bytes: number;
+  /** The files that rows name, and that no reachable member had. */
+  readonly missing: number;
+  /** An archive may lack the files of later updates. */
+  readonly listedAt?: string;
+}
 
 export interface BackupHeader {
   readonly service: string;
@@ -49,6 +60,10 @@ export interface BackupHeader {
   readonly branches?: readonly string[];
   /** The cluster still waited for the branches of an earlier cluster (rule L6). */
   readonly isRefilling?: boolean;
+  /** Present if the service has a file column. The files then follow the snapshot, and take `sectionBytes`. */
+  readonly files?: FilesSummary & { readonly sectionBytes: number };
+  /** This backup begins an archive, whose folder has the files. */
+  readonly hasArchivedFiles?: true;
   /** Bytes of the snapshot. */
   readonly bytes: number;
 }
@@ -56,6 +71,7 @@ export interface BackupHeader {
 export interface Backup {
   readonly header: BackupHeader;
   readonly snapshot: ByteSource;
+  readonly fileSection?: ByteSource;
   /** SHA-256 of the file without its first line, in hex. */
   readonly hash: string;
 }
@@ -73,14 +89,14 @@ export async function writeBackup(
   const running = new RunningHash();
   let hash = '0'.repeat(64);
   function* hashing(): Generator<Uint8Array> {
-    yield firstLineFor(hash);
+    yield firstLineFor(header, hash);
     for (const piece of piecesOf([contentOf(header, snapshot)])) {
       running.update(piece);
       yield piece;
     }
     hash = running.finish();
   }
-  await writeFileAtomically(path, hashing(), () => firstLineFor(hash));
+  await writeFileAtomically(path, hashing(), () => firstLineFor(header, hash));
   return hash;
 }
 
@@ -91,10 +107,11 @@ export async function encodeBackup(
 ): Promise<{ readonly parts: readonly ByteSource[]; readonly hash: string }> {
   const content = contentOf(header, snapshot);
   const hash = await hashOf(content);
-  return { parts: [firstLineFor(hash), content], hash };
+  return { parts: [firstLineFor(header, hash), content], hash };
 }
 
-const firstLineFor = (hash: string): Uint8Array => Buffer.from(`${MAGIC} ${FORMAT} ${hash}\n`);
+const firstLineFor = ({ files, hasArchivedFiles }: BackupHeader, hash: string): Uint8Array =>
+  Buffer.from(`${MAGIC} ${files || hasArchivedFiles ? FILES_FORMAT : FORMAT} ${hash}\n`);
 
 const contentOf = (header: BackupHeader, snapshot: ByteSource): ByteSource =>
   concatenated([Buffer.from(`${JSON.stringify(header)}\n`), snapshot]);
@@ -129,21 +146,29 @@ export async function decodeBackup(
 ): Promise<Backup> {
   const first = firstLineOf(bytes);
   if (first === null) throw wrong(`${path} is not a hearsay backup: it has no backup header`);
-  if (first.format !== FORMAT) {
+  if (first.format !== FORMAT && first.format !== FILES_FORMAT) {
     throw wrong(`${path} has format ${first.format}: upgrade hearsay to read it`);
   }
   const rest = rangeOf(bytes, first.length);
   const headerEnd = rest.subarray(0, HEADER_BYTES_MAX).indexOf(LINE_FEED);
   const header = headerEnd < 0 ? null : headerIn(rest.subarray(0, headerEnd));
   const snapshot = rangeOf(rest, headerEnd + 1);
-  const missing = header === null ? 0 : header.bytes - snapshot.length;
+  const expected = (header?.bytes ?? 0) + (header?.files?.sectionBytes ?? 0);
+  const missing = expected - snapshot.length;
   if (headerEnd < 0 || missing > 0) {
-    const words =
-      missing > 0 ? `its last ${missing} of ${header?.bytes} bytes` : 'nearly all of it';
+    const words = missing > 0 ? `its last ${missing} of ${expected} bytes` : 'nearly all of it';
     throw wrong(`${path} is cut off, ${words} are missing: copy it again, or use another backup`);
   }
   const hash = await hashOf(withProgress(rest, onProgress));
-  if (hash === first.hash && header !== null) return { header, snapshot, hash };
+  if (hash === first.hash && header !== null) {
+    if (header.files === undefined) return { header, snapshot, hash };
+    return {
+      header,
+      hash,
+      snapshot: rangeOf(snapshot, 0, header.bytes),
+      fileSection: rangeOf(snapshot, header.bytes),
+    };
+  }
   throw wrong(
     `${path} is damaged: its hash is ${hash}, and was ${first.hash}; copy it again, or use another backup`,
   );

@@ -28,7 +28,8 @@ export async function beginArchive(
   scheduler: Scheduler,
   transfer: Transfer,
 ): Promise<ArchivePosition> {
-  const { header, snapshot } = await takeBackup(client, scheduler, transfer);
+  const { snapshot, hasFiles, ...taken } = await takeBackup(client, scheduler, transfer);
+  const header = { ...taken.header, ...(hasFiles && { hasArchivedFiles: hasFiles }) };
   await contentOf({ header, snapshot, hash: '' }, transfer);
   const cursor = cursorOfSnapshot(header.clusterId, decodeSnapshot(snapshot).state);
   // A cluster without history must fail before the folder is bound to this backup.

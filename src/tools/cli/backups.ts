@@ -4,7 +4,7 @@
  * all acknowledged updates.
  */
 
-import type { ByteSource, OnProgress } from '../../base/byte-source.js';
+import { type ByteSource, concatenated, type OnProgress } from '../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
 import { printable, printableJson } from '../../base/text/printable.js';
@@ -26,6 +26,7 @@ import {
   type Backup,
   type BackupHeader,
   decodeBackup,
+  type FilesSummary,
   mayBeBackup,
   readBackup,
 } from '../../server/storage/backup-file.js';
@@ -35,6 +36,9 @@ import { reasonOf } from '../../platform/files/remedies.js';
 import { inputStream, isStdin } from './streams.js';
 import type { Surroundings } from './surroundings.js';
 import type { Transfer } from './transfer.js';
+import { describeBytes } from '../../base/bytes.js';
+import { spoolFiles } from '../../server/files/backup.js';
+import type { Ask } from '../../server/files/pieces.js';
 
 /** How long to retry while no replica is up to date or the donor fails. */
 const PATIENCE_MS = 60_000;
@@ -51,6 +55,51 @@ const absenceNote = (name: string): string =>
 export interface TakenBackup {
   readonly header: BackupHeader;
   readonly snapshot: ByteSource;
+  readonly hasFiles?: true;
+}
+
+export const hasFiles = (status: ClusterStatus): boolean =>
+  replicasOf(status).some(({ files }) => files !== undefined);
+
+export const laterFilesNote = (listedAt: string): string =>
+  `the archive lacks any files that were added after ${listedAt}`;
+
+export const missingFilesNote = (count: number): string =>
+  `this copy lacks ${count} of the files that rows name: their devices have not sent them, or no member with a copy was reached`;
+
+/** Downloads the cluster's files, if it has any. Returns the header, and all that follows it in a backup. */
+export async function withFilesOf(
+  client: BackupClient,
+  taken: TakenBackup,
+  scheduler: Scheduler,
+  transfer: Transfer,
+): Promise<{ readonly header: BackupHeader; readonly body: ByteSource }> {
+  const { header, snapshot } = taken;
+  if (taken.hasFiles !== true) return { header, body: snapshot };
+  const ask: Ask = async (request) => {
+    for (
+      const untilMs = scheduler.monotonicMs() + PATIENCE_MS;
+      ;
+      await pause(scheduler, AGAIN_MS)
+    ) {
+      try {
+        return await client.askFile(request);
+      } catch (error) {
+        if (
+          !(error instanceof HearsayError && error.retriable) ||
+          scheduler.monotonicMs() >= untilMs
+        )
+          throw error;
+      }
+    }
+  };
+  const spool = transfer.newSpool();
+  const summary = await spoolFiles(ask, spool, transfer.progressOf('downloading files'));
+  if (summary.missing > 0) transfer.warn(`warning: ${missingFilesNote(summary.missing)}`);
+  return {
+    header: { ...header, files: { ...summary, sectionBytes: spool.length } },
+    body: concatenated([snapshot, spool]),
+  };
 }
 
 /** The updates that were acknowledged when an attempt began. */
@@ -94,7 +143,7 @@ export async function takeBackup(
           ...refillFieldsOf(status),
           bytes: snapshot.length,
         };
-        return { header, snapshot };
+        return { header, snapshot, ...(hasFiles(status) && { hasFiles: true }) };
       }
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
@@ -242,6 +291,7 @@ export interface BackupContent extends Pick<BackupHeader, 'awaited'> {
   readonly cursor: string;
   /** Number of sessions that the backup remembers to deduplicate retries. */
   readonly sessions: number;
+  readonly files?: FilesSummary;
   /** Number of rows by table. */
   readonly rows: Readonly<Record<string, number>>;
 }
@@ -251,13 +301,20 @@ export async function contentOf(
   { header, snapshot, hash }: Backup,
   transfer: Transfer,
 ): Promise<BackupContent> {
-  const { service, takenAt, clusterId, replica, guarantee, awaited } = header;
+  const { service, takenAt, clusterId, replica, guarantee, awaited, files } = header;
   const { state, database } = decodeSnapshot(snapshot);
   const known = [...state.executed, ...state.results.sessions].map(([session]) => session);
   const rows = await inDatabase(database, transfer.progressOf('counting rows'), rowsOf);
   const told = { service, takenAt, clusterId, replica, guarantee, hash };
   const cursor = cursorOfSnapshot(clusterId, state);
-  return { ...told, cursor, sessions: new Set(known).size, rows, ...(awaited && { awaited }) };
+  return {
+    ...told,
+    cursor,
+    sessions: new Set(known).size,
+    rows,
+    ...(awaited && { awaited }),
+    ...(files && { files: { count: files.count, bytes: files.bytes, missing: files.missing } }),
+  };
 }
 
 /** Opens the state of a backup while `use` runs. Throws HearsayError INVALID if the state is damaged. */
@@ -307,7 +364,7 @@ function rowsOf(database: StateDatabase): Readonly<Record<string, number>> {
 /** Formats the summary as lines under `title`, or as one JSON object. */
 export function shown(title: string, content: BackupContent, json: boolean): string {
   if (json) return printableJson(content);
-  const { service, takenAt, clusterId, replica, guarantee, hash, sessions, rows } = content;
+  const { service, takenAt, clusterId, replica, guarantee, hash, sessions, rows, files } = content;
   const counts = Object.entries(rows);
   const all = counts.reduce((sum, [, count]) => sum + count, 0);
   const each = counts.map(([name, count]) => `${name} ${count}`).join(', ');
@@ -316,6 +373,7 @@ export function shown(title: string, content: BackupContent, json: boolean): str
     `  service  ${service}`,
     `  taken    ${takenAt}, of ${replica} in cluster ${clusterId}`,
     `  rows     ${all}${counts.length > 1 ? ` (${each})` : ''}`,
+    ...(files ? [`  files    ${files.count} (${describeBytes(files.bytes)})`] : []),
     `  sessions ${sessions}`,
     `  sha256   ${hash}`,
     `  cursor   ${content.cursor}`,
@@ -324,6 +382,8 @@ export function shown(title: string, content: BackupContent, json: boolean): str
     lines.push('  too few replicas answered to know whether the last updates are in it');
   }
   for (const name of content.awaited ?? []) lines.push(`  ${absenceNote(name)}`);
+  if (files?.listedAt) lines.push(`  ${laterFilesNote(files.listedAt)}`);
+  if (files?.missing) lines.push(`  ${missingFilesNote(files.missing)}`);
   return lines.map(printable).join('\n');
 }
 

@@ -22,6 +22,10 @@ export interface ClusterOptions {
   readonly state?: 'memory' | 'disk';
   /** The size of the state at which replicas refuse updates that add data. @default 2 GiB in memory */
   readonly quotaBytes?: number;
+  /** `s3://BUCKET/FOLDER`, as for `--files`. @default every member keeps all files */
+  readonly fileStore?: string;
+  /** The size of all files at which uploads are refused. @default 64 GiB */
+  readonly fileQuotaBytes?: number;
   /** How long replicas keep executed updates for `client.changes`. @default they keep none */
   readonly keepHistoryMs?: number;
   /** The size beyond which a replica removes its oldest history. @default 1 GiB */

@@ -7,7 +7,7 @@ import { reasonOf } from '../../platform/files/remedies.js';
 
 /** `--data` may hold the user's files too, so only these names move. */
 const OF_CLUSTER =
-  /^(?:cluster\.json|initial-state|(?:rm|br)-\d+(?:\..+)?|running\.compiled\.json)$/;
+  /^(?:cluster\.json|initial-state|initial-files|(?:rm|br)-\d+(?:\..+)?|running\.compiled\.json)$/;
 
 /** The caller has locked `data`, and no process runs there. Throws FatalError. */
 export async function resetData(data: string, say: (line: string) => void): Promise<void> {

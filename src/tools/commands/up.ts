@@ -101,6 +101,8 @@ const optionsFor = (service: Service) => ({
   state: REPLICA_FLAGS.state,
   previousState: REPLICA_FLAGS.previousState,
   quotaBytes: REPLICA_FLAGS.quotaBytes,
+  fileStore: REPLICA_FLAGS.fileStore,
+  fileQuotaBytes: REPLICA_FLAGS.fileQuotaBytes,
   logLimit: REPLICA_FLAGS.logLimit,
   keepHistoryMs: REPLICA_FLAGS.keepHistoryMs,
   historyBytes: REPLICA_FLAGS.historyBytes,

@@ -105,6 +105,8 @@ const MESSAGE_ROWS: Record<string, readonly [Rank, Message?]> = {
   ],
   rebuild: ['operator', { kind: 'rebuild', requestId: 1, name, from: name }],
   'get-backup': ['operator'],
+  'client-file': ['client'],
+  'stored-file': ['operator'],
   'get-failed-updates': ['operator'],
   inspect: ['operator'],
   'get-faults': ['operator'],

@@ -185,9 +185,12 @@ export class HttpConnection {
       signal: ended,
       accepted: () => this.#deadlines.accept(request),
       readBody: () => readBody(request),
+      body: request,
     });
     this.#writeHead(response, answer, origin);
-    if (answer.more === undefined || method === 'HEAD') response.end(answer.body);
+    if (answer.content !== undefined && method !== 'HEAD')
+      await sendContent(response, answer.content);
+    else if (answer.more === undefined || method === 'HEAD') response.end(answer.body);
     else await stream(response, answer, answer.more);
     // Neither an unread answer nor an endless body may keep the connection's slot for ever.
     if (!request.complete) this.#deadlines.begin();
@@ -330,4 +333,22 @@ async function stream(
     clearInterval(timer);
   }
   response.end();
+}
+
+/** Only a closed connection shows a client that the content is incomplete. */
+async function sendContent(
+  response: ServerResponse,
+  content: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  try {
+    for await (const piece of content) {
+      if (response.destroyed) return;
+      if (!response.write(piece)) await drainedOrClosed(response);
+    }
+    response.end();
+  } catch (error) {
+    if (response.destroyed) return;
+    response.destroy();
+    throw error;
+  }
 }

@@ -8,6 +8,8 @@ import { BACKUP_OPTIONS, writing } from '../../cli/backups.js';
 import { command } from '../../cli/command.js';
 import { CLUSTER, reach } from '../../cli/reach.js';
 import { transferring } from '../../cli/transfer.js';
+import { copyFiles } from '../../archive/file-copier.js';
+import type { BackupClient } from '../../../client/api.js';
 
 export const archiveCommand = command({
   about: 'keeps a backup and all later updates in a folder, for "restore --until"',
@@ -22,7 +24,8 @@ export const archiveCommand = command({
   async run({ folder, cluster }, surroundings) {
     const { scheduler, stderr } = surroundings;
     const log = (line: string): void => void stderr.write(`${printable(line)}\n`);
-    const connect = () => reach(cluster, BACKUP_OPTIONS, surroundings);
+    let latest: BackupClient | undefined;
+    const connect = async () => (latest = await reach(cluster, BACKUP_OPTIONS, surroundings));
     await writing(folder, () => makeDirectory(folder));
     const writer = await ArchiveWriter.open(folder);
     const begin = async (): Promise<ArchivePosition> => {
@@ -41,6 +44,7 @@ export const archiveCommand = command({
       const stop = new AbortController();
       surroundings.onEndSignal(() => stop.abort());
       log(`the archive in ${folder} ${verb} at ${isoTime(position.completeMs)}`);
+      const copying = copyFiles(folder, () => latest, log, stop.signal);
       const end = await new Archiver({
         writer,
         position,
@@ -48,7 +52,10 @@ export const archiveCommand = command({
         scheduler,
         log,
         signal: stop.signal,
-      }).run();
+      })
+        .run()
+        .finally(() => stop.abort());
+      await copying;
       writer.expectIntact();
       log(`the archive in ${folder} ends at ${isoTime(end.completeMs)}`);
       return 0;

@@ -5,7 +5,14 @@ import {
   expectReplaceable,
   writeBackup,
 } from '../../../server/storage/backup-file.js';
-import { BACKUP_OPTIONS, contentOf, shown, takeBackup, writing } from '../../cli/backups.js';
+import {
+  BACKUP_OPTIONS,
+  contentOf,
+  shown,
+  takeBackup,
+  withFilesOf,
+  writing,
+} from '../../cli/backups.js';
 import { command, JSON_OUTPUT } from '../../cli/command.js';
 import { CLUSTER, printAnswer } from '../../cli/reach.js';
 import { binaryOutputStream, reportingBeside } from '../../cli/streams.js';
@@ -26,10 +33,11 @@ export const backupCommand = command({
     return printAnswer({ cluster, options: BACKUP_OPTIONS, json }, reporting, (client) =>
       transferring(stream === null ? file : null, surroundings, async (transfer) => {
         if (stream === null) await writing(file, () => expectReplaceable(file));
-        const { header, snapshot } = await takeBackup(client, surroundings.scheduler, transfer);
+        const taken = await takeBackup(client, surroundings.scheduler, transfer);
+        const { header, body } = await withFilesOf(client, taken, surroundings.scheduler, transfer);
         // An unreadable state must fail here, before it replaces a good backup.
-        const content = await contentOf({ header, snapshot, hash: '' }, transfer);
-        const reporting = withProgress(snapshot, transfer.progressOf('writing'));
+        const content = await contentOf({ header, snapshot: taken.snapshot, hash: '' }, transfer);
+        const reporting = withProgress(body, transfer.progressOf('writing'));
         const report = (title: string, hash: string): string =>
           shown(title, { ...content, hash }, json);
         if (stream === null) {

@@ -24,6 +24,15 @@ import { command } from '../../cli/command.js';
 import { defaultData } from '../../cli/default-data.js';
 import { nameCluster, lockDataFolder } from '../../cluster/plan.js';
 import { type Transfer, transferring } from '../../cli/transfer.js';
+import {
+  type Files,
+  filesOfArchive,
+  filesOfSection,
+  restoredFolderIn,
+  storeFiles,
+} from '../../../server/files/backup.js';
+import { FileFolder } from '../../../server/files/folder.js';
+import { laterFilesNote, missingFilesNote, writing } from '../../cli/backups.js';
 
 /** Length of the suffix that distinguishes clusters restored from the same backup. */
 const CLUSTER_NONCE = 16;
@@ -76,7 +85,14 @@ export const restoreCommand = command({
         const say = (line: string): void => transfer.warn(printable(line));
         const folder =
           wanted === undefined ? await defaultData(backup.header.service, say) : resolve(wanted);
-        const names = await restore(backup, folder, refill, random, transfer);
+        const names = await restore(
+          backup,
+          await filesOf(file, backup, transfer),
+          folder,
+          refill,
+          random,
+          transfer,
+        );
         return { ...backup.header, branches: names, data: folder, report: backup.report };
       },
     );
@@ -91,6 +107,21 @@ export const restoreCommand = command({
   },
 });
 
+async function filesOf(
+  source: string,
+  { header, fileSection }: Backup,
+  transfer: Transfer,
+): Promise<Files | undefined> {
+  const isArchive = source !== '-' && isFolder(source);
+  if (!isArchive && header.hasArchivedFiles === true)
+    transfer.warn("warning: this backup has no files; restore its archive's folder to get them");
+  const archived = isArchive ? await filesOfArchive(source, header) : null;
+  const { missing = 0, listedAt } = archived?.summary ?? header.files ?? {};
+  if (listedAt !== undefined) transfer.warn(printable(laterFilesNote(listedAt)));
+  if (missing > 0) transfer.warn(`warning: ${missingFilesNote(missing)}`);
+  return archived?.files ?? (fileSection && filesOfSection(fileSection));
+}
+
 function describeBranches(branches: readonly string[], takenAt: string, refill: boolean): string {
   const names = branches.length === 0 ? 'the branches' : `the branches ${branches.join(', ')}`;
   if (refill)
@@ -104,6 +135,7 @@ function describeBranches(branches: readonly string[], takenAt: string, refill: 
 /** Returns the names of the backup's branches. */
 async function restore(
   { header, snapshot, hash }: Backup,
+  files: Files | undefined,
   data: string,
   refill: boolean,
   random: Random,
@@ -119,6 +151,11 @@ async function restore(
     const stateHash = hash.slice(0, STATE_HASH);
     await expectFree(data, stateHash);
     const restored = restoredFrom(header, state, refill);
+    // The files come first, so that an interrupted restore leaves no state without them.
+    if (files !== undefined)
+      await writing(data, async () =>
+        storeFiles(files, await FileFolder.open(restoredFolderIn(data))),
+      );
     await writeInitialState(data, { service, schemaHash, stateHash, database, restored });
     await nameCluster(
       data,

@@ -6,6 +6,7 @@ import { describeTime, isoTime } from '../../archive/point-in-time.js';
 import { contentOf, inputName, loadBackup, shown } from '../../cli/backups.js';
 import { command, JSON_OUTPUT } from '../../cli/command.js';
 import { type Transfer, transferring } from '../../cli/transfer.js';
+import { filesOfArchive } from '../../../server/files/backup.js';
 
 export const verifyCommand = command({
   about: 'checks that a backup or an archive is intact and shows what it contains',
@@ -31,7 +32,11 @@ export const verifyCommand = command({
 
 async function verifyArchive(folder: string, json: boolean, transfer: Transfer): Promise<string> {
   const archive = await openArchive(folder, transfer);
-  const content = await contentOf(archive.backup, transfer);
+  const archived = await filesOfArchive(folder, archive.backup.header);
+  const content = {
+    ...(await contentOf(archive.backup, transfer)),
+    ...(archived && { files: archived.summary }),
+  };
   const updates = await countUpdates(archive, transfer);
   const [fromMs, untilMs] = [archive.earliestMs, archive.index.completeMs];
   if (json)

@@ -1,0 +1,41 @@
+/** What a row holds of a file, and the built-in query that decides who may move its bytes. */
+
+import type { OperationDescription } from './operation-description.js';
+
+export type FileReference = {
+  /** SHA-256 of the content, in hex. */
+  readonly hash: string;
+  readonly bytes: number;
+  /** The media type, such as `image/jpeg`. */
+  readonly type: string;
+  readonly name?: string | undefined;
+};
+
+/** The values of a scope's `by` columns, such as `{ team: 'north' }`. */
+export type ScopeKey = Readonly<Record<string, string | number>>;
+
+/** `id` names the stored bytes. It includes the scope, so a reference that is copied to another scope opens nothing. */
+export type FileGrant = FileReference & { readonly id: string };
+
+/** Marks the schema of a file's hash in JSON Schema. */
+export const FILE_MARK = 'x-hearsay-file';
+export const FILE_HASH = /^[\da-f]{64}$/;
+
+/** Returns a type under which a browser runs no upload as a page, script or style. No type with `+xml` passes. */
+export const inertType = (type: string): string =>
+  /^(?:(?:image|audio|video)\/[\w.-]+|application\/pdf)$/.test(type)
+    ? type
+    : 'application/octet-stream';
+
+/** Takes `scope`, `key`, `hash` and optionally `bytes`. Returns a FileGrant, or null if no row of the scope names the file. */
+export const FILE: OperationDescription = {
+  name: '!file',
+  kind: 'query',
+  about: 'Finds a file in the rows of a scope',
+  arguments: [],
+  anonymous: true,
+  hasCheck: false,
+  ordering: null,
+  hasLookup: false,
+  administrator: false,
+};

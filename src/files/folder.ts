@@ -1,0 +1,55 @@
+/** A Node program's files, in a folder beside its store's log. That log's lock keeps other processes out. */
+
+import { readdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { digestOf } from '../base/digest.js';
+import { jsonIn } from '../base/or-else.js';
+import {
+  ifMissing,
+  makeDirectory,
+  settleAfterCrash,
+  writeFileAtomically,
+} from '../platform/files/atomic-file.js';
+import type { WithFiles } from './api.js';
+import type { HeldFile, OpenFileStorage } from './held-files.js';
+import { filesIn } from './store-files.js';
+
+const openStorage: OpenFileStorage = (storage, user) => {
+  const folder = join(storage, `files-${digestOf(user)}`);
+  const remove = async (name: string): Promise<void> => {
+    for (const each of [`${name}.json`, name]) await rm(join(folder, each), { force: true });
+  };
+  return {
+    async list() {
+      await makeDirectory(folder, 0o700);
+      await settleAfterCrash(folder);
+      const all: HeldFile[] = [];
+      for (const name of (await readdir(folder)).filter((each) =>
+        /^(?:unsent|cached)-[\da-f-]+$/.test(each),
+      )) {
+        const path = join(folder, `${name}.json`);
+        const text = await readFile(path, 'utf8').catch(ifMissing(null));
+        const held = jsonIn(text ?? '') as HeldFile | undefined;
+        if (held?.name === name) all.push(held);
+        // A crash has interrupted an addition or a deletion.
+        else if (text === null || name.startsWith('cached')) await remove(name);
+        else throw new Error(`${path} is damaged: move ${name} away, and add that file again`);
+      }
+      return all;
+    },
+    read: (name) =>
+      readFile(join(folder, name)).then((bytes) => new Blob([bytes]), ifMissing(undefined)),
+    async put(held, blob) {
+      const path = join(folder, held.name);
+      if (blob !== undefined)
+        await writeFileAtomically(path, [new Uint8Array(await blob.arrayBuffer())]);
+      await writeFileAtomically(`${path}.json`, [Buffer.from(JSON.stringify(held))]);
+    },
+    delete: remove,
+    alone: (_, work) => work(),
+    close: () => {},
+  };
+};
+
+/** Returns the option `files` of `openStore`. */
+export const withFiles = (): WithFiles => filesIn(openStorage);

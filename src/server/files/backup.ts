@@ -1,0 +1,173 @@
+/** Copies a cluster's files into a backup or an archive, and out again. */
+
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type ByteSource, type OnProgress, rangeOf, type Spool } from '../../base/byte-source.js';
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { jsonIn } from '../../base/or-else.js';
+import { ifMissing, writeFileAtomically } from '../../platform/files/atomic-file.js';
+import { fileBytes } from '../../platform/files/file-bytes.js';
+import type { BackupHeader, FilesSummary } from '../storage/backup-file.js';
+import { type FileFolder, isIntact, wholePathIn } from './folder.js';
+import {
+  type Ask,
+  hashIn,
+  idsIn,
+  isFileId,
+  readPiece,
+  requestOf,
+  settled,
+  sizeIn,
+} from './pieces.js';
+
+export type Files = Iterable<readonly [id: string, content: ByteSource]>;
+
+export const restoredFolderIn = (data: string): string => join(data, 'initial-files');
+
+/** Lists the files that a member stores or a row names. */
+export async function listFiles(ask: Ask): Promise<string[]> {
+  const ids: string[] = [];
+  for (;;) {
+    const page = idsIn(await settled(ask, requestOf('list', ids.at(-1) ?? '')));
+    if (page.length === 0) return ids;
+    ids.push(...page);
+  }
+}
+
+/** Appends each file as a line with its id, and then its bytes. Rejects rather than store a wrong file. */
+export async function spoolFiles(
+  ask: Ask,
+  spool: Spool,
+  onProgress: OnProgress,
+): Promise<FilesSummary> {
+  const summary = { count: 0, bytes: 0, missing: 0 };
+  const ids = await listFiles(ask);
+  for (const id of ids) {
+    let piece = await readPiece(ask, id, 0);
+    if (piece === null) {
+      summary.missing++;
+      continue;
+    }
+    spool.append(Buffer.from(`${id}\n`));
+    const hash = createHash('sha256');
+    for (let offset = 0; piece !== null; ) {
+      spool.append(piece);
+      hash.update(piece);
+      offset += piece.length;
+      piece = offset < sizeIn(id) ? await readPiece(ask, id, offset) : null;
+    }
+    if (hash.digest('hex') !== hashIn(id))
+      throw new HearsayError(
+        'UNAVAILABLE',
+        `the file ${id} arrived damaged: try again, and else replace or delete it in the object store`,
+      );
+    summary.bytes += sizeIn(id);
+    onProgress(`${++summary.count} of ${ids.length}`);
+  }
+  return summary;
+}
+
+/** Reads what `spoolFiles` has written. */
+export function* filesOfSection(section: ByteSource): Files {
+  for (let at = 0; at < section.length; ) {
+    const [id = ''] = Buffer.from(section.subarray(at, at + 128))
+      .toString('latin1')
+      .split('\n');
+    if (!isFileId(id))
+      throw new HearsayError(
+        'INVALID',
+        'the files of this backup cannot be read: use another backup',
+      );
+    const start = at + id.length + 1;
+    at = start + sizeIn(id);
+    yield [id, rangeOf(section, start, at)];
+  }
+}
+
+export function* filesOfFolder(folder: string, ids: readonly string[]): Files {
+  for (const id of ids) yield [id, fileBytes(wholePathIn(folder, id))];
+}
+
+export async function storeFiles(files: Files, folder: FileFolder): Promise<void> {
+  // A power cut may have left wrong bytes in an unfinished file.
+  await folder.dropAbandoned(Infinity);
+  for (const [id, content] of files) {
+    if (
+      await folder.fill(id, async (offset) =>
+        content.subarray(offset, offset + LIMITS.filePieceBytes),
+      )
+    )
+      continue;
+    throw new HearsayError('INVALID', `the file ${id} is cut off: use another backup`);
+  }
+}
+
+/** An archive lists its files, so that `verify` notices a deleted one. */
+interface Manifest {
+  readonly ids: string[];
+  /** When the cluster listed its files, in ISO 8601. */
+  readonly listedAt: string;
+  readonly missing: number;
+}
+
+export const archivedFolderIn = (archive: string): string => join(archive, 'files');
+const manifestIn = (archive: string): string => join(archive, 'files.json');
+
+/** Copies the listed files that an archive lacks, until the signal. Returns how many it still lacks. */
+export async function archiveFiles(
+  {
+    ask,
+    archive,
+    folder,
+    signal,
+  }: { ask: Ask; archive: string; folder: FileFolder; signal: AbortSignal },
+  listed: readonly string[],
+  listedAt: string,
+): Promise<number> {
+  const lacking = (): string[] => listed.filter((id) => !folder.ids.has(id));
+  const note = async (): Promise<void> => {
+    const text = JSON.stringify({
+      ids: [...folder.ids],
+      listedAt,
+      missing: lacking().length,
+    } satisfies Manifest);
+    if (text !== (await readFile(manifestIn(archive), 'utf8').catch(ifMissing(''))))
+      await writeFileAtomically(manifestIn(archive), [Buffer.from(text)]);
+  };
+  await note();
+  const failures: unknown[] = [];
+  for (const id of lacking()) {
+    await folder
+      .fill(id, async (offset) => (signal.aborted ? null : readPiece(ask, id, offset)))
+      .catch((error: unknown) => failures.push(error));
+  }
+  await note();
+  if (failures.length > 0) throw failures[0];
+  return lacking().length;
+}
+
+/** Verifies an archive's files. Returns null if its service has none. Throws HearsayError INVALID. */
+export async function filesOfArchive(
+  archive: string,
+  base: BackupHeader,
+): Promise<{ summary: FilesSummary; files: Files } | null> {
+  const text = await readFile(manifestIn(archive), 'utf8').catch(ifMissing(null));
+  if (text === null && base.hasArchivedFiles !== true) return null;
+  const damage = (path: string): HearsayError =>
+    new HearsayError(
+      'INVALID',
+      `${path} is damaged or gone: copy it again, or delete it and restart "hearsay archive"`,
+    );
+  const { ids, missing, listedAt } = Object(jsonIn(text ?? '')) as Manifest;
+  if (!(Array.isArray(ids) && ids.every(isFileId))) throw damage(manifestIn(archive));
+  const folder = archivedFolderIn(archive);
+  for (const id of ids)
+    if (!(await isIntact(id, wholePathIn(folder, id)))) throw damage(wholePathIn(folder, id));
+  const bytes = ids.reduce((sum, id) => sum + sizeIn(id), 0);
+  return {
+    summary: { count: ids.length, bytes, missing, listedAt },
+    files: filesOfFolder(folder, ids),
+  };
+}

@@ -1,0 +1,213 @@
+/**
+ * A folder of files, each named by its id. A file grows in `partial`, and moves to `whole` only after its hash is
+ * verified and its bytes are synced. So no crash leaves a wrong file there.
+ */
+
+import { createHash } from 'node:crypto';
+import { appendFile, type FileHandle, open, readdir, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import {
+  hasCode,
+  ifMissing,
+  makeDirectory,
+  renameWithRetries,
+  statIfExists,
+  syncDirectory,
+} from '../../platform/files/atomic-file.js';
+import { flush } from '../../platform/files/flush.js';
+import { hashIn, isFileId, sizeIn } from './pieces.js';
+
+/** A set of ids that knows the size of its files. */
+export class FileSet extends Set<string> {
+  bytes = 0;
+
+  override add(id: string): this {
+    if (!this.has(id)) this.bytes += sizeIn(id);
+    return super.add(id);
+  }
+
+  override delete(id: string): boolean {
+    if (this.has(id)) this.bytes -= sizeIn(id);
+    return super.delete(id);
+  }
+}
+
+export const wholePathIn = (folder: string, id = ''): string => join(folder, 'whole', id);
+
+export const idsInFolder = async (folder: string): Promise<string[]> =>
+  (await readdir(wholePathIn(folder)).catch(ifMissing([]))).filter(isFileId);
+
+export class FileFolder {
+  readonly path: string;
+  readonly ids = new FileSet();
+  /** The sizes of the unfinished files. */
+  readonly #partial = new Map<string, number>();
+  /** The last change of each file that is being changed. */
+  readonly #turns = new Map<string, Promise<unknown>>();
+
+  static async open(path: string): Promise<FileFolder> {
+    const folder = new FileFolder(path);
+    for (const each of [wholePathIn(path), folder.#partialPath('')])
+      await makeDirectory(each, 0o700);
+    // A killed process may have renamed a file without the sync.
+    await syncDirectory(wholePathIn(path));
+    for (const id of await idsInFolder(path)) folder.ids.add(id);
+    for (const id of (await readdir(folder.#partialPath(''))).filter(isFileId))
+      folder.#partial.set(id, (await stat(folder.#partialPath(id))).size);
+    return folder;
+  }
+
+  private constructor(path: string) {
+    this.path = path;
+  }
+
+  get usedBytes(): number {
+    return [...this.#partial.values()].reduce((sum, bytes) => sum + bytes, this.ids.bytes);
+  }
+
+  received(id: string): number {
+    return this.ids.has(id) ? sizeIn(id) : (this.#partial.get(id) ?? 0);
+  }
+
+  /** Stores the new part of a piece, unless that leaves a gap. Returns how many bytes the file has now. */
+  append(id: string, offset: number, content: Uint8Array): Promise<number> {
+    return this.#inTurn(id, async () => {
+      const held = this.received(id);
+      const end = offset + content.length;
+      if (end > sizeIn(id))
+        throw new HearsayError(
+          'TOO_LARGE',
+          `the file is longer than the ${sizeIn(id)} bytes that its row states`,
+        );
+      if (offset > held || end <= held) return held;
+      try {
+        await appendFile(this.#partialPath(id), content.subarray(held - offset));
+      } catch (error) {
+        await this.#dropPartial(id);
+        throw error;
+      }
+      this.#partial.set(id, end);
+      return end;
+    });
+  }
+
+  /** Makes a fully received file durable. Discards it, and throws HearsayError INVALID, if it has another hash. */
+  finish(id: string): Promise<void> {
+    return this.#inTurn(id, async () => {
+      if (this.ids.has(id)) return;
+      try {
+        await withFile(this.#partialPath(id), 'a+', async (file) => {
+          if (await hasContentOf(id, file)) return flush(file);
+          throw new HearsayError(
+            'INVALID',
+            `the bytes do not have the SHA-256 ${hashIn(id)}, and were discarded: send the right file from its start`,
+          );
+        });
+        await renameWithRetries(this.#partialPath(id), wholePathIn(this.path, id));
+        await syncDirectory(wholePathIn(this.path));
+        this.ids.add(id);
+      } finally {
+        await this.#dropPartial(id);
+      }
+    });
+  }
+
+  /** Continues a file with the pieces that `pieceAt` returns. Returns false if a piece is missing. */
+  async fill(
+    id: string,
+    pieceAt: (offset: number) => Promise<Uint8Array | null>,
+  ): Promise<boolean> {
+    for (let offset = this.received(id); offset < sizeIn(id); ) {
+      const piece = await pieceAt(offset);
+      if (piece === null || piece.length === 0) return false;
+      offset = await this.append(id, offset, piece);
+    }
+    await this.finish(id);
+    return true;
+  }
+
+  read(id: string, offset: number, length: number): Promise<Uint8Array | null> {
+    return withFile(wholePathIn(this.path, id), 'r', async (file) => {
+      const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, offset);
+      return buffer.subarray(0, bytesRead);
+    }).catch(ifMissing(null));
+  }
+
+  /** Reads a whole file. A damaged file moves to `damaged`, because it may be the last copy. */
+  verify(id: string): Promise<boolean> {
+    return this.#inTurn(id, async () => {
+      const path = wholePathIn(this.path, id);
+      if (await isIntact(id, path)) return true;
+      this.ids.delete(id);
+      await makeDirectory(join(this.path, 'damaged'), 0o700);
+      await renameWithRetries(path, join(this.path, 'damaged', id)).catch(ifMissing(null));
+      return false;
+    });
+  }
+
+  remove(id: string): Promise<void> {
+    return this.#inTurn(id, async () => {
+      this.ids.delete(id);
+      for (const part of ['whole', 'damaged']) await rm(join(this.path, part, id), { force: true });
+    });
+  }
+
+  /** Deletes the unfinished files that have not grown since this time. Their senders still have the bytes. */
+  async dropAbandoned(beforeMs: number): Promise<void> {
+    for (const id of this.#partial.keys()) {
+      const changedMs = (await statIfExists(this.#partialPath(id)))?.mtimeMs ?? 0;
+      if (changedMs < beforeMs) await this.#inTurn(id, () => this.#dropPartial(id));
+    }
+  }
+
+  #partialPath(id: string): string {
+    return join(this.path, 'partial', id);
+  }
+
+  #dropPartial(id: string): Promise<void> {
+    this.#partial.delete(id);
+    return rm(this.#partialPath(id), { force: true });
+  }
+
+  async #inTurn<Result>(id: string, change: () => Promise<Result>): Promise<Result> {
+    const turn = (this.#turns.get(id) ?? Promise.resolve()).then(change, change);
+    this.#turns.set(id, turn);
+    try {
+      return await turn;
+    } finally {
+      if (this.#turns.get(id) === turn) this.#turns.delete(id);
+    }
+  }
+}
+
+export const isIntact = (id: string, path: string): Promise<boolean> =>
+  withFile(path, 'r', (file) => hasContentOf(id, file)).catch((error: unknown) => {
+    if (hasCode(error, 'ENOENT', 'EIO')) return false;
+    throw error;
+  });
+
+async function withFile<Result>(
+  path: string,
+  flags: string,
+  use: (file: FileHandle) => Promise<Result>,
+): Promise<Result> {
+  const file = await open(path, flags);
+  try {
+    return await use(file);
+  } finally {
+    await file.close();
+  }
+}
+
+async function hasContentOf(id: string, file: FileHandle): Promise<boolean> {
+  const hash = createHash('sha256');
+  const buffer = Buffer.allocUnsafe(Math.min(sizeIn(id) + 1, LIMITS.filePieceBytes));
+  for (let offset = 0; ; ) {
+    const { bytesRead } = await file.read(buffer, 0, buffer.length, offset);
+    if (bytesRead === 0) return offset === sizeIn(id) && hash.digest('hex') === hashIn(id);
+    hash.update(buffer.subarray(0, bytesRead));
+    offset += bytesRead;
+  }
+}

@@ -1,0 +1,126 @@
+/** Passes a request for a file to the replicas that hold files. Front ends, branches and repairing members use it. */
+
+import { HearsayError } from '../../base/errors.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
+import { Questions } from '../../platform/runtime/questions.js';
+import type { MessageOf } from '../../wire/messages.js';
+import type { FileReply, StoredFile } from '../../wire/messages/files.js';
+import { type Ask, idsIn, pageOf, replyOf } from './pieces.js';
+
+const ANSWER_MS = 30_000;
+const REMEMBERED_UPLOADS = 10_000;
+
+interface HoldersInit {
+  readonly links: Pick<Links, 'send' | 'supports'>;
+  readonly scheduler: Scheduler;
+}
+
+export class Holders {
+  readonly #init: HoldersInit;
+  readonly #linksFor: (id: string) => readonly LinkId[];
+  /** The members that have the beginning of each upload. A short overload must not move the upload to other members. */
+  readonly #uploads = new Map<string, LinkId[]>();
+  /** By link, so that no peer can answer for another. */
+  readonly #questions = new Map<LinkId, Questions<FileReply>>();
+
+  /** `linksFor` returns distinct members, best first. */
+  constructor(init: HoldersInit, linksFor: (id: string) => readonly LinkId[]) {
+    this.#init = init;
+    this.#linksFor = linksFor;
+  }
+
+  readonly ask: Ask = (request) => {
+    const links = this.#linksFor(request.id).filter((link) =>
+      this.#init.links.supports(link, 'files'),
+    );
+    if (request.action === 'write') return this.#write(links, request);
+    return request.action === 'read' ? this.#read(links, request) : this.#askAll(links, request);
+  };
+
+  onReply(link: LinkId, reply: MessageOf<'file-reply' | 'file-error'>): void {
+    const outcome =
+      reply.kind === 'file-error' ? new HearsayError(reply.code, reply.message) : reply;
+    this.#questions.get(link)?.end(reply.requestId, outcome);
+  }
+
+  onLinkDown(link: LinkId): void {
+    this.#questions.get(link)?.failAll('a replica disconnected before it answered');
+    this.#questions.delete(link);
+  }
+
+  /** A write is `done` once two members have synced the file, or one replica whose word suffices. */
+  async #write(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
+    const replies: FileReply[] = [];
+    let error = new HearsayError(
+      'UNAVAILABLE',
+      'too few members can be reached to store a file durably: keep it, and try again',
+    );
+    if (this.#uploads.size >= REMEMBERED_UPLOADS) this.#uploads.clear();
+    const begun = this.#uploads.get(request.id)?.filter((link) => links.includes(link)) ?? [];
+    const answering: LinkId[] = [];
+    for (const link of new Set([...begun, ...links])) {
+      const reply = await this.#askOne(link, request);
+      if (reply instanceof HearsayError) {
+        // Wrong bytes must also reach the other member that has their beginning, which then discards it.
+        if (error.code !== 'INVALID') error = reply;
+        continue;
+      }
+      answering.push(link);
+      if (reply.suffices || answering.length === 2) this.#uploads.set(request.id, answering);
+      if (reply.suffices) return reply;
+      if (replies.push(reply) < 2) continue;
+      if (error.code === 'INVALID') break;
+      const outcome = replies.every((each) => each.outcome === 'done') ? 'done' : 'partial';
+      return replyOf(outcome, {
+        offset: Math.min(...replies.map(({ offset }) => offset)),
+        suffices: true,
+      });
+    }
+    throw error;
+  }
+
+  async #read(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
+    let error: HearsayError | null = null;
+    for (const link of links) {
+      const reply = await this.#askOne(link, request);
+      if (reply instanceof HearsayError) error = reply;
+      else if (reply.outcome !== 'missing') return reply;
+    }
+    if (error !== null) throw error;
+    return replyOf('missing');
+  }
+
+  /** Merges the members' listings. */
+  async #askAll(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
+    const ids = new Set<string>();
+    for (const reply of await Promise.all(links.map((link) => this.#askOne(link, request)))) {
+      if (reply instanceof HearsayError) throw reply;
+      if (reply.outcome === 'busy') return reply;
+      for (const id of idsIn(reply)) ids.add(id);
+    }
+    return pageOf([...ids].sort());
+  }
+
+  #askOne(link: LinkId, request: StoredFile): Promise<FileReply | HearsayError> {
+    const { links, scheduler } = this.#init;
+    return new Promise((resolve) => {
+      // An ended link supports nothing.
+      if (!links.supports(link, 'files'))
+        return resolve(new HearsayError('UNAVAILABLE', 'a replica has disconnected'));
+      const questions = this.#questions.get(link) ?? new Questions();
+      this.#questions.set(link, questions);
+      const requestId = questions.open((outcome) => {
+        timer.cancel();
+        resolve(outcome);
+      });
+      const timer = scheduler.after(ANSWER_MS, () =>
+        questions.end(
+          requestId,
+          new HearsayError('TIMEOUT', 'a replica did not answer a request for a file'),
+        ),
+      );
+      links.send(link, { ...request, requestId });
+    });
+  }
+}

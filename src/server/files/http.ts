@@ -1,0 +1,162 @@
+/** Answers `/v1/files/SCOPE/HASH?args=KEY`: downloads with ranges, and uploads that resume. */
+
+import { createHash } from 'node:crypto';
+import { HearsayError } from '../../base/errors.js';
+import { type FileGrant, inertType } from '../../base/file-reference.js';
+import { LIMITS } from '../../base/limits.js';
+import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
+import { errorAnswer, jsonAnswer } from '../http/answers.js';
+import { expectRoom } from '../http/api.js';
+import { argumentsIn, expectOpen, readOptions, userOf } from '../http/request.js';
+import type { FrontendFiles } from './frontend-files.js';
+import { type Ask, NO_BYTES, readPiece, requestOf } from './pieces.js';
+
+const METHODS = ['GET', 'HEAD', 'PUT', 'POST'];
+const READ_AHEAD = 3;
+
+const invalid = (message: string, status: number, headers = {}): HttpAnswer =>
+  errorAnswer(new HearsayError('INVALID', message), headers, status);
+
+const awaited = (): HearsayError =>
+  new HearsayError(
+    'UNAVAILABLE',
+    'no reachable member has the bytes of this file yet: try again after its upload',
+    { definite: true },
+  );
+
+/** Rejects with HearsayError. */
+export async function answerFileRequest(
+  files: FrontendFiles,
+  request: HttpRequest,
+): Promise<HttpAnswer> {
+  const { method, path, query } = request;
+  const [, scope, hash] = /^\/v1\/files\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
+  if (scope === undefined) return invalid('the path of a file is /v1/files/SCOPE/HASH', 404);
+  if (!METHODS.includes(method))
+    return invalid(`a file takes GET or PUT, not ${method}`, 405, { Allow: METHODS.join(', ') });
+  const options = readOptions(query, ['args', 'user']);
+  const user = userOf(request, options.user);
+  expectRoom(request);
+  const grant = await files.grant({ scope, key: argumentsIn(options.args), hash }, user, request);
+  if (grant === null)
+    return invalid('no row of this scope names the file: send the update first', 404);
+  const ask: Ask = async (piece) => {
+    expectOpen(request);
+    return files.ask(piece);
+  };
+  return (method.startsWith('P') ? upload : download)(ask, grant, request);
+}
+
+async function upload(
+  ask: Ask,
+  { id, bytes }: FileGrant,
+  { headers, body }: HttpRequest,
+): Promise<HttpAnswer> {
+  const given = String(headers['upload-offset'] ?? 0);
+  let offset = Number(given);
+  if (!/^\d+$/.test(given) || offset > bytes)
+    return invalid(`Upload-Offset must be a whole number from 0 to ${bytes}`, 400);
+  const write = (content: Uint8Array) => ask(requestOf('write', id, { offset, content }));
+  let reply = await write(NO_BYTES);
+  for await (const content of inPieces(body)) {
+    if (offset + content.length > bytes)
+      throw new HearsayError(
+        'TOO_LARGE',
+        `the file is longer than the ${bytes} bytes that its row states`,
+      );
+    if (reply.outcome !== 'done' && reply.offset >= offset) reply = await write(content);
+    offset += content.length;
+  }
+  while (reply.outcome !== 'done' && reply.offset === bytes) reply = await write(NO_BYTES);
+  const durable = reply.outcome === 'done';
+  // After a gap or a change of members, the status must not suggest that these bytes are stored.
+  return jsonAnswer(
+    { durable, offset: reply.offset },
+    {},
+    durable ? 200 : reply.offset < offset ? 409 : 202,
+  );
+}
+
+async function* inPieces(body: HttpRequest['body']): AsyncGenerator<Uint8Array> {
+  // Ending this iterator would close the connection before the answer.
+  const chunks = body?.[Symbol.asyncIterator]();
+  const next = async (): Promise<Uint8Array | undefined> =>
+    (await chunks?.next().catch(() => undefined))?.value as Uint8Array | undefined;
+  const piece = Buffer.allocUnsafe(LIMITS.filePieceBytes);
+  let length = 0;
+  try {
+    for (let chunk = await next(); chunk !== undefined; chunk = await next()) {
+      for (let at = 0; at < chunk.length; ) {
+        const part = chunk.subarray(at, at + piece.length - length);
+        piece.set(part, length);
+        at += part.length;
+        length = (length + part.length) % piece.length;
+        if (length === 0) yield piece;
+      }
+    }
+    if (length > 0) yield piece.subarray(0, length);
+  } finally {
+    // Some clients read an error only after they have sent the whole body.
+    void (async () => {
+      while ((await next()) !== undefined);
+    })();
+  }
+}
+
+async function download(ask: Ask, grant: FileGrant, { headers }: HttpRequest): Promise<HttpAnswer> {
+  const { id, bytes, type, hash, name = hash } = grant;
+  const range = rangeIn(String(headers['range']), bytes);
+  const [start, end] = range ?? [0, bytes];
+  if (range !== null && start >= end)
+    return invalid(`the file has ${bytes} bytes`, 416, { 'Content-Range': `bytes */${bytes}` });
+  if ((await readPiece(ask, id, 0, 0)) === null) throw awaited();
+  const encoded = encodeURIComponent(name.toWellFormed()).replace(
+    /['()*]/g,
+    (sign) => `%${sign.charCodeAt(0).toString(16)}`,
+  );
+  return {
+    status: range === null ? 200 : 206,
+    contentType: inertType(type),
+    body: '',
+    content: contentOf(ask, grant, start, end),
+    headers: {
+      'Content-Length': String(end - start),
+      'Content-Disposition': `attachment; filename*=UTF-8''${encoded}`,
+      'Content-Security-Policy': "default-src 'none'; sandbox",
+      'X-Content-Type-Options': 'nosniff',
+      'Accept-Ranges': 'bytes',
+      ...(range !== null && { 'Content-Range': `bytes ${start}-${end - 1}/${bytes}` }),
+    },
+  };
+}
+
+/** Returns null for anything but one range, and the answer then has the whole file. */
+function rangeIn(header: string, bytes: number): [start: number, end: number] | null {
+  const [, first, last] = /^bytes=(\d*)-(\d*)$/.exec(header) ?? [];
+  if (first) return [Number(first), last ? Math.min(bytes, Number(last) + 1) : bytes];
+  return last ? [Math.max(0, bytes - Number(last)), bytes] : null;
+}
+
+/** Withholds the last piece of a whole file that has another hash, so the client sees a failed download. */
+async function* contentOf(
+  ask: Ask,
+  { id, bytes, hash }: FileGrant,
+  start: number,
+  end: number,
+): AsyncGenerator<Uint8Array> {
+  const running = end - start === bytes ? createHash('sha256') : null;
+  const ahead: Promise<Uint8Array | null>[] = [];
+  for (let offset = start; offset < end || ahead.length > 0; ) {
+    for (; offset < end && ahead.length < READ_AHEAD; offset += LIMITS.filePieceBytes) {
+      const reading = readPiece(ask, id, offset, end);
+      reading.catch(() => {});
+      ahead.push(reading);
+    }
+    const piece = await ahead.shift();
+    if (!piece) throw awaited();
+    running?.update(piece);
+    if (ahead.length === 0 && running !== null && running.digest('hex') !== hash)
+      throw new HearsayError('UNAVAILABLE', `the stored file ${id} is damaged`);
+    yield piece;
+  }
+}

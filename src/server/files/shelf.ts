@@ -1,0 +1,119 @@
+/** The files of one replica: its folder, and the bucket if there is one. With a bucket, files only pass through the folder. */
+
+import { describeBytes } from '../../base/bytes.js';
+import { HearsayError } from '../../base/errors.js';
+import { statIfExists } from '../../platform/files/atomic-file.js';
+import type { Bucket } from './bucket.js';
+import { type FileFolder, FileSet, wholePathIn } from './folder.js';
+import { sizeIn } from './pieces.js';
+import { LIMITS } from '../../base/limits.js';
+
+/** So many verified files are remembered, so that a download reads its file only twice. */
+const VERIFIED_FILES = 1000;
+
+interface ShelfInit {
+  readonly folder: FileFolder;
+  readonly bucket: Bucket | null;
+  readonly quotaBytes: number;
+  /** The space on the disk that the rows can spare. */
+  readonly spareBytes: () => number;
+  readonly onDamage: (id: string) => void;
+}
+
+export class Shelf {
+  readonly folder: FileFolder;
+  readonly #init: ShelfInit;
+  readonly #inBucket = new FileSet();
+  /** The time of each file's last change before its verification. */
+  readonly #verified = new Map<string, number | undefined>();
+
+  constructor(init: ShelfInit) {
+    this.#init = init;
+    this.folder = init.folder;
+  }
+
+  get hasBucket(): boolean {
+    return this.#init.bucket !== null;
+  }
+
+  /** The files that are in their final place. */
+  get ids(): FileSet {
+    return this.hasBucket ? this.#inBucket : this.folder.ids;
+  }
+
+  get usedBytes(): number {
+    return this.folder.usedBytes + this.#inBucket.bytes;
+  }
+
+  /** Returns why the rest of a file does not fit, or null. */
+  shortageFor(id: string, quotaBytes = this.#init.quotaBytes): HearsayError | null {
+    const rest = sizeIn(id) - this.folder.received(id);
+    if (rest === 0) return null;
+    if (this.usedBytes + rest > quotaBytes)
+      return new HearsayError(
+        'REFUSED',
+        `this file exceeds the cluster's quota of ${describeBytes(quotaBytes)} for files: raise --file-quota`,
+      );
+    if (rest <= this.#init.spareBytes()) return null;
+    return new HearsayError(
+      'REFUSED',
+      "a replica's disk has no room for this file: free space, or enlarge the disk",
+    );
+  }
+
+  async isInBucket(id: string): Promise<boolean> {
+    const isThere = (await this.#init.bucket?.has(id)) === true;
+    this.#inBucket[isThere ? 'add' : 'delete'](id);
+    return isThere;
+  }
+
+  /** Whether the folder has the file with the right content. */
+  async isIntact(id: string): Promise<boolean> {
+    if (!this.folder.ids.has(id)) return false;
+    const changedMs = (await statIfExists(wholePathIn(this.folder.path, id)))?.ctimeMs;
+    if (changedMs !== undefined && changedMs === this.#verified.get(id)) return true;
+    if (!this.folder.ids.has(id)) return false;
+    if (!(await this.folder.verify(id))) {
+      this.#init.onDamage(id);
+      return false;
+    }
+    if (this.#verified.size >= VERIFIED_FILES) this.forgetVerified();
+    this.#verified.set(id, changedMs);
+    return true;
+  }
+
+  forgetVerified(): void {
+    this.#verified.clear();
+  }
+
+  /** Moves a fully received file to its final place. Returns false if the folder's copy was damaged. */
+  async keep(id: string): Promise<boolean> {
+    const { folder, bucket } = this.#init;
+    if (!folder.ids.has(id)) await folder.finish(id);
+    else if (!(await this.isIntact(id))) return false;
+    if (bucket === null) return true;
+    if (!(await bucket.has(id))) await bucket.put(id, wholePathIn(folder.path, id));
+    this.#inBucket.add(id);
+    await folder.remove(id);
+    return true;
+  }
+
+  async read(id: string, offset: number, most: number): Promise<Uint8Array | null> {
+    const length = Math.max(0, Math.min(most, LIMITS.filePieceBytes, sizeIn(id) - offset));
+    const own = this.folder.ids.has(id) ? await this.folder.read(id, offset, length) : null;
+    return own ?? (await this.#init.bucket?.read(id, offset, length)) ?? null;
+  }
+
+  async remove(id: string): Promise<void> {
+    await this.#init.bucket?.remove(id);
+    this.#inBucket.delete(id);
+    await this.folder.remove(id);
+  }
+
+  async listBucket(): Promise<void> {
+    const gone = new Set(this.#inBucket);
+    for (const id of (await this.#init.bucket?.list()) ?? [])
+      if (!gone.delete(id)) this.#inBucket.add(id);
+    for (const id of gone) this.#inBucket.delete(id);
+  }
+}

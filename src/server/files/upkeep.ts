@@ -1,0 +1,131 @@
+/** A member's work on files between requests: it fetches what it lacks, looks for damage, and deletes what no row names. */
+
+import { thrownText } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { FilesContext } from '../replica/components.js';
+import type { NamedFiles } from './named-files.js';
+import { type Ask, readPiece } from './pieces.js';
+import type { Shelf } from './shelf.js';
+import { HOUR_MS, sweep } from './sweeper.js';
+
+/** Members announce each new file, so a search for all missing files only covers lost announcements. */
+const SEARCH_MS = 600_000;
+const AFTER_FAILURE_MS = 10_000;
+/** Each hour verifies one of so many parts of the folder. */
+const SCRUB_HOURS = 720;
+
+interface UpkeepInit {
+  readonly shelf: Shelf;
+  readonly named: NamedFiles;
+  readonly ask: Ask;
+  readonly keep: (id: string) => Promise<unknown>;
+}
+
+export class Upkeep {
+  /** The files to fetch next. */
+  readonly wanted = new Set<string>();
+  /** Why the latest round has failed. */
+  error: string | null = null;
+  readonly #context: FilesContext;
+  readonly #init: UpkeepInit;
+  readonly #dueMs: Record<'round' | 'search' | 'listing' | 'hour', number>;
+  /** The named files that the latest search has covered. */
+  #sought: ReadonlySet<string> = new Set();
+  #peers = '';
+  #isFetching = false;
+
+  constructor(context: FilesContext, init: UpkeepInit) {
+    this.#context = context;
+    this.#init = init;
+    this.#dueMs = { round: 0, search: 0, listing: 0, hour: context.loop.nowMs() + HOUR_MS };
+  }
+
+  /** Whether the first round is still reading the rows, or files wait to be fetched. */
+  get isCopying(): boolean {
+    return this.#dueMs.search === 0 || this.wanted.size > 0 || this.#isFetching;
+  }
+
+  /** Runs a round, unless one is running. `peers` changes with each new connection to a member. */
+  async advance(peers: string): Promise<void> {
+    const { loop, sink } = this.#context;
+    if (loop.nowMs() < this.#dueMs.round) return;
+    if (peers !== this.#peers) this.#dueMs.search = 0;
+    this.#peers = peers;
+    this.#dueMs.round = Infinity;
+    try {
+      await this.#round(loop.nowMs());
+      this.error = null;
+      this.#dueMs.round = 0;
+    } catch (error) {
+      if (loop.isStopped) return;
+      if (this.error === null) sink.say('warn', `cannot keep its files: ${thrownText(error)}`);
+      this.error = thrownText(error);
+      this.#dueMs.round = loop.nowMs() + AFTER_FAILURE_MS;
+    }
+  }
+
+  async #round(nowMs: number): Promise<void> {
+    const { shelf, named } = this.#init;
+    const due = this.#dueMs;
+    if (named.isDue) await named.refresh();
+    if (nowMs >= due.listing) {
+      await shelf.listBucket();
+      due.listing = nowMs + 24 * HOUR_MS;
+    }
+    if (nowMs >= due.hour) {
+      due.hour = nowMs + HOUR_MS;
+      await this.#eachHour();
+    }
+    if (nowMs >= due.search) {
+      this.#sought = new Set();
+      if (shelf.hasBucket) for (const id of shelf.folder.ids) this.wanted.add(id);
+      due.search = nowMs + SEARCH_MS;
+    }
+    if (this.#sought !== named.ids)
+      for (const id of named.ids)
+        if (!shelf.ids.has(id) && !this.#sought.has(id)) this.wanted.add(id);
+    this.#sought = named.ids;
+    // One failing file must not hold back the others.
+    const failures: unknown[] = [];
+    for (const id of [...this.wanted]) {
+      if (this.#context.loop.isStopped) return;
+      // An offer that arrives meanwhile adds the file again.
+      this.#isFetching = this.wanted.delete(id);
+      await this.#fetch(id).catch((error: unknown) => {
+        this.wanted.add(id);
+        failures[0] = error;
+      });
+      this.#isFetching = false;
+    }
+    if (failures.length > 0) throw failures[0];
+  }
+
+  async #fetch(id: string): Promise<void> {
+    const { shelf, ask, keep } = this.#init;
+    if (!shelf.folder.ids.has(id)) {
+      if ((await shelf.isInBucket(id)) || (await readPiece(ask, id, 0, 0)) === null) return;
+      // The cluster has accepted this file, so the quota does not apply.
+      const shortage = shelf.shortageFor(id, Infinity);
+      if (shortage !== null) throw shortage;
+      if (!(await shelf.folder.fill(id, (offset) => readPiece(ask, id, offset)))) return;
+    }
+    if (shelf.hasBucket) await keep(id);
+  }
+
+  async #eachHour(): Promise<void> {
+    const { shelf, named } = this.#init;
+    const wallMs = this.#context.scheduler.wallMs();
+    await named.refresh();
+    await sweep(shelf, {
+      isInUse: (id) => named.ids.has(id) || named.released.has(id),
+      isNamedNow: (id) => named.mayBeNamed(id),
+      isPaused: this.#context.mayLackUpdates(),
+    });
+    named.released.clear();
+    await shelf.folder.dropAbandoned(wallMs - LIMITS.partialFileMs);
+    shelf.forgetVerified();
+    const part = Math.floor(wallMs / HOUR_MS) % SCRUB_HOURS;
+    for (const id of shelf.folder.ids)
+      if (Number.parseInt(id.slice(0, 6), 16) % SCRUB_HOURS === part) await shelf.isIntact(id);
+  }
+}

@@ -1,0 +1,25 @@
+/** What a front end's driver knows of files. The work is in `server/files`, which only a service with a file column starts. */
+
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
+import type { MessageOf } from '../../wire/messages.js';
+import type { FileReply } from '../../wire/messages/files.js';
+import type { Sender } from './admission.js';
+import type { LocalClients } from './local-clients.js';
+
+export interface FilesHost {
+  readonly scheduler: Scheduler;
+  readonly links: Links;
+  readonly here: Pick<LocalClients, 'ask'>;
+  /** Returns the replicas that may be asked for a file, best first. */
+  readonly replicasFor: (id: string) => readonly LinkId[];
+}
+
+export interface FilesPart {
+  /** Rejects with HearsayError. */
+  answer(request: MessageOf<'client-file' | 'stored-file'>, sender: Sender): Promise<FileReply>;
+  readonly holders: {
+    onReply(link: LinkId, reply: MessageOf<'file-reply' | 'file-error'>): void;
+    onLinkDown(link: LinkId): void;
+  };
+}

@@ -1,0 +1,50 @@
+/** Keeps an archive's files up to date, beside the change feed, so that no large file delays the updates. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { thrownText } from '../../base/errors.js';
+import type { BackupClient } from '../../client/api.js';
+import { archivedFolderIn, archiveFiles, listFiles } from '../../server/files/backup.js';
+import { FileFolder } from '../../server/files/folder.js';
+import { hasFiles, missingFilesNote } from '../cli/backups.js';
+
+const CONNECTING_MS = 200;
+const ROUND_MS = 2000;
+/** A later version of the service may add a file column. */
+const WITHOUT_FILES_MS = 60_000;
+/** Listing takes at most this share of the time. */
+const TIME_SHARE = 0.02;
+
+/** Runs until the signal. It shares the archiver's client, and the archiver reports an unreachable cluster. */
+export async function copyFiles(
+  archive: string,
+  clientOf: () => BackupClient | undefined,
+  log: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  let folder: FileFolder | null = null;
+  let hasAny = false;
+  let logged = '';
+  while (!signal.aborted) {
+    let [warning, pauseMs] = ['', ROUND_MS];
+    const client = clientOf();
+    try {
+      if (client?.frontend == null) [warning, pauseMs] = [logged, CONNECTING_MS];
+      else if ((hasAny ||= hasFiles(await client.status()))) {
+        folder ??= await FileFolder.open(archivedFolderIn(archive));
+        const ask = client.askFile.bind(client);
+        const listedAt = new Date().toISOString();
+        const beganMs = performance.now();
+        const listed = await listFiles(ask);
+        pauseMs = Math.max(ROUND_MS, (performance.now() - beganMs) / TIME_SHARE);
+        const missing = await archiveFiles({ ask, archive, folder, signal }, listed, listedAt);
+        if (missing > 0) warning = missingFilesNote(missing);
+      } else pauseMs = WITHOUT_FILES_MS;
+    } catch (error) {
+      if (hasAny && !signal.aborted) warning = `cannot copy files: ${thrownText(error)}; retrying`;
+    }
+    if (warning !== logged && !signal.aborted)
+      log(warning === '' ? 'the archive has all files' : `warning: ${warning}`);
+    logged = warning;
+    await sleep(pauseMs, null, { signal }).catch(() => {});
+  }
+}

@@ -1,0 +1,133 @@
+/** The tests that hold for members' folders and for an object store. */
+
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { until } from '../../lab/processes/until.js';
+import {
+  type ClusterOptions,
+  connect,
+  describeFile,
+  downloadFile,
+  uploadFile,
+} from '../../src/index.js';
+import { openStore, withFiles } from '../../src/offline-node.js';
+import { runCommand } from '../tools/cli/run-command.js';
+import {
+  add,
+  ANN,
+  attach,
+  closedLater,
+  expectSame,
+  expectStored,
+  failureOf,
+  newFolder,
+  photo,
+  start,
+  untilAllHave,
+} from './support.js';
+
+export const urlOf = (frontend: string, hash: string, team = 'ann', user = team): string =>
+  `${frontend.replace('ws', 'http')}/v1/files/ofTeam/${hash}?user=${user}&args={"team":"${team}"}`;
+
+export const storeAt = async (url: string, storage = newFolder()) =>
+  closedLater(await openStore(url, { storage, user: 'ann', files: withFiles() }));
+
+export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>>): void {
+  const alone = async (more: Partial<ClusterOptions> = {}) =>
+    start({ replicas: 1, ...(await optionsOf()), ...more });
+
+  it('opens a file only to the scope of its row, whoever knows the hash', async () => {
+    const { url, ann } = await alone();
+    const blob = await add(ann);
+    const eve = closedLater(await connect(url, { user: 'eve' }));
+    const image = await attach(eve, blob);
+    expect(await failureOf(downloadFile(eve, image, ...ANN))).to.match(/^UNAUTHORIZED/);
+    expect(await failureOf(uploadFile(eve, blob, ...ANN))).to.match(/^UNAUTHORIZED/);
+    expect(await failureOf(downloadFile(eve, image, 'ofTeam', { team: 'eve' }))).to.include(
+      'no reachable member has the bytes',
+    );
+    expect((await fetch(urlOf(url, image.hash, 'ann', 'eve'))).status).to.equal(403);
+    await expectStored(ann, blob);
+    await ann.update('attach', { team: 'ann', id: image.hash, image: null });
+    expect(await failureOf(downloadFile(ann, image, ...ANN))).to.include('no row');
+  });
+
+  it('verifies and resumes an upload over HTTP, and serves no page', async () => {
+    const { url, ann } = await alone();
+    const page = new File([photo(1_300_000)], 'a"\r\nX: \'ü.html', { type: 'text/html' });
+    const address = urlOf(url, (await attach(ann, page)).hash);
+    const put = (body: Blob, offset = 0) =>
+      fetch(address, { method: 'PUT', body, headers: { 'Upload-Offset': `${offset}` } });
+    expect((await put(photo(page.size))).status).to.equal(400);
+    expect((await put(photo(2), page.size - 1)).status).to.equal(413);
+    expect((await put(page.slice(9), 9)).status).to.equal(409);
+    expect(await (await put(page.slice(0, 70))).json()).to.deep.equal({
+      durable: false,
+      offset: 70,
+    });
+    expect((await fetch(address)).status).to.equal(503);
+    expect((await put(page.slice(70), 70)).status).to.equal(200);
+    const whole = await fetch(address);
+    await expectSame(whole, page);
+    expect(Object.fromEntries(whole.headers)).to.include({
+      'content-type': 'application/octet-stream',
+      'content-disposition': "attachment; filename*=UTF-8''a%22%0D%0AX%3A%20%27%C3%BC.html",
+      'x-content-type-options': 'nosniff',
+    });
+    await expectSame(await fetch(address, { headers: { Range: 'bytes=5-9' } }), page.slice(5, 10));
+  });
+
+  it('keeps offline files across a logout, and keeps a file beyond the quota', async () => {
+    const { cluster, url, ann } = await alone({ fileQuotaBytes: 400_000 });
+    const [storage, large, small] = [newFolder(), photo(500_000), photo()];
+    await cluster.kill('fe-1');
+    const offline = await storeAt(url, storage);
+    for (const blob of [large, small])
+      await offline.update('attach', {
+        team: 'ann',
+        id: `${blob.size}`,
+        image: await offline.addFile(blob, ...ANN),
+      });
+    await offline.addFile(photo(9), ...ANN);
+    await offline.erase();
+    const store = await storeAt(url, storage);
+    expect(store.status.get().files?.unsent).to.have.length(3);
+    const view = store.file(await describeFile(small), ...ANN);
+    view.subscribe(() => {});
+    await until('the photo', async () => view.get().state === 'unsent');
+    await expectSame(view.get().blob, small);
+    await cluster.start('fe-1');
+    await until('the upload', async () => store.status.get().files?.unsent.length === 1);
+    expect(view.get().state).to.equal('ready');
+    expect(store.status.get().error?.message).to.include('--file-quota');
+    expect(store.status.get().files?.unattached).to.have.length(1);
+    await expectStored(ann, small);
+  });
+
+  it('has its files after a lost disk and after a restore, and reports those that a backup lacks', async () => {
+    const options = await optionsOf();
+    const { cluster, url, ann, dataDir } = await start(options);
+    const blobs = [await add(ann), await add(ann, photo(0))];
+    await attach(ann, photo(5));
+    await cluster.kill('rm-2');
+    rmSync(join(dataDir, 'rm-2.files'), { recursive: true });
+    await expectStored(ann, ...blobs);
+    await cluster.start('rm-2');
+    await untilAllHave(ann, 2);
+    const [backup, restored] = [join(newFolder(), 'backup'), newFolder()];
+    expect((await runCommand('backup', backup, '--frontend', url)).stderr).to.include(
+      'lacks 1 of the files',
+    );
+    expect((await runCommand('verify', backup)).stdout).to.include('files    2 (');
+    expect((await runCommand('restore', backup, '--data', restored)).stderr).to.include(
+      'lacks 1 of the files',
+    );
+    const second = await start({ ...options, replicas: 1, dataDir: restored });
+    await expectStored(second.ann, ...blobs);
+    await untilAllHave(second.ann, 2);
+    const bytes = readFileSync(backup);
+    writeFileSync(backup, bytes.fill(0, bytes.length - 900, bytes.length - 800));
+    expect((await runCommand('verify', backup)).stderr).to.include('is damaged');
+  });
+}

@@ -1,0 +1,97 @@
+import { randomBytes } from 'node:crypto';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { until } from '../../lab/processes/until.js';
+import { connectForCommand } from '../../src/client/connect.js';
+import { createToken, startCluster, uploadFile } from '../../src/index.js';
+import { requestOf } from '../../src/server/files/pieces.js';
+import { storeAt, testEitherStore, urlOf } from './either-store.js';
+import { service } from './photos-service.js';
+import {
+  add,
+  ANN,
+  attach,
+  cleanUp,
+  closedLater,
+  expectSame,
+  expectStored,
+  failureOf,
+  newFolder,
+  photo,
+  start,
+  untilAllHave,
+} from './support.js';
+
+describe("files in members' folders", function () {
+  this.timeout(120_000);
+  afterEach(cleanUp);
+
+  testEitherStore(async () => ({}));
+
+  it('stay on the device until two members have them, and survive damage and a retirement', async () => {
+    const { cluster, url, ann, dataDir } = await start({ replicas: 2 });
+    const [store, blob] = [await storeAt(url), photo()];
+    await attach(ann, blob);
+    await cluster.kill('rm-2');
+    await store.addFile(blob, ...ANN);
+    const unsent = () => store.status.get().files?.unsent[0];
+    await until('the attempt', async () => unsent()?.error !== null);
+    expect(unsent()?.error?.message).to.include('too few members');
+    await cluster.start('rm-2');
+    await until('the upload', async () => unsent() === undefined);
+
+    await cluster.kill('rm-2');
+    const whole = join(dataDir, 'rm-1.files', 'whole');
+    for (const id of readdirSync(whole)) writeFileSync(join(whole, id), randomBytes(blob.size));
+    expect(await failureOf(expectStored(ann, blob))).to.include('no reachable member');
+    await cluster.start('rm-2');
+    await untilAllHave(ann, 1);
+    expect((await ann.status()).members.map(({ files }) => files?.damaged)).to.deep.equal([1, 0]);
+
+    const later = await add(ann);
+    await cluster.kill('rm-1');
+    rmSync(whole, { recursive: true });
+    await cluster.start('rm-1');
+    await cluster.retire('rm-2');
+    await expectStored(ann, blob, later);
+  });
+
+  it('show as awaited until their upload, and leave a device whose scope is refused', async () => {
+    const { cluster, url, ann } = await start({ replicas: 1 });
+    const [storage, blob] = [newFolder(), new Blob(['<svg/>'], { type: 'image/svg+xml' })];
+    const view = (await storeAt(url, storage)).file(await attach(ann, blob), ...ANN);
+    view.subscribe(() => {});
+    await until('the answer', async () => view.get().state === 'awaited');
+    await uploadFile(ann, blob, ...ANN);
+    await until('the download', async () => view.get().state === 'ready');
+    await expectSame(view.get().blob, blob);
+    expect(view.get().blob?.type).to.equal('application/octet-stream');
+    const isCached = (): boolean =>
+      readdirSync(storage, { recursive: true }).join().includes('cached-');
+    expect(isCached()).to.equal(true);
+    await ann.update('bar', { team: 'ann' });
+    await cluster.kill('fe-1');
+    await cluster.start('fe-1');
+    await until('the refusal', async () => view.get().state === 'failed');
+    expect(isCached()).to.equal(false);
+  });
+
+  it("follow the token's user, and are listed only for an operator", async () => {
+    const keyFile = join(newFolder(), 'token.key');
+    writeFileSync(keyFile, randomBytes(32).toString('base64url'), { mode: 0o600 });
+    const [url = ''] = closedLater(
+      await startCluster({ service, replicas: 1, tokenKey: keyFile }),
+    ).frontends;
+    const token = await createToken({ keyFile, user: 'ann' });
+    const [ann, body] = [closedLater(await connectForCommand(url, { token })), photo()];
+    const address = urlOf(url, (await attach(ann, body)).hash);
+    const bearing = (text: string) => ({ headers: { Authorization: `Bearer ${text}` } });
+    expect((await fetch(address, { method: 'PUT', body, ...bearing(token) })).status).to.equal(200);
+    expect((await fetch(address)).status).to.equal(403);
+    expect(
+      (await fetch(address, bearing(await createToken({ keyFile, user: 'eve' })))).status,
+    ).to.equal(403);
+    expect(await failureOf(ann.askFile(requestOf('list', '')))).to.include('role admin');
+  });
+});

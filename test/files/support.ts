@@ -1,0 +1,117 @@
+/** Clusters, photos and an S3 server for the tests of files. */
+
+import { spawn, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { reservePort } from '../../lab/processes/ports.js';
+import { until } from '../../lab/processes/until.js';
+import {
+  type Client,
+  type ClusterOptions,
+  connect,
+  describeFile,
+  downloadFile,
+  type FileReference,
+  type HearsayError,
+  startCluster,
+  uploadFile,
+} from '../../src/index.js';
+import { service } from './photos-service.js';
+
+export const ANN = ['ofTeam', { team: 'ann' }] as const;
+
+const cleanUps: (() => unknown)[] = [];
+
+export function closedLater<Open extends { close(): unknown }>(open: Open): Open {
+  cleanUps.unshift(() => open.close());
+  return open;
+}
+
+export async function cleanUp(): Promise<void> {
+  for (const each of cleanUps.splice(0)) await each();
+}
+
+export function newFolder(): string {
+  const path = mkdtempSync(join(tmpdir(), 'hearsay-files-test-'));
+  closedLater({ close: () => rmSync(path, { recursive: true, force: true, maxRetries: 3 }) });
+  return path;
+}
+
+export const photo = (bytes = 300_000): Blob =>
+  new Blob([randomBytes(bytes)], { type: 'image/jpeg' });
+
+export async function start(options: Partial<ClusterOptions> = {}) {
+  const { dataDir = newFolder() } = options;
+  const cluster = closedLater(await startCluster({ service, dataDir, ...options }));
+  const [url = ''] = cluster.frontends;
+  return { cluster, url, dataDir, ann: closedLater(await connect(url, { user: 'ann' })) };
+}
+
+export async function attach(client: Client, blob: Blob): Promise<FileReference> {
+  const image = await describeFile(blob);
+  await client.update('attach', { team: client.user, id: image.hash, image });
+  return image;
+}
+
+export async function add(ann: Client, blob = photo()): Promise<Blob> {
+  await attach(ann, blob);
+  await uploadFile(ann, blob, ...ANN);
+  return blob;
+}
+
+export async function expectSame(
+  found: Pick<Blob, 'arrayBuffer'> | undefined,
+  blob: Blob,
+): Promise<void> {
+  const bytes = await found?.arrayBuffer();
+  expect(bytes && Buffer.from(bytes).equals(Buffer.from(await blob.arrayBuffer()))).to.equal(true);
+}
+
+export async function expectStored(ann: Client, ...blobs: Blob[]): Promise<void> {
+  for (const blob of blobs)
+    await expectSame(await downloadFile(ann, await describeFile(blob), ...ANN), blob);
+}
+
+export const failureOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'no failure',
+    ({ code, message }: HearsayError) => `${code}: ${message}`,
+  );
+
+export const untilAllHave = (client: Client, count: number): Promise<void> =>
+  until(
+    `all members to have ${count} files`,
+    async () => (await client.status()).members.every(({ files }) => files?.count === count),
+    100,
+  );
+
+export const keysFor = (port: number) => ({
+  AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${port}`,
+  AWS_ACCESS_KEY_ID: 'dummy',
+  AWS_SECRET_ACCESS_KEY: 'dummy-secret',
+  AWS_SESSION_TOKEN: '',
+  AWS_REGION: 'us-east-1',
+});
+
+export const hasRclone = (): boolean => spawnSync('rclone', ['version']).status === 0;
+
+/** Serves `folder` on loopback, and points this process's replicas at it. */
+export async function startS3(folder = newFolder()): Promise<{ readonly fileStore: string }> {
+  const port = await reservePort();
+  mkdirSync(join(folder, 'photos'), { recursive: true });
+  const flags = ['--addr', `127.0.0.1:${port}`, '--auth-key', 'dummy,dummy-secret', '--config', ''];
+  const server = spawn('rclone', ['serve', 's3', folder, ...flags], { stdio: 'ignore' });
+  closedLater({ close: () => server.kill('SIGKILL') });
+  const keys = keysFor(port);
+  Object.assign(process.env, keys);
+  await until('rclone', () =>
+    fetch(keys.AWS_ENDPOINT_URL_S3).then(
+      () => true,
+      () => false,
+    ),
+  );
+  return { fileStore: 's3://photos/app' };
+}
