@@ -1,11 +1,12 @@
 // The page imports this file, so it must contain no secret and no server-only import.
 
-import { defineService, refuse } from 'hearsay';
+import { defineService, file, refuse } from 'hearsay';
 import { withKysely } from 'hearsay/kysely';
 import { z } from 'zod';
 
 const id = z.string().min(1).max(64);
 const title = z.string().min(1).max(200);
+const photo = file({ maxBytes: 20e6, types: ['image/jpeg', 'image/png', 'image/webp'] });
 
 const { tables, schema, kysely, all, get } = withKysely({
   tables: {
@@ -13,6 +14,7 @@ const { tables, schema, kysely, all, get } = withKysely({
       key: { id },
       columns: { title, author: z.string(), added: z.string(), done: z.boolean().default(false) },
     },
+    photos: { key: { task: id }, columns: { photo } },
     stars: {
       key: { task: id, user: z.string() },
       columns: { starred: z.boolean() },
@@ -29,7 +31,12 @@ export const service = defineService({
   schema,
   // Each user's device gets all rows of these tables. Keep private rows in other tables.
   scopes: {
-    everything: { by: [], tables: ['tasks', 'stars'], queries: ['list'], allow: () => true },
+    everything: {
+      by: [],
+      tables: ['tasks', 'photos', 'stars'],
+      queries: ['list'],
+      allow: () => true,
+    },
   },
   queries: {
     list: {
@@ -43,7 +50,8 @@ export const service = defineService({
             .leftJoin('stars', (join) =>
               join.onRef('stars.task', '=', 'tasks.id').on('stars.user', '=', user),
             )
-            .select(['id', 'title', 'author', 'done', 'starred'])
+            .leftJoin('photos', 'photos.task', 'tasks.id')
+            .select(['id', 'title', 'author', 'done', 'starred', 'photo'])
             .orderBy('added'),
         ),
     },
@@ -69,12 +77,19 @@ export const service = defineService({
       args: z.object({ id, starred: z.boolean() }),
       apply: (db, { id, starred }, { user }) => db.put('stars', { task: id, user, starred }),
     },
+    attach: {
+      about: 'Attach a photo to a task',
+      ordering: 'causal',
+      args: z.object({ id, photo }),
+      apply: (db, { id, photo }) => db.put('photos', { task: id, photo }),
+    },
     remove: {
       about: 'Remove a task',
       ordering: 'causal',
       args: z.object({ id }),
       apply(db, { id }) {
         db.remove('tasks', { id });
+        db.remove('photos', { task: id });
         db.removeAll('stars', { task: id });
       },
     },

@@ -185,6 +185,20 @@ describe('the application of `hearsay new --app`', () => {
     await page.getByText('Not saved').waitFor({ state: 'detached' });
   });
 
+  it('attaches a photo, and downloads it after a logout', async () => {
+    const buffer = await page.screenshot();
+    await page
+      .locator('[type=file]')
+      .first()
+      .setInputFiles({ name: 'site.png', mimeType: 'image/png', buffer });
+    const isShown = 'document.querySelector("li img")?.naturalWidth > 0';
+    await page.waitForFunction(isShown);
+    await allSent();
+    await page.getByText('Log out').click();
+    await logIn('ann');
+    await page.waitForFunction(isShown);
+  });
+
   it('reloads a changed service and a changed page, and keeps the data', async () => {
     edit('service.ts', "'title', 'author'", "'title', 'title as author'");
     await page.locator('small', { hasText: 'Milk' }).waitFor();

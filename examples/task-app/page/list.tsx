@@ -1,4 +1,5 @@
 import { type SubmitEvent, useState } from 'react';
+import { Photo } from './photo.tsx';
 import { useQuery, useUpdate } from './store.ts';
 
 export function List() {
@@ -10,13 +11,14 @@ export function List() {
       {isMissing && (
         <li role="alert">The tasks are not on this device. Connect to download them.</li>
       )}
-      {tasks.map(({ id, title, author, done, starred }) => (
+      {tasks.map(({ id, title, author, done, starred, photo }) => (
         <li key={id}>
           <label>
             <input type="checkbox" checked={done} onChange={() => void mark({ id, done: !done })} />
             {title}
           </label>
           <small>{author}</small>
+          <Photo id={id} photo={photo} />
           <button onClick={() => void star({ id, starred: !starred })}>
             {starred ? '★ Starred' : 'Star'}
           </button>

@@ -14,7 +14,7 @@ function save(operation: string, args: object) {
 }
 
 export function Status() {
-  const { connection, pending, failed, error } = useStatus();
+  const { connection, pending, failed, files, error } = useStatus();
   const store = useStore();
   // An edit of a refused task needs that task, so the order matters.
   async function retryAll() {
@@ -22,7 +22,7 @@ export function Status() {
   }
   return (
     <footer>
-      <p role="status">{`${connection}, ${pending.length} pending`}</p>
+      <p role="status">{`${connection}, ${pending.length + (files?.unsent.length ?? 0)} pending`}</p>
       {error && <p role="alert">{error.message}</p>}
       {failed.map(({ id, operation, args, outcome, message }) => (
         <aside key={id}>

@@ -1,5 +1,5 @@
 import { onDeviceWithWasm } from 'hearsay/device';
-import { openStore } from 'hearsay/offline';
+import { openStore, withFiles } from 'hearsay/offline';
 import { createHooks } from 'hearsay/react';
 import sqliteUrl from 'hearsay/sqlite.wasm?url';
 import { service } from '../service.ts';
@@ -11,12 +11,14 @@ async function token(): Promise<string | null> {
   return response.text();
 }
 
-export const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = createHooks((user) =>
-  openStore<typeof service>('/db', {
-    storage: 'task-app',
-    user,
-    token,
-    // The device holds the rows, so queries answer and updates show at once, also without a network.
-    device: onDeviceWithWasm(service, sqliteUrl),
-  }),
+export const { StoreProvider, useQuery, useUpdate, useFile, useStatus, useStore } = createHooks(
+  (user) =>
+    openStore<typeof service>('/db', {
+      storage: 'task-app',
+      user,
+      token,
+      // The device holds the rows, so queries answer and updates show at once, also without a network.
+      device: onDeviceWithWasm(service, sqliteUrl),
+      files: withFiles(),
+    }),
 );
