@@ -1,4 +1,8 @@
-/** A file column, with a plain client that uploads and downloads a file. */
+/**
+ * A file column, with a plain client that uploads and downloads a file.
+ *
+ *     node dist/examples/photos.js
+ */
 
 import {
   connect,
