@@ -378,8 +378,10 @@ export class SessionClient implements ConsoleClient, BackupClient {
   ): Promise<Result> {
     const reply = await this.#driver.link.ask(make, timeoutMs);
     if (reply.kind === 'failed') throw errorOf(reply);
-    if (reply.kind === 'members-changed')
-      return { epoch: reply.epoch, message: reply.message } as Result;
+    if (reply.kind === 'members-changed') {
+      const { epoch, message, revokedKeys } = reply;
+      return { epoch, message, ...(revokedKeys && { revokedKeys }) } as Result;
+    }
     return (reply.kind === 'status-report' ? reply.report : reply) as Result;
   }
 
