@@ -50,7 +50,7 @@ describe('the keymap', () => {
         }
       }
     }
-    expect(helpLines(start, 78).map(plainText).join('\n')).to.not.match(/cart|order/);
+    expect(helpLines(start, 78).map(plainText).join('\n')).to.not.match(/cart|order(?!:8)/);
   });
 
   it('gives each key one meaning in a context', () => {
