@@ -34,6 +34,7 @@ import { LatestProps } from './offline/latest-props.js';
 import { openChecked, StoreHolder } from './offline/store-holder.js';
 import type { FileReference, ScopeKey } from './base/file-reference.js';
 import type { FileState } from './files/api.js';
+import { watchFile } from './files/of-store.js';
 
 export interface ProviderProps {
   /** The store's user. Without a user, the provider opens no store. */
@@ -77,17 +78,20 @@ export interface Hooks<Known extends Operations, Props = unknown> {
     ...given: Queueable<Known['updates'][Name]['args']>
   ) => Promise<UpdateId<Known['updates'][Name]['result']>>;
 
+  readonly useStatus: () => Status<Known>;
+
+  /** Returns the store, for `outcome`, `withdraw`, `retry`, `dismiss` and `erase`. Null until the store is open. */
+  readonly useStore: () => Store<Known> | null;
+}
+
+/** Apart from `Hooks`, which programs may implement themselves. */
+interface FileHooks {
   /** Loads a file that a row of this scope names. The store needs the option `files`. */
   readonly useFile: (
     file: FileReference | null | undefined,
     scope: string,
     key: ScopeKey,
   ) => FileState;
-
-  readonly useStatus: () => Status<Known>;
-
-  /** Returns the store, for `outcome`, `withdraw`, `retry`, `dismiss` and `erase`. Null until the store is open. */
-  readonly useStore: () => Store<Known> | null;
 }
 
 type Args = Readonly<Record<string, unknown>>;
@@ -127,7 +131,7 @@ const nothing = (): null => null;
  */
 export function createHooks<Known extends Operations, Props = unknown>(
   open: (user: string, props: Props) => Promise<Store<Known>>,
-): Hooks<Known, Props> {
+): Hooks<Known, Props> & FileHooks {
   if (typeof open !== 'function') {
     const message = 'createHooks takes a function, as in createHooks((user) => openStore(…))';
     throw new HearsayError('INVALID', message);
@@ -195,7 +199,9 @@ export function createHooks<Known extends Operations, Props = unknown>(
     const store = useStore();
     const { subscribe, get } = useMemo(
       () =>
-        file ? (store?.file(file, scope, key) ?? withoutBytes('loading')) : withoutBytes('none'),
+        file && store
+          ? watchFile(store, file, scope, key)
+          : withoutBytes(file ? 'loading' : 'none'),
       [store, JSON.stringify([file?.hash, file?.type, scope, key])],
     );
     return useSyncExternalStore(subscribe, get, get);
@@ -219,7 +225,7 @@ export function createHooks<Known extends Operations, Props = unknown>(
   }
 
   const hooks: unknown = { StoreProvider, useQuery, useUpdate, useFile, useStatus, useStore };
-  return hooks as Hooks<Known, Props>;
+  return hooks as Hooks<Known, Props> & FileHooks;
 }
 
 /** Returns null during hydration, as on the server, even if the store is already open. */

@@ -92,7 +92,7 @@ export class StoreFiles {
 
   async add(blob: Blob, scope: string, key: ScopeKey): Promise<FileReference> {
     const file = await describeFile(blob);
-    if (this.#isClosed) throw new HearsayError('UNAVAILABLE', 'the store is closed: open it again');
+    this.#expectOpen();
     await this.#held.add(
       scopedFile({ file, scope, key }),
       blob,
@@ -111,6 +111,7 @@ export class StoreFiles {
   }
 
   discard(given: ScopedFile): Promise<void> {
+    this.#expectOpen();
     const name = nameOf(scopedFile(given));
     return this.#held.delete((each) => each.name === name);
   }
@@ -146,6 +147,10 @@ export class StoreFiles {
     } finally {
       await this.#held.close();
     }
+  }
+
+  #expectOpen(): void {
+    if (this.#isClosed) throw new HearsayError('UNAVAILABLE', 'the store is closed: open it again');
   }
 
   #onChange(): void {

@@ -6,8 +6,7 @@ import type { ErrorCode, HearsayError, ArgumentIssue } from '../base/errors.js';
 import type { ConnectInput, Given, Queries, Updates } from '../client/api.js';
 import type { ReconnectOptions } from '../client/api.js';
 import type { Service, TypedService } from '../engine/contract/define.js';
-import type { FileReference, ScopeKey } from '../base/file-reference.js';
-import type { FilesStatus, FileState, WithFiles } from '../files/api.js';
+import type { FilesStatus, WithFiles } from '../files/api.js';
 
 type Args = Readonly<Record<string, unknown>>;
 
@@ -232,18 +231,6 @@ export interface Store<Known extends Operations = AnyOperations> {
     operation: Name,
     ...given: Given<Known['updates'][Name]['args'], QueueOptions>
   ): Promise<UpdateId<Known['updates'][Name]['result']>>;
-
-  /**
-   * Stores a file on the device, and resolves with its reference for an update. The store sends the bytes once a row of
-   * this scope names them. Rejects with HearsayError TOO_LARGE if the device is full.
-   */
-  addFile(blob: Blob, scope: string, key: ScopeKey): Promise<FileReference>;
-
-  /** Returns a file that a row of this scope names. The store loads the file while it has a subscriber. */
-  file(file: FileReference, scope: string, key: ScopeKey): Readable<FileState>;
-
-  /** Deletes an unsent or unattached file from the device. */
-  discardFile(file: FileReference, scope: string, key: ScopeKey): Promise<void>;
 
   /** Resolves when the update is no longer pending, whichever tab has sent it. Rejects if the store closes first. */
   outcome<Result>(id: UpdateId<Result>): Promise<Outcome<Result>>;

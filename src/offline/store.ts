@@ -54,8 +54,6 @@ import { Watches } from './watches.js';
 import { digestOf } from '../base/digest.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { successorOf } from './log/replacements.js';
-import type { FileReference, ScopeKey } from '../base/file-reference.js';
-import type { FileState } from '../files/api.js';
 import type { FilesHost, StoreFiles } from '../files/store-files.js';
 
 /** A tab reads the log this often, because another tab may die before it has announced an entry. */
@@ -223,23 +221,9 @@ export class OfflineStore implements Store {
       void (await Promise.allSettled([files.erase(), this.#rows?.makeRoom()]));
   }
 
-  async addFile(blob: Blob, scope: string, key: ScopeKey): Promise<FileReference> {
-    this.#expectOpen();
-    return this.#neededFiles.add(blob, scope, key);
-  }
-
-  file(file: FileReference, scope: string, key: ScopeKey): Readable<FileState> {
-    return this.#neededFiles.watch({ file, scope, key });
-  }
-
-  async discardFile(file: FileReference, scope: string, key: ScopeKey): Promise<void> {
-    this.#expectOpen();
-    return this.#neededFiles.discard({ file, scope, key });
-  }
-
-  get #neededFiles(): StoreFiles {
-    if (this.#files !== undefined) return this.#files;
-    throw new HearsayError('INVALID', 'this store has no files: open it with files: withFiles()');
+  /** For `addFile` and its siblings. */
+  get files(): StoreFiles | undefined {
+    return this.#files;
   }
 
   query(operation: string, given: Arguments = {}): Readable<QueryState> {

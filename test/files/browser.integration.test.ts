@@ -27,19 +27,19 @@ import {
 const PHOTOS = Number(process.env['PHOTOS'] ?? 6);
 const PATIENCE_MS = 150_000 + 3000 * PHOTOS;
 
-const SCRIPT = `import { openStore, withFiles } from '../../src/offline-browser.js';
+const SCRIPT = `import { addFile, openStore, watchFile, withFiles } from '../../src/offline-browser.js';
 const scope = ['ofTeam', { team: 'ann' }];
 window.begin = async (url) => void (window.store = await openStore(url, { storage: 'photos', user: 'ann', files: withFiles() }));
 window.unsent = () => store.status.get().files.unsent;
 window.take = async (id) => {
   const parts = Array.from({ length: 50 }, () => crypto.getRandomValues(new Uint8Array(60000)));
-  const image = await store.addFile(new Blob(parts, { type: 'image/jpeg' }), ...scope);
+  const image = await addFile(store, new Blob(parts, { type: 'image/jpeg' }), ...scope);
   await store.update('attach', { team: 'ann', id, image });
   return image;
 };
 window.when = async (image, test, use = () => {}) => {
   let stop;
-  const result = await use(await new Promise((resolve) => (stop = store.file(image, ...scope).subscribe((state) => test(state) && resolve(state)))));
+  const result = await use(await new Promise((resolve) => (stop = watchFile(store, image, ...scope).subscribe((state) => test(state) && resolve(state)))));
   stop();
   return result;
 };

@@ -11,7 +11,7 @@ import {
   downloadFile,
   uploadFile,
 } from '../../src/index.js';
-import { openStore, withFiles } from '../../src/offline-node.js';
+import { addFile, openStore, watchFile, withFiles } from '../../src/offline-node.js';
 import { runCommand } from '../tools/cli/run-command.js';
 import {
   add,
@@ -87,13 +87,13 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
       await offline.update('attach', {
         team: 'ann',
         id: `${blob.size}`,
-        image: await offline.addFile(blob, ...ANN),
+        image: await addFile(offline, blob, ...ANN),
       });
-    await offline.addFile(photo(9), ...ANN);
+    await addFile(offline, photo(9), ...ANN);
     await offline.erase();
     const store = await storeAt(url, storage);
     expect(store.status.get().files?.unsent).to.have.length(3);
-    const view = store.file(await describeFile(small), ...ANN);
+    const view = watchFile(store, await describeFile(small), ...ANN);
     view.subscribe(() => {});
     await until('the photo', async () => view.get().state === 'unsent');
     await expectSame(view.get().blob, small);

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { addFile, discardFile, watchFile } from '../../src/offline-node.js';
 import { until } from '../../lab/processes/until.js';
 import { connectForCommand } from '../../src/client/connect.js';
 import { createToken, startCluster, uploadFile } from '../../src/index.js';
@@ -29,12 +30,20 @@ describe("files in members' folders", function () {
 
   testEitherStore(async () => ({}));
 
+  it('can be discarded while no row names them', async () => {
+    const store = await storeAt((await start({ replicas: 1 })).url);
+    const kept = await addFile(store, photo(9), ...ANN);
+    await discardFile(store, await addFile(store, photo(10), ...ANN), ...ANN);
+    const { unsent = [], unattached = [] } = store.status.get().files ?? {};
+    expect([...unsent, ...unattached].map(({ file }) => file)).to.deep.equal([kept]);
+  });
+
   it('stay on the device until two members have them, and survive damage and a retirement', async () => {
     const { cluster, url, ann, dataDir } = await start({ replicas: 2 });
     const [store, blob] = [await storeAt(url), photo()];
     await attach(ann, blob);
     await cluster.kill('rm-2');
-    await store.addFile(blob, ...ANN);
+    await addFile(store, blob, ...ANN);
     const unsent = () => store.status.get().files?.unsent[0];
     await until('the attempt', async () => unsent()?.error !== null);
     expect(unsent()?.error?.message).to.include('too few members');
@@ -60,7 +69,7 @@ describe("files in members' folders", function () {
   it('show as awaited until their upload, and leave a device whose scope is refused', async () => {
     const { cluster, url, ann } = await start({ replicas: 1 });
     const [storage, blob] = [newFolder(), new Blob(['<svg/>'], { type: 'image/svg+xml' })];
-    const view = (await storeAt(url, storage)).file(await attach(ann, blob), ...ANN);
+    const view = watchFile(await storeAt(url, storage), await attach(ann, blob), ...ANN);
     view.subscribe(() => {});
     await until('the answer', async () => view.get().state === 'awaited');
     await uploadFile(ann, blob, ...ANN);

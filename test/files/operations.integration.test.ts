@@ -2,6 +2,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { addFile } from '../../src/offline-node.js';
 import { z } from 'zod';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
@@ -69,7 +70,7 @@ describe('operating a cluster with files', function () {
     const id = await store.update('attach', {
       team: 'ann',
       id: 'a',
-      image: await store.addFile(blob, ...ANN),
+      image: await addFile(store, blob, ...ANN),
     });
     await sent();
     await Promise.all([store.close(), cluster.close()]);
@@ -121,7 +122,7 @@ describe('operating a cluster with files', function () {
       await store.update('attach', {
         team: 'ann',
         id: 'a',
-        image: await store.addFile(taken, ...ANN),
+        image: await addFile(store, taken, ...ANN),
       }),
     );
     const unsent = () => store.status.get().files?.unsent[0];

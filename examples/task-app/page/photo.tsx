@@ -1,4 +1,5 @@
 import type { FileReference } from 'hearsay';
+import { addFile } from 'hearsay/offline';
 import { useRef, useState } from 'react';
 import { useFile, useStore } from './store.ts';
 
@@ -11,7 +12,7 @@ export function Photo({ id, photo }: { id: string; photo: FileReference | null }
     if (store === null || chosen === undefined) return;
     setFailure(null);
     // The device keeps the bytes until the cluster has them, so this works without a network.
-    await store.update('attach', { id, photo: await store.addFile(chosen, 'everything', {}) });
+    await store.update('attach', { id, photo: await addFile(store, chosen, 'everything', {}) });
   }
   return (
     <>

@@ -4,7 +4,7 @@ import { LIMITS } from '../../../src/base/limits.js';
 import type { Api } from '../../../src/server/http/api.js';
 import type { HttpAnswer, HttpRequest } from '../../../src/platform/ports/transport.js';
 
-export interface Asked extends Partial<Omit<HttpRequest, 'headers'>> {
+export interface Asked extends Partial<Omit<HttpRequest, 'headers' | 'body'>> {
   readonly headers?: Readonly<Record<string, string>>;
   /** The body; what is no text and no bytes is sent as JSON. */
   readonly body?: unknown;

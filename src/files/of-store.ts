@@ -1,0 +1,46 @@
+/** Adds, watches and discards a store's files. These are no methods, because programs implement `Store` themselves. */
+
+import { HearsayError } from '../base/errors.js';
+import type { FileReference, ScopeKey } from '../base/file-reference.js';
+import type { Operations, Readable, Store } from '../offline/api.js';
+import type { FileState } from './api.js';
+import type { StoreFiles } from './store-files.js';
+
+/**
+ * Stores a file on the device, and resolves with its reference for an update. The store sends the bytes once a row of
+ * this scope names them. Rejects with HearsayError TOO_LARGE if the device is full.
+ */
+export async function addFile<Known extends Operations>(
+  store: Store<Known>,
+  blob: Blob,
+  scope: string,
+  key: ScopeKey,
+): Promise<FileReference> {
+  return filesOf(store).add(blob, scope, key);
+}
+
+/** Returns a file that a row of this scope names. The store loads the file while it has a subscriber. */
+export function watchFile<Known extends Operations>(
+  store: Store<Known>,
+  file: FileReference,
+  scope: string,
+  key: ScopeKey,
+): Readable<FileState> {
+  return filesOf(store).watch({ file, scope, key });
+}
+
+/** Deletes an unsent or unattached file from the device. */
+export async function discardFile<Known extends Operations>(
+  store: Store<Known>,
+  file: FileReference,
+  scope: string,
+  key: ScopeKey,
+): Promise<void> {
+  return filesOf(store).discard({ file, scope, key });
+}
+
+function filesOf(store: object): StoreFiles {
+  const { files } = store as { readonly files?: StoreFiles };
+  if (files !== undefined) return files;
+  throw new HearsayError('INVALID', 'this store has no files: open it with files: withFiles()');
+}
