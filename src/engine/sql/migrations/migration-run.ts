@@ -8,6 +8,7 @@ import { isMerged, MergedMigration, onlyRenameOrDrop } from '../../merged/migrat
 import { MERGED_MARK } from '../../merged/table.js';
 import type { MergedTables } from '../../merged/tables.js';
 import { quotedTextIn } from '../mistakes.js';
+import { PROGRESS_NOTE } from './forced/progress.js';
 import { quoted, type ServiceTables, type TableFilter } from '../schema.js';
 import {
   catalogOf,
@@ -67,7 +68,7 @@ export class MigrationRun {
     this.#dropTemporaryTables();
     if (!isLast) return;
     const view = viewsIn(this.#db).find(
-      (name) => !REPLICAS_TABLE.test(name) && !this.#replicasViews.includes(name),
+      (name) => name !== PROGRESS_NOTE && !this.#replicasViews.includes(name),
     );
     assert(
       view === undefined,

@@ -4,7 +4,7 @@ import type { Database, StateDatabase } from '../../../../platform/ports/databas
 import { readNote, writeNote } from '../../schema-notes.js';
 import type { MigrationStatement } from '../../../../wire/forced-migration.js';
 
-const NOTE = 'hearsay_forced_tables';
+export const PROGRESS_NOTE = 'hearsay_forced_tables';
 
 export interface ForcedProgress {
   /** The first version of edition 3. */
@@ -20,10 +20,10 @@ export interface ForcedProgress {
 
 /** Returns null for data of an earlier edition. */
 export const progressIn = (db: Database): ForcedProgress | null =>
-  readNote(db, NOTE) as ForcedProgress | null;
+  readNote(db, PROGRESS_NOTE) as ForcedProgress | null;
 
 export const noteProgress = (db: StateDatabase, progress: ForcedProgress): void =>
-  writeNote(db, NOTE, progress);
+  writeNote(db, PROGRESS_NOTE, progress);
 
 export const namesIn = ({ tables }: ForcedProgress): Set<string> =>
   new Set(tables.map((table) => table.toLowerCase()));
