@@ -118,7 +118,7 @@ export const LIMITS = {
   keySuccessions: 100,
   /** Default size of the change feed's history. Beyond: the oldest is dropped. */
   historyBytes: 1024 * 1024 * 1024,
-  /** The highest `maxBytes` of a file column. */
+  /** The highest size limit of a file column. */
   fileBytes: 2 * 1024 * 1024 * 1024,
   /** All files, unless `--file-quota` is given. Beyond: REFUSED, and devices keep their files. */
   fileQuotaBytes: 64 * 1024 * 1024 * 1024,
