@@ -19,6 +19,8 @@ export interface DeviceEdition {
   guardOf(tab: GuardedTab): TabGuard;
   /** Whether the cluster's answer may show in place of a run that has read dropped names. */
   canStandIn(answer: unknown, run: OwnRun, gaps: readonly Gap[]): boolean;
+  /** Whether a renamed name is translated although the other version uses it again. */
+  readonly translatesReused: boolean;
 }
 
 /** Chooses the time, the random numbers and the defaults with which one operation runs on a device. */

@@ -88,14 +88,16 @@ export class Group {
     );
   }
 
-  readingOf(layouts: ScopeLayouts): Reading {
+  readingOf(layouts: ScopeLayouts, translatesReused: boolean): Reading {
     const pairs = this.scopes.map(({ name, layout }) => [layout, layouts[name] ?? layout] as const);
     const all = pairs.flatMap((pair) => translationOf(...pair) ?? []);
     const moved = pairs.flatMap((pair) => gapsIn(...pair));
     if (all.length < pairs.length) return { gaps: moved, moved, renames: null };
     const renames = Object.fromEntries(all.flatMap((each) => Object.entries(each.renames)));
     const isNeeded = all.some((each) => each.isNeeded);
-    return { gaps: all.flatMap(({ gaps }) => gaps), moved, renames: isNeeded ? renames : null };
+    const gaps = all.flatMap((each) => each.gaps);
+    if (!translatesReused) gaps.push(...moved.filter(({ cause }) => cause === 'reused'));
+    return { gaps, moved, renames: isNeeded ? renames : null };
   }
 
   /** Whether a later version has other tables or columns in these scopes. */

@@ -278,7 +278,7 @@ export class HeldScope {
     const known = this.#basis?.answer;
     if (known?.position !== answer.position || known.ahead.length !== answer.ahead.length) {
       this.#basis = new Basis(answer, era, this.#device, this.#group);
-      this.reading = this.#group.readingOf(layouts);
+      this.reading = this.#group.readingOf(layouts, this.#device.service.edition.translatesReused);
       this.isBehind = this.#group.isBehind(layouts);
     }
     const copy = copies.shown as Copy;

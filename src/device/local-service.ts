@@ -68,7 +68,9 @@ export class LocalService {
     if (definition === undefined) throw noScopes();
     this.#definition = definition;
     this.#isEdition3 = (definition.edition ?? 1) >= 3;
-    this.edition = this.#isEdition3 ? { ...GUESSES, canStandIn: () => false } : GUESSES;
+    this.edition = this.#isEdition3
+      ? { ...GUESSES, canStandIn: () => false, translatesReused: true }
+      : GUESSES;
     try {
       this.#tables = mergedTablesOf(definition.tables ?? {}, {});
       this.#scopes = scopesOf(definition, this.#tables);

@@ -356,6 +356,7 @@ class History {
     if (error?.code === 'VERSION') this.counts.hidden++;
     const lasting = this.#tablesAt(VERSIONS - 1).find(({ id }) => id === table.id)?.columns;
     const isKept =
+      this.#edition === 3 &&
       table.id === 'first' &&
       lasting &&
       read.every(({ id }) => lasting.some((each) => each.id === id));

@@ -25,9 +25,9 @@ interface Release {
 }
 
 /** Without a release, returns version 1. */
-const todoOf = (release?: Release): Service =>
+const todoOf = (release?: Release, edition: 2 | 3 = 2): Service =>
   defineService({
-    ...{ name: 'todo', edition: 2, version: release?.isThird ? 3 : release ? 2 : 1 },
+    ...{ name: 'todo', edition, version: release?.isThird ? 3 : release ? 2 : 1 },
     migrations: release ? { 2: release.migration ?? '', ...(release.isThird && { 3: '' }) } : {},
     tables: { tasks: TASKS, tags: { key }, unlisted: { key }, ...release?.tables },
     scopes: {
@@ -203,13 +203,14 @@ describe('the rows on a device, after a release', function () {
   };
   for (const [form, titleLength] of Object.entries({ steps: 1, 'an image': 10_000 }))
     for (const [what, release] of Object.entries(CHANGES))
-      it(`serve both pages before and after the rename of ${what}, from ${form}`, () =>
-        play(async (rows) => {
-          const next = todoOf(release);
+      it(`serve both pages before and after the rename of ${what}, from ${form}`, () => {
+        const edition = release.isThird ? 3 : 2;
+        const [first, next] = [todoOf(undefined, edition), todoOf(release, edition)];
+        return RowScene.playIn({ service: first }, async (rows) => {
           await fill(rows, titleLength);
           await visit(rows, {});
           const [before, early] = [await rows.query('all'), await offline(rows, next)];
-          const { store, watch } = await rows.open({ service: FIRST });
+          const { store, watch } = await rows.open({ service: first });
           const shown = watch('all');
           await rows.answered(shown);
           const answered = shown.length;
@@ -223,9 +224,19 @@ describe('the rows on a device, after a release', function () {
             asText(state.value).includes('"title":"later"'),
           );
           await store.close();
-          expect(await offline(rows, FIRST)).to.deep.equal(value);
+          expect(await offline(rows, first)).to.deep.equal(value);
           expect(await offline(rows, next)).to.deep.equal(await rows.query('all'));
-        }));
+        });
+      });
+
+  it('fail a query of edition 2 that reads a name which is used again', () =>
+    play(async (rows) => {
+      await fill(rows, 1);
+      await rows.release(todoOf(CHANGES['a column whose name is used again']));
+      const shown = (await rows.open({ service: FIRST })).watch('all');
+      const state = await rows.becomes(shown, 'an error', ({ error }) => error?.code === 'VERSION');
+      expect(state.value).to.equal(undefined);
+    }));
 
   /** Version 2 renames the table, its key and its counter. */
   function tallyOf(version: number): Service {

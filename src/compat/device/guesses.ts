@@ -12,4 +12,6 @@ export const GUESSES: DeviceEdition = {
   inputsOf: (update) => new GuessedUpdate(update),
   guardOf: (tab) => new NewRowGuard(tab),
   canStandIn,
+  // Programs rely on the error VERSION.
+  translatesReused: false,
 };
