@@ -34,9 +34,6 @@ export const REPLAY_MARGIN = 8;
 /** A larger batch saves little, and would delay the requests behind it. */
 const DEFERRED_UPDATES = 64;
 
-const runsServiceCode = (work: Work): boolean =>
-  work.kind === 'apply' ? work.body.writes === undefined : work.kind !== 'send';
-
 export interface WorkQueueInit {
   readonly state: ReplicaState;
   readonly service: Pick<ServiceState, 'apply' | 'execute' | 'fail' | 'failed' | 'onWritten'>;
@@ -132,11 +129,8 @@ export class WorkQueue {
     this.#deferral = null;
     this.#isRunning = true;
     try {
-      const { supervisor } = this.#init;
-      for (let work = this.#nextWork(); work !== null; work = this.#nextWork()) {
-        const overrun = runsServiceCode(work)
-          ? supervisor.run(() => this.#runBatch(true), onEnded)
-          : supervisor.runUnwatched(() => this.#runBatch(false));
+      while (this.#nextWork() !== null) {
+        const overrun = this.#init.supervisor.run(() => this.#runBatch(), onEnded);
         if (overrun !== null) this.#onOverrun(overrun);
       }
     } finally {
@@ -173,11 +167,9 @@ export class WorkQueue {
     return this.#queue[this.#next] ?? this.#forced;
   }
 
-  /** Without the watchdog, the batch ends before the first work that runs service code. */
-  #runBatch(isWatched: boolean): void {
+  #runBatch(): void {
     const { scheduler, supervisor, queries, acknowledge, forget } = this.#init;
     for (let work = this.#nextWork(); work !== null; work = this.#nextWork()) {
-      if (!isWatched && runsServiceCode(work)) return;
       if (work.kind === 'apply' || work.kind === 'execute') {
         this.#write(work, scheduler.monotonicMs());
         continue;
