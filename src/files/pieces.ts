@@ -124,7 +124,7 @@ export async function receiveFile(
     );
     if (outcome === 'missing' || outcome === 'unnamed') return outcome;
     if (outcome === 'busy') continue;
-    pieces.push(new Blob([content]));
+    pieces.push(new Blob([content as Uint8Array<ArrayBuffer>]));
     offset += content.length;
     onProgress(bytes === 0 ? 1 : offset / bytes);
     if (offset >= bytes || content.length < length) break;
