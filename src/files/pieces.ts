@@ -124,7 +124,7 @@ export async function receiveFile(
     );
     if (outcome === 'missing' || outcome === 'unnamed') return outcome;
     if (outcome === 'busy') continue;
-    pieces.push(new Blob([content as Uint8Array<ArrayBuffer>]));
+    pieces.push(new Blob([new Uint8Array(content)]));
     offset += content.length;
     onProgress(bytes === 0 ? 1 : offset / bytes);
     if (offset >= bytes || content.length < length) break;

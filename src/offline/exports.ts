@@ -26,4 +26,3 @@ export type {
 } from './api.js';
 export type { FileReference, ScopeKey } from '../base/file-reference.js';
 export type { FilesStatus, FileState, ScopedFile, WithFiles } from '../files/api.js';
-export { addFile, discardFile, watchFile } from '../files/of-store.js';
