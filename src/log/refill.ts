@@ -26,6 +26,9 @@ import {
 
 const RESTORED = 'restored';
 
+/** Every branch that can refill runs this cluster version. */
+const OLDEST_REFILL_VERSION = 6;
+
 /** The absence that stands for the branches which joined after the backup. The horizon has stood still while it lasts. */
 export const OTHER_BRANCHES = memberIdOf('other-branches' as Name, RESTORED);
 
@@ -94,5 +97,8 @@ export function refilled(
 ): KeptMembership {
   const others = { id: OTHER_BRANCHES, untilMs: Math.floor(wallMs) + LIMITS.refillMs };
   const absent = [...(after.configuration.absent ?? []), others];
-  return { ...after, configuration: { ...first.configuration, absent } };
+  // The branches may run nothing newer than the backup's version.
+  const wanted = Math.max(after.configuration.version, OLDEST_REFILL_VERSION);
+  const version = Math.min(first.configuration.version, wanted);
+  return { ...after, configuration: { ...first.configuration, version, absent } };
 }

@@ -350,6 +350,8 @@ function addressOf({ self, peers }: MembersState, { name, id }: Member): string 
 
 /** The cluster version rises once all members and branches can run the next one (rules I, K8). */
 function upgraded(state: MembersState): Configuration | null {
+  // A branch that has yet to refill this cluster may run an earlier release.
+  if (isRefilling(state.membership)) return null;
   const { version, members, branches } = state.membership.configuration;
   // Branches need not be connected, so the driver reports what they ran last.
   let highest = branches === undefined ? state.self.versions[1] : state.proposals.commonVersion;
