@@ -14,7 +14,7 @@ import {
 import type { Sent } from '../../offline/sending/update-judge.js';
 import { type Row, RowIndex } from './row-index.js';
 
-/** An index begins anew once it has twice the store's updates, and this many more. */
+/** An index is rebuilt once it has twice the store's updates, and this many more. */
 const SPARE_UPDATES = 16;
 
 /** A failed update has no number. */

@@ -15,7 +15,7 @@ import { QueueCursor } from '../../offline/log/queue-cursor.js';
 import type { TabGuard } from '../edition.js';
 import { LIMITS } from '../../base/limits.js';
 
-/** The list begins anew once it is this much longer than the queue, because it keeps done and replaced updates. */
+/** The list is rebuilt once it is this much longer than the queue, because it keeps done and replaced updates. */
 const SLACK = 1.25;
 
 interface Queued {
