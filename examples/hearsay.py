@@ -86,16 +86,16 @@ class Client:
             try:
                 return self._send(method, address, body, headers, patience + 0.5)
             except HearsayError as error:
-                trouble = error
+                problem = error
                 is_final = error.code not in PASSING
             except (OSError, http.client.HTTPException) as error:
                 words = f"{self._frontends[0]} does not answer: {error or type(error).__name__}"
-                trouble = HearsayError("UNAVAILABLE", words, isinstance(error, ConnectionRefusedError))
+                problem = HearsayError("UNAVAILABLE", words, isinstance(error, ConnectionRefusedError))
                 is_final = False
             # An earlier attempt may have taken effect.
-            definite = trouble.definite = trouble.definite and definite
+            definite = problem.definite = problem.definite and definite
             if is_final or time.monotonic() + pause >= deadline:
-                raise trouble
+                raise problem
             self._move_on()
             time.sleep(pause * random.uniform(0.5, 1))
             pause = min(2 * pause, 1)

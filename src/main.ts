@@ -11,7 +11,7 @@ import { expectUtf8, runCommandLine } from './tools/cli/command-line.js';
 import { COMMANDS } from './tools/commands/index.js';
 import { errorText, exitStatusOf } from './tools/cli/errors.js';
 import { manifest } from './tools/cli/package.js';
-import { troubleAt } from './tools/cli/ports.js';
+import { problemAt } from './tools/cli/ports.js';
 import { END_SIGNALS, outlivesTerminal, type Surroundings } from './tools/cli/surroundings.js';
 import { wordsToRun } from './tools/reload/standby.js';
 import { RealScheduler, SystemRandom } from './platform/runtime/system.js';
@@ -39,7 +39,7 @@ const surroundings: Surroundings = {
     const { runningClusters } = await import('./tools/cli/running-clusters.js');
     return runningClusters();
   },
-  troubleAt,
+  problemAt,
   async openTerminal(client, onQuit) {
     if (!process.stdin.isTTY || !process.stdout.isTTY) return null;
     const { hasTerminal, runTerminal } = await import('./tools/terminal/main.js');

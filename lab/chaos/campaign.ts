@@ -284,13 +284,13 @@ export class Campaign {
   async #rest(when: string): Promise<number> {
     const { entrance } = this.#cluster;
     const { signal } = this.#init;
-    const { trouble, tookMs, hashes, lastView } = await untilAtRest(entrance, REST_MS, signal);
+    const { problem, tookMs, hashes, lastView } = await untilAtRest(entrance, REST_MS, signal);
     this.#hashes = hashes;
     this.#lastView = lastView;
-    if (trouble === null) return tookMs;
-    const problem = `no rest ${when}, not in ${REST_MS} ms: ${trouble}`;
-    this.#init.onProblem(problem);
-    throw new Error(problem);
+    if (problem === null) return tookMs;
+    const message = `no rest ${when}, not in ${REST_MS} ms: ${problem}`;
+    this.#init.onProblem(message);
+    throw new Error(message);
   }
 
   async #pause(ms: number): Promise<void> {

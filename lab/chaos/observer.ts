@@ -71,7 +71,7 @@ export async function isCaughtUp(entrance: Entrance): Promise<boolean> {
 
 export interface Rest {
   /** What was still wrong when the time was up, in words, or null. */
-  readonly trouble: string | null;
+  readonly problem: string | null;
   readonly tookMs: number;
   /** State hashes by replica. */
   readonly hashes: Readonly<Record<string, string>>;
@@ -92,12 +92,12 @@ export async function untilAtRest(
   try {
     for (;;) {
       const members = await observer.members({ hash: true });
-      const trouble = members === null ? 'no front end answers' : unrest(members);
+      const problem = members === null ? 'no front end answers' : unrest(members);
       const tookMs = performance.now() - beganMs;
-      if (trouble === null || tookMs >= mostMs) {
+      if (problem === null || tookMs >= mostMs) {
         const hashes: Record<string, string> = {};
         for (const { name, stateHash } of members ?? []) hashes[name] = stateHash ?? 'unknown';
-        return { trouble, tookMs, hashes, lastView: lastViewOf(members ?? []) };
+        return { problem, tookMs, hashes, lastView: lastViewOf(members ?? []) };
       }
       await sleep(LOOK_EVERY_MS, undefined, { signal });
     }
@@ -117,8 +117,8 @@ export async function untilMembers(
   try {
     for (;;) {
       const members = await observer.members({ hash: false });
-      const trouble = members === null ? 'no front end answers' : unsettled(members, names);
-      if (trouble === null || performance.now() >= endMs) return trouble;
+      const problem = members === null ? 'no front end answers' : unsettled(members, names);
+      if (problem === null || performance.now() >= endMs) return problem;
       await sleep(SETTLE_LOOK_MS);
     }
   } finally {

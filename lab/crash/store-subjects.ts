@@ -41,10 +41,10 @@ async function releasedFolder(root: string): Promise<Image> {
 
 async function readTill(stage: Stage) {
   const reading = await stage.askTill({ kind: 'read' });
-  if (reading.troubles.length === 0) return reading;
+  if (reading.problems.length === 0) return reading;
   // A store must report a failed write of its rows. That ends a workload, as the exit of a replica does.
-  const isFailedWrite = reading.troubles.every((text) => text.includes('cannot keep its rows'));
-  throw new (isFailedWrite ? Stopped : Error)(`the store reports ${reading.troubles.join(', ')}`);
+  const isFailedWrite = reading.problems.every((text) => text.includes('cannot keep its rows'));
+  throw new (isFailedWrite ? Stopped : Error)(`the store reports ${reading.problems.join(', ')}`);
 }
 
 const close = (stage: Stage) => stage.askTill({ kind: 'close' });

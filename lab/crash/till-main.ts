@@ -17,7 +17,7 @@ export type TillRequest =
 export interface TillReading {
   /** The `id` of each pending update. */
   readonly pending: readonly string[];
-  readonly troubles: readonly string[];
+  readonly problems: readonly string[];
   /** The answer of the local query, once it is current. */
   readonly sales: unknown;
 }
@@ -48,7 +48,7 @@ async function obey(request: TillRequest): Promise<TillReading | null> {
     const { pending, failed, lost = [], error } = store.status.get();
     return {
       pending: pending.map(({ args }) => String((args as { id: unknown }).id)),
-      troubles: [...failed, ...lost, ...(error ? [error.message] : [])].map((each) =>
+      problems: [...failed, ...lost, ...(error ? [error.message] : [])].map((each) =>
         JSON.stringify(each).slice(0, 300),
       ),
       sales: sales?.get().value,

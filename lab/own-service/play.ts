@@ -158,11 +158,11 @@ class Run {
     await Promise.all([nemesis.strikeUntil(isOver), ...people.map((person) => person.play())]);
     await scene.mendAll(null);
     const whole = { isWhole: true };
-    const { trouble } = await converge(world, world.replicas, whole);
+    const { problem } = await converge(world, world.replicas, whole);
     const [wrong] = [
       ...world.halted,
       ...world.brokenRules(),
-      ...(trouble === null ? [] : [trouble]),
+      ...(problem === null ? [] : [problem]),
     ];
     if (wrong === undefined) return;
     throw new Error(

@@ -28,7 +28,7 @@ export class Player {
   answer: Answer | null;
   isPlaying = false;
   showsHeartbeats = false;
-  trouble: string | null = null;
+  problem: string | null = null;
   readonly #drawVariant: () => number;
 
   constructor(fragment: string, drawVariant: () => number = () => 1) {
@@ -100,25 +100,25 @@ export class Player {
 
   /** Keeps the seed, unless it was an exercise's variant. */
   begin(situation: Situation, seed = this.posed === null ? this.timeline.plan.seed : 1): void {
-    this.trouble = null;
+    this.problem = null;
     this.#show(startOf(situation, seed));
   }
 
   beginExercise(exercise: Exercise): void {
-    this.trouble = null;
+    this.problem = null;
     this.#show(startOfExercise(exercise, this.#drawVariant()));
   }
 
   /** Discards the student's actions. An answer stays. */
   reset(): void {
-    this.trouble = null;
+    this.problem = null;
     this.#show({ ...this.address, plan: { ...this.timeline.plan, actions: [] }, step: 0 });
   }
 
   goTo(index: number): void {
     this.index = index;
     this.isPlaying = false;
-    this.trouble = null;
+    this.problem = null;
   }
 
   back(): void {
@@ -128,7 +128,7 @@ export class Player {
   forward(): void {
     if (this.awaitsAnswer) return;
     this.goTo(this.#next());
-    if (this.index === STEPS_MAX) this.trouble = FULL;
+    if (this.index === STEPS_MAX) this.problem = FULL;
   }
 
   /** Takes a step, or turns from a lesson to the next situation. */
@@ -143,8 +143,8 @@ export class Player {
     const stateBefore = this.verdict?.state;
     for (let count = 0; count < SKIPPED_MAX; count++) {
       this.forward();
-      const { step, trouble, verdict } = this;
-      if (isRest(step) || calm(step) || trouble !== null || verdict?.state !== stateBefore) return;
+      const { step, problem, verdict } = this;
+      if (isRest(step) || calm(step) || problem !== null || verdict?.state !== stateBefore) return;
     }
   }
 
@@ -159,18 +159,18 @@ export class Player {
     const stateBefore = this.verdict?.state;
     this.forward();
     this.isPlaying =
-      !isRest(this.step) && this.trouble === null && this.verdict?.state === stateBefore;
+      !isRest(this.step) && this.problem === null && this.verdict?.state === stateBefore;
   }
 
   act(action: Action): void {
     const earlier = this.timeline.plan.actions.filter(({ after }) => after < this.index);
     if (earlier.length === ACTIONS_MAX || this.index === STEPS_MAX) {
-      this.trouble = FULL;
+      this.problem = FULL;
       return;
     }
     this.timeline = this.timeline.branch(this.index, action);
     this.index++;
-    this.trouble = null;
+    this.problem = null;
   }
 
   #next(): number {
@@ -181,11 +181,11 @@ export class Player {
 
   #read(fragment: string): Address {
     try {
-      this.trouble = null;
+      this.problem = null;
       return addressOf(fragment, this.#drawVariant);
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
-      this.trouble = `This link cannot be replayed: ${error.message}. Ask for the whole link again. The first situation is shown instead.`;
+      this.problem = `This link cannot be replayed: ${error.message}. Ask for the whole link again. The first situation is shown instead.`;
       return addressOf('');
     }
   }

@@ -30,12 +30,12 @@ export async function converge(
   world: World,
   hosts: readonly ReplicaHost[],
   circumstances: Circumstances,
-): Promise<{ readonly trouble: string | null; readonly tookMs: number }> {
+): Promise<{ readonly problem: string | null; readonly tookMs: number }> {
   const beganMs = world.scheduler.monotonicMs();
   for (;;) {
     const tookMs = world.scheduler.monotonicMs() - beganMs;
-    const trouble = unrest(world, hosts, circumstances);
-    if (trouble === null || tookMs >= CONVERGENCE_MS) return { trouble, tookMs };
+    const problem = unrest(world, hosts, circumstances);
+    if (problem === null || tookMs >= CONVERGENCE_MS) return { problem, tookMs };
     await world.pause(LOOK_EVERY_MS);
   }
 }
@@ -50,7 +50,7 @@ function unrest(
   const sites = [...hosts, ...world.branches];
   const seen = new Map<string, string>();
   const views = new Set<string>();
-  const strangers = membersTrouble(hosts, allRun) ?? branchesTrouble(world);
+  const strangers = membersProblem(hosts, allRun) ?? branchesProblem(world);
   if (strangers !== null) return strangers;
   for (const { name, driver, isBranch } of sites) {
     if (driver === null) return `${name} does not run`;
@@ -89,7 +89,7 @@ function unrest(
  * All that run are members, say so under one configuration, and nothing of a change is under way. Where
  * one is away, it may have been given up.
  */
-function membersTrouble(hosts: readonly ReplicaHost[], allRun: boolean): string | null {
+function membersProblem(hosts: readonly ReplicaHost[], allRun: boolean): string | null {
   const epochs = new Set<unknown>();
   for (const { name, driver } of hosts) {
     if (driver === null) return `${name} does not run`;
@@ -111,12 +111,12 @@ function membersTrouble(hosts: readonly ReplicaHost[], allRun: boolean): string 
  */
 export async function shrinks(
   world: World,
-): Promise<{ readonly trouble: string | null; readonly tookMs: number }> {
+): Promise<{ readonly problem: string | null; readonly tookMs: number }> {
   const beganMs = world.scheduler.monotonicMs();
   for (;;) {
     const tookMs = world.scheduler.monotonicMs() - beganMs;
-    const trouble = remains(world);
-    if (trouble === null || tookMs >= SHRINK_MS) return { trouble, tookMs };
+    const problem = remains(world);
+    if (problem === null || tookMs >= SHRINK_MS) return { problem, tookMs };
     await world.pause(LOOK_EVERY_MS);
   }
 }
@@ -163,7 +163,7 @@ const sorted = (timestamp: unknown): string =>
     .toSorted()
     .join(' ');
 
-function branchesTrouble({ branches }: World): string | null {
+function branchesProblem({ branches }: World): string | null {
   for (const { name, driver } of branches) {
     if (driver?.isBranch !== true) return `${name} is no branch`;
     if (driver.report(false)['standsIn'] === true) return `${name} stands in for its successor`;

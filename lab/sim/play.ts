@@ -408,8 +408,8 @@ class Run {
       await this.#healAllButOne(scene, victim);
       await this.#healAll(scene);
     }
-    const { trouble, tookMs } = await shrinks(this.#world);
-    if (trouble !== null) this.#problems.push(`nothing shrinks in ${tookMs} ms: ${trouble}`);
+    const { problem, tookMs } = await shrinks(this.#world);
+    if (problem !== null) this.#problems.push(`nothing shrinks in ${tookMs} ms: ${problem}`);
     const excess = this.#plan.hasLargeValues ? await awaitSmallLogs(this.#world) : null;
     if (excess !== null) this.#problems.push(`at rest: ${excess}`);
   }
@@ -420,8 +420,8 @@ class Run {
     await scene.mendAll(last);
     if (last.isUp) await last.crash();
     const rest = world.replicas.filter((host) => host !== last);
-    const { trouble } = await converge(world, rest, { isWhole: true });
-    if (trouble !== null) this.#problems.push(`without ${last.name}: ${trouble}`);
+    const { problem } = await converge(world, rest, { isWhole: true });
+    if (problem !== null) this.#problems.push(`without ${last.name}: ${problem}`);
     await this.#workWithoutOne(last.name);
   }
 
@@ -431,9 +431,9 @@ class Run {
     await scene.mendAll(null);
     if (!(await scene.waitFor(() => !world.isForming, CONVERGENCE_MS)))
       this.#problems.push('the cluster does not finish forming');
-    const { trouble, tookMs } = await converge(world, world.replicas, { isWhole: true });
+    const { problem, tookMs } = await converge(world, world.replicas, { isWhole: true });
     this.#convergenceMs = Math.max(this.#convergenceMs, tookMs);
-    if (trouble !== null) this.#problems.push(`no rest after ${tookMs} ms: ${trouble}`);
+    if (problem !== null) this.#problems.push(`no rest after ${tookMs} ms: ${problem}`);
     else for (const check of scene.checksAtRest) this.#problems.push(...(await check(world)));
   }
 

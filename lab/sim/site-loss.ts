@@ -104,8 +104,8 @@ export async function loseSite(
   const { client } = world.newClient(world.officeFrontends, { user: 'operator' });
   await client.ready();
   await repair(client, survivors, lost);
-  const { trouble } = await converge(world, world.replicas, { isWhole: true });
-  if (trouble !== null) return [`after the loss of ${zone}: ${trouble}`];
+  const { problem } = await converge(world, world.replicas, { isWhole: true });
+  if (problem !== null) return [`after the loss of ${zone}: ${problem}`];
   for (const counter of acknowledged) {
     const value = await counters.read(client, counter);
     if (value === 1) continue;

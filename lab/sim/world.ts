@@ -365,7 +365,7 @@ export class World {
   brokenRules(): string[] {
     const ids = [...this.#clusters];
     const second = ids.length > 1 ? [`there is more than one cluster: ${ids.join(', ')}`] : [];
-    return [...this.#audit.troubles, ...this.#wire.troubles, ...second];
+    return [...this.#audit.problems, ...this.#wire.problems, ...second];
   }
 
   /** The comparisons of two states under load, in a cluster with dynamic membership. */
@@ -545,7 +545,7 @@ export class World {
       dial: (address) => {
         const [to = ''] = address.split(':');
         if (to !== host && (to === '' || this.machines.get(to)?.isBranch === true))
-          this.#wire.troubles.add(`K2: ${host} dials the branch at "${address}"`);
+          this.#wire.problems.add(`K2: ${host} dials the branch at "${address}"`);
         return inner.dial(address);
       },
     };

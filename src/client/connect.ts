@@ -70,7 +70,7 @@ export function networkFor(
   };
   const [place = ''] = urls;
   if (!PLACE.test(place)) return { components, addresses: urls };
-  // Discovery logs nothing. Its trouble appears in the error if connecting fails.
+  // Discovery logs nothing. Its problem appears in the error if connecting fails.
   const discovery = openDiscovery(urls.join(','), 'frontend', { ...components, say: () => {} });
   return { components: { ...components, discovery }, addresses: [] };
 }

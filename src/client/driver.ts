@@ -48,7 +48,7 @@ export class SessionDriver {
   /** The call whose promise the program has not received yet, or 0. */
   #beginning = 0;
   #closedWhy = '';
-  #trouble = 'no attempt was made';
+  #problem = 'no attempt was made';
   /** The wait for the first front end. */
   #readiness: { readonly timer: TimerHandle; end(error?: HearsayError): void } | null = null;
 
@@ -91,7 +91,7 @@ export class SessionDriver {
         this.watched.moved();
       },
       onDelay: (why) => loop.handle({ kind: 'passed-by', why, nowMs: loop.nowMs() }),
-      onTrouble: (why) => (this.#trouble = why),
+      onProblem: (why) => (this.#problem = why),
       onRejected: (error) => this.#readiness?.end(error),
       onGiveUp: (why) => void this.close(why),
       onClusterChanged: (why, isRestored, isRefilled) => {
@@ -117,7 +117,7 @@ export class SessionDriver {
       const timer = this.#components.scheduler.after(timeoutMs, () => {
         const given = connection.configured.map(withoutSecrets);
         const where = given.length === 0 ? '' : ` at ${given.join(', ')}`;
-        end(new HearsayError('UNAVAILABLE', `no front end${where}: ${this.#trouble}`));
+        end(new HearsayError('UNAVAILABLE', `no front end${where}: ${this.#problem}`));
       });
       this.#readiness = { timer, end };
     });

@@ -60,7 +60,7 @@ export interface ConnectionHandlers {
   readonly onUp: (hello: FrontendHello, address: string) => void;
   readonly onDown: (why: string) => void;
   /** A connection or an attempt to connect has ended. */
-  readonly onTrouble?: (why: string) => void;
+  readonly onProblem?: (why: string) => void;
   /** The peer has rejected this client, or is no front end. The next address is tried all the same. */
   readonly onRejected?: (error: HearsayError) => void;
   /** No front end was reached for `giveUpMs`. */
@@ -227,7 +227,7 @@ export class FrontendConnection {
   #dial(): void {
     const address = this.#book.next(this.#move?.to);
     this.#move = null;
-    if (address === undefined) return this.#retry(this.#book.trouble ?? 'no address is known yet');
+    if (address === undefined) return this.#retry(this.#book.problem ?? 'no address is known yet');
     this.#dialled = address;
     let isLate = false;
     const giveUp = (why: string): void => {
@@ -365,7 +365,7 @@ export class FrontendConnection {
 
   #retry(why: string): void {
     if (this.#onClosed !== null) return;
-    this.#handlers.onTrouble?.(why);
+    this.#handlers.onProblem?.(why);
     const { random, scheduler } = this.#components;
     this.#book.refresh();
     const halfMs = this.#backoff.nextDoubling() / 2;

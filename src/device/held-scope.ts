@@ -243,9 +243,9 @@ export class HeldScope {
     else if (this.#tasks === 0) this.#show(answer);
     if (this.#needsNoRows && this.#tasks === 0 && !this.#copies.moveTo(NO_ROWS))
       this.#load(NO_ROWS);
-    const { frontend, trouble } = this.#device.context.link;
+    const { frontend, problem } = this.#device.context.link;
     const wasSearched = this.isStranded || (this.isRead && this.#tasks === 0);
-    this.isStranded = wasSearched && frontend === null && trouble !== null;
+    this.isStranded = wasSearched && frontend === null && problem !== null;
     const settled = settledOf(state);
     const isUsable = this.#basis?.follow(state) ?? true;
     const behind = settled - Math.max(answer?.includes ?? settled, this.#renewedAt);

@@ -7,7 +7,7 @@ import { assert } from '../base/assert.js';
 import type { UpdateBody } from '../log/record.js';
 import type { ForcedResult } from '../log/results-table.js';
 import type { DatabaseCopy, Growth, StateDatabase } from '../platform/ports/database.js';
-import type { TroubleLog } from '../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../platform/runtime/problem-log.js';
 import type { Outcome, QueryCall } from '../wire/messages.js';
 import type { Service } from './contract/define.js';
 import type { FailedUpdates } from './execution/failed-updates.js';
@@ -23,7 +23,7 @@ export interface EngineInit<Db extends StateDatabase> {
   readonly service: Service;
   readonly database: Db;
   /** Logs each error of the service's code. @default nothing is logged */
-  readonly troubles?: Pick<TroubleLog, 'tellFault'>;
+  readonly problems?: Pick<ProblemLog, 'tellFault'>;
   /** @default service code is never stopped */
   readonly supervision?: Supervision | undefined;
   /** @default the indexes of scopes stay in memory, and nothing is logged */
@@ -38,27 +38,27 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   /** Limits apply only to calls inside `supervisor.run`, so that many calls can share its cost. */
   readonly supervisor: Supervisor;
   readonly bodies: UpdateBodies;
-  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly #problems: Pick<ProblemLog, 'tellFault'>;
   readonly #writer: UpdateRunner;
   readonly #reader: QueryReader;
 
   /** A copy shares the supervisor of its original, because both databases share one module of SQLite. */
   constructor(
-    { service, database, troubles = SILENT, supervision, scopeHost }: EngineInit<Db>,
+    { service, database, problems = SILENT, supervision, scopeHost }: EngineInit<Db>,
     shared?: Supervisor,
   ) {
     const onInterrupted = (): void => this.#reader.onInterrupted();
     this.service = service;
     this.database = database;
-    this.#troubles = troubles;
+    this.#problems = problems;
     this.supervisor =
       shared ?? new Supervisor(service, database.recovery, onInterrupted, supervision);
     this.bodies = new UpdateBodies(service);
-    this.#writer = new UpdateRunner(service, this.bodies, database, troubles, this.supervisor);
+    this.#writer = new UpdateRunner(service, this.bodies, database, problems, this.supervisor);
     this.#reader = new QueryReader(
       service,
       database,
-      troubles,
+      problems,
       this.supervisor,
       this.bodies,
       scopeHost,
@@ -103,7 +103,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   /** Returns the decisions of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */
   tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): (string | null)[] {
     const { service, database, supervisor } = this;
-    return tryForced({ service, database, supervisor, troubles: this.#troubles }, bodies, isTimeUp);
+    return tryForced({ service, database, supervisor, problems: this.#problems }, bodies, isTimeUp);
   }
 
   /** Runs a query, or the check of an update. Throws HearsayError if the arguments are wrong or the service throws. */

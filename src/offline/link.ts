@@ -45,7 +45,7 @@ export class StoreLink {
   #link: Link | null = null;
   #tokenTimer: TimerHandle | null = null;
   #error: HearsayError | null = null;
-  #trouble: string | null = null;
+  #problem: string | null = null;
   #heardAtMs = 0;
   #probedAtMs = -Infinity;
   #connections = 0;
@@ -73,8 +73,8 @@ export class StoreLink {
   }
 
   /** Why the latest connection or attempt to connect has ended. */
-  get trouble(): string | null {
-    return this.#trouble;
+  get problem(): string | null {
+    return this.#problem;
   }
 
   /** Why the link has no usable token, unless the network may be the cause. */
@@ -198,8 +198,8 @@ export class StoreLink {
         void this.#disconnect();
         this.#startLater(new HearsayError('UNAUTHORIZED', why));
       },
-      onTrouble: (why) => {
-        this.#trouble = why;
+      onProblem: (why) => {
+        this.#problem = why;
         onChange();
       },
     });
@@ -216,7 +216,7 @@ export class StoreLink {
     if (this.#isClosed) return;
     // A token function fails while the network is down.
     this.#error = error.retriable ? null : error;
-    this.#trouble = error.message;
+    this.#problem = error.message;
     const pauseMs = Math.min(
       this.#tokenPauses.nextDoubling(),
       error.retriable ? TOKEN_OFFLINE_MS : Infinity,

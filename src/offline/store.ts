@@ -454,7 +454,7 @@ export class OfflineStore implements Store {
       ...this.#lists.of(journal.state),
       ...(this.#rows?.isOutdated === true && { isOutdated: true }),
       ...(this.#files && { files: this.#files.status }),
-      offlineReason: link.frontend === null && this.#closing === null ? link.trouble : null,
+      offlineReason: link.frontend === null && this.#closing === null ? link.problem : null,
       error:
         journal.error ??
         link.error ??

@@ -319,7 +319,7 @@ export class Watch {
 
   #askLater(): void {
     this.#isStale = true;
-    this.#pace.onTrouble(this.#context.scheduler.monotonicMs());
+    this.#pace.onFailure(this.#context.scheduler.monotonicMs());
   }
 
   async #onFailed({ code }: Failed): Promise<void> {

@@ -83,7 +83,7 @@ export class Watches {
   }
 
   get #isRefreshing(): boolean {
-    const { frontend, trouble } = this.#context.link;
-    return this.#refreshes.size > 0 && (frontend !== null || trouble === null);
+    const { frontend, problem } = this.#context.link;
+    return this.#refreshes.size > 0 && (frontend !== null || problem === null);
   }
 }

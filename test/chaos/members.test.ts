@@ -33,7 +33,7 @@ describe('members at rest', () => {
     expect(unrest([PRIMARY, ...BACKUPS])).to.equal(null);
   });
 
-  const troubled: Readonly<Record<string, readonly Member[]>> = {
+  const unhealthy: Readonly<Record<string, readonly Member[]>> = {
     'rm-2 is not reached': [
       PRIMARY,
       member('rm-2', { status: { value: 'UNREACHABLE', source: 'auto' } }),
@@ -56,9 +56,9 @@ describe('members at rest', () => {
     ],
     'the states differ: rm-1 equal, rm-2 other': [PRIMARY, member('rm-2', { stateHash: 'other' })],
   };
-  for (const [trouble, members] of Object.entries(troubled)) {
-    it(`are not those of which is said: ${trouble}`, () => {
-      expect(unrest(members)).to.equal(trouble);
+  for (const [problem, members] of Object.entries(unhealthy)) {
+    it(`are not those of which is said: ${problem}`, () => {
+      expect(unrest(members)).to.equal(problem);
     });
   }
 });

@@ -11,7 +11,7 @@ interface Answer {
 describe('answers that change', () => {
   let scheduler: VirtualScheduler;
   let state: unknown;
-  let trouble: HearsayError | null;
+  let problem: HearsayError | null;
   let asked: number;
   let tookMs: number;
   const followers = new Set<() => void>();
@@ -30,7 +30,7 @@ describe('answers that change', () => {
       ask: async () => {
         asked++;
         await new Promise((resolve) => void scheduler.after(tookMs, resolve as () => void));
-        if (trouble !== null) throw trouble;
+        if (problem !== null) throw problem;
         return { value: state };
       },
       follow: (onMove) => {
@@ -45,7 +45,7 @@ describe('answers that change', () => {
   beforeEach(() => {
     scheduler = new VirtualScheduler();
     followers.clear();
-    [state, trouble, asked, tookMs] = [1, null, 0, 1];
+    [state, problem, asked, tookMs] = [1, null, 0, 1];
   });
 
   it('are told once each; while nothing moves hardly anybody is asked', async () => {
@@ -87,27 +87,27 @@ describe('answers that change', () => {
     expect(followers.size).to.equal(0);
   });
 
-  it('come again after trouble that passes, and end with an error that does not', async () => {
+  it('come again after a problem that passes, and end with an error that does not', async () => {
     const answers = watch();
     await valueOf(answers.next());
-    trouble = new HearsayError('UNAVAILABLE', 'nobody is there');
+    problem = new HearsayError('UNAVAILABLE', 'nobody is there');
     const next = answers.next();
     change(2);
     await wait(3000);
-    trouble = null;
+    problem = null;
     expect(await valueOf(next)).to.equal(2);
-    trouble = new HearsayError('REFUSED', 'it is gone');
+    problem = new HearsayError('REFUSED', 'it is gone');
     change(3);
     const failed = await passing(scheduler, answers.next()).catch((error: unknown) => error);
-    expect(failed).to.equal(trouble);
+    expect(failed).to.equal(problem);
     expect(await passing(scheduler, answers.next())).to.have.property('done', true);
   });
 
   it('fail at first as the query does, and end for who waits when they are let go', async () => {
-    trouble = new HearsayError('UNAVAILABLE', 'nobody is there');
+    problem = new HearsayError('UNAVAILABLE', 'nobody is there');
     const failed = await passing(scheduler, watch().next()).catch((error: unknown) => error);
-    expect(failed).to.equal(trouble);
-    trouble = null;
+    expect(failed).to.equal(problem);
+    problem = null;
     const answers = watch();
     await valueOf(answers.next());
     const next = answers.next();

@@ -13,7 +13,7 @@ import type { FrontendHello } from '../../src/wire/messages.js';
 
 class FakeDiscovery implements Discovery {
   named: readonly string[] = [];
-  trouble: string | null = null;
+  problem: string | null = null;
   refreshes = 0;
   isClosed = false;
 
@@ -127,7 +127,7 @@ describe('a client whose front ends are found', () => {
   });
 
   it('says why nobody is known when it gives up', async () => {
-    discovery.trouble = 'cannot look up front ends in etcd: nothing listens at e1:2379';
+    discovery.problem = 'cannot look up front ends in etcd: nothing listens at e1:2379';
     const failure = client.ready().catch((error: unknown) => error);
     await passMs(4000);
     expect(await failure).to.include({

@@ -9,7 +9,7 @@ import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import { unverifiedClaims } from '../../src/platform/access/tokens.js';
-import { troubleAt } from '../../src/tools/cli/ports.js';
+import { problemAt } from '../../src/tools/cli/ports.js';
 import { until } from '../tools/cli/hearsay-process.js';
 import { closePages, executablePath, sharedBrowser } from '../tools/page/browser.js';
 import { sendUpdate } from '../tools/page/sent-update.js';
@@ -96,7 +96,7 @@ describe('the application of `hearsay new --app`', () => {
 
   async function stop(): Promise<void> {
     await project.stopAll();
-    expect(await troubleAt(`ws://127.0.0.1:${portFor(7100)}`)).to.equal('nothing listens there');
+    expect(await problemAt(`ws://127.0.0.1:${portFor(7100)}`)).to.equal('nothing listens there');
   }
 
   async function visit(port: number): Promise<void> {

@@ -1,4 +1,4 @@
-/** Which replicas receive a request. A session keeps its pair, and avoids troubled replicas if it can. */
+/** Which replicas receive a request. A session keeps its pair, and avoids unhealthy replicas if it can. */
 
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';

@@ -23,7 +23,7 @@ const SERVING = 'test/world/branches.test.ts';
 const CHANGES = 'test/world/branch-changes.test.ts';
 const CLOCKS = 'test/world/branch-clocks.test.ts';
 const DEAD_DISK = 'test/offline/dead-disk.test.ts';
-const TROUBLE = 'test/world/branch-trouble.test.ts';
+const PROBLEMS = 'test/world/branch-problems.test.ts';
 const UPGRADES = 'test/world/branch-upgrades.test.ts';
 
 export const BRANCH_MUTANTS: readonly Mutant[] = [
@@ -238,18 +238,18 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
         'src/server/replica/branches/own-report.ts',
       ),
     ],
-    test: { file: TROUBLE, title: 'costs an idle link nothing' },
+    test: { file: PROBLEMS, title: 'costs an idle link nothing' },
   },
   {
     id: 'member-forgets-reports',
     rule: 'K11',
-    about: 'a member that restarts forgets the trouble of an absent branch',
+    about: 'a member that restarts forgets the problems of an absent branch',
     wrappers: [
       wrap<typeof reports>('src/server/replica/branches/branch-reports.ts', {
         readBranchReports: () => async () => [],
       }),
     ],
-    test: { file: TROUBLE, title: 'outlasts a restart' },
+    test: { file: PROBLEMS, title: 'outlasts a restart' },
   },
   {
     id: 'member-keeps-request',
@@ -260,7 +260,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
         BranchQuestions: (real) => override(real, { take: () => false }),
       }),
     ],
-    test: { file: TROUBLE, title: 'settles its updates' },
+    test: { file: PROBLEMS, title: 'settles its updates' },
   },
   {
     id: 'store-trusts-branch',

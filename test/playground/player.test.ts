@@ -159,10 +159,10 @@ describe("the playground's player", () => {
     const actions = Array.from({ length: ACTIONS_MAX }, (_, after) => `${after}.forget.Ann`);
     const player = new Player(`#actions=${actions.join('_')}&event=${ACTIONS_MAX}&end`);
     player.act({ verb: 'read', client: 'Ann' });
-    expect(player.trouble).to.include('This run is full');
+    expect(player.problem).to.include('This run is full');
     player.back();
     player.act({ verb: 'read', client: 'Ann' });
-    expect(player.trouble).to.equal(null);
+    expect(player.problem).to.equal(null);
   });
 });
 
@@ -187,8 +187,8 @@ describe("the playground's links", () => {
 
   it("replay the manual's example", () => {
     const [link = ''] = blocks('docs/course/playground.md', 'text');
-    const { step, trouble } = new Player(link.trim().slice(link.indexOf('#')));
-    expect([trouble, step.kind, step.host]).to.deep.equal([null, 'action', 'Ann']);
+    const { step, problem } = new Player(link.trim().slice(link.indexOf('#')));
+    expect([problem, step.kind, step.host]).to.deep.equal([null, 'action', 'Ann']);
   });
 
   it('are all in the manual, with their titles', () => {

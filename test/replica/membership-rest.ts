@@ -22,8 +22,8 @@ function unrest(cluster: FoundedCluster): string | null {
   const waiting = cluster.nodes.find(({ wants }) => wants !== null);
   if (waiting !== undefined) return `${waiting.place} waits for a snapshot`;
   for (const node of running) {
-    const trouble = troubleAt(cluster, node, first);
-    if (trouble !== null) return `${node.place} ${trouble}`;
+    const problem = problemAt(cluster, node, first);
+    if (problem !== null) return `${node.place} ${problem}`;
     if (node.service.done.join() !== primary.service.done.join())
       return `${node.place} ordered otherwise`;
     const applied = [...node.service.applied].toSorted().join();
@@ -42,7 +42,7 @@ function unrest(cluster: FoundedCluster): string | null {
   return long === undefined ? null : `timestamps still name ${long[0]}`;
 }
 
-function troubleAt(cluster: FoundedCluster, node: Node, first: ReplicaState): string | null {
+function problemAt(cluster: FoundedCluster, node: Node, first: ReplicaState): string | null {
   const { state } = node;
   if (state === null) return null;
   const { membership, label, forced } = state;

@@ -27,7 +27,7 @@ class Lookups {
       return new Promise((found, failed) => this.#ends.push({ found, failed }));
     };
     this.lookups = new FrontendLookups({
-      troubles: { tellFault: () => {} },
+      problems: { tellFault: () => {} },
       service: { lookUp },
       outside: OUTSIDE,
       explain: (_, error) => error,

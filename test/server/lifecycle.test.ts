@@ -111,7 +111,7 @@ describe('the lifecycle of a replica', function () {
     const machine = world.machine('rm-1');
     let words: string | null | undefined = null;
     const seeds = {
-      ...{ addresses: () => [], refresh: () => {}, trouble: 'cannot look up replicas in etcd' },
+      ...{ addresses: () => [], refresh: () => {}, problem: 'cannot look up replicas in etcd' },
       firstLook: async () => {
         words = machine.opened?.waitsFor;
       },

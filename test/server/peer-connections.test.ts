@@ -50,7 +50,7 @@ describe('peerConnections of a replica whose members are lost', () => {
         onHello: () => null,
         onMessage: () => {},
         onDown: () => {},
-        onTrouble: () => {},
+        onProblem: () => {},
         onDirty: () => {},
       }),
       keepConnected: (address) => {

@@ -39,7 +39,7 @@ const BEGIN = { records: 0, transitions: 0 };
 
 const member = (number: number): MemberId => memberIdOf(`rm-${number}` as Name, 'aa');
 
-const trouble = (...logs: TravellingRecord[][]): string | null => {
+const problem = (...logs: TravellingRecord[][]): string | null => {
   const book = new InvariantBook();
   return logs.reduce<string | null>((found, records, index) => {
     const audit = DiskAudit.of(book, member(index + 1), EMPTY_SNAPSHOT);
@@ -51,30 +51,30 @@ describe('the audit of logs', () => {
   it('finds nothing in closed logs that agree', () => {
     const first = written(A, 1, past());
     const second = written(B, 1, past([A, 1]), 2);
-    expect(trouble([first, second], [first], [first, second])).to.equal(null);
+    expect(problem([first, second], [first], [first, second])).to.equal(null);
   });
 
   it('finds a gap', () => {
-    expect(trouble([written(A, 2, past())])).to.match(/^I2: rm-1.aa holds rm-1.aa~11:2 with a gap/);
+    expect(problem([written(A, 2, past())])).to.match(/^I2: rm-1.aa holds rm-1.aa~11:2 with a gap/);
   });
 
   it('finds a record without its past', () => {
-    expect(trouble([written(A, 1, past([B, 1]))])).to.match(/^I3: rm-1.aa holds rm-1.aa~11:1 wit/);
+    expect(problem([written(A, 1, past([B, 1]))])).to.match(/^I3: rm-1.aa holds rm-1.aa~11:1 wit/);
   });
 
   it('finds an alias without its body', () => {
-    expect(trouble([alias(A, 1, past())])).to.match(/^A4: rm-1.aa holds the alias rm-1.aa~11:1/);
+    expect(problem([alias(A, 1, past())])).to.match(/^A4: rm-1.aa holds the alias rm-1.aa~11:1/);
   });
 
   it('finds one entry with two meanings, on two disks', () => {
     const [one, other] = [written(A, 1, past(), 1), written(A, 1, past(), 2)];
-    expect(trouble([one], [other])).to.match(/^I1: rm-1.aa~11:1 is .* \(at rm-2.aa\)/);
+    expect(problem([one], [other])).to.match(/^I1: rm-1.aa~11:1 is .* \(at rm-2.aa\)/);
   });
 
   it('finds one entry with two pasts', () => {
     const before = written(B, 1, past(), 2);
     const [one, other] = [written(A, 1, past()), written(A, 1, past([B, 1]))];
-    expect(trouble([one], [before, other])).to.match(/^I1: rm-1.aa~11:1 is /);
+    expect(problem([one], [before, other])).to.match(/^I1: rm-1.aa~11:1 is /);
   });
 });
 

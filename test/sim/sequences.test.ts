@@ -22,11 +22,11 @@ describe('a sequence of mishaps at one branch', function () {
       await world.start();
       const calendar = new Calendar(world);
       const sequence = new Sequence(world, calendar, world.replica('br-1'));
-      const troubles = await sequence.play().then(
+      const problems = await sequence.play().then(
         () => calendar.audit(),
         (error: unknown) => [String(error)],
       );
-      expect(troubles, `${sequence.story.join(', ')}: ${troubles[0]}`).to.deep.equal([]);
+      expect(problems, `${sequence.story.join(', ')}: ${problems[0]}`).to.deep.equal([]);
     });
   }
 });

@@ -6,7 +6,7 @@ import { warningsOf } from '../../src/client/status/warnings.js';
 import { statusTable } from '../../src/tools/lines/status-table.js';
 import { update } from '../../src/tools/terminal/update.js';
 import { pressed, screenOf, startState } from './terminal/support.js';
-import { LAG, statusWith, TROUBLED } from './troubled-statuses.js';
+import { LAG, statusWith, UNHEALTHY } from './unhealthy-statuses.js';
 
 /** The list of replicas at 80 by 24, as one line. */
 function terminalText(answer: ClusterStatus): string {
@@ -19,7 +19,7 @@ describe('the warnings', () => {
     expect(warningsOf(statusWith())).to.deep.equal([]);
   });
 
-  for (const [kind, [status, ...phrases]] of Object.entries(TROUBLED)) {
+  for (const [kind, [status, ...phrases]] of Object.entries(UNHEALTHY)) {
     it(`show the row "${kind}" in the command and in the terminal`, () => {
       expect(warningsOf(status).map((warning) => warning.kind)).to.include(kind);
       for (const phrase of phrases) {

@@ -36,10 +36,10 @@ export function mend(world: World, links: readonly Link[]): void {
 
 /** Expects all replicas to become idle, with equal states. */
 export async function expectRest(world: World, withinMs: number): Promise<void> {
-  const { trouble, tookMs } = await world.until(
+  const { problem, tookMs } = await world.until(
     converge(world, world.replicas, { isWhole: false }),
   );
-  expect(trouble).to.equal(null);
+  expect(problem).to.equal(null);
   expect(tookMs, 'virtual ms until all replicas were idle').to.be.at.most(withinMs);
   expect(new Set(Object.values(world.stateHashes()))).to.have.property('size', 1);
 }

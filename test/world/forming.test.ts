@@ -106,7 +106,7 @@ describe('a cluster from --members', function () {
     last.versions = [1, 3];
     await world.until(last.start());
     await formed();
-    expect((await world.until(shrinks(world))).trouble).to.equal(null);
+    expect((await world.until(shrinks(world))).problem).to.equal(null);
     expect(await count(client)).to.equal(3);
   });
 
@@ -153,7 +153,7 @@ describe('a cluster from --members', function () {
       world.replica(victim).loseDisk();
       for (const host of world.replicas) await world.until(host.start());
       await formed();
-      expect((await world.until(shrinks(world))).trouble).to.equal(null);
+      expect((await world.until(shrinks(world))).problem).to.equal(null);
       expect(await count(client)).to.equal(2);
     }
   });

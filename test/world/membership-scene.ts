@@ -74,6 +74,6 @@ export const inScenes = (
     await test(scene, seed);
     await expectRest(world, REST_MS);
     await scene.crowd.expectPromisesKept(20);
-    expect((await world.until(shrinks(world))).trouble).to.equal(null);
+    expect((await world.until(shrinks(world))).problem).to.equal(null);
     await world.close();
   });

@@ -3,7 +3,7 @@ import { useStatus } from './store.ts';
 
 const MINUTE_MS = 60_000;
 
-type Trouble = 'login' | 'installation' | null;
+type Problem = 'login' | 'installation' | null;
 
 /** Installs the service worker, which downloads the newest build. Returns whether the device then has that build. */
 async function install(): Promise<boolean> {
@@ -15,11 +15,11 @@ async function install(): Promise<boolean> {
   return worker.state !== 'redundant';
 }
 
-async function checkForBuild(): Promise<Trouble> {
+async function checkForBuild(): Promise<Problem> {
   if (await install().catch(console.warn)) return null;
   const probe = { method: 'HEAD', redirect: 'manual', cache: 'no-store' } as const;
   const answer = await fetch('/', probe).catch(() => null);
-  // Being offline is no trouble.
+  // Being offline is no problem.
   if (answer === null) return null;
   const isAtLogin = answer.type === 'opaqueredirect' || [401, 403].includes(answer.status);
   return isAtLogin ? 'login' : 'installation';
@@ -32,7 +32,7 @@ if (location.search === '?login') history.replaceState(null, '', '/');
 /** Offers a reload once the device has a newer build than this tab. Pending updates survive the reload. */
 function NewBuild() {
   const [isReady, setIsReady] = useState(false);
-  const [trouble, setTrouble] = useState<Trouble>(null);
+  const [problem, setProblem] = useState<Problem>(null);
   const { connection, isOutdated } = useStatus();
   const isConnected = connection === 'connected';
 
@@ -43,7 +43,7 @@ function NewBuild() {
     // After a forced reload, no worker controls the tab although one is active.
     void serviceWorker.getRegistration().then((found) => (hasWorker ||= found?.active != null));
     function onNewWorker() {
-      setTrouble(null);
+      setProblem(null);
       setIsReady(hasWorker);
       hasWorker = true;
     }
@@ -53,18 +53,18 @@ function NewBuild() {
 
   // A tab may stay open for weeks. An upgrade of the cluster ends the connection, and so causes a check.
   useEffect(() => {
-    void checkForBuild().then(setTrouble);
+    void checkForBuild().then(setProblem);
   }, [isConnected]);
 
   // The host may get a release later than the cluster.
-  const isBehind = trouble !== null || isOutdated === true;
+  const isBehind = problem !== null || isOutdated === true;
   useEffect(() => {
-    const check = () => void checkForBuild().then(setTrouble);
+    const check = () => void checkForBuild().then(setProblem);
     const timer = setInterval(check, isBehind ? MINUTE_MS : 60 * MINUTE_MS);
     return () => clearInterval(timer);
   }, [isBehind]);
 
-  if (trouble === 'login') {
+  if (problem === 'login') {
     return (
       <aside role="alert">
         This site needs a new login. <a href={LOGIN_LINK}>Continue</a>
@@ -78,7 +78,7 @@ function NewBuild() {
       </aside>
     );
   }
-  if (trouble === null) return null;
+  if (problem === null) return null;
   return (
     <aside role="alert">
       This device could not store the latest version for use without a network. It tries again every

@@ -72,8 +72,8 @@ export async function runBranches(init: BranchRunInit): Promise<string[]> {
 
 async function startSites(cluster: BranchCluster): Promise<void> {
   for (const part of cluster.parts) cluster.start(part);
-  const trouble = await untilMembers(cluster.entrance, new Set(MEMBERS), PATIENCE_MS);
-  if (trouble !== null) throw new Error(`the cluster does not form: ${trouble}`);
+  const problem = await untilMembers(cluster.entrance, new Set(MEMBERS), PATIENCE_MS);
+  if (problem !== null) throw new Error(`the cluster does not form: ${problem}`);
   for (const part of cluster.parts) await part.ready(PATIENCE_MS);
 }
 
@@ -151,8 +151,8 @@ async function play(init: PlayInit): Promise<string[]> {
 
 /** Waits until the rows of every site equal the ledger, and all sites have one state hash. */
 async function expectLedger(cluster: BranchCluster, books: Books, signal: AbortSignal) {
-  const { trouble, hashes } = await untilAtRest(cluster.entrance, PATIENCE_MS, signal);
-  if (trouble !== null) throw new Error(`the members do not converge: ${trouble}`);
+  const { problem, hashes } = await untilAtRest(cluster.entrance, PATIENCE_MS, signal);
+  if (problem !== null) throw new Error(`the members do not converge: ${problem}`);
   const hashBySite = new Map(Object.entries(hashes));
   let differences: string[] = [];
   const isEqual = async (): Promise<boolean> => {

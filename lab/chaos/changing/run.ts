@@ -102,12 +102,12 @@ export async function runChanging(
     const { signal } = new AbortController();
     const found = await untilAtRest(cluster.entrance, REST_MS, signal);
     hashes = found.hashes;
-    if (found.trouble !== null) throw new Error(`no rest ${when}: ${found.trouble}`);
+    if (found.problem !== null) throw new Error(`no rest ${when}: ${found.problem}`);
   };
   const settled = async (when: string): Promise<void> => {
     const names = new Set(cluster.replicas.keys());
-    const trouble = await untilMembers(cluster.entrance, names, REST_MS);
-    if (trouble !== null) throw new Error(`${when} the members are not settled: ${trouble}`);
+    const problem = await untilMembers(cluster.entrance, names, REST_MS);
+    if (problem !== null) throw new Error(`${when} the members are not settled: ${problem}`);
   };
   let before = 0;
   try {

@@ -35,14 +35,14 @@ function Playground({ player }: { player: Player }) {
       how(player);
     } catch (error) {
       player.isPlaying = false;
-      player.trouble = `The run has stopped at a bug in hearsay (${String(error)}). Please report it with this page’s address and your last action.`;
+      player.problem = `The run has stopped at a bug in hearsay (${String(error)}). Please report it with this page’s address and your last action.`;
     }
     if (player.index === 0 || player.situation !== situation) select(null);
     if (player.situation !== situation) scrollTo(0, 0);
     redraw(null);
   };
   const act = (action: Action): void => change(() => player.act(action));
-  const { step, isPlaying, trouble, posed, verdict } = player;
+  const { step, isPlaying, problem, posed, verdict } = player;
   if (verdict?.state === 'solved') solved.add(player.situation.name);
   useAddress(player);
 
@@ -74,9 +74,9 @@ function Playground({ player }: { player: Player }) {
     <>
       <div class={`stage ${size}`}>
         <ControlsView player={player} change={change} solved={solved} />
-        {trouble === null ? null : (
-          <p class="trouble" role="alert">
-            {trouble}
+        {problem === null ? null : (
+          <p class="problem" role="alert">
+            {problem}
           </p>
         )}
         <div class="lead">
@@ -106,12 +106,12 @@ function Playground({ player }: { player: Player }) {
 }
 
 /** Keeps the run in the address. Each situation gets its own entry in the browser's history. */
-function useAddress({ address, situation, trouble }: Player): void {
+function useAddress({ address, situation, problem }: Player): void {
   const fragment = fragmentOf(address);
   const written = useRef({ situation, hash: location.hash });
   useEffect(() => {
     // A damaged link stays in the address, where the reader can compare it.
-    if (trouble !== null) return;
+    if (problem !== null) return;
     const timer = setTimeout(() => {
       // A followed link has its entry already.
       const isNew =
@@ -120,7 +120,7 @@ function useAddress({ address, situation, trouble }: Player): void {
       written.current = { situation, hash: location.hash };
     }, ADDRESS_DELAY_MS);
     return () => clearTimeout(timer);
-  }, [fragment, trouble]);
+  }, [fragment, problem]);
 }
 
 /** Returns what a key does, unless the focused control or the browser needs that key. */

@@ -15,7 +15,7 @@ export class BurstAudit {
   /** The values that each state has executed, in the order of their first execution. */
   readonly #executed = new Map<Database, Set<string>>();
   readonly #stamps = new Map<string, string>();
-  readonly #troubles = new Set<string>();
+  readonly #problems = new Set<string>();
 
   /** Returns the service with an `apply` that reports to this audit. */
   observe(service: MarkedService): MarkedService {
@@ -33,7 +33,7 @@ export class BurstAudit {
   #note(db: Database, value: string, stamp: string): void {
     this.#executed.set(db, (this.#executed.get(db) ?? new Set<string>()).add(value));
     if ((this.#stamps.get(value) ?? stamp) !== stamp)
-      this.#troubles.add(`bursts: the update ${value} was executed with two stamps`);
+      this.#problems.add(`bursts: the update ${value} was executed with two stamps`);
     this.#stamps.set(value, stamp);
   }
 
@@ -45,14 +45,14 @@ export class BurstAudit {
       if (outcome.kind === 'updated' && mayBeLost === undefined)
         acknowledged.set(valueOf(args), update);
       if (outcome.kind === 'failed' && this.#stamps.has(valueOf(args)))
-        this.#troubles.add(
+        this.#problems.add(
           `bursts: the update ${valueOf(args)} failed definitely, but was executed`,
         );
     }
     for (const values of this.#executed.values()) {
       this.#checkOrder([...values].flatMap((value) => acknowledged.get(value) ?? []));
     }
-    return [...this.#troubles];
+    return [...this.#problems];
   }
 
   #checkOrder(executed: readonly HistoryOperation[]): void {
@@ -63,9 +63,9 @@ export class BurstAudit {
       if (last === undefined) continue;
       const [before, after] = [valueOf(last.args), valueOf(update.args)];
       if (last.called > update.called)
-        this.#troubles.add(`bursts: a replica executed ${before} before the earlier call ${after}`);
+        this.#problems.add(`bursts: a replica executed ${before} before the earlier call ${after}`);
       else if ((this.#stamps.get(before) ?? '') >= (this.#stamps.get(after) ?? ''))
-        this.#troubles.add(`bursts: ${before} has a later stamp than the later call ${after}`);
+        this.#problems.add(`bursts: ${before} has a later stamp than the later call ${after}`);
     }
   }
 }

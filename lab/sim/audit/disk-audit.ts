@@ -122,8 +122,8 @@ export class DiskAudit {
       return `A4: ${this.#member} holds the alias ${name} without its body`;
     }
     this.#received.advance(origin, seq);
-    const trouble = this.#book.storeRecord(record);
-    return trouble === null ? null : `${trouble} (at ${this.#member})`;
+    const problem = this.#book.storeRecord(record);
+    return problem === null ? null : `${problem} (at ${this.#member})`;
   }
 
   #takeTransition(transition: ForcedTransition): Violation {
@@ -136,17 +136,17 @@ export class DiskAudit {
       if (!(error instanceof InvariantError)) throw error;
       return `I12: ${error.message} (at ${this.#member})`;
     }
-    const trouble = this.#entriesTrouble(transition.entries ?? []) ?? this.#viewTrouble(transition);
-    if (trouble !== null) return `${trouble} (at ${this.#member})`;
+    const problem = this.#entriesProblem(transition.entries ?? []) ?? this.#viewProblem(transition);
+    if (problem !== null) return `${problem} (at ${this.#member})`;
     return firstViolation(this.#forced.slice(before + 1, this.#forced.commit), (entry) =>
       this.#book.commit(this.#member, entry, this.#forced.lnv, this.#book.countPastHolders),
     );
   }
 
-  #entriesTrouble(entries: readonly ForcedEntry[]): Violation {
+  #entriesProblem(entries: readonly ForcedEntry[]): Violation {
     for (const entry of entries) {
-      const trouble = this.#book.storeEntry(entry, this.#member);
-      if (trouble !== null) return trouble;
+      const problem = this.#book.storeEntry(entry, this.#member);
+      if (problem !== null) return problem;
       if (entry.kind === 'change' && 'configuration' in entry.change) {
         const { configuration: brought } = entry.change;
         this.#configurations = [...this.#configurations, { seq: entry.seq, brought }];
@@ -158,7 +158,7 @@ export class DiskAudit {
     return null;
   }
 
-  #viewTrouble({ view, lnv }: ForcedTransition): Violation {
+  #viewProblem({ view, lnv }: ForcedTransition): Violation {
     if (view !== undefined) this.#book.promiseView(view, this.#member);
     if (lnv === undefined || lnv.owner !== this.#member) return null;
     // A replica that restores its own view from its peers does not begin the view again.

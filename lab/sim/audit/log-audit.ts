@@ -25,7 +25,7 @@ export class LogAudit {
   /** A whole office runs on older copies, so the book's invariants cannot hold. */
   isSuspended = false;
   /** What was wrong, in words, each once. */
-  readonly troubles = new Set<string>();
+  readonly problems = new Set<string>();
   #watched = new WeakMap<MemoryDisk, Watched>();
   /** Every disk that an identity has had, including copies. */
   readonly #disks = new Map<MemberId, Watched[]>();
@@ -115,8 +115,8 @@ export class LogAudit {
     disk.onGroup = (bytes) => {
       if (this.isSuspended || !this.#watched.has(disk)) return;
       watched.groups.push(bytes);
-      const trouble = watched.audit.take(bytes);
-      if (trouble !== null) this.troubles.add(trouble);
+      const problem = watched.audit.take(bytes);
+      if (problem !== null) this.problems.add(problem);
     };
   }
 }

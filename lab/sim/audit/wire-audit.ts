@@ -28,7 +28,7 @@ interface Told {
 
 export class WireAudit {
   /** What was wrong, in words, each once. */
-  readonly troubles = new Set<string>();
+  readonly problems = new Set<string>();
   readonly cuts = new CutCounter();
   /** The pair of the last update that a replica has acknowledged without executing it (rule A48). */
   lastDeferredAt: readonly string[] | null = null;
@@ -110,13 +110,13 @@ export class WireAudit {
                   .get(message.requestId)
                   ?.filter((_, index) => !message.except?.includes(index))
               : undefined;
-          const trouble =
-            this.#epochTrouble(self.member, self.boot, message) ??
-            this.#voidTrouble(self.member, message) ??
+          const problem =
+            this.#epochProblem(self.member, self.boot, message) ??
+            this.#voidProblem(self.member, message) ??
             firstViolation(acknowledged ?? [], (update) =>
               this.#disks.book.acknowledge(update, member, epoch),
             );
-          if (trouble !== null) this.troubles.add(`${trouble} (in ${message.kind})`);
+          if (problem !== null) this.problems.add(`${problem} (in ${message.kind})`);
         }
         return true;
       },
@@ -139,12 +139,12 @@ export class WireAudit {
     }
   }
 
-  #voidTrouble(member: MemberId, message: Message): string | null {
+  #voidProblem(member: MemberId, message: Message): string | null {
     if (message.kind !== 'answer') return null;
     return this.#disks.checkAnswer(member, message.valueTimestamp);
   }
 
-  #epochTrouble(member: MemberId, boot: Boot, message: Message): string | null {
+  #epochProblem(member: MemberId, boot: Boot, message: Message): string | null {
     const epoch = epochOf(message);
     const configuration = this.#disks.book.configurations.get(epoch);
     if (configuration === undefined) {

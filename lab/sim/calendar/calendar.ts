@@ -115,19 +115,19 @@ export class Calendar {
     await this.play();
     const rest = await world.until(converge(world, world.replicas, { isWhole: true }));
     const shrunk = await world.until(shrinks(world));
-    const troubles = [rest.trouble ?? [], shrunk.trouble ?? [], world.halted].flat();
+    const problems = [rest.problem ?? [], shrunk.problem ?? [], world.halted].flat();
     for (const { name, database } of world.sites) {
       const sales = database?.all<{ id: string; runs: number }>('SELECT id, runs FROM sales');
       const runs = new Map(sales?.map((sale) => [sale.id, sale.runs]));
       for (const id of this.#sales) {
         if (this.waived.has(id) && runs.get(id) === undefined) continue;
-        if (runs.get(id) !== 1) troubles.push(`${name} counts ${id} ${runs.get(id) ?? 0} times`);
+        if (runs.get(id) !== 1) problems.push(`${name} counts ${id} ${runs.get(id) ?? 0} times`);
       }
       for (const { id } of database?.all<{ id: string }>('SELECT id FROM offers') ?? []) {
-        if (this.#withdrawn.has(id)) troubles.push(`${name} has the removed ${id}`);
+        if (this.#withdrawn.has(id)) problems.push(`${name} has the removed ${id}`);
       }
     }
-    return troubles;
+    return problems;
   }
 
   /** Waives the sales that a mishap has destroyed. */

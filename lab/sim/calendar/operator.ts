@@ -83,7 +83,7 @@ export class Operator {
       ...{ stdin, stdout, stderr, environment: {}, scheduler: world.scheduler },
       connect: async () => host.client,
       runningClusters: async () => [],
-      troubleAt: async () => null,
+      problemAt: async () => null,
     };
     const line = [command, '--frontend', 'office:7100', ...words];
     const status = await world.until(runCommandLine(COMMANDS, line, surroundings as Surroundings));

@@ -111,8 +111,8 @@ async function retireIfForgetful(
   await scene.waitFor(() => !world.isWanted(branch), CHANGE_PATIENCE_MS);
   world.readmit(branch);
   await scene.bringUp(branch);
-  const { trouble } = await converge(world, world.replicas, { isWhole: true });
-  return trouble === null ? [] : [`after the return of ${branch.name}: ${trouble}`];
+  const { problem } = await converge(world, world.replicas, { isWhole: true });
+  return problem === null ? [] : [`after the return of ${branch.name}: ${problem}`];
 }
 
 const oldDisk = branchFault('old disk of a branch', async (scene, branch) => {
@@ -258,8 +258,8 @@ async function upgradeLast(scene: SimulatedScene, older: ReplicaHost): Promise<s
   const isDone = (): boolean => hasRisen() || world.book.membership?.absent !== undefined;
   if (!(await scene.waitFor(isDone, CHANGE_PATIENCE_MS)))
     return ['K8: all sites run the new release, but the cluster version stays'];
-  const { trouble } = await converge(world, world.replicas, { isWhole: true });
-  return trouble === null ? [] : [`after the upgrade of ${older.name}: ${trouble}`];
+  const { problem } = await converge(world, world.replicas, { isWhole: true });
+  return problem === null ? [] : [`after the upgrade of ${older.name}: ${problem}`];
 }
 
 /** An overlapping fault would enrol the branch again, while the other fault checks its revocation. */

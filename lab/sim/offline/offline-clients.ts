@@ -201,8 +201,8 @@ export class OfflineClients {
           ledger.suspect(`${name} has lost the failed ${update.key} from its list`);
       }
     }
-    const { trouble } = await converge(world, world.replicas, { isWhole: true });
-    if (trouble !== null) ledger.suspect(`no rest after the devices have caught up: ${trouble}`);
+    const { problem } = await converge(world, world.replicas, { isWhole: true });
+    if (problem !== null) ledger.suspect(`no rest after the devices have caught up: ${problem}`);
   }
 
   /** While an outside service is down, every update must end that does not depend on its lookups. */

@@ -177,8 +177,8 @@ class Play {
 
   async #verdictAtRest(): Promise<Verdict> {
     const world = this.#world;
-    const { trouble } = await converge(world, world.replicas, { isWhole: true });
-    if (trouble !== null) throw new Error(trouble);
+    const { problem } = await converge(world, world.replicas, { isWhole: true });
+    if (problem !== null) throw new Error(problem);
     return new Verdict(world, this.#ledger, this.#newest, this.#isStrict);
   }
 }

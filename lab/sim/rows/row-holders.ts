@@ -121,8 +121,8 @@ export class RowHolders {
     await world.until(this.#expectDropped(banned));
     if (this.#random.chance(1, 2)) await this.#meetRestore(kept);
     this.#closeTabs();
-    const { trouble } = await world.until(converge(world, world.replicas, { isWhole: true }));
-    if (trouble !== null) this.#device.suspect(`no rest after the rooms: ${trouble}`);
+    const { problem } = await world.until(converge(world, world.replicas, { isWhole: true }));
+    if (problem !== null) this.#device.suspect(`no rest after the rooms: ${problem}`);
     world.features.add('rows on devices');
     return this.#verdict(lossesById(world, lostDisks));
   }

@@ -5,7 +5,7 @@
 import { printable } from '../../base/text/printable.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import { RealScheduler } from '../../platform/runtime/system.js';
-import { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Service } from '../contract/define.js';
 import { faultWords } from '../../base/text/failure-text.js';
 import { installDateFollower } from './followers.js';
@@ -30,7 +30,7 @@ export function asServiceFile<Module>(load: () => Promise<Module>): Promise<Modu
 }
 
 function logTo(sink: Sink): LeftoverListener {
-  const troubles = new TroubleLog(new RealScheduler(), sink);
+  const problems = new ProblemLog(new RealScheduler(), sink);
   const warned = new Set<string>();
   return {
     onLeft(call, what) {
@@ -45,7 +45,7 @@ function logTo(sink: Sink): LeftoverListener {
       const [place, words] = [titleOf(call), faultWords(error)];
       const whose = mayBeOfProgram(call) ? 'this program or of the service' : 'the service';
       const line = `background work of ${whose} failed: ${words} (started by ${place})`;
-      troubles.tell({ level: 'warn', place, words, line }, 'service');
+      problems.tell({ level: 'warn', place, words, line }, 'service');
     },
   };
 }

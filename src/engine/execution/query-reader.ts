@@ -8,7 +8,7 @@ import { NOW } from '../../base/operation-description.js';
 import { ROWS } from '../../base/rows/rows-query.js';
 import { SQL } from '../../base/sql-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Outcome, QueryCall } from '../../wire/messages.js';
 import type { Json } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
@@ -39,7 +39,7 @@ export class QueryReader {
   readonly scopes: ScopeServer | undefined;
   readonly #service: Service;
   readonly #database: StateDatabase;
-  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly #problems: Pick<ProblemLog, 'tellFault'>;
   readonly #supervisor: Pick<Supervisor, 'limit'>;
   readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf'>;
   readonly #rounded: RoundedIntegers;
@@ -47,20 +47,20 @@ export class QueryReader {
   constructor(
     service: Service,
     database: StateDatabase,
-    troubles: Pick<TroubleLog, 'tellFault'>,
+    problems: Pick<ProblemLog, 'tellFault'>,
     supervisor: Pick<Supervisor, 'limit'>,
     bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf'>,
     scopeHost?: ScopeHost,
   ) {
     this.#service = service;
     this.#database = database;
-    this.#troubles = troubles;
+    this.#problems = problems;
     this.#supervisor = supervisor;
     this.#bodies = bodies;
     this.scopes = service.scopes && new ScopeServer(service.scopes, database, scopeHost);
     this.#rounded = new RoundedIntegers(database, (message) =>
       // Service code is on the stack, and the log's timer is not its leftover.
-      runAs(null, () => shielded(() => troubles.tellFault('reading an integer', message))),
+      runAs(null, () => shielded(() => problems.tellFault('reading an integer', message))),
     );
   }
 
@@ -87,7 +87,7 @@ export class QueryReader {
           return { kind: 'denied', message: failureText(error) };
         throw error;
       }
-      this.#troubles.tellFault(query.operation, error);
+      this.#problems.tellFault(query.operation, error);
       throw serviceBug(this.#service.name, query.operation, error);
     }
   }

@@ -9,7 +9,7 @@ import { forcedFailure, OVERRAN, withRemainingWrites } from '../../compat/stored
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../platform/ports/database.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { RunContext } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
 import { failureText } from '../../base/text/failure-text.js';
@@ -37,20 +37,20 @@ export class UpdateRunner {
   readonly #bodies: UpdateBodies;
   readonly #database: StateDatabase;
   readonly #supervisor: Pick<Supervisor, 'limit'>;
-  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly #problems: Pick<ProblemLog, 'tellFault'>;
 
   constructor(
     service: Service,
     bodies: UpdateBodies,
     database: StateDatabase,
-    troubles: Pick<TroubleLog, 'tellFault'>,
+    problems: Pick<ProblemLog, 'tellFault'>,
     supervisor: Pick<Supervisor, 'limit'>,
   ) {
     this.#supervisor = supervisor;
     this.#service = atWriteTime(service);
     this.#bodies = bodies;
     this.#database = database;
-    this.#troubles = troubles;
+    this.#problems = problems;
     this.failed = new FailedUpdates(database);
   }
 
@@ -226,7 +226,7 @@ export class UpdateRunner {
       );
     }
     this.failures++;
-    this.#troubles.tellFault(operation, error);
+    this.#problems.tellFault(operation, error);
     return text;
   }
 }

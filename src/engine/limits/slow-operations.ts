@@ -1,23 +1,23 @@
 /** Logs and counts the operations that block a replica for long, by name. */
 
 import { LIMITS } from '../../base/limits.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 
 export class SlowOperations {
   /** Runs that ended by themselves after `slowMs` or more. */
   readonly slow: Map<string, number>;
   /** Runs that the watchdog stopped. */
   readonly stopped: Map<string, number>;
-  readonly #troubles: Pick<TroubleLog, 'tell'>;
+  readonly #problems: Pick<ProblemLog, 'tell'>;
 
   /** Counts start at 0, because Prometheus sees no increase in the first value of a series. */
   constructor(
     operations: readonly { readonly name: string }[],
-    troubles: Pick<TroubleLog, 'tell'>,
+    problems: Pick<ProblemLog, 'tell'>,
   ) {
     this.slow = new Map(operations.map(({ name }) => [name, 0]));
     this.stopped = new Map(this.slow);
-    this.#troubles = troubles;
+    this.#problems = problems;
   }
 
   /** Returns whether the run was slow. */
@@ -26,13 +26,13 @@ export class SlowOperations {
     const blocked = `${operation} of the service blocked this replica for ${Math.round(tookMs)} ms`;
     const line = `${blocked}; add an index, or handle fewer rows`;
     count(this.slow, operation);
-    this.#troubles.tell({ level: 'warn', place: `slow ${operation}`, words: '', line });
+    this.#problems.tell({ level: 'warn', place: `slow ${operation}`, words: '', line });
     return true;
   }
 
   onStopped(operation: string, line: string): void {
     count(this.stopped, operation);
-    this.#troubles.tell({ level: 'warn', place: `stopped ${operation}`, words: line, line });
+    this.#problems.tell({ level: 'warn', place: `stopped ${operation}`, words: line, line });
   }
 }
 

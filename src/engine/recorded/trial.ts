@@ -7,7 +7,7 @@ import { failureText } from '../../base/text/failure-text.js';
 import { forcedFailure, OVERRAN } from '../../compat/stored-errors.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import { during } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
 import { isReturnedRefusal } from '../contract/returned-values.js';
@@ -20,7 +20,7 @@ export interface TrialInit {
   readonly service: Service;
   readonly database: StateDatabase;
   readonly supervisor: Supervisor;
-  readonly troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
 
 interface Tried {
@@ -36,7 +36,7 @@ export function tryForced(
   bodies: readonly UpdateBody[],
   isTimeUp: () => boolean,
 ): (string | null)[] {
-  const { service, database, supervisor, troubles } = init;
+  const { service, database, supervisor, problems } = init;
   const decisions: (string | null)[] = [];
   const tryAll = (): void => {
     let length = 0;
@@ -57,11 +57,11 @@ export function tryForced(
   });
   const stopped = bodies[decisions.length];
   if (overrun === null || stopped === undefined) return decisions;
-  troubles.tellFault(stopped.operation, `it ${supervisor.describe(overrun)} and was stopped`);
+  problems.tellFault(stopped.operation, `it ${supervisor.describe(overrun)} and was stopped`);
   return [...decisions, encodeRefusal(forcedFailure(service.name, stopped.operation, OVERRAN))];
 }
 
-function tryOne({ service, database, supervisor, troubles }: TrialInit, body: UpdateBody): Tried {
+function tryOne({ service, database, supervisor, problems }: TrialInit, body: UpdateBody): Tried {
   const { recording, name } = service;
   assert(recording !== undefined, 'only edition 3 records forced updates');
   const { operation, args, trial } = body;
@@ -89,7 +89,7 @@ function tryOne({ service, database, supervisor, troubles }: TrialInit, body: Up
       throw new FatalError(`${operation} ran out of memory`, { cause: error, isExhaustion: true });
     const isSpoiled = statements.length > 0;
     if (isReturnedRefusal(error)) return { decision: encodeRefusal(error.message), isSpoiled };
-    troubles.tellFault(operation, error);
+    problems.tellFault(operation, error);
     return {
       decision: encodeRefusal(forcedFailure(name, operation, failureText(error))),
       isSpoiled,

@@ -38,7 +38,7 @@ export interface Setback {
   readonly error: HearsayError;
   /** The update is listed as waiting, so later updates can go first. */
   readonly isSetAside: boolean;
-  /** The number of the batch's last update that has met an obstacle, or 0 if the trouble concerns every update. */
+  /** The number of the batch's last update that has met an obstacle, or 0 if the problem concerns every update. */
   readonly triedUpTo: number;
 }
 
@@ -90,7 +90,7 @@ export class Delivery {
     return link.frontend !== null && link.connections === this.#connection;
   }
 
-  /** Throws HearsayError for a trouble that concerns every update. */
+  /** Throws HearsayError for a problem that concerns every update. */
   async run(): Promise<Setback | null> {
     const { isOrphan, doubts, update, body } = this.#first;
     if (isOrphan === true && doubts === 0) {

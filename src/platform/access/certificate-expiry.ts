@@ -98,16 +98,16 @@ export class ExpiryWarnings {
   check(certificates: readonly WatchedCertificate[], nowMs: number): void {
     const current = new Map<string, number>();
     for (const certificate of certificates) {
-      const trouble = describeValidity(certificate, nowMs);
-      if (trouble === null) continue;
+      const problem = describeValidity(certificate, nowMs);
+      if (problem === null) continue;
       const { file, subject, fingerprint } = certificate;
-      const key = `${file} ${fingerprint} ${trouble}`;
+      const key = `${file} ${fingerprint} ${problem}`;
       const loggedMs = this.#loggedMs.get(key) ?? Number.NEGATIVE_INFINITY;
       const isRepeated = nowMs - loggedMs < DAY_MS;
       current.set(key, isRepeated ? loggedMs : nowMs);
       if (isRepeated) continue;
       const noun = file === 'ca' ? 'CA certificate' : 'certificate';
-      this.#warn(`the ${noun} ${this.#paths[file]} ${trouble} (${subject})`);
+      this.#warn(`the ${noun} ${this.#paths[file]} ${problem} (${subject})`);
     }
     this.#loggedMs = current;
   }

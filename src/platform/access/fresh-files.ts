@@ -12,11 +12,11 @@ export interface FreshFilesInit<Value> {
   /** Takes the text of each. */
   readonly read: (...texts: readonly string[]) => Value;
   /** A file changed to something that cannot be read. */
-  readonly onTrouble: (words: string) => void;
+  readonly onProblem: (words: string) => void;
 }
 
 /** Returns a getter, whose value stays the same object until a file changes. Throws if the first read fails. */
-export function freshFiles<Value>({ paths, read, onTrouble }: FreshFilesInit<Value>): () => Value {
+export function freshFiles<Value>({ paths, read, onProblem }: FreshFilesInit<Value>): () => Value {
   const readTexts = (): string[] => paths.map((path) => secretText(readFileSync(path)));
   let stamp = stampOf(paths);
   let value = read(...readTexts());
@@ -33,7 +33,7 @@ export function freshFiles<Value>({ paths, read, onTrouble }: FreshFilesInit<Val
     } catch (error) {
       if (present === reportedStamp) return value;
       reportedStamp = present;
-      onTrouble(`${paths.join(', ')}: keeping the previous contents: ${thrownText(error)}`);
+      onProblem(`${paths.join(', ')}: keeping the previous contents: ${thrownText(error)}`);
     }
     return value;
   };

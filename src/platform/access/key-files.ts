@@ -62,24 +62,24 @@ export function tokenKeyOf({
   return tokenKey ?? (isReached && !insecure ? clusterKey : null);
 }
 
-type OnTrouble = (words: string) => void;
+type OnProblem = (words: string) => void;
 
 /** Returns a getter for the file's current cluster keys. Throws INVALID if the file has no key. */
-export const openKeys = (path: string, onTrouble: OnTrouble): (() => readonly SharedKey[]) =>
-  open(path, onTrouble, readKeys);
+export const openKeys = (path: string, onProblem: OnProblem): (() => readonly SharedKey[]) =>
+  open(path, onProblem, readKeys);
 
 /** The same for tokens. */
-export const openTokenKeys = (path: string, onTrouble: OnTrouble): (() => TokenKeys) =>
-  open(path, onTrouble, readTokenKeys);
+export const openTokenKeys = (path: string, onProblem: OnProblem): (() => TokenKeys) =>
+  open(path, onProblem, readTokenKeys);
 
 export type ClusterKeyFile =
   | { readonly credential: () => BranchCredential }
   | { readonly shared: () => TokenKeys & OfficeIdentity };
 
 /** Opens a `--cluster-key` once, because it may be a pipe. The file keeps the kind that it has now. */
-export function openClusterKey(path: string, onTrouble: OnTrouble): ClusterKeyFile {
+export function openClusterKey(path: string, onProblem: OnProblem): ClusterKeyFile {
   let isOfBranch: boolean | undefined;
-  const read = open(path, onTrouble, (text) => {
+  const read = open(path, onProblem, (text) => {
     isOfBranch ??= isCredential(text);
     if (isCredential(text) && !isOfBranch) throw new Error('restart to use a credential');
     if (isOfBranch) return readCredential(text, path);
@@ -102,7 +102,7 @@ function isCutShort(text: string, previous: string): boolean {
 
 function open<Keys>(
   path: string,
-  onTrouble: OnTrouble,
+  onProblem: OnProblem,
   readText: (text: string, place: string) => Keys,
 ): () => Keys {
   let previous = '';
@@ -113,7 +113,7 @@ function open<Keys>(
     return keys;
   };
   try {
-    return freshFiles({ paths: [path], read, onTrouble });
+    return freshFiles({ paths: [path], read, onProblem });
   } catch (cause) {
     if (cause instanceof HearsayError) throw cause;
     const words = `the key file ${path} cannot be read (${thrownText(cause)})`;

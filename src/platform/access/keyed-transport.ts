@@ -7,7 +7,7 @@ import type { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
-import { TroubleLog } from '../runtime/trouble-log.js';
+import { ProblemLog } from '../runtime/problem-log.js';
 import { parseAddress } from '../transport/address.js';
 import type { Message } from '../../wire/messages.js';
 import type { BranchDoor } from './branch/door.js';
@@ -60,12 +60,12 @@ export class KeyedTransport implements Transport {
   async listen(init: ListenInit): Promise<Listener> {
     const { inner, scheduler, guards } = this.#init;
     if (!guards) return inner.listen(init);
-    const troubles = new TroubleLog(scheduler, {
+    const problems = new ProblemLog(scheduler, {
       say: (_, words) => init.onRejected?.(words),
     });
     return inner.listen({
       ...init,
-      onConnection: (connection) => this.#admit(connection, init, troubles),
+      onConnection: (connection) => this.#admit(connection, init, problems),
     });
   }
 
@@ -93,14 +93,14 @@ export class KeyedTransport implements Transport {
     );
   }
 
-  #admit(connection: Connection, { onConnection }: ListenInit, troubles: TroubleLog): void {
+  #admit(connection: Connection, { onConnection }: ListenInit, problems: ProblemLog): void {
     const { name, keys, branches } = this.#init;
     const own = { name, nonce: drawNonce() };
     const refuse = (error: HearsayError, who: string | null): void => {
       const place = who ?? parseAddress(connection.remote)?.host ?? connection.remote;
       const words = `refused: ${error.message}`;
       const line = `${who === null ? '' : `${who} at `}${connection.remote} ${words}`;
-      troubles.tell({
+      problems.tell({
         level: error.code === 'UNAVAILABLE' ? 'detail' : 'warn',
         place,
         words,

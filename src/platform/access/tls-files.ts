@@ -38,11 +38,11 @@ export interface OpenTls {
  */
 export function openTls(
   files: TlsFiles,
-  onTrouble: (words: string) => void,
+  onProblem: (words: string) => void,
   wallMs: () => number = Date.now,
 ): OpenTls {
-  const load = reloadingFiles(files, onTrouble);
-  const warnings = new ExpiryWarnings(files, onTrouble);
+  const load = reloadingFiles(files, onProblem);
+  const warnings = new ExpiryWarnings(files, onProblem);
   const current = (): Loaded => {
     const loaded = load();
     warnings.check(loaded.certificates, wallMs());
@@ -81,7 +81,7 @@ function loadPem(identity: { readonly [Name in keyof TlsFiles]: string }): Loade
   return { identity, certificates: watchedCertificates(identity) };
 }
 
-function reloadingFiles(files: TlsFiles, onTrouble: (words: string) => void): () => Loaded {
+function reloadingFiles(files: TlsFiles, onProblem: (words: string) => void): () => Loaded {
   const entries = Object.entries({ ...files } as Record<string, string>);
   const paths = entries.map(([, path]) => path);
   const read = (...texts: readonly string[]): Loaded => {
@@ -89,7 +89,7 @@ function reloadingFiles(files: TlsFiles, onTrouble: (words: string) => void): ()
     return loadPem(Object.fromEntries(entries.map(([name], index) => [name, texts[index]])));
   };
   try {
-    return freshFiles({ paths, onTrouble, read });
+    return freshFiles({ paths, onProblem, read });
   } catch (cause) {
     const words = `cannot set up TLS with ${paths.join(', ')}: ${thrownText(cause)}`;
     const remedy = 'they must be PEM files, and the key must be that of the certificate';

@@ -5,7 +5,7 @@
 
 import type { Discovery } from '../ports/discovery.js';
 import { formatAddress, type HostAndPort } from '../transport/address.js';
-import { type DiscoveryComponents, FirstLook, Pause, shuffled, Trouble } from './polling.js';
+import { type DiscoveryComponents, FirstLook, Pause, shuffled, Problem } from './polling.js';
 
 /** The pause after a successful lookup. Records change within seconds. */
 const LOOKUP_INTERVAL_MS = 5000;
@@ -21,7 +21,7 @@ export class DnsName implements Discovery {
   readonly #name: HostAndPort;
   readonly #components: DnsComponents;
   readonly #pause: Pause;
-  readonly #trouble: Trouble;
+  readonly #problem: Problem;
   #addresses: readonly string[] = [];
   #isClosed = false;
   readonly #first = new FirstLook();
@@ -30,7 +30,7 @@ export class DnsName implements Discovery {
     this.#name = name;
     this.#components = components;
     this.#pause = new Pause(components);
-    this.#trouble = new Trouble(`look up ${name.host}`, components.say);
+    this.#problem = new Problem(`look up ${name.host}`, components.say);
     void this.#run();
   }
 
@@ -42,8 +42,8 @@ export class DnsName implements Discovery {
     return this.#first.made;
   }
 
-  get trouble(): string | null {
-    return this.#trouble.words;
+  get problem(): string | null {
+    return this.#problem.words;
   }
 
   refresh(): void {
@@ -71,12 +71,12 @@ export class DnsName implements Discovery {
         this.#addresses = shuffled(found, random).map((each) =>
           formatAddress({ host: each, port }),
         );
-        this.#trouble.ended();
+        this.#problem.ended();
         this.#pause.reset();
         await this.#pause.usual(LOOKUP_INTERVAL_MS);
       } catch (error) {
         if (this.#isClosed) return;
-        this.#trouble.began(error, this.#consequence);
+        this.#problem.began(error, this.#consequence);
         await this.#pause.afterFailure();
       }
     }

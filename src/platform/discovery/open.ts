@@ -67,7 +67,7 @@ function passwordOf({ password }: EtcdAccount): () => string {
 
 /** A fixed list of addresses. */
 export class SeedList implements Discovery {
-  readonly trouble = null;
+  readonly problem = null;
   readonly #addresses: readonly string[];
 
   constructor(addresses: readonly string[]) {

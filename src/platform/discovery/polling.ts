@@ -82,7 +82,7 @@ export class Pause {
 export type Say = EventSink['say'];
 
 /** Logs a failure once when it begins, and once when it ends. */
-export class Trouble {
+export class Problem {
   readonly #say: Say;
   /** The thing that cannot be done, as in "cannot …". */
   readonly #what: string;
@@ -93,7 +93,7 @@ export class Trouble {
     this.#say = say;
   }
 
-  /** The latest reason for the present trouble; null when there is none. */
+  /** The latest reason for the present problem; null when there is none. */
   get words(): string | null {
     return this.#words;
   }

@@ -36,7 +36,7 @@ export class KeptFile implements KeptText {
     }
   }
 
-  write(value: object, onTrouble: (words: string) => void): void {
+  write(value: object, onProblem: (words: string) => void): void {
     const text = `${JSON.stringify(withChecksum(value))}\n`;
     const path = this.#path;
     if (text === this.text) return;
@@ -46,7 +46,7 @@ export class KeptFile implements KeptText {
       .then(() => makeDirectory(dirname(path)))
       .then(() => writeFileAtomically(path, [Buffer.from(text)]))
       .catch((error: unknown) =>
-        onTrouble(`cannot write ${path}, so a restart finds older keys: ${thrownText(error)}`),
+        onProblem(`cannot write ${path}, so a restart finds older keys: ${thrownText(error)}`),
       );
   }
 }

@@ -1,7 +1,7 @@
 /**
  * A file of lines that never grows beyond a bound: when `X.jsonl` is full it becomes `X.1.jsonl`, in
  * place of the one before, and a new `X.jsonl` begins. It is made for logs on a hot path: a line costs
- * its caller little more than its encoding, the writing goes on behind, and no trouble with the disk
+ * its caller little more than its encoding, the writing goes on behind, and no problem with the disk
  * ever reaches the caller. In exchange lines may be lost: the newest ones in a crash, all after a
  * failed write, and those that come faster than the disk takes them.
  */

@@ -23,7 +23,7 @@ export interface Discovery {
    */
   firstLook(): Promise<void>;
   /** Why the last lookup failed; null if it succeeded. */
-  readonly trouble: string | null;
+  readonly problem: string | null;
   /** Requests an early lookup, because no address was reachable. */
   refresh(): void;
   /** Makes this process known, and keeps it known until `close`. Nothing to do for some kinds. */

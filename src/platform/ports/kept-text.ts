@@ -5,5 +5,5 @@ export interface KeptText {
   /** Returns null if the text is damaged, or does not fit the schema. */
   read<Value>(schema: { parse(json: unknown): Value }): Value | null;
   /** Takes effect at once, and reaches the disk later. */
-  write(value: object, onTrouble: (words: string) => void): void;
+  write(value: object, onProblem: (words: string) => void): void;
 }

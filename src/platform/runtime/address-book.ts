@@ -4,7 +4,7 @@ import type { Discovery } from '../ports/discovery.js';
 
 /** A changing list of addresses, such as a Discovery or an AddressBook. */
 export type AddressSource = Pick<Discovery, 'addresses' | 'refresh'> &
-  Partial<Pick<Discovery, 'firstLook' | 'trouble'>>;
+  Partial<Pick<Discovery, 'firstLook' | 'problem'>>;
 
 const MAX_REMEMBERED = 64;
 
@@ -29,8 +29,8 @@ export class AddressBook implements AddressSource {
   }
 
   /** Why discovery fails, or null. */
-  get trouble(): string | null {
-    return this.#source?.trouble ?? null;
+  get problem(): string | null {
+    return this.#source?.problem ?? null;
   }
 
   /** Lists each address once. A configured address comes first and keeps its scheme. */

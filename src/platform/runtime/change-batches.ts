@@ -40,13 +40,13 @@ export async function* pullBatches(
   let progressMs = scheduler.monotonicMs();
   while (source.isOpen()) {
     let batch: ChangeBatch | null = null;
-    let trouble: HearsayError | null = null;
+    let lastError: HearsayError | null = null;
     try {
       if (!follow) until ??= await source.now();
       batch = decodeBatch((await source.batch({ after, until })).bytes);
     } catch (error) {
       if (!(error instanceof HearsayError) || !error.retriable) throw error;
-      trouble = error;
+      lastError = error;
     }
     if (batch !== null) {
       after = batch.cursor;
@@ -59,7 +59,7 @@ export async function* pullBatches(
       if (!batch.isCaughtUp) continue;
     } else if (!follow && scheduler.monotonicMs() - progressMs >= PATIENCE_MS) {
       const cause = 'some acknowledged updates have not reached two replicas that keep history';
-      throw trouble ?? new HearsayError('TIMEOUT', `${cause}; see hearsay status`);
+      throw lastError ?? new HearsayError('TIMEOUT', `${cause}; see hearsay status`);
     }
     await pause(scheduler, pauses.nextDoubling());
   }

@@ -107,7 +107,7 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
           throw error;
         }
         this.#hasMoved = true;
-        this.#pace.onTrouble(scheduler.monotonicMs());
+        this.#pace.onFailure(scheduler.monotonicMs());
       }
     }
   }

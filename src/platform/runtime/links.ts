@@ -18,7 +18,7 @@ import { agreedVersion, OLDEST_PROTOCOL } from '../../wire/versions.js';
 import type { LinkDeltas } from './link-deltas.js';
 import { RoundTrip } from './round-trip.js';
 import { type Flow, type LinkPacer, type PacedLink, UNPACED } from './pacing.js';
-import type { LinkTrouble } from './trouble-log.js';
+import type { LinkProblem } from './problem-log.js';
 
 export type LinkId = number;
 
@@ -39,7 +39,7 @@ export interface LinkHandlers {
   /** A transfer on a paced link has begun, progressed or ended. */
   onFlow?(link: LinkId, flow: Flow): void;
   /** Receives protocol errors and lost connections, for the log. */
-  onTrouble?(trouble: LinkTrouble): void;
+  onProblem?(problem: LinkProblem): void;
   /** If set, each link that carries heartbeats is measured, and `measure` measures any other link. */
   readonly roundTrips?: {
     nowMs(): number;
@@ -371,7 +371,7 @@ export class Links {
     const { remote } = connection;
     const who = name === null ? remote : `${name} (${remote})`;
     const level = isRoutine ? 'detail' : 'warn';
-    this.#handlers.onTrouble?.({ level, place: name ?? remote, words, line: `${who}${words}` });
+    this.#handlers.onProblem?.({ level, place: name ?? remote, words, line: `${who}${words}` });
   }
 }
 
@@ -409,7 +409,7 @@ function framesOf(
     if (messages.length > 1)
       return messages.flatMap((message) => framesOf([message], version, handlers));
     const line = `not sent: ${error.message}`;
-    handlers.onTrouble?.({ level: 'warn', place: '', words: line, line });
+    handlers.onProblem?.({ level: 'warn', place: '', words: line, line });
     const [message] = messages;
     const { code } = error;
     if (message?.kind === 'answer') {

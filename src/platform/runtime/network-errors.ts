@@ -92,7 +92,7 @@ const UNTRUSTED_CODES = [
 ];
 
 /** Returns null for a system error code that is no TLS failure. */
-function describeTlsTrouble(address: string, errorCode: string): string | null {
+function describeTlsProblem(address: string, errorCode: string): string | null {
   const certificate = `the certificate of ${address}`;
   switch (errorCode) {
     case 'EPROTO':
@@ -111,8 +111,8 @@ function describeTlsTrouble(address: string, errorCode: string): string | null {
 }
 
 /** TLS failures need an operator; retrying does not help. */
-export const isTlsTrouble = (errorCode: string): boolean =>
-  describeTlsTrouble('', errorCode) !== null || errorCode === CERTIFICATE_REJECTED;
+export const isTlsProblem = (errorCode: string): boolean =>
+  describeTlsProblem('', errorCode) !== null || errorCode === CERTIFICATE_REJECTED;
 
 /** Describes a failed dial. */
 export function describeDialError(address: string, errorCode: string): string {
@@ -132,7 +132,7 @@ export function describeDialError(address: string, errorCode: string): string {
     case 'ETIMEDOUT':
       return describeTimeout(address);
     default:
-      return describeTlsTrouble(address, errorCode) ?? `cannot reach ${address} (${errorCode})`;
+      return describeTlsProblem(address, errorCode) ?? `cannot reach ${address} (${errorCode})`;
   }
 }
 

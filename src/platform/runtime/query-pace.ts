@@ -8,7 +8,7 @@ const MOST_MS = 2000;
 /** A query that was quiet may skip this much pause, so a few quick changes all show at once. */
 const BURST_MS = 200;
 
-const TROUBLE_MS = 500;
+const RETRY_MS = 500;
 
 /** Older front ends and replicas do not announce every change, so their answers are checked this often. */
 export const POLL_MS = 5000;
@@ -32,7 +32,7 @@ export class QueryPace {
   }
 
   /** Delays the retry while the cluster cannot answer. */
-  onTrouble(nowMs: number): void {
-    this.#notBeforeMs = nowMs + TROUBLE_MS;
+  onFailure(nowMs: number): void {
+    this.#notBeforeMs = nowMs + RETRY_MS;
   }
 }

@@ -3,7 +3,7 @@
 import type { EventSink } from '../ports/event-sink.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { Transport } from '../ports/transport.js';
-import { errorCodeOf, isTlsTrouble } from '../runtime/network-errors.js';
+import { errorCodeOf, isTlsProblem } from '../runtime/network-errors.js';
 
 /** A peer that starts or restarts is reachable within this time. */
 const GRACE_MS = 5000;
@@ -31,13 +31,13 @@ export function reportingDials(
   const outages = new Map<string, Outage>();
   const onFailure = (address: string, error: Error): void => {
     const code = errorCodeOf(error.cause);
-    if (mayBeInternal(address) && (code === 'EPROTO' || !isTlsTrouble(code))) return;
+    if (mayBeInternal(address) && (code === 'EPROTO' || !isTlsProblem(code))) return;
     const nowMs = scheduler.monotonicMs();
     const outage = outages.get(address) ?? { sinceMs: nowMs, loggedMs: {} };
     outages.set(address, outage);
     const [oldest = ''] = outages.keys();
     if (outages.size > OUTAGES_MAX) outages.delete(oldest);
-    const level = isTlsTrouble(code) ? 'warn' : 'info';
+    const level = isTlsProblem(code) ? 'warn' : 'info';
     if (level === 'info' && nowMs - outage.sinceMs < GRACE_MS) return;
     if (nowMs - (outage.loggedMs[level] ?? -Infinity) < REPEAT_MS) return;
     outage.loggedMs[level] = nowMs;

@@ -161,9 +161,9 @@ export class Lanes {
     if (lane !== null) return lane.take(message);
     for (let at = 0; at < message.length && this.#init.cable.isOpen; ) {
       const piece = pieceAt(message, at);
-      const trouble = piece === null ? 'a piece ends too early' : this.#takePiece(piece);
-      if (piece === null || trouble !== null) {
-        const words = `broken lanes: ${trouble}`;
+      const problem = piece === null ? 'a piece ends too early' : this.#takePiece(piece);
+      if (piece === null || problem !== null) {
+        const words = `broken lanes: ${problem}`;
         return this.#init.cable.close({ kind: 'protocol-error', message: words });
       }
       at += HEAD_BYTES + piece.bytes.length;

@@ -113,26 +113,26 @@ export function createTlsServer({ server, tls, limits, report }: TlsServerInit):
 /** Node.js has no public way from a TLS socket to the TCP socket under it. */
 const tcpSocketOf = (socket: TLSSocket): Socket => Reflect.get(socket, '_parent') as Socket;
 
-const OWN_CERTIFICATE_TROUBLES: Readonly<Record<string, string>> = {
+const OWN_CERTIFICATE_PROBLEMS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: "has expired: renew it, or set the peer's clock right if it is ahead",
   CERT_NOT_YET_VALID:
     "is not valid yet, so the peer's clock is probably behind: set that clock right",
   INVALID_PURPOSE: 'does not allow client authentication: issue one with serverAuth and clientAuth',
 };
 
-/** Explains a peer's `certificateTrouble` to the process that the peer rejected. */
-export function describeRejection(remote: string, trouble: string, tls: TlsAccess | null): string {
+/** Explains a peer's `certificateProblem` to the process that the peer rejected. */
+export function describeRejection(remote: string, problem: string, tls: TlsAccess | null): string {
   const demand = `${remote} asks for a certificate`;
   if (tls?.identity().cert === undefined) return `${demand}: give --tls-cert and --tls-key`;
-  const code = certificateCodeIn(trouble) ?? 'no reason given';
+  const code = certificateCodeIn(problem) ?? 'no reason given';
   const why =
-    OWN_CERTIFICATE_TROUBLES[code] ??
+    OWN_CERTIFICATE_PROBLEMS[code] ??
     `is not trusted there (${code}): add its authority to the peer's --tls-ca`;
   return `${demand}, but the certificate of this process ${why}`;
 }
 
 /** Returns the reason to reject the peer's certificate, or null if it is valid or not required. */
-export function certificateTrouble(socket: Socket, tls: TlsAccess | null): string | null {
+export function certificateProblem(socket: Socket, tls: TlsAccess | null): string | null {
   if (tls?.isMutual !== true || !('authorized' in socket) || socket.authorized === true)
     return null;
   const { authorizationError: why } = socket as TLSSocket;

@@ -5,7 +5,7 @@ import type { HttpRequest } from '../../platform/ports/transport.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Service } from '../../engine/contract/define.js';
 import { alternatives, show } from '../../base/text/phrases.js';
-import { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import { ProblemLog } from '../../platform/runtime/problem-log.js';
 
 const REQUIRE_TOKENS = 'run "hearsay serve" or "hearsay frontend" with --token-key FILE';
 
@@ -20,13 +20,13 @@ export class AccessWarnings {
   readonly #init: AccessWarningsInit;
   readonly #declared: readonly string[];
   /** Clients choose their user names, so these lines need a rate limit. */
-  readonly #unknownUsers: TroubleLog;
+  readonly #unknownUsers: ProblemLog;
   #hasSeenToken = false;
 
   constructor(init: AccessWarningsInit) {
     this.#init = init;
     this.#declared = init.service.permissions?.claims ?? [];
-    this.#unknownUsers = new TroubleLog(init.scheduler, { say: (_, line) => init.warn(line) });
+    this.#unknownUsers = new ProblemLog(init.scheduler, { say: (_, line) => init.warn(line) });
   }
 
   onStart(): void {

@@ -8,7 +8,7 @@ import { isUnchanged, UpdateBodies } from '../../engine/execution/update-bodies.
 import { callTimeOf, expectFitting, recordCall } from '../../engine/recorded/record-call.js';
 import type { Recorded, Recording } from '../../engine/recorded/recording.js';
 import type { MadeUpdate } from '../../frontend/state.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Arguments } from '../../wire/arguments.js';
 import type { CodeLimits } from './code-limits.js';
 import type { FrontendRollout } from './rollout.js';
@@ -20,7 +20,7 @@ export interface BodyMakerInit {
   readonly service: Service;
   readonly rollout: FrontendRollout;
   readonly limits: CodeLimits;
-  readonly troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
 
 const AS_SENT = Object.freeze({});
@@ -90,13 +90,13 @@ export class BodyMaker {
   }
 
   #writesOf(recording: Recording, request: Draft, args: Arguments): Recorded {
-    const { limits, troubles } = this.#init;
+    const { limits, problems } = this.#init;
     try {
       return limits.limit('apply', request, () => recordCall(recording, request, args));
     } catch (error) {
       if (error instanceof HearsayError && ['REFUSED', 'TOO_LARGE'].includes(error.code))
         throw new HearsayError(error.code, failureText(error));
-      troubles.tellFault(request.operation, error);
+      problems.tellFault(request.operation, error);
       throw new HearsayError('REFUSED', `${request.operation} failed: ${failureText(error)}`);
     }
   }

@@ -16,7 +16,7 @@ import type { Connection, Listener } from '../../platform/ports/transport.js';
 import { CoreLoop } from '../../platform/runtime/core-loop.js';
 import { type LinkId, Links } from '../../platform/runtime/links.js';
 import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
-import { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { FrontendHello, Hello, MemberAddress, TraceEvent } from '../../wire/messages.js';
 import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
 import { Pacer } from '../shared/pacing/pacer.js';
@@ -79,12 +79,12 @@ export class FrontendDriver {
       },
       flush: () => this.#links.flush(),
     });
-    const troubles = new TroubleLog(scheduler, sink);
+    const problems = new ProblemLog(scheduler, sink);
     this.#links = new Links({
       onHello: (link, hello) => this.#onHello(link, hello),
       onMessage: (link, message) => onMessage(this.#parts, link, message),
       onDown: (link) => this.#onDown(link),
-      onTrouble: (trouble) => troubles.tell(trouble),
+      onProblem: (problem) => problems.tell(problem),
       Deltas: LinkDeltas,
       roundTrips: {
         nowMs: () => this.#loop.nowMs(),
@@ -114,7 +114,7 @@ export class FrontendDriver {
       },
     });
     const core = { state: this.#state, loop: this.#loop, links: this.#links };
-    this.#parts = partsOf(components, init, { ...core, cluster: this.#cluster, rollout, troubles });
+    this.#parts = partsOf(components, init, { ...core, cluster: this.#cluster, rollout, problems });
     this.here = new LocalClients({
       ...this.#parts,
       clusterId: () => this.#cluster.identity.clusterId,
@@ -199,7 +199,7 @@ export class FrontendDriver {
     this.#loop.stop();
     this.#cluster.stop();
     this.#parts.eventLog.stop();
-    this.#parts.troubles.close();
+    this.#parts.problems.close();
     this.#parts.lookups.close();
     this.here.close();
     this.#parts.callers.stop();

@@ -22,7 +22,7 @@ import type {
   LookedUp,
 } from '../../wire/messages.js';
 import type { LinkId } from '../../platform/runtime/links.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { refusalOf } from './admission.js';
 import type { Callers } from './callers.js';
@@ -32,7 +32,7 @@ export interface FrontendLookupsInit {
   readonly service: Pick<Service, 'lookUp'>;
   readonly outside: Outside;
   readonly scheduler: Scheduler;
-  readonly troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly problems: Pick<ProblemLog, 'tellFault'>;
   readonly callers: Pick<Callers, 'add'>;
   /** Passes a query to the core. */
   readonly run: (client: LinkId, request: WithCaller<ClientQuery>) => void;
@@ -129,7 +129,7 @@ export class FrontendLookups {
   }
 
   async #lookUp({ requestId, operation, args, user }: ClientLookup): Promise<LookedUp | Failed> {
-    const { service, outside, troubles } = this.#init;
+    const { service, outside, problems } = this.#init;
     try {
       const complete = copyArguments(
         await service.lookUp(operation, withoutMark(args), user, outside),
@@ -138,7 +138,7 @@ export class FrontendLookups {
       return { kind: 'looked-up', requestId, args: isMarked(args) ? withMark(complete) : complete };
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      if (isLookFault(error)) troubles.tellFault(operation, error.fault);
+      if (isLookFault(error)) problems.tellFault(operation, error.fault);
       return refusalOf(requestId, this.#init.explain({ operation, args }, error));
     }
   }

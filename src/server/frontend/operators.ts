@@ -34,7 +34,7 @@ import {
   mergeReports,
   type Observer,
 } from './cluster-status.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
 const HASH_MS = 5000;
@@ -61,7 +61,7 @@ interface OperatorRequestsInit extends Observer {
   readonly scheduler: Scheduler;
   readonly links: Links;
   readonly cluster: { readonly known: ClusterKnown; reachMembers?(): void };
-  readonly troubles: Pick<TroubleLog, 'faults'>;
+  readonly problems: Pick<ProblemLog, 'faults'>;
   /** Null: no launcher started this front end. */
   readonly control: ControlProcess | null;
 }
@@ -76,10 +76,10 @@ export class OperatorRequests {
   }
 
   onRequest(link: LinkId, request: RelayedRequest | Control): void {
-    const { state, links, troubles } = this.#init;
+    const { state, links, problems } = this.#init;
     const { requestId } = request;
     if (request.kind === 'get-faults' && request.name === state.self.name)
-      links.send(link, { kind: 'status-report', requestId, report: troubles.faults.list() });
+      links.send(link, { kind: 'status-report', requestId, report: problems.faults.list() });
     else if (mayOperate(state, request)) this.#route(link, request);
     else links.send(link, refusalOf(requestId, otherSiteRefusal()));
   }

@@ -21,7 +21,7 @@ import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
 import type { MemberAddress } from '../../wire/messages.js';
@@ -99,7 +99,7 @@ interface FrontendCore {
   readonly links: Links;
   readonly cluster: FrontendCluster;
   readonly rollout: FrontendRollout;
-  readonly troubles: TroubleLog;
+  readonly problems: ProblemLog;
 }
 
 export type FrontendParts = ReturnType<typeof partsOf>;

@@ -52,7 +52,7 @@ export class UpdateIntake {
 
   /** Starts the updates of this turn. */
   flush(): void {
-    const { limits, troubles } = this.#init;
+    const { limits, problems } = this.#init;
     const arrivals = this.#waiting;
     if (arrivals.length === 0) return;
     this.#waiting = [];
@@ -63,7 +63,7 @@ export class UpdateIntake {
       if (overrun === null) break;
       const { request } = arrivals[next] as Arrival;
       request.rejection = overrun;
-      troubles.tellFault(request.operation, overrun.message);
+      problems.tellFault(request.operation, overrun.message);
     }
     for (const arrival of arrivals) this.#start(arrival);
   }

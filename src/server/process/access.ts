@@ -27,7 +27,7 @@ export interface AccessInit {
   readonly guards: boolean;
   readonly credentials?: BranchDoorInit['credentials'] | undefined;
   readonly ca: () => Authorities;
-  readonly onTrouble: (words: string) => void;
+  readonly onProblem: (words: string) => void;
 }
 
 /** A transport, and the keys of the tokens that the process accepts besides a provider's. */
@@ -43,13 +43,13 @@ export function openAccess(
   options: Options,
   init: AccessInit,
 ): { readonly transport: Transport; readonly gate: TokenGate | null } {
-  const { scheduler, guards, ca, onTrouble } = init;
+  const { scheduler, guards, ca, onProblem } = init;
   const { transport: keyed, tokenKeys } = openKeyed(options, init);
   const transport = options.wrapTransport?.(keyed) ?? keyed;
   const wanted = !guards && 'identityProvider' in options ? options.identityProvider : null;
   if (tokenKeyOf(options) === null && wanted === null) return { transport, gate: null };
   const kept = options.keptKeys?.provider;
-  const provider = wanted && new IdentityProvider({ ...wanted, ca, kept }, scheduler, onTrouble);
+  const provider = wanted && new IdentityProvider({ ...wanted, ca, kept }, scheduler, onProblem);
   const keys = provider === null ? tokenKeys : () => ({ ...tokenKeys(), provider });
   const gate = new TokenGate({ inner: transport, scheduler, keys, asksConnections: !guards });
   return { transport: gate, gate };
@@ -57,10 +57,10 @@ export function openAccess(
 
 function openKeyed(options: Options, init: AccessInit): Keyed {
   const { clusterKey, tokenKey } = options;
-  const { scheduler, credentials, onTrouble } = init;
-  const file = clusterKey === null ? null : openClusterKey(clusterKey, onTrouble);
+  const { scheduler, credentials, onProblem } = init;
+  const file = clusterKey === null ? null : openClusterKey(clusterKey, onProblem);
   const separate =
-    tokenKey === null || tokenKey === clusterKey ? null : openTokenKeys(tokenKey, onTrouble);
+    tokenKey === null || tokenKey === clusterKey ? null : openTokenKeys(tokenKey, onProblem);
   if (file === null) return { transport: init.inner, tokenKeys: separate ?? (() => NO_KEYS) };
   if ('credential' in file)
     return asBranch(options, init, file.credential, separate ?? (() => NO_KEYS));
@@ -88,7 +88,7 @@ function asBranch(
     );
   }
   const kept = options.keptKeys?.office ?? new KeptFile(null);
-  const office = new KnownOffice(kept, credential, init.onTrouble);
+  const office = new KnownOffice(kept, credential, init.onProblem);
   const tokenKeys = (): TokenKeys => {
     const [{ keys, revoked }, known] = [own(), office.keys];
     const all = revoked.length === 0 ? known.revoked : [...revoked, ...known.revoked];

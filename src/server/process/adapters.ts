@@ -110,8 +110,8 @@ function openNetwork(
   expectNodeForServers();
   const { name, listen, clusterKey, insecure, tls } = options;
   const place = placeToListen({ listen, clusterKey, insecure });
-  const onTrouble = (words: string): void => sink.say('warn', words);
-  const tlsFiles = tls === null ? null : openTls(tls, onTrouble);
+  const onProblem = (words: string): void => sink.say('warn', words);
+  const tlsFiles = tls === null ? null : openTls(tls, onProblem);
   const certificates = tlsFiles?.certificates ?? (() => []);
   const sharedName = dnsNameIn(options.discover ?? '');
   const access = tlsFiles && { identity: tlsFiles.identity, isMutual: guards, sharedName };
@@ -127,7 +127,7 @@ function openNetwork(
   );
   const inner = disturbable(options, scheduler, reported);
   const ca = () => tlsFiles?.identity().ca;
-  const init = { inner, scheduler, name: nameOf(name), guards, credentials, ca, onTrouble };
+  const init = { inner, scheduler, name: nameOf(name), guards, credentials, ca, onProblem };
   return { listen: place, ...openAccess(options, init), certificates };
 }
 

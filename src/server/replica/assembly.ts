@@ -2,7 +2,7 @@
 
 import { clockAheadMs, clockDoubtedMs } from '../../replica/questions.js';
 import { queueLength } from '../../replica/load.js';
-import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { MemberReport } from '../../wire/status.js';
 import { foundedCluster } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
@@ -59,7 +59,7 @@ export interface Recovery {
 }
 
 interface Driver {
-  readonly troubles: TroubleLog;
+  readonly problems: ProblemLog;
   readonly operations: SlowOperations;
   /** The address that peers dial. */
   readonly address: () => string;
@@ -72,7 +72,7 @@ export function assemble(
   components: ReplicaComponents,
   context: ReplicaContext,
   { recovered, backlog, standings, rollout, math, builds, history, reports, noteColumns }: Recovery,
-  { troubles, operations, address, report }: Driver,
+  { problems, operations, address, report }: Driver,
 ) {
   const { init, state, service, loop, links, scheduler, sink } = context;
   const { clusterId, generation, seeds, listed } = init.cluster;
@@ -107,7 +107,7 @@ export function assemble(
   const migrator = new Migrator(context, { ...components, rollout, noteColumns });
   const updates = { executed: 0 };
   const work = serviceWork(context, {
-    troubles,
+    problems,
     operations,
     standings,
     peers: rollout.peers,
@@ -203,7 +203,7 @@ export function assemble(
     disk,
     feed,
     status,
-    new StatusRequests(context, { status, report, faults: troubles.faults }),
+    new StatusRequests(context, { status, report, faults: problems.faults }),
     comparison,
     notices,
     rebuilder,
@@ -230,7 +230,7 @@ export function assemble(
       parts,
       partByKind: partsByKind(parts),
       address,
-      troubles,
+      problems,
       updates,
       rollout,
       math,

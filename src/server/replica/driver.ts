@@ -23,7 +23,7 @@ import { CoreLoop } from '../../platform/runtime/core-loop.js';
 import { type LinkId, Links } from '../../platform/runtime/links.js';
 import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
 import { pause } from '../../platform/runtime/retry.js';
-import { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Hello, Message } from '../../wire/messages.js';
 import type { MemberReport } from '../../wire/status.js';
 import { Pacer } from '../shared/pacing/pacer.js';
@@ -149,18 +149,18 @@ export class ReplicaDriver {
     recovery: Recovery,
   ) {
     const { scheduler, sink, database, watchdog } = components;
-    const troubles = new TroubleLog(scheduler, sink);
-    const operations = new SlowOperations(components.service.operations, troubles);
+    const problems = new ProblemLog(scheduler, sink);
+    const operations = new SlowOperations(components.service.operations, problems);
     const limits = {
       watchdog,
       operations,
       onReady: () => loop.flushSoon(),
       onFailure: (error: unknown) => loop.fail(error),
     };
-    const service = new ServiceState(components.service, database, troubles, limits, {
+    const service = new ServiceState(components.service, database, problems, limits, {
       newSpool: components.newSpool,
       acceptsMark: () => recovery.rollout.peers.acceptsMark,
-      warn: (place, line) => troubles.tell({ level: 'warn', place, words: line, line }, 'service'),
+      warn: (place, line) => problems.tell({ level: 'warn', place, words: line, line }, 'service'),
     });
     const onEnd = (effect: EndEffect): void => void this.#end(effect);
     const loop: ReplicaContext['loop'] = new CoreLoop(scheduler, {
@@ -186,7 +186,7 @@ export class ReplicaDriver {
         }
       },
       onDown: (link) => this.#onDown(link),
-      onTrouble: (trouble) => troubles.tell(trouble),
+      onProblem: (problem) => problems.tell(problem),
       Deltas: LinkDeltas,
       roundTrips: {
         nowMs: () => loop.nowMs(),
@@ -205,7 +205,7 @@ export class ReplicaDriver {
     const context = { ...components, init, state, service, loop, links, onWriteFailure };
     this.#loop = loop;
     this.#replica = assemble(components, context, recovery, {
-      troubles,
+      problems,
       operations,
       address: () => init.advertise ?? this.#listener?.address ?? init.listen,
       report: (withHash) => this.report(withHash),
@@ -551,7 +551,7 @@ export class ReplicaDriver {
     this.#loop.stop();
     this.#clockTimer?.cancel();
     for (const part of this.#replica.parts) part.stop?.();
-    this.#replica.troubles.close();
+    this.#replica.problems.close();
     this.#replica.links.closeAll(message);
   }
 }

@@ -120,12 +120,12 @@ function lagsOf({ state, disk, rollout, comparison, service, branchReports }: As
     const branch = listed.get(lag.name);
     if (branch === undefined) return [];
     const peer = lag.absentSinceMs === null ? state.peers.get(branch.name) : undefined;
-    const trouble = branchReports.of(branch.id);
-    const failures = trouble.health?.failedUpdates ?? 0;
+    const problems = branchReports.of(branch.id);
+    const failures = problems.health?.failedUpdates ?? 0;
     return [
       {
         ...lag,
-        ...trouble,
+        ...problems,
         furtherFailures: failures === 0 ? 0 : Math.max(0, failures - service.failedCount),
         isRelayed: peer?.branchLink.isRelay === true,
         roundTripMs: peer?.roundTripMs ?? null,

@@ -6,7 +6,7 @@ import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Connection, Transport } from '../../platform/ports/transport.js';
 import type { Service } from '../../engine/contract/define.js';
-import { errorCodeOf, isTlsTrouble } from '../../platform/runtime/network-errors.js';
+import { errorCodeOf, isTlsProblem } from '../../platform/runtime/network-errors.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import type { Message, ReplicaHello } from '../../wire/messages.js';
 import { agreedVersion, OLDEST_PROTOCOL } from '../../wire/versions.js';
@@ -119,7 +119,7 @@ export async function askAll(
           asker.scheduler.after(patienceMs, resolve);
       } catch (error) {
         if (error instanceof PeerRefusal) refusals.push(error);
-        else if (isError(error) && isTlsTrouble(errorCodeOf(error.cause)))
+        else if (isError(error) && isTlsProblem(errorCodeOf(error.cause)))
           tlsFailure = error.message;
       }
     });

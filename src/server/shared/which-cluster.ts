@@ -155,8 +155,8 @@ export class ClusterProbe {
   }
 
   get waitsFor(): string {
-    const trouble = this.#init.seeds?.trouble ?? this.#tlsFailure;
-    return `an answer whether there is a cluster already${trouble === null ? '' : ` (${trouble})`}`;
+    const problem = this.#init.seeds?.problem ?? this.#tlsFailure;
+    return `an answer whether there is a cluster already${problem === null ? '' : ` (${problem})`}`;
   }
 
   onCaller(hello: Hello): void {

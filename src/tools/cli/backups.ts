@@ -128,7 +128,7 @@ export async function takeBackup(
     // A branch has covered its own answer, and its snapshot need not cross the link.
     const donor = status.branch?.name ?? donorOf(status.members, attempt.timestamp);
     const { cluster } = client;
-    let trouble = new HearsayError('UNAVAILABLE', 'no replica holds all that was acknowledged');
+    let lastError = new HearsayError('UNAVAILABLE', 'no replica holds all that was acknowledged');
     try {
       if (donor !== null && cluster !== null) {
         const snapshot = await download(client, donor, scheduler, under, transfer);
@@ -151,12 +151,12 @@ export async function takeBackup(
       const involvesBranch = donor === status.branch?.name || client.isAtBranch === true;
       const hasMoved = involvesBranch && ['INVALID', 'REFUSED'].includes(error.code);
       if (!error.retriable && !hasMoved) throw error;
-      trouble = error;
+      lastError = error;
     }
     // The next attempt promises a later timestamp, so it must not resume this snapshot.
     under.close();
     untilMs ??= scheduler.monotonicMs() + PATIENCE_MS;
-    if (scheduler.monotonicMs() >= untilMs) throw trouble;
+    if (scheduler.monotonicMs() >= untilMs) throw lastError;
     await pause(scheduler, AGAIN_MS);
   }
 }

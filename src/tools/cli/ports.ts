@@ -118,14 +118,14 @@ const UNREACHABLE: ReadonlyMap<unknown, string> = new Map([
 ]);
 
 /** Returns why the URL is unreachable, or null if a server may be there. */
-export function troubleAt(url: string): Promise<string | null> {
+export function problemAt(url: string): Promise<string | null> {
   const address = parseUrl(url);
   if (address === null) return Promise.resolve(null);
   return new Promise((resolve) => {
     const socket = connect(address.port, address.host);
-    const answer = (trouble: string | null): void => {
+    const answer = (problem: string | null): void => {
       socket.destroy();
-      resolve(trouble);
+      resolve(problem);
     };
     socket.once('connect', () => answer(null));
     socket.once('error', ({ code }: NodeJS.ErrnoException) =>

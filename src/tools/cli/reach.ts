@@ -96,7 +96,7 @@ const LOOK_AGAIN_MS = 50;
 
 type World = Pick<
   Surroundings,
-  'connect' | 'runningClusters' | 'troubleAt' | 'scheduler' | 'stderr' | 'environment'
+  'connect' | 'runningClusters' | 'problemAt' | 'scheduler' | 'stderr' | 'environment'
 >;
 
 const defaultFrontend = ({ environment }: World): string =>
@@ -179,10 +179,10 @@ const isNamed = (wanted: WantedFrontends): wanted is readonly string[] => Array.
 async function probeFrontends(
   frontends: readonly string[],
   here: readonly RunningCluster[],
-  { troubleAt }: World,
+  { problemAt }: World,
 ): Promise<Found> {
-  const troubles = await Promise.all(frontends.map(troubleAt));
-  if (troubles.includes(null)) return { kind: 'found', frontends, notice: null };
+  const problems = await Promise.all(frontends.map(problemAt));
+  if (problems.includes(null)) return { kind: 'found', frontends, notice: null };
   const ready = here.filter((each) => each.frontends.length > 0);
   const remedy =
     ready.length === 0
@@ -190,7 +190,7 @@ async function probeFrontends(
       : `running locally: ${ready.map(describe).join('; ')}`;
   return {
     kind: 'nobody',
-    why: `no front end at ${frontends.join(', ')}: ${troubles[0]}; ${remedy}`,
+    why: `no front end at ${frontends.join(', ')}: ${problems[0]}; ${remedy}`,
   };
 }
 

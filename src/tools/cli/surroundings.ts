@@ -55,7 +55,7 @@ export interface Surroundings {
   /** Clusters that `up` runs on this machine for this user. */
   readonly runningClusters: () => Promise<readonly RunningCluster[]>;
   /** Returns why a front end's URL is unreachable, or null if a server may be there. */
-  readonly troubleAt: (url: string) => Promise<string | null>;
+  readonly problemAt: (url: string) => Promise<string | null>;
   /**
    * Opens the full-screen client, or returns null without a terminal. Calls `onQuit` once, when the
    * user quits.

@@ -54,12 +54,12 @@ export interface BranchEvents {
   readonly events: readonly TraceEvent[];
 }
 
-/** The faults in effect. `trouble` is the reason if the request was refused. */
+/** The faults in effect. `problem` is the reason if the request was refused. */
 export interface ControlReply {
   readonly kind: 'controlled';
   readonly id: number;
   readonly disturbed: Disturbed;
-  readonly trouble: string | null;
+  readonly problem: string | null;
 }
 
 /** The network faults of one child. The launcher sends them at each start and after each change. */

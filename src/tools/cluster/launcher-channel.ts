@@ -80,10 +80,10 @@ export class LauncherChannel {
    * refuses.
    */
   readonly control = async (name: string, action: ControlAction): Promise<Disturbed> => {
-    const { disturbed, trouble } = await this.#questions.ask(
+    const { disturbed, problem } = await this.#questions.ask(
       (id) => void this.tell({ kind: 'control', id, name, action }),
     );
-    if (trouble !== null) throw new HearsayError('INVALID', trouble);
+    if (problem !== null) throw new HearsayError('INVALID', problem);
     return disturbed;
   };
 

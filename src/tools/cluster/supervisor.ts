@@ -244,7 +244,7 @@ export class ProcessSupervisor implements Runner {
   }
 
   #control({ id, name, action }: ControlRequest): ControlReply {
-    const trouble = action === 'look' ? null : this.#disturb(name, action);
+    const problem = action === 'look' ? null : this.#disturb(name, action);
     const held = this.#processes.flatMap((each) =>
       each.held === null ? [] : [[each.name, each.held] as const],
     );
@@ -260,7 +260,7 @@ export class ProcessSupervisor implements Runner {
     const disturbed = { held: Object.fromEntries(held), silent, cutOff, ...regions, ...branches };
     const starting = this.#adding === null ? this.notReady : [this.#adding];
     const growth = { processes: this.names, starting, freeNames: this.#freeNames };
-    return { kind: 'controlled', id, trouble, disturbed: { ...disturbed, ...growth } };
+    return { kind: 'controlled', id, problem, disturbed: { ...disturbed, ...growth } };
   }
 
   /** Only one start runs at a time. */

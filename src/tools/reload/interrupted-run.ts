@@ -25,14 +25,14 @@ export async function finishInterruptedRun(init: InterruptedRunInit): Promise<vo
   });
   if (earlier !== null) {
     say(REPLAYS_FIRST);
-    const trouble = await settle(earlier, code.file).then(
+    const problem = await settle(earlier, code.file).then(
       (isSettled) => (isSettled ? null : 'not every replica has executed every update'),
       thrownText,
     );
-    if (trouble !== null) {
+    if (problem !== null) {
       const remedy = `start again, or delete ${code.file} to execute its updates with the present code`;
       throw new FatalError(
-        `the logged updates of the last run could not be executed (${trouble}): ${remedy}`,
+        `the logged updates of the last run could not be executed (${problem}): ${remedy}`,
       );
     }
   }

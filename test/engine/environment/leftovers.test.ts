@@ -168,8 +168,8 @@ describe('what service code leaves behind', () => {
   it("does not include hearsay's warning of a rounded integer", () => {
     const calls: unknown[] = [];
     const reading = sampleService('apply', (db) => db.get('SELECT 9007199254740993'));
-    const troubles = { tellFault: () => calls.push(currentCall()) };
-    apply(new Engine({ service: withLoggedLeftovers(reading), database, troubles }).service);
+    const problems = { tellFault: () => calls.push(currentCall()) };
+    apply(new Engine({ service: withLoggedLeftovers(reading), database, problems }).service);
     expect(calls).to.deep.equal([undefined]);
   });
 

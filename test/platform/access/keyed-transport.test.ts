@@ -236,7 +236,7 @@ describe('a replica with a cluster key', () => {
     const told: string[] = [];
     const links = new Links({
       ...{ onHello: () => null, onMessage: () => {}, onDown: () => {}, onDirty: () => {} },
-      onTrouble: ({ line }) => told.push(line),
+      onProblem: ({ line }) => told.push(line),
     });
     world = new MemoryWorld();
     await world.network.transport('rm-1').listen({

@@ -33,7 +33,7 @@ describe('discovery by a DNS name', () => {
     const known = ['10.0.0.1:7200', '10.0.0.2:7200', '[fd00::1]:7200'];
     expect(name.addresses()).to.have.members(known);
     expect(lookups).to.deep.equal(['replicas.example']);
-    expect(name.trouble).to.equal(null);
+    expect(name.problem).to.equal(null);
   });
 
   it('has looked once it heard addresses, or that there is no such name; not where nobody could tell', async () => {
@@ -49,7 +49,7 @@ describe('discovery by a DNS name', () => {
     });
     await world.passMs(60 * SECOND_MS);
     expect(hasLooked).to.equal(false);
-    expect(other.trouble).to.contain('the DNS gives no answer');
+    expect(other.problem).to.contain('the DNS gives no answer');
     answer = async () => [];
     await world.passMs(5 * SECOND_MS);
     expect(hasLooked).to.equal(true);
@@ -74,7 +74,7 @@ describe('discovery by a DNS name', () => {
     expect(world.said).to.deep.equal([
       'warn: cannot look up replicas.example: there is no host of that name; keeping the 3 known addresses, retrying',
     ]);
-    expect(name.trouble).to.contain('the DNS gives no answer');
+    expect(name.problem).to.contain('the DNS gives no answer');
     answer = async () => ['10.0.0.9'];
     await world.passMs(5 * SECOND_MS);
     expect(name.addresses()).to.deep.equal(['10.0.0.9:7200']);

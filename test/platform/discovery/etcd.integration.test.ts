@@ -92,10 +92,10 @@ describe('discovery by a real etcd', () => {
     register('back', 'rm-2', '127.0.0.1:7202');
     await knows(one, '127.0.0.1:7202');
     await etcd.kill();
-    await until('the word that etcd is away', async () => one.trouble !== null);
+    await until('the word that etcd is away', async () => one.problem !== null);
     expect(one.addresses()).to.deep.equal(['127.0.0.1:7202']);
     await etcd.start();
-    await until('the word that it is back', async () => one.trouble === null);
+    await until('the word that it is back', async () => one.problem === null);
     const late = open('replica', 'back');
     await knows(late, '127.0.0.1:7201', '127.0.0.1:7202');
     register('back', 'rm-3', '127.0.0.1:7203');
@@ -122,7 +122,7 @@ describe('discovery by a real etcd', () => {
     await etcd.kill();
     const one = register('early', 'rm-1', '127.0.0.1:7201');
     const two = register('early', 'rm-2', '127.0.0.1:7202');
-    await until('the word that there is none', async () => one.trouble !== null);
+    await until('the word that there is none', async () => one.problem !== null);
     await etcd.start();
     await knows(one, '127.0.0.1:7202');
     await knows(two, '127.0.0.1:7201');
@@ -198,7 +198,7 @@ describe('discovery by a real etcd', () => {
     const right = openDiscovery(`etcd://${etcd.address}/opened`, 'replica', { ...components, say });
     const wrong = openDiscovery(`etcd://${peer}/opened`, 'replica', { ...components, say });
     opened.push(right, wrong);
-    await until('the trouble', async () => wrong.trouble !== null);
+    await until('the problem', async () => wrong.problem !== null);
     right.register({ kind: 'replica', name: 'rm-1', address: '127.0.0.1:7201' });
     await knows(open('replica', 'opened'), '127.0.0.1:7201');
     expect(words).to.deep.equal([
@@ -214,8 +214,8 @@ describe('discovery by a real etcd', () => {
         say: () => {},
       });
       opened.push(discovery);
-      await until('the trouble', async () => discovery.trouble !== null);
-      expect(discovery.trouble).to.contain(NO_GATEWAY).and.contain('enable-grpc-gateway: true');
+      await until('the problem', async () => discovery.problem !== null);
+      expect(discovery.problem).to.contain(NO_GATEWAY).and.contain('enable-grpc-gateway: true');
     } finally {
       await closed.close();
     }

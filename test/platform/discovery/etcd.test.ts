@@ -133,14 +133,14 @@ describe('discovery by etcd', () => {
     etcd.stop();
     await world.passMs(60 * SECOND_MS);
     expect(discovery.addresses()).to.deep.equal(['h2:7200']);
-    expect(discovery.trouble).to.contain('nothing listens at e1:2379');
+    expect(discovery.problem).to.contain('nothing listens at e1:2379');
     expect(warnings()).to.have.members([
       'warn: cannot look up replicas in etcd: nothing listens at e1:2379; keeping the known addresses, retrying',
       'warn: cannot register rm-1 in etcd: nothing listens at e1:2379; serving continues, retrying',
     ]);
     etcd.mood = { kind: 'works' };
     await world.passMs(5 * SECOND_MS);
-    expect(discovery.trouble).to.equal(null);
+    expect(discovery.problem).to.equal(null);
     expect(etcd.keys.get(RM_1)?.value).to.equal('h1:7200');
     expect(world.said.slice(2)).to.have.members([
       'info: can look up replicas in etcd now',
@@ -329,7 +329,7 @@ describe('discovery by etcd', () => {
       etcd.stop();
       etcd.mood = { kind: 'says', status, text };
       await world.passMs(30 * SECOND_MS);
-      expect(discovery.trouble).to.contain(says);
+      expect(discovery.problem).to.contain(says);
       etcd.mood = { kind: 'works' };
       etcd.put('c/replicas/rm-2', 'h2:7200');
       await world.passMs(10 * SECOND_MS);

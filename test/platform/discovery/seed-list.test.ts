@@ -9,7 +9,7 @@ describe('discovery by a list of addresses', () => {
     seeds.register({ kind: 'replica', name: 'rm-1', address: 'h1:7200' });
     seeds.refresh();
     expect(seeds.addresses()).to.deep.equal(['h2:7200', 'h1:7200']);
-    expect(seeds.trouble).to.equal(null);
+    expect(seeds.problem).to.equal(null);
     await seeds.close();
     expect(world.scheduler.pending).to.equal(0);
     expect(world.said).to.deep.equal([]);

@@ -33,7 +33,7 @@ describe('links', () => {
       onHello: () => null,
       onMessage: () => {},
       onDown: () => {},
-      onTrouble: () => {},
+      onProblem: () => {},
       onDirty: () => {},
     });
     bufferedBytes = 0;

@@ -12,7 +12,7 @@ describe('the supervisor does to a part what somebody who watches wants', () => 
     await settle();
     const answer = from.told.findLast((message) => message.kind === 'controlled');
     expect(answer?.id).to.equal(7);
-    return { trouble: answer?.trouble, ...answer?.disturbed };
+    return { problem: answer?.problem, ...answer?.disturbed };
   };
   const toldLast = (world: World, name: string) => {
     const told = world.parts.newest(name).told.findLast(({ kind }) => kind === 'disturbance');
@@ -23,7 +23,7 @@ describe('the supervisor does to a part what somebody who watches wants', () => 
     const world = await startedWorld();
     const paused = await wish(world, 'pause');
     expect(paused).to.deep.equal({
-      ...{ trouble: null, held: { 'rm-1': 'pause' }, silent: [], cutOff: [] },
+      ...{ problem: null, held: { 'rm-1': 'pause' }, silent: [], cutOff: [] },
       ...{ processes: ['rm-1', 'fe-1'], starting: [], freeNames: [] },
     });
     expect((await wish(world, 'resume')).held).to.deep.equal({});
@@ -43,7 +43,7 @@ describe('the supervisor does to a part what somebody who watches wants', () => 
   it('kills it, which is started again as after any crash', async () => {
     const world = await startedWorld();
     const before = world.starts;
-    expect((await wish(world, 'kill')).trouble).to.equal(null);
+    expect((await wish(world, 'kill')).problem).to.equal(null);
     await world.pass(1000);
     expect(world.starts).to.equal(before + 1);
   });
@@ -85,12 +85,12 @@ describe('the supervisor does to a part what somebody who watches wants', () => 
 
   it('says what cannot be done', async () => {
     const world = await startedWorld();
-    expect((await wish(world, 'resume')).trouble).to.equal('rm-1 is not paused');
-    expect((await wish(world, 'start')).trouble).to.equal('rm-1 is not stopped');
-    expect((await wish(world, 'kill', 'fe-1')).trouble).to.equal('there is no replica fe-1');
-    expect((await wish(world, 'gossip-off', 'fe-1')).trouble).to.contain('no replica fe-1');
-    expect((await wish(world, 'cut-off', 'fe-9')).trouble).to.equal('there is no process fe-9');
-    expect((await wish(world, 'look')).trouble).to.equal(null);
+    expect((await wish(world, 'resume')).problem).to.equal('rm-1 is not paused');
+    expect((await wish(world, 'start')).problem).to.equal('rm-1 is not stopped');
+    expect((await wish(world, 'kill', 'fe-1')).problem).to.equal('there is no replica fe-1');
+    expect((await wish(world, 'gossip-off', 'fe-1')).problem).to.contain('no replica fe-1');
+    expect((await wish(world, 'cut-off', 'fe-9')).problem).to.equal('there is no process fe-9');
+    expect((await wish(world, 'look')).problem).to.equal(null);
   });
 
   it('wakes one that stands still when all are to end', async () => {

@@ -48,9 +48,9 @@ export class FakeSurroundings implements Surroundings {
 
   /** Clusters that run here, and what is wrong with an address. */
   clusters: readonly RunningCluster[] = [];
-  readonly troubles = new Map<string, string>();
+  readonly problems = new Map<string, string>();
   readonly runningClusters = async () => this.clusters;
-  readonly troubleAt = async (url: string) => this.troubles.get(url) ?? null;
+  readonly problemAt = async (url: string) => this.problems.get(url) ?? null;
 
   readonly openTerminal: Surroundings['openTerminal'] = async (_client, onQuit) => {
     this.onQuit = onQuit;

@@ -97,7 +97,7 @@ describe('finding the cluster that a command is for', () => {
   });
 
   it('says within a second that nobody listens, and what to do', async () => {
-    world.troubles.set(USUAL, 'nobody listens there');
+    world.problems.set(USUAL, 'nobody listens there');
     const error = await found(ANY);
     expect(error).to.be.instanceOf(HearsayError).and.to.have.property('code', 'UNAVAILABLE');
     expect(String(error)).to.contain(`${USUAL}: nobody listens there; "hearsay up" starts`);
@@ -110,16 +110,16 @@ describe('finding the cluster that a command is for', () => {
 
   it('names what runs here where another address was given', async () => {
     world.clusters = [FOOD];
-    world.troubles.set('ws://h:1', 'there is no such host');
+    world.problems.set('ws://h:1', 'there is no such host');
     expect(String(await found({ frontends: ['ws://h:1'] }))).to.match(
       /no such host; running locally: hungry at .*7101/,
     );
   });
 
   it('waits as long as it was told to', async () => {
-    world.troubles.set('ws://h:1', 'nobody listens there');
+    world.problems.set('ws://h:1', 'nobody listens there');
     const meanwhile = (): void => {
-      if (world.scheduler.monotonicMs() > 5000) world.troubles.clear();
+      if (world.scheduler.monotonicMs() > 5000) world.problems.clear();
     };
     expect(await found({ frontends: ['ws://h:1'] }, meanwhile, 8000)).to.deep.equal(['ws://h:1']);
   });
@@ -134,9 +134,9 @@ describe('finding the cluster that a command is for', () => {
       'the cluster of hungry that was started here does not answer yet …\n',
     );
     const [url = ''] = FOOD.frontends;
-    world.troubles.set(url, 'nobody listens there');
+    world.problems.set(url, 'nobody listens there');
     const back = found(ANY, () => {
-      if (world.scheduler.monotonicMs() > 8000) world.troubles.clear();
+      if (world.scheduler.monotonicMs() > 8000) world.problems.clear();
     });
     expect(await back).to.deep.equal(FOOD.frontends);
   });

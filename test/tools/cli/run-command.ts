@@ -7,7 +7,7 @@ import { connectForCommand } from '../../../src/client/connect.js';
 import { RealScheduler, SystemRandom } from '../../../src/platform/runtime/system.js';
 import { runCommandLine } from '../../../src/tools/cli/command-line.js';
 import { errorText, exitStatusOf } from '../../../src/tools/cli/errors.js';
-import { troubleAt } from '../../../src/tools/cli/ports.js';
+import { problemAt } from '../../../src/tools/cli/ports.js';
 import { runningClusters } from '../../../src/tools/cli/running-clusters.js';
 import { credentialsFrom } from '../../../src/tools/cli/secret-files.js';
 import type { Surroundings } from '../../../src/tools/cli/surroundings.js';
@@ -26,7 +26,7 @@ export async function runCommandIn(
   const surroundings: Surroundings = {
     ...{ stdin: new PassThrough().end(), stdout, stderr, environment },
     ...{ scheduler: new RealScheduler(), random: new SystemRandom(), launcher: null },
-    ...{ troubleAt, onEndSignal: () => {}, onOutputClosed: () => {} },
+    ...{ problemAt, onEndSignal: () => {}, onOutputClosed: () => {} },
     runningClusters: async () => runningClusters(),
     openTerminal: async () => null,
     connect: async (urls, options, credentials = {}) =>

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Client, connect } from '../../../src/index.js';
-import { troubleAt } from '../../../src/tools/cli/ports.js';
+import { problemAt } from '../../../src/tools/cli/ports.js';
 import { HearsayProcess, hearsay, until } from './hearsay-process.js';
 import { runCommand } from './run-command.js';
 
@@ -102,7 +102,7 @@ describe('hearsay serve', () => {
     const update = request(url, { method: 'POST', headers: { Expect: '100-continue' } });
     await once(update, 'continue');
     process.kill('SIGTERM');
-    await until('a closed port', () => troubleAt(`ws://${clients}`));
+    await until('a closed port', () => problemAt(`ws://${clients}`));
     update.end('{"key":"n","amount":1}');
     const [response] = (await once(update, 'response')) as [IncomingMessage];
     expect([response.statusCode, response.headers.connection]).to.deep.equal([200, 'close']);

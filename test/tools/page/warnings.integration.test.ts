@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { build } from 'esbuild';
 import type { Page } from 'playwright-core';
-import { TROUBLED } from '../troubled-statuses.js';
+import { UNHEALTHY } from '../unhealthy-statuses.js';
 import { closePages, executablePath, sharedBrowser } from './browser.js';
 
 /** No real cluster has all faults on demand, so the view gets each status directly. */
@@ -32,7 +32,7 @@ describe('the warnings on the page', () => {
 
   after(closePages);
 
-  for (const [kind, [status, ...phrases]] of Object.entries(TROUBLED)) {
+  for (const [kind, [status, ...phrases]] of Object.entries(UNHEALTHY)) {
     it(`show the row "${kind}"`, async () => {
       const text = await page.evaluate<string>(`textOf(${JSON.stringify(status)})`);
       for (const phrase of phrases) expect(text).to.include(phrase);

@@ -79,17 +79,17 @@ const stored = z.object({ format: z.literal(FORMAT), credential: publicKey, keys
 export class KnownOffice {
   readonly #kept: KeptText;
   readonly #credential: () => BranchCredential;
-  readonly #onTrouble: (words: string) => void;
+  readonly #onProblem: (words: string) => void;
   #parsed: { readonly text: string; readonly value: z.output<typeof stored> | null } | null = null;
 
   constructor(
     kept: KeptText,
     credential: () => BranchCredential,
-    onTrouble: (words: string) => void,
+    onProblem: (words: string) => void,
   ) {
     this.#kept = kept;
     this.#credential = credential;
-    this.#onTrouble = onTrouble;
+    this.#onProblem = onProblem;
   }
 
   /** A new credential may come from an office with unrelated keys, so the stored keys count for one credential only. */
@@ -106,6 +106,6 @@ export class KnownOffice {
   adopt(text: string): void {
     const credential = this.#credential().pair.publicKey;
     const keys: unknown = JSON.parse(text);
-    this.#kept.write({ format: FORMAT, credential, keys }, this.#onTrouble);
+    this.#kept.write({ format: FORMAT, credential, keys }, this.#onProblem);
   }
 }

@@ -48,13 +48,13 @@ export class IdentityProvider implements TokenIssuer {
   readonly #scheduler: Scheduler;
   readonly #keys: ProviderKeys;
 
-  constructor(options: ProviderOptions, scheduler: Scheduler, onTrouble: (words: string) => void) {
+  constructor(options: ProviderOptions, scheduler: Scheduler, onProblem: (words: string) => void) {
     this.#options = options;
     this.#scheduler = scheduler;
     const download = () => downloadKeySet(options.jwks, options.ca?.());
     const { kept, jwks } = options;
-    const stored = kept && new StoredProviderKeys({ kept, jwks, scheduler, onTrouble });
-    this.#keys = new ProviderKeys({ download, stored, scheduler, onTrouble });
+    const stored = kept && new StoredProviderKeys({ kept, jwks, scheduler, onProblem });
+    this.#keys = new ProviderKeys({ download, stored, scheduler, onProblem });
   }
 
   mayHaveSigned(token: string): boolean {

@@ -22,7 +22,7 @@ interface ProviderKeysInit {
   readonly download: () => Promise<readonly JWK[]>;
   readonly stored?: StoredProviderKeys | undefined;
   readonly scheduler: Scheduler;
-  readonly onTrouble: (words: string) => void;
+  readonly onProblem: (words: string) => void;
 }
 
 /** A key that the provider withdraws stays valid for this long. */
@@ -117,9 +117,9 @@ export class ProviderKeys {
     }
   }
 
-  #report(trouble: string | null): void {
-    if (trouble !== null && trouble !== this.#reported) this.#init.onTrouble(trouble);
-    this.#reported = trouble;
+  #report(problem: string | null): void {
+    if (problem !== null && problem !== this.#reported) this.#init.onProblem(problem);
+    this.#reported = problem;
   }
 }
 

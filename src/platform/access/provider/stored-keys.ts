@@ -22,7 +22,7 @@ interface StoredProviderKeysInit {
   /** The URL of the provider's keys. Keys from another URL do not count. */
   readonly jwks: string;
   readonly scheduler: Pick<Scheduler, 'wallMs'>;
-  readonly onTrouble: (words: string) => void;
+  readonly onProblem: (words: string) => void;
 }
 
 export class StoredProviderKeys {
@@ -40,8 +40,8 @@ export class StoredProviderKeys {
   }
 
   save(keys: readonly JWK[]): void {
-    const { kept, jwks, scheduler, onTrouble } = this.#init;
+    const { kept, jwks, scheduler, onProblem } = this.#init;
     const downloadedAtMs = Math.floor(scheduler.wallMs() / HOUR_MS) * HOUR_MS;
-    kept.write({ format: FORMAT, jwks, downloadedAtMs, keys }, onTrouble);
+    kept.write({ format: FORMAT, jwks, downloadedAtMs, keys }, onProblem);
   }
 }

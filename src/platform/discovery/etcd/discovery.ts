@@ -5,7 +5,7 @@
 
 import type { Discovery, Registration } from '../../ports/discovery.js';
 import { parseAddress } from '../../transport/address.js';
-import { type DiscoveryComponents, FirstLook, Pause, shuffled, Trouble } from '../polling.js';
+import { type DiscoveryComponents, FirstLook, Pause, shuffled, Problem } from '../polling.js';
 import type { EtcdChange, EtcdEntry } from './answers.js';
 import { EtcdGateway, type PostJson } from './gateway.js';
 import { EtcdRegistration } from './registration.js';
@@ -35,8 +35,8 @@ export class EtcdDiscovery implements Discovery {
   readonly #init: EtcdInit;
   readonly #gateway: EtcdGateway;
   readonly #pause: Pause;
-  readonly #viewTrouble: Trouble;
-  readonly #keyTrouble: Trouble;
+  readonly #viewProblem: Problem;
+  readonly #keyProblem: Problem;
   readonly #view: EtcdView;
   #registration: EtcdRegistration | null = null;
   #ownKey: string | null = null;
@@ -49,13 +49,13 @@ export class EtcdDiscovery implements Discovery {
     this.#init = init;
     this.#gateway = new EtcdGateway({ ...components, hosts: init.hosts });
     this.#pause = new Pause(components);
-    this.#viewTrouble = new Trouble(`look up ${WORDS[init.seeks]} in etcd`, say);
-    this.#keyTrouble = new Trouble('use every key in etcd', say);
+    this.#viewProblem = new Problem(`look up ${WORDS[init.seeks]} in etcd`, say);
+    this.#keyProblem = new Problem('use every key in etcd', say);
     this.#view = new EtcdView({
       gateway: this.#gateway,
       prefix: `${init.prefix}/${FOLDERS[init.seeks]}/`,
       pause: this.#pause,
-      trouble: this.#viewTrouble,
+      problem: this.#viewProblem,
       onEntries: (entries) => this.#onEntries(entries),
     });
   }
@@ -68,8 +68,8 @@ export class EtcdDiscovery implements Discovery {
     return this.#first.made;
   }
 
-  get trouble(): string | null {
-    return this.#viewTrouble.words ?? this.#keyTrouble.words;
+  get problem(): string | null {
+    return this.#viewProblem.words ?? this.#keyProblem.words;
   }
 
   refresh(): void {
@@ -85,7 +85,7 @@ export class EtcdDiscovery implements Discovery {
       address,
       leaseSeconds,
       pause: new Pause(this.#components),
-      trouble: new Trouble(`register ${name} in etcd`, this.#components.say),
+      problem: new Problem(`register ${name} in etcd`, this.#components.say),
     });
   }
 
@@ -104,11 +104,11 @@ export class EtcdDiscovery implements Discovery {
       if (parseAddress(entry.value) === null) wrong = entry;
       else addresses.push(entry.value);
     }
-    if (wrong === null) this.#keyTrouble.ended();
+    if (wrong === null) this.#keyProblem.ended();
     else {
       const { key, value } = wrong;
       const why = `${key} holds ${JSON.stringify(value.slice(0, 80))}, which is not HOST:PORT`;
-      this.#keyTrouble.began(new Error(why), 'the other keys are used');
+      this.#keyProblem.began(new Error(why), 'the other keys are used');
     }
     this.#take(addresses);
     this.#first.make();
@@ -133,7 +133,7 @@ interface EtcdViewInit {
   readonly gateway: EtcdGateway;
   readonly prefix: string;
   readonly pause: Pause;
-  readonly trouble: Trouble;
+  readonly problem: Problem;
   /** Receives all entries whenever they may have changed. */
   readonly onEntries: (entries: Iterable<EtcdEntry>) => void;
 }
@@ -162,10 +162,10 @@ class EtcdView {
   }
 
   async #run(): Promise<void> {
-    const { pause, trouble } = this.#init;
+    const { pause, problem } = this.#init;
     while (!this.#isClosed) {
       const revision = await this.#readAll().catch((error: unknown) => {
-        if (!this.#isClosed) trouble.began(error, 'keeping the known addresses, retrying');
+        if (!this.#isClosed) problem.began(error, 'keeping the known addresses, retrying');
         return null;
       });
       const endedCleanly = revision !== null && !this.#isClosed && (await this.#watch(revision));
@@ -181,9 +181,9 @@ class EtcdView {
 
   /** Returns the revision that was read. */
   async #readAll(): Promise<string> {
-    const { gateway, prefix, trouble } = this.#init;
+    const { gateway, prefix, problem } = this.#init;
     const { entries, revision } = await gateway.entriesUnder(prefix);
-    trouble.ended();
+    problem.ended();
     this.#entries.clear();
     for (const entry of entries) this.#entries.set(entry.key, entry);
     this.#publish();

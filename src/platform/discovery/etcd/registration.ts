@@ -5,7 +5,7 @@
  * over.
  */
 
-import type { Pause, Trouble } from '../polling.js';
+import type { Pause, Problem } from '../polling.js';
 import type { EtcdGateway } from './gateway.js';
 
 export interface EtcdRegistrationInit {
@@ -15,7 +15,7 @@ export interface EtcdRegistrationInit {
   readonly address: string;
   readonly leaseSeconds: number;
   readonly pause: Pause;
-  readonly trouble: Trouble;
+  readonly problem: Problem;
 }
 
 export class EtcdRegistration {
@@ -45,16 +45,16 @@ export class EtcdRegistration {
   }
 
   async #run(): Promise<void> {
-    const { pause, trouble, leaseSeconds } = this.#init;
+    const { pause, problem, leaseSeconds } = this.#init;
     while (!this.#isClosed) {
       try {
         await this.#holdKey(await this.#liveLease());
-        trouble.ended();
+        problem.ended();
         pause.reset();
         if (!this.#isClosed) await pause.usual((leaseSeconds * 1000) / 3);
       } catch (error) {
         if (this.#isClosed) return;
-        trouble.began(error, 'serving continues, retrying');
+        problem.began(error, 'serving continues, retrying');
         await pause.afterFailure();
       }
     }

@@ -25,7 +25,7 @@ import {
 import { hasLanes, type Lane, Lanes, LANES_HEADER, LANES_VERSION } from '../lanes.js';
 import type { TransportLimits } from '../limits.js';
 import { type RejectedConnection, RejectionReporter } from './rejected-connections.js';
-import { certificateTrouble, createTlsServer, type TlsAccess } from '../tls.js';
+import { certificateProblem, createTlsServer, type TlsAccess } from '../tls.js';
 import { isCrossOrigin, proxyHostOf, WebAccess } from './web-access.js';
 import {
   describeListenError,
@@ -156,7 +156,7 @@ export class WebSocketListener implements Listener {
       onHttp: init.onHttp ?? (async () => null),
       service: init.httpService ?? null,
       objectionTo: (request) =>
-        this.#web.objectionTo(request) ?? certificateTrouble(request.socket, tls),
+        this.#web.objectionTo(request) ?? certificateProblem(request.socket, tls),
       allowedOriginOf: (request) => this.#web.allowedOriginOf(request),
       onFailure: (what, error) => init.onRejected?.(`cannot answer ${what}: ${errorCodeOf(error)}`),
     };
@@ -303,10 +303,10 @@ export class WebSocketListener implements Listener {
       answerSocket(socket, 403, objection);
       return;
     }
-    const trouble = certificateTrouble(guest.socket, this.#tls);
-    if (trouble !== null) {
-      this.#report('no-certificate', `${guest.remote} is refused: ${trouble}`);
-      answerSocket(socket, 401, trouble);
+    const problem = certificateProblem(guest.socket, this.#tls);
+    if (problem !== null) {
+      this.#report('no-certificate', `${guest.remote} is refused: ${problem}`);
+      answerSocket(socket, 401, problem);
       return;
     }
     if (this.#admission.isFullFor(guest.host)) {

@@ -193,7 +193,7 @@ export class FrontendCluster {
     if (members.length === 0) {
       const where = this.#finder.addresses.join(', ');
       const what = where === '' ? 'the address of a replica' : `a replica at ${where}`;
-      const why = this.#refusal ?? discovery?.trouble ?? null;
+      const why = this.#refusal ?? discovery?.problem ?? null;
       return why === null ? what : `${what} (${why})`;
     }
     const away = members.filter(({ name }) => {

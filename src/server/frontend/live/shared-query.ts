@@ -194,7 +194,7 @@ export class SharedQuery {
         (outcome.kind === 'answered' && serves({ answer: outcome, beganMs: run.beganMs }, asked)),
     );
     if (outcome.kind === 'failed' && ERROR_CODES[outcome.code].retriable) {
-      this.#pace.onTrouble(nowMs);
+      this.#pace.onFailure(nowMs);
       this.#dueAtMs = -Infinity;
       for (const [watcher, { client, request }] of served) {
         this.#waiting.delete(watcher);

@@ -1,5 +1,5 @@
 /**
- * Keeps what a member knows of each branch's trouble: the branch's latest report, and its last rejection (rule K11).
+ * Keeps what a member knows of each branch's problems: the branch's latest report, and its last rejection (rule K11).
  * A branch may be away for months, so the journal stores both, and the members pass the reports on.
  */
 
@@ -22,16 +22,16 @@ import type { DriverPart } from '../parts.js';
 import { LOSS_NOTE_MS } from '../rejoin/loss-note.js';
 import { OTHER_KEYS } from '../metadata.js';
 
-const trouble = z.object({
+const problems = z.object({
   report: branchNews.shape.report,
   rejection: z.object({ atMs: z.number(), reason: z.string() }).nullable(),
 });
-const STORED = z.array(z.tuple([branchNews.shape.id, trouble]));
+const STORED = z.array(z.tuple([branchNews.shape.id, problems]));
 
-type Trouble = z.output<typeof trouble>;
+type Problems = z.output<typeof problems>;
 export type StoredReports = z.output<typeof STORED>;
 
-const NO_TROUBLE: Trouble = { report: null, rejection: null };
+const NO_PROBLEMS: Problems = { report: null, rejection: null };
 
 /** A link that has lasted for this many seconds since a rejection ends the matter. */
 const CALM_TICKS = 30;
@@ -49,7 +49,7 @@ export class BranchReports implements DriverPart {
   readonly kinds = ['branch-report', 'branch-news'] as const;
   readonly #context: ReplicaContext;
   readonly #progress: MemberProgress;
-  readonly #troubles: Map<MemberId, Trouble>;
+  readonly #problems: Map<MemberId, Problems>;
   readonly #calmTicks = new Map<MemberId, number>();
   /** The news that each other member has got, as JSON. */
   readonly #told = new Map<LinkId, string>();
@@ -59,21 +59,21 @@ export class BranchReports implements DriverPart {
   constructor(context: ReplicaContext, progress: MemberProgress, stored: StoredReports) {
     this.#context = context;
     this.#progress = progress;
-    this.#troubles = new Map(stored);
+    this.#problems = new Map(stored);
   }
 
   of(id: MemberId | null): Pick<BranchReport, 'health' | 'rejection'> {
-    const { report, rejection } = (id && this.#troubles.get(id)) ?? NO_TROUBLE;
+    const { report, rejection } = (id && this.#problems.get(id)) ?? NO_PROBLEMS;
     if (id === null || report === null) return { health: null, rejection };
     // A new or older disk lacks the note of an earlier identity.
-    const earlier = [...this.#troubles].flatMap(([former, each]) =>
+    const earlier = [...this.#problems].flatMap(([former, each]) =>
       nameOf(former) === nameOf(id) ? this.#recentLoss(each) : [],
     );
     const lostUpdates = Math.max(report.health.lostUpdates, ...earlier);
     return { health: { ...report.health, lostUpdates }, rejection };
   }
 
-  #recentLoss({ report }: Trouble): number {
+  #recentLoss({ report }: Problems): number {
     const isRecent = report !== null && this.#timeMs - report.atMs < LOSS_NOTE_MS;
     return isRecent ? report.health.lostUpdates : 0;
   }
@@ -86,14 +86,14 @@ export class BranchReports implements DriverPart {
 
   /** A member's clock may be behind, but the newest report must win. */
   #onReport(id: MemberId, health: BranchHealth): void {
-    const atMs = Math.max(this.#timeMs, (this.#troubles.get(id)?.report?.atMs ?? 0) + 1);
+    const atMs = Math.max(this.#timeMs, (this.#problems.get(id)?.report?.atMs ?? 0) + 1);
     this.#change(id, { report: { atMs, health } });
   }
 
   #onNews({ id, absentSinceMs, report }: BranchNews): void {
     if (!this.#context.state.membership.isBranch(id)) return;
     if (absentSinceMs !== null) this.#progress.hearAbsence(id, absentSinceMs);
-    if ((report?.atMs ?? 0) > (this.#troubles.get(id)?.report?.atMs ?? 0))
+    if ((report?.atMs ?? 0) > (this.#problems.get(id)?.report?.atMs ?? 0))
       this.#change(id, { report });
   }
 
@@ -113,8 +113,8 @@ export class BranchReports implements DriverPart {
     return Math.max(0, Math.floor(trustedTime(state, loop.nowMs())));
   }
 
-  #change(id: MemberId, changed: Partial<Trouble>): void {
-    this.#troubles.set(id, { ...(this.#troubles.get(id) ?? NO_TROUBLE), ...changed });
+  #change(id: MemberId, changed: Partial<Problems>): void {
+    this.#problems.set(id, { ...(this.#problems.get(id) ?? NO_PROBLEMS), ...changed });
     this.#isStored = false;
   }
 
@@ -131,21 +131,21 @@ export class BranchReports implements DriverPart {
     this.#tellMembers();
     if (this.#isStored) return;
     this.#isStored = true;
-    journal.writeMeta(OTHER_KEYS.branchReports, pack([...this.#troubles])).catch(onWriteFailure);
+    journal.writeMeta(OTHER_KEYS.branchReports, pack([...this.#problems])).catch(onWriteFailure);
   }
 
   /** Forgets ended rejections, and former branches without a recent loss. A branch reports while it joins, before it is listed. */
   #review(): void {
     const { membership, peerByLink } = this.#context.state;
     const connected = new Set([...peerByLink.values()].map(({ memberId }) => memberId));
-    for (const [id, each] of this.#troubles) {
+    for (const [id, each] of this.#problems) {
       const { rejection } = each;
       if (!connected.has(id) || rejection === null) this.#calmTicks.delete(id);
       else this.#calmTicks.set(id, (this.#calmTicks.get(id) ?? 0) + 1);
       if (this.#calmTicks.get(id) === CALM_TICKS) this.#change(id, { rejection: null });
       const isFormer = !connected.has(id) && !membership.isBranch(id);
       const isNoted = membership.isRetired(id) && this.#recentLoss(each) > 0;
-      if (isFormer && !isNoted) this.#troubles.delete(id);
+      if (isFormer && !isNoted) this.#problems.delete(id);
     }
   }
 
@@ -155,7 +155,7 @@ export class BranchReports implements DriverPart {
     const branches = ids.map((id) => ({
       id,
       absentSinceMs: this.#progress.absentSinceMs(id),
-      report: this.#troubles.get(id)?.report ?? null,
+      report: this.#problems.get(id)?.report ?? null,
     }));
     const text = JSON.stringify(branches);
     for (const [link, { branch }] of state.peerByLink) {

@@ -207,6 +207,6 @@ function describeTarget({ seeds, donor = null }: JoinInit): string {
   if (donor !== null) return `${donor}, from which it is rebuilt`;
   const addresses = seeds.addresses();
   if (addresses.length > 0) return `a replica at ${addresses.join(', ')}`;
-  const { trouble = null } = seeds;
-  return trouble === null ? 'the address of a replica' : `the address of a replica (${trouble})`;
+  const { problem = null } = seeds;
+  return problem === null ? 'the address of a replica' : `the address of a replica (${problem})`;
 }

@@ -23,7 +23,7 @@ import type {
 } from '../../../wire/messages.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
 import { StateCopy } from '../../../engine/state-copy.js';
-import type { TroubleLog } from '../../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../../platform/runtime/problem-log.js';
 import { Engine } from '../../../engine/engine.js';
 import type { Supervision } from '../../../engine/limits/supervisor.js';
 import type { ScopeHost } from '../../../engine/scopes/scope-server.js';
@@ -74,13 +74,13 @@ export class ServiceState {
   #copy: StateCopy | null = null;
   #isClosed = false;
   readonly #writtenKeys: WrittenKey[] = [];
-  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly #problems: Pick<ProblemLog, 'tellFault'>;
 
-  /** `troubles` logs each error of the service's code, with its place in the source. */
+  /** `problems` logs each error of the service's code, with its place in the source. */
   constructor(
     service: Service,
     database: StateDatabase,
-    troubles: Pick<TroubleLog, 'tellFault'>,
+    problems: Pick<ProblemLog, 'tellFault'>,
     limits?: Omit<Supervision, 'onInterrupted'>,
     scopeHost?: ScopeHost,
   ) {
@@ -88,12 +88,12 @@ export class ServiceState {
     this.engine = this.#engine = new Engine({
       service,
       database,
-      troubles,
+      problems,
       supervision,
       scopeHost,
     });
     this.#database = database;
-    this.#troubles = troubles;
+    this.#problems = problems;
   }
 
   get mergesForcedWrites(): boolean {
@@ -388,7 +388,7 @@ export class ServiceState {
     } catch (error) {
       if (error instanceof FatalError) throw error;
       this.#hashing = null;
-      this.#troubles.tellFault('visibleState', error);
+      this.#problems.tellFault('visibleState', error);
       return null;
     }
   }

@@ -1,6 +1,6 @@
 /**
  * Checks the followers of a burst together with their first update (rule A27). The replica applies each update in a
- * trial, so that the next check sees it. Any trouble ends the dry run, and the remaining followers are checked singly.
+ * trial, so that the next check sees it. Any failure ends the dry run, and the remaining followers are checked singly.
  */
 
 import { FatalError } from '../../../base/errors.js';
@@ -30,7 +30,7 @@ export class DryRuns {
   /** How many followers have passed in the latest dry run, even if it was stopped. */
   cleared = 0;
   readonly #init: DryRunsInit;
-  readonly #pauses = new Map<string, { readonly troubles: number; readonly untilMs: number }>();
+  readonly #pauses = new Map<string, { readonly overruns: number; readonly untilMs: number }>();
   #running = '';
 
   constructor(init: DryRunsInit) {
@@ -98,12 +98,12 @@ export class DryRuns {
 
   #isPaused(operation: string): boolean {
     const { operations, scheduler } = this.#init;
-    const troubles =
+    const overruns =
       (operations.slow.get(operation) ?? 0) + (operations.stopped.get(operation) ?? 0);
-    if (troubles === 0) return false;
+    if (overruns === 0) return false;
     const [pause, nowMs] = [this.#pauses.get(operation), scheduler.monotonicMs()];
-    if (pause?.troubles === troubles) return nowMs < pause.untilMs;
-    this.#pauses.set(operation, { troubles, untilMs: nowMs + PAUSE_MS });
+    if (pause?.overruns === overruns) return nowMs < pause.untilMs;
+    this.#pauses.set(operation, { overruns, untilMs: nowMs + PAUSE_MS });
     return true;
   }
 }

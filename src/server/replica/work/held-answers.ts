@@ -9,7 +9,7 @@ import { runAs, type ServiceCall } from '../../../engine/environment/service-cal
 import type { Condition } from '../../../engine/sql/running-calls.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
-import type { TroubleLog } from '../../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../../platform/runtime/problem-log.js';
 import type { Answer, CallOutcome, Declined } from '../../../wire/messages.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 
@@ -17,7 +17,7 @@ export interface HeldAnswersInit {
   readonly service: Pick<ServiceState, 'engine'>;
   readonly links: Pick<Links, 'send'>;
   readonly scheduler: Scheduler;
-  readonly troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
 
 /** The index of a call in a group, the only call of a query, or the followers of a burst. */
@@ -78,9 +78,9 @@ export class HeldAnswers {
   }
 
   async #errorOf({ operation, condition }: Awaited): Promise<HearsayError | null> {
-    const { scheduler, service, troubles } = this.#init;
+    const { scheduler, service, problems } = this.#init;
     const { queryMs } = service.engine.service.limitsOf(operation);
-    const report = (error: unknown): void => troubles.tellFault(operation, error);
+    const report = (error: unknown): void => problems.tellFault(operation, error);
     const call: ServiceCall = {
       part: 'a plugin',
       operation,

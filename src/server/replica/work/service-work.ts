@@ -7,13 +7,13 @@ import type { Standings } from './standings.js';
 import type { Supervisor } from '../../../engine/limits/supervisor.js';
 import { Verdicts } from './verdicts.js';
 import { WorkQueue, type WorkQueueInit } from './work-queue.js';
-import type { TroubleLog } from '../../../platform/runtime/trouble-log.js';
+import type { ProblemLog } from '../../../platform/runtime/problem-log.js';
 
 export interface ServiceWorkInit
   extends Pick<WorkQueueInit, 'acknowledge' | 'forget' | 'onExecuted' | 'peers'> {
   readonly operations: SlowOperations;
   readonly standings: Standings;
-  readonly troubles: TroubleLog;
+  readonly problems: ProblemLog;
   readonly mayDryRun: () => boolean;
 }
 
@@ -43,7 +43,7 @@ export function serviceWork(context: ReplicaContext, init: ServiceWorkInit): Ser
     limitsOf: (operation) => service.engine.service.limitsOf(operation),
     supervisor,
     operations,
-    troubles: init.troubles,
+    problems: init.problems,
     mayDryRun: init.mayDryRun,
   });
   const queue: WorkQueue = new WorkQueue({

@@ -170,7 +170,7 @@ export class ModelReplica {
     const engine = new Engine({
       service: observed(service, progress),
       database,
-      troubles: { tellFault: (operation, error) => void progress.faults.set(operation, error) },
+      problems: { tellFault: (operation, error) => void progress.faults.set(operation, error) },
     });
     const promises =
       service === this.#service && progress.runsQueries ? (run.promises ?? this.#promises) : {};

@@ -66,7 +66,7 @@ function BranchView({ cluster, branch }: { cluster: Cluster; branch: BranchStatu
         {describeLink(branch)}
         {branch.hearsayVersion == null ? null : `; hearsay ${branch.hearsayVersion}`}
       </p>
-      {concerns === '' ? null : <p class="trouble">{concerns}</p>}
+      {concerns === '' ? null : <p class="problem">{concerns}</p>}
       {address === undefined ? null : (
         <Buttons cluster={cluster} name={name} breaks={CLOSE} start={OPEN} switches={['cutOff']} />
       )}

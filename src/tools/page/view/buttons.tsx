@@ -34,7 +34,7 @@ export function Buttons({
   start?: Button;
   switches: readonly (keyof typeof SWITCHES)[];
 }) {
-  const [trouble, setTrouble] = useState<string | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
   const { disturbed } = cluster;
   if (disturbed === null || !cluster.controls(name)) return null;
   const button = ([action, words, about]: Button, isUndoing: boolean) => (
@@ -44,8 +44,8 @@ export function Buttons({
       class={isUndoing ? 'on' : ''}
       onClick={() => {
         const done = cluster.control(name, action).then(
-          () => setTrouble(null),
-          (error: unknown) => setTrouble(error instanceof Error ? error.message : String(error)),
+          () => setProblem(null),
+          (error: unknown) => setProblem(error instanceof Error ? error.message : String(error)),
         );
         void done.then(cluster.look);
       }}
@@ -67,7 +67,7 @@ export function Buttons({
               }),
             ]}
       </div>
-      {trouble === null ? null : <p class="trouble">{trouble}</p>}
+      {problem === null ? null : <p class="problem">{problem}</p>}
     </>
   );
 }

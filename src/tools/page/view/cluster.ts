@@ -63,7 +63,7 @@ export class Cluster {
   /** Whether all replicas have the same state, or null while they are converging. */
   areAlike: boolean | null = null;
   /** The latest connection or status error. */
-  trouble: string | null = null;
+  problem: string | null = null;
   client: ConsoleClient | null = null;
   /** The schemas of the operations, or null if they cannot be loaded. */
   api: OpenApi | null = null;
@@ -179,7 +179,7 @@ export class Cluster {
       this.status = status;
       this.#knowProcesses(status);
       void this.faults.look(client, status).then(this.#onChange);
-      this.trouble = null;
+      this.problem = null;
       if (appliedBy(status) === null) this.areAlike = null;
       else if (wantsHash) {
         const hashes = status.members.map(({ stateHash }) => stateHash);
@@ -187,7 +187,7 @@ export class Cluster {
         this.areAlike = hashes.includes(null) ? null : new Set(hashes).size === 1;
       }
     } catch (error) {
-      this.trouble = thrownText(error);
+      this.problem = thrownText(error);
     }
     this.#onChange();
   };
@@ -243,7 +243,7 @@ export class Cluster {
         this.needsToken = false;
         break;
       } catch (error) {
-        this.trouble = thrownText(error);
+        this.problem = thrownText(error);
         this.needsToken = error instanceof HearsayError && error.code === 'UNAUTHORIZED';
         this.#onChange();
         // A retry needs another token, which creates a new Cluster.

@@ -10,7 +10,7 @@ import {
 } from '../../../client/admin/failed-updates.js';
 import type { ConsoleClient } from '../../../client/api.js';
 import type { Cluster } from './cluster.js';
-import { Troubles } from './troubles.js';
+import { Problems } from './problems.js';
 import { useReading } from './use-reading.js';
 
 const UPDATES_SHOWN = 50;
@@ -40,7 +40,7 @@ export function ErrorsView({ cluster, client }: ErrorsProps) {
                   {count > 1 ? `${count} times, last ` : ''}
                   {timeOf(atMs)}, at {processes.join(', ')}
                 </small>
-                <code class="trouble">{message}</code>
+                <code class="problem">{message}</code>
                 <Frames frames={frames} />
               </li>
             ))}
@@ -48,7 +48,7 @@ export function ErrorsView({ cluster, client }: ErrorsProps) {
           <FailedUpdates cluster={cluster} client={client} />
         </>
       ) : (
-        <Troubles texts={[refusal]} />
+        <Problems texts={[refusal]} />
       )}
     </section>
   );
@@ -63,9 +63,9 @@ export const Frames = ({ frames }: { frames: readonly string[] }) => (
 );
 
 function FailedUpdates({ cluster, client }: ErrorsProps) {
-  const [resolved, setResolved] = useState<{ count: number; trouble?: string }>({ count: 0 });
+  const [resolved, setResolved] = useState<{ count: number; problem?: string }>({ count: 0 });
   const [isBusy, setIsBusy] = useState(false);
-  const { value, trouble } = useReading(cluster, () => listFailed(client), [resolved.count]);
+  const { value, problem } = useReading(cluster, () => listFailed(client), [resolved.count]);
   const { updates = [], unreachable = [] } = value ?? {};
   const resolve = async (
     action: 'retry' | 'discard',
@@ -82,9 +82,9 @@ function FailedUpdates({ cluster, client }: ErrorsProps) {
     ).then(
       (after) =>
         after.updates.some((each) => each.id === id)
-          ? { trouble: `${operation} has failed again.` }
+          ? { problem: `${operation} has failed again.` }
           : {},
-      (error: unknown) => ({ trouble: thrownText(error) }),
+      (error: unknown) => ({ problem: thrownText(error) }),
     );
     setResolved({ count: resolved.count + 1, ...outcome });
     setIsBusy(false);
@@ -94,10 +94,10 @@ function FailedUpdates({ cluster, client }: ErrorsProps) {
   return (
     <>
       <h3>Failed updates</h3>
-      <Troubles
+      <Problems
         texts={[
-          trouble,
-          resolved.trouble,
+          problem,
+          resolved.problem,
           ...unreachable.map((name) => `${name} cannot be asked.`),
         ]}
       />
@@ -137,7 +137,7 @@ function FailedUpdates({ cluster, client }: ErrorsProps) {
               {timeOf(update.timeMs)}, at {update.replicas.join(', ')}
             </small>
             <code>{shortened(JSON.stringify(update.args), ARGUMENTS_LENGTH)}</code>
-            <code class="trouble">{update.error}</code>
+            <code class="problem">{update.error}</code>
             <Frames frames={cluster.faults.framesOf(update.operation, update.error)} />
           </li>
         ))}

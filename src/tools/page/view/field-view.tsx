@@ -60,7 +60,7 @@ export function FieldView(props: FieldProps) {
       </div>
       {isAbsent ? null : <Content {...props} isWrong={issue !== undefined} />}
       {issue && (
-        <p class="trouble" id={`issue-${place}`}>
+        <p class="problem" id={`issue-${place}`}>
           {issue.message}
         </p>
       )}

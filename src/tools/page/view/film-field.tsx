@@ -58,7 +58,7 @@ export function FilmField({
   onChange: (choice: FilmChoice) => void;
 }) {
   const [matches, setMatches] = useState<readonly Film[]>([]);
-  const [trouble, setTrouble] = useState<string | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
   const titleInput = useRef<HTMLInputElement>(null);
   const cancelSearch = useRef(() => {});
   useEffect(() => () => cancelSearch.current(), []);
@@ -71,16 +71,16 @@ export function FilmField({
   const search = (typed: FilmChoice, args: Readonly<Record<string, unknown>> | null): void => {
     cancelSearch.current();
     setMatches([]);
-    setTrouble(null);
+    setProblem(null);
     onChange(typed);
     if (args === null) return;
     let isCurrent = true;
     const ask = async (): Promise<void> => {
       const found = await findFilms(client, 'movieId' in args ? 'movie' : 'search', args);
       if (!isCurrent) return;
-      if (typeof found === 'string') return setTrouble(found);
+      if (typeof found === 'string') return setProblem(found);
       const [best] = found;
-      if (best === undefined) return setTrouble('No film has these words in its title.');
+      if (best === undefined) return setProblem('No film has these words in its title.');
       if (document.activeElement !== titleInput.current) return choose(best);
       setMatches(found);
       onChange({ ...typed, movieId: String(best.movieId) });
@@ -158,7 +158,7 @@ export function FilmField({
           </div>
         ))}
       </div>
-      {trouble === null ? null : <p class="trouble">{trouble}</p>}
+      {problem === null ? null : <p class="problem">{problem}</p>}
     </div>
   );
 }

@@ -73,7 +73,7 @@ function Inspector({ client, name }: { client: PageClient; name: string }) {
 
   if (shown === null) return <p class="hint">Asking {name} …</p>;
   return typeof shown === 'string' ? (
-    <p class="trouble" role="alert">
+    <p class="problem" role="alert">
       {shown}
     </p>
   ) : (

@@ -52,7 +52,7 @@ function Page() {
   }, [user, token]);
 
   if (cluster === null) return null;
-  const { status, client, trouble, needsToken } = cluster;
+  const { status, client, problem, needsToken } = cluster;
   const isShop = client !== null && shopOperations(client.operations) !== null;
   const shownUser = token === '' ? user : (client?.user ?? '');
   const isOrdering = isShop && showsShop;
@@ -111,9 +111,9 @@ function Page() {
           </label>
         )}
       </header>
-      {trouble === null ? null : (
-        <p class="trouble banner" role="alert">
-          {trouble}
+      {problem === null ? null : (
+        <p class="problem banner" role="alert">
+          {problem}
         </p>
       )}
       {isOrdering ? <ShopView client={client} /> : <ClusterView cluster={cluster} />}

@@ -53,7 +53,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
   // A long form would hide the rejected field, or else the answer.
   useEffect(() => {
     card.current
-      ?.querySelector('.field:has(> .trouble), .results li')
+      ?.querySelector('.field:has(> .problem), .results li')
       ?.scrollIntoView({ block: 'nearest' });
   }, [results]);
   const operation = operations.find((each) => each.name === name) ?? operations[0];

@@ -9,7 +9,7 @@ import { BranchesView } from './branches-view.js';
 import { Buttons } from './buttons.js';
 import type { Cluster } from './cluster.js';
 import { describeRoundTrip, type Site, sitesOf } from './sites.js';
-import { Troubles } from './troubles.js';
+import { Problems } from './problems.js';
 import { WarningsView } from './warnings-view.js';
 
 const STATUSES = ['auto', 'ACTIVE', 'OVERLOADED', 'OFFLINE', 'random'] as const;
@@ -100,7 +100,7 @@ function SiteView({ cluster, site }: { cluster: Cluster; site: Site }) {
 }
 
 function AddReplica({ cluster }: { cluster: Cluster }) {
-  const [trouble, setTrouble] = useState<string | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
   const { freeNames = [], starting = [] } = cluster.disturbed ?? {};
   // The launcher does not know the replicas that were started by hand, and would replace one of the same name.
   const addable = freeNames.find((free) =>
@@ -113,11 +113,11 @@ function AddReplica({ cluster }: { cluster: Cluster }) {
     cluster
       .control(addable, 'start')
       .then(() => null, thrownText)
-      .then(setTrouble)
+      .then(setProblem)
       .then(cluster.look);
   return (
     <>
-      <Troubles texts={[trouble]} />
+      <Problems texts={[problem]} />
       <button
         type="button"
         disabled={!hasPrimary}
@@ -155,13 +155,13 @@ function GossipSwitch({ cluster }: { cluster: Cluster }) {
 
 function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStatus }) {
   const { name, status, role, lagRecords, valueTS } = member;
-  const [trouble, setTrouble] = useState<string | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
   const attempt = async (action: () => Promise<unknown>): Promise<void> => {
     try {
       await action();
-      setTrouble(null);
+      setProblem(null);
     } catch (error) {
-      setTrouble(error instanceof Error ? error.message : String(error));
+      setProblem(error instanceof Error ? error.message : String(error));
     }
     await cluster.look();
   };
@@ -206,7 +206,7 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
           ))}
         </select>
       </div>
-      {trouble === null ? null : <p class="trouble">{trouble}</p>}
+      {problem === null ? null : <p class="problem">{problem}</p>}
     </li>
   );
 }

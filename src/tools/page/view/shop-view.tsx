@@ -143,7 +143,7 @@ function CheckoutView({ driver, isUnsaved }: { driver: ShopDriver; isUnsaved: bo
             ))}
           </table>
           {bill?.short.map(({ item, left }) => (
-            <p class="trouble">
+            <p class="problem">
               {menu.find((dish) => dish.item === item)?.name ?? item}: {shortageText(left)}.
             </p>
           ))}
@@ -172,14 +172,14 @@ function CheckoutView({ driver, isUnsaved }: { driver: ShopDriver; isUnsaved: bo
             />
           </label>
           <p class="hint">{delivery?.about}</p>
-          {checkout.kind === 'invalid-tip' ? <p class="trouble">{INVALID_TIP}</p> : null}
+          {checkout.kind === 'invalid-tip' ? <p class="problem">{INVALID_TIP}</p> : null}
           {checkout.kind === 'no-address' ? (
-            <p class="trouble">
+            <p class="problem">
               Delivery needs an address. Save your details below, or choose collect.
             </p>
           ) : null}
           {awaitsSave ? (
-            <p class="trouble">Your details have changed. Save them below before you order.</p>
+            <p class="problem">Your details have changed. Save them below before you order.</p>
           ) : null}
           {recipient == null || awaitsSave ? null : (
             <p>
@@ -255,7 +255,7 @@ function OrdersView({ driver }: { driver: ShopDriver }) {
 function NoticeView({ driver }: { driver: ShopDriver }) {
   const notice = noticeOf(driver.shop);
   if (notice === null) return null;
-  const resultClass = notice.role === 'good' ? 'good' : 'trouble';
+  const resultClass = notice.role === 'good' ? 'good' : 'problem';
   return (
     <p class={driver.shop.sent === null ? resultClass : 'hint'} role="status">
       {notice.text}

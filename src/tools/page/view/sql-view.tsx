@@ -6,7 +6,7 @@ import type { SqlAnswer } from '../../../base/sql-query.js';
 import type { PageClient } from '../../../browser.js';
 import { runSql } from '../../../client/admin/sql.js';
 import { rowCount, RowsView } from './rows-view.js';
-import { Troubles } from './troubles.js';
+import { Problems } from './problems.js';
 
 export function SqlView({
   client,
@@ -17,7 +17,7 @@ export function SqlView({
   sql: string;
   onInput: (sql: string) => void;
 }) {
-  const [outcome, setOutcome] = useState<{ answer?: SqlAnswer; trouble?: string; note?: string }>(
+  const [outcome, setOutcome] = useState<{ answer?: SqlAnswer; problem?: string; note?: string }>(
     {},
   );
   const [isRunning, setIsRunning] = useState(false);
@@ -31,11 +31,11 @@ export function SqlView({
       const count = `${answer.truncated ? 'only the first ' : ''}${rowCount(answer.rows.length)}`;
       setOutcome({ answer, note: `${count}, ${Math.round(performance.now() - beganMs)} ms` });
     } catch (error) {
-      setOutcome({ trouble: thrownText(error) });
+      setOutcome({ problem: thrownText(error) });
     }
     setIsRunning(false);
   };
-  const { answer, trouble, note = 'SQL only reads here. Ctrl+Enter runs it.' } = outcome;
+  const { answer, problem, note = 'SQL only reads here. Ctrl+Enter runs it.' } = outcome;
   return (
     <>
       <form class="toolbar" onSubmit={(event) => void run(event)}>
@@ -53,7 +53,7 @@ export function SqlView({
           Run SQL
         </button>
       </form>
-      <Troubles texts={[trouble, ...(answer?.warnings ?? [])]} />
+      <Problems texts={[problem, ...(answer?.warnings ?? [])]} />
       {answer && <RowsView columns={answer.columns} rows={answer.rows} />}
       <output class="hint">{isRunning ? 'Running …' : note}</output>
     </>

@@ -16,7 +16,7 @@ import { readPage } from '../table-pages.js';
 import type { Cluster } from './cluster.js';
 import { RowsView } from './rows-view.js';
 import { SqlView } from './sql-view.js';
-import { Troubles } from './troubles.js';
+import { Problems } from './problems.js';
 import { useReading } from './use-reading.js';
 
 const PAGE_ROWS = 25;
@@ -55,7 +55,7 @@ export function TablesView(props: TablesProps) {
   const { cluster, client, browsing, onChange } = props;
   const { filter, sorting, showsSql, sql, refreshes } = browsing;
   // A migration can change the list.
-  const { value: tables, trouble } = useReading(
+  const { value: tables, problem } = useReading(
     cluster,
     async () => layoutsIn(await runSql(client)),
     [refreshes],
@@ -66,7 +66,7 @@ export function TablesView(props: TablesProps) {
   if (table === undefined) {
     return (
       <section class="tables" aria-label="Tables">
-        {trouble === null ? <p class="hint">Loading …</p> : <Troubles texts={[trouble]} />}
+        {problem === null ? <p class="hint">Loading …</p> : <Problems texts={[problem]} />}
       </section>
     );
   }
@@ -132,7 +132,7 @@ function TableView({
       signal.throwIfAborted();
       return runSql(client, sql);
     }, wanted);
-  const { value: answer, trouble, isLoading } = useReading(cluster, read, [wanted, refreshes]);
+  const { value: answer, problem, isLoading } = useReading(cluster, read, [wanted, refreshes]);
   const rows = answer?.rows.slice(0, PAGE_ROWS) ?? [];
   const hasMore = answer !== null && (answer.truncated || answer.rows.length > PAGE_ROWS);
   return (
@@ -142,7 +142,7 @@ function TableView({
         filter={filter}
         onApply={(applied) => onChange({ filter: applied, offsets: [0] })}
       />
-      <Troubles texts={[trouble, ...(answer?.warnings ?? [])]} />
+      <Problems texts={[problem, ...(answer?.warnings ?? [])]} />
       <RowsView
         key={offset}
         columns={answer?.columns ?? table.columns}

@@ -13,7 +13,7 @@ const PAUSE_FACTOR = 10;
 export interface Reading<Value> {
   /** The latest value. While `isLoading`, it belongs to earlier inputs. */
   readonly value: Value | null;
-  readonly trouble: string | null;
+  readonly problem: string | null;
   readonly isLoading: boolean;
 }
 
@@ -26,7 +26,7 @@ export function useReading<Value>(
   const key = JSON.stringify(inputs);
   const [last, setLast] = useState<Omit<Reading<Value>, 'isLoading'> & { key?: string }>({
     value: null,
-    trouble: null,
+    problem: null,
   });
   useEffect(() => {
     const stopper = new AbortController();
@@ -40,10 +40,10 @@ export function useReading<Value>(
         readRevision = cluster.revision;
         try {
           const value = await read(signal);
-          if (!signal.aborted) setLast({ key, value, trouble: null });
+          if (!signal.aborted) setLast({ key, value, problem: null });
           pauseMs = Math.max(CHECK_MS, PAUSE_FACTOR * (performance.now() - beganMs));
         } catch (error) {
-          if (!signal.aborted) setLast({ key, value: null, trouble: thrownText(error) });
+          if (!signal.aborted) setLast({ key, value: null, problem: thrownText(error) });
           // Only the user repeats a read that has exceeded its limit.
           if (error instanceof HearsayError && error.code === 'TOO_LARGE') return;
         }

@@ -1,4 +1,4 @@
-/** What the office learns of a branch's trouble, and what an operator can do there (rules K11, K12). */
+/** What the office learns of a branch's problems, and what an operator can do there (rules K11, K12). */
 
 import { expect } from 'chai';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
@@ -14,7 +14,7 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const REPORTED_MS = 12_000;
 
-describe('the trouble of a branch', function () {
+describe('the problems of a branch', function () {
   this.timeout(60_000);
   let scene: BranchScene;
   let world: World;

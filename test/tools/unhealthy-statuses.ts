@@ -49,7 +49,7 @@ const BRANCH: BranchStatus = {
 const SILENT = { status: { value: 'UNREACHABLE', source: 'auto' }, lagRecords: null } as const;
 
 /** Each status comes with words that a screen must show: the finding, and the remedy if it has one. */
-export const TROUBLED: Readonly<Record<WarningKind, readonly [ClusterStatus, ...string[]]>> = {
+export const UNHEALTHY: Readonly<Record<WarningKind, readonly [ClusterStatus, ...string[]]>> = {
   branches: [{ ...statusWith(), branches: [BRANCH] }, 'is outdated', 'upgrade an outdated branch'],
   heldVersion: [statusWith({ clusterVersionHeldBy: ['shop-1'] }), 'upgrade of hearsay at shop-1'],
   ownBranch: [

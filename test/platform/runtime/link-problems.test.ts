@@ -5,7 +5,7 @@ import { HearsayError } from '../../../src/base/errors.js';
 import type { Name } from '../../../src/base/ids.js';
 import { foundedCluster } from '../../../src/server/shared/handshake.js';
 import { Links } from '../../../src/platform/runtime/links.js';
-import type { LinkTrouble } from '../../../src/platform/runtime/trouble-log.js';
+import type { LinkProblem } from '../../../src/platform/runtime/problem-log.js';
 import type { Connection } from '../../../src/platform/ports/transport.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { describeLoss, SILENT_PEER_WORDS } from '../../../src/platform/runtime/network-errors.js';
@@ -23,7 +23,7 @@ const JOINER: Message = {
   ...{ serviceVersion: [kv.version, kv.version], schemaHash: kv.schemaHash },
 };
 
-describe('troubles of connections', () => {
+describe('problems of connections', () => {
   let told: string[];
   let refusal: HearsayError | null;
   let links: Links;
@@ -35,7 +35,7 @@ describe('troubles of connections', () => {
       onHello: () => refusal,
       onMessage: () => {},
       onDown: () => {},
-      onTrouble: ({ level, line }: LinkTrouble) => told.push(`${level} ${line}`),
+      onProblem: ({ level, line }: LinkProblem) => told.push(`${level} ${line}`),
       onDirty: () => {},
     });
   });

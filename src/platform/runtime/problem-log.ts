@@ -16,7 +16,7 @@ const AGAIN_MS = 60_000;
 /** How many peers' last messages are remembered. The oldest is forgotten first. */
 const PLACES = 64;
 
-export interface LinkTrouble {
+export interface LinkProblem {
   /** `detail` for routine events, `warn` if an operator should act. */
   readonly level: 'detail' | 'warn';
   /** The peer's name if it has sent one, else its address. */
@@ -31,7 +31,7 @@ interface Said {
   readonly atMs: number;
 }
 
-export class TroubleLog {
+export class ProblemLog {
   readonly faults = new RecentFaults();
   readonly #scheduler: Scheduler;
   readonly #sink: Pick<EventSink, 'say'>;
@@ -44,7 +44,7 @@ export class TroubleLog {
     this.#sink = sink;
   }
 
-  tell({ level, place, words, line }: LinkTrouble, topic?: 'service'): void {
+  tell({ level, place, words, line }: LinkProblem, topic?: 'service'): void {
     const atMs = this.#scheduler.monotonicMs();
     const last = this.#last.get(place);
     if (last?.words === words && atMs - last.atMs < AGAIN_MS) return;

@@ -1,11 +1,11 @@
 /** Shows those of the errors and warnings that are present. */
 
-export const Troubles = ({ texts }: { texts: readonly (string | null | undefined)[] }) => (
+export const Problems = ({ texts }: { texts: readonly (string | null | undefined)[] }) => (
   <>
     {[...new Set(texts)].map(
       (text) =>
         text && (
-          <p class="trouble" role="alert">
+          <p class="problem" role="alert">
             {text}
           </p>
         ),
