@@ -29,8 +29,8 @@ export function tableOf<Row>(columns: readonly Column<Row>[], rows: readonly Row
 /** Rows of cells, titles first. */
 export type Table = readonly (readonly string[])[];
 
-export const markdownOf = ([titles = [], ...rows]: Table, rule = '---'): string[] =>
-  [titles, titles.map(() => rule), ...rows].map((cells) => `| ${cells.join(' | ')} |`);
+export const markdownOf = ([titles = [], ...rows]: Table): string[] =>
+  [titles, titles.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`);
 
 /** Keeps two digits, because a third one differs between runs. */
 export const rounded = (value: number): string =>

@@ -1,6 +1,6 @@
-/** The figures behind plots: as lines for a terminal, and as a page. Pure. */
+/** The figures behind plots, as lines for a terminal. Pure. */
 
-import { markdownOf, tableOf } from '../table.js';
+import { tableOf } from '../table.js';
 import type { Chart } from './chart.js';
 import { numberText } from './ticks.js';
 
@@ -17,21 +17,6 @@ export function linesOf(chart: Chart): string[] {
 
 /** Titles are too long to stand above columns: letters do. */
 const A = 65;
-
-/** With a section for each chart. */
-export function pageOf(charts: readonly Chart[]): string {
-  return [
-    '# Figures of the plots',
-    '',
-    '`npm run bench` writes this page with the plots; [Benchmarks](../benchmarks.md) gives the methods.',
-    ...charts.flatMap((chart) => [
-      ...['', `## ${chart.title}`, ''],
-      ...markdownOf(cellsOf(chart), '---:'),
-      ...['', chart.source],
-    ]),
-    '',
-  ].join('\n');
-}
 
 /** Titles first; a row for each place on the horizontal axis. */
 function cellsOf({ panels, xTitle }: Chart): string[][] {

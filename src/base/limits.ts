@@ -41,8 +41,6 @@ export const LIMITS = {
   httpBodyBytes: 1024 * 1024,
   /** A line piped to a client. Beyond: TOO_LARGE. */
   lineBytes: 1024 * 1024,
-  /** A cursor of the change feed. Beyond: INVALID. */
-  cursorLength: 256 * 1024,
   /** Row keys that the feed lists for one record. Beyond: it names only tables. */
   changeKeyBytes: 4 * 1024 * 1024,
   /** An answer of `hearsay sql`. Beyond: `truncated`. */
@@ -58,13 +56,6 @@ export const LIMITS = {
    * fails.
    */
   patternWildcards: 1000,
-  /**
-   * A look inside a replica: the rows of each list, the origins, and the characters of a call. Beyond: counted or
-   * cut.
-   */
-  inspectedRows: 20,
-  inspectedOrigins: 64,
-  inspectedLength: 120,
 
   // Operations
 
@@ -76,16 +67,8 @@ export const LIMITS = {
    */
   applyMs: 8000,
   applyBytes: 1024 * 1024 * 1024,
-  /** `queryMs` for a caller who recently exceeded it. Beyond: TOO_LARGE. */
-  probationQueryMs: 100,
   /** An operation's time. Beyond: logged as slow. */
   slowMs: 250,
-  /** Different errors of service code that a process keeps for the console. Beyond: the oldest is dropped. */
-  serviceFaults: 50,
-  /** Time of one trial that checks the updates of a burst. Beyond: the remaining updates wait for the next trial. */
-  rehearsalMs: 25,
-  /** Time of one `apply` or check in such a trial. Beyond: the operation's updates are checked singly for a minute. */
-  rehearsedCallMs: 1000,
 
   // Data
 
@@ -106,12 +89,6 @@ export const LIMITS = {
   openOrigins: 1280,
   /** Branches of a cluster (rule K1). Beyond: a further branch cannot join. */
   branches: 50,
-  /** Characters of a branch's rejection or refusal that a member keeps (rule K11). Beyond: cut off. */
-  rejectionLength: 300,
-  /** Operators' requests that a branch has not answered (rule K12). Beyond: OVERLOADED. */
-  branchQuestions: 16,
-  /** Pages of unsettled or failed updates that one command reads from a branch. Beyond: a warning. */
-  branchPages: 100,
   /** Valid credentials of branches (rule M3). Beyond: `hearsay enrol` refuses. */
   credentials: 200,
   /** Rotations of the cluster key that a closed branch may miss (rule M7). Beyond: the branch needs a new credential. */
@@ -132,18 +109,12 @@ export const LIMITS = {
   refillMs: 35 * 24 * 3_600_000,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
   resultsBytes: 64 * 1024 * 1024,
-  /** Disk space reserved for the write-ahead log, at most a quarter of the disk. Beyond: TOO_LARGE. */
-  diskMarginBytes: 256 * 1024 * 1024,
-  /** Free pages of a state. Beyond: the replica returns them. */
-  reclaimedBytes: 4 * 1024 * 1024,
 
   // Offline stores
 
   /** Pending and failed updates, and their arguments as JSON. Beyond: TOO_LARGE. */
   outboxUpdates: 10_000,
   outboxBytes: 16 * 1024 * 1024,
-  /** Updates sent at once. Beyond: later ones wait. */
-  outboxBatch: 64,
   /** Sent updates of unknown outcome (rule A28). Beyond: later ones wait. */
   soughtUpdates: 256,
   /**
@@ -178,18 +149,8 @@ export const LIMITS = {
   storedRowBytes: 256 * 1024 * 1024,
   /** Sent and downloaded files on a device. Beyond: the oldest are deleted. */
   cachedFileBytes: 256 * 1024 * 1024,
-  /** Scopes whose digests a store caches, beside `cachedAnswers`. Beyond: the oldest is dropped. */
-  cachedScopes: 20_000,
   /** Scopes that one tab watches. Beyond: it asks for further scopes once a minute. */
   watchedScopes: 2048,
-  /** Rows of all scopes whose ids a replica keeps in memory. Beyond: the least used ids wait in a temporary file. */
-  cachedRowIds: 110_000,
-  /** Scopes whose ids a replica keeps. Beyond: it reads the smallest and least used scopes again when asked. */
-  indexedScopes: 20_000,
-  /** Written rows of those scopes that no device has asked for yet. Beyond: it reads the most written scopes again when asked. */
-  notedKeys: 250_000,
-  /** Cells of a device's sketch (rule A41), enough for 1,400 changed rows. Beyond: the device sends all its ids. */
-  sketchCells: 4096,
 
   // Load
 
@@ -226,6 +187,48 @@ export const LIMITS = {
   httpIdleMs: 620_000,
   /** Wait of a stopping front end for HTTP requests. Beyond: UNAVAILABLE. */
   httpDrainMs: 3000,
+
+  // Internal: batches, caches and reports
+
+  /**
+   * A look inside a replica: the rows of each list, the origins, and the characters of a call. Beyond: counted or
+   * cut.
+   */
+  inspectedRows: 20,
+  inspectedOrigins: 64,
+  inspectedLength: 120,
+  /** Time of one trial that checks the updates of a burst. Beyond: the remaining updates wait for the next trial. */
+  rehearsalMs: 25,
+  /** Time of one `apply` or check in such a trial. Beyond: the operation's updates are checked singly for a minute. */
+  rehearsedCallMs: 1000,
+  /** Characters of a branch's rejection or refusal that a member keeps (rule K11). Beyond: cut off. */
+  rejectionLength: 300,
+  /** Operators' requests that a branch has not answered (rule K12). Beyond: OVERLOADED. */
+  branchQuestions: 16,
+  /** Pages of unsettled or failed updates that one command reads from a branch. Beyond: a warning. */
+  branchPages: 100,
+  /** Free pages of a state. Beyond: the replica returns them. */
+  reclaimedBytes: 4 * 1024 * 1024,
+  /** Updates sent at once. Beyond: later ones wait. */
+  outboxBatch: 64,
+  /** Scopes whose digests a store caches, beside `cachedAnswers`. Beyond: the oldest is dropped. */
+  cachedScopes: 20_000,
+  /** Rows of all scopes whose ids a replica keeps in memory. Beyond: the least used ids wait in a temporary file. */
+  cachedRowIds: 110_000,
+  /** Scopes whose ids a replica keeps. Beyond: it reads the smallest and least used scopes again when asked. */
+  indexedScopes: 20_000,
+  /** Written rows of those scopes that no device has asked for yet. Beyond: it reads the most written scopes again when asked. */
+  notedKeys: 250_000,
+  /** Cells of a device's sketch (rule A41), enough for 1,400 changed rows. Beyond: the device sends all its ids. */
+  sketchCells: 4096,
+  /** Different errors of service code that a process keeps for the console. Beyond: the oldest is dropped. */
+  serviceFaults: 50,
+  /** `queryMs` for a caller who recently exceeded it. Beyond: TOO_LARGE. */
+  probationQueryMs: 100,
+  /** Disk space reserved for the write-ahead log, at most a quarter of the disk. Beyond: TOO_LARGE. */
+  diskMarginBytes: 256 * 1024 * 1024,
+  /** A cursor of the change feed. Beyond: INVALID. */
+  cursorLength: 256 * 1024,
 
   // Internal: connections
 

@@ -65,9 +65,9 @@ describe('the rule book', () => {
   });
 
   it('lists only messages that exist at the top of its pages', () => {
-    const named = PAGES.flatMap((page) =>
-      captured(read(page), /^- \*\*Messages:\*\*(.*)/gm),
-    ).flatMap((line) => captured(line, /`([^`]+)`/g));
+    const named = PAGES.flatMap((page) => captured(read(page), /^\*\*Messages:\*\*(.*)/gm)).flatMap(
+      (line) => captured(line, /`([^`]+)`/g),
+    );
     expect(named).to.have.length.above(50);
     expect(Object.keys(MESSAGES)).to.include.members(named);
   });

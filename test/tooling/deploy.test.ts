@@ -105,11 +105,11 @@ describe('deploy/Dockerfile', () => {
 });
 
 describe('deploy/alerts.yml', () => {
-  it('has no alert that docs/reference/alerts.md does not explain', () => {
+  it('has no alert that docs/operating/emergencies.md does not explain', () => {
     const alerts = [...read('deploy/alerts.yml').matchAll(/alert: (\w+)/g)].map(([, name]) => name);
-    const explained = read('docs/reference/alerts.md').match(/(?<=^\| [^|]*`)Hearsay\w+/gm);
+    const explained = read('docs/operating/emergencies.md').match(/(?<=^\| [^|]*`)Hearsay\w+/gm);
     expect(alerts).to.have.length.greaterThan(5);
-    expect(explained).to.deep.equal(alerts);
+    expect(explained).to.have.members(alerts);
   });
 });
 

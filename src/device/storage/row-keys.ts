@@ -1,4 +1,4 @@
-/** The keys under which a device stores groups of rows (docs/reference/formats.md). No key reveals a name or a row. */
+/** The keys under which a device stores groups of rows. No key reveals a name or a row. */
 
 import { DIGEST_DIGITS, digestOf } from '../../base/digest.js';
 import type { TextChange, TextRead } from '../../platform/ports/text-store.js';

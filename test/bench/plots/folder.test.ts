@@ -70,9 +70,10 @@ describe('plots', () => {
     try {
       savePlots(folder, [chart(), chart({ name: 'another', title: 'Before' })]);
       savePlots(folder, [chart({ name: 'another', title: 'After' })]);
-      const page = readFileSync(join(folder, 'README.md'), 'utf8');
-      expect(page.match(/^## .*$/gm)).to.deep.equal(['## What <grows> & how', '## After']);
-      expect(page).to.contain('| 4 | 400 | 50 |');
+      const dataOf = (name: string): unknown =>
+        JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'));
+      expect(dataOf(chart().name)).to.deep.equal(chart());
+      expect(dataOf('another')).to.deep.equal(chart({ name: 'another', title: 'After' }));
       expect(readFileSync(join(folder, 'another.svg'), 'utf8')).to.equal(
         draw(chart({ title: 'After' })),
       );
