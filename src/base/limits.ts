@@ -57,7 +57,7 @@ export const LIMITS = {
    */
   patternWildcards: 1000,
 
-  // Operations
+  // Internal: service code, whose defaults the page explains
 
   /** A query or `check`, by default. Beyond: TOO_LARGE. */
   queryMs: 2000,

@@ -34,6 +34,16 @@ function commandRows(): Cells[] {
   });
 }
 
+const CLIENT_COMMANDS = commands
+  .filter(([, command]) =>
+    syntaxOf(tableOf(command)).some((word) => rowOf(word)[0].startsWith('--frontend ')),
+  )
+  .map(([name]) => name)
+  .join(', ');
+
+const commandsText = (names: readonly string[]): string =>
+  names.join(', ') === CLIENT_COMMANDS ? 'client commands' : names.join(', ');
+
 /** Commands share a row if they describe a flag in the same words. */
 function flagRows(): Cells[] {
   const flags = new Map<string, { usage: string; about: string; names: string[] }>();
@@ -48,7 +58,7 @@ function flagRows(): Cells[] {
   }
   return [...flags.values()]
     .sort((one, other) => one.usage.localeCompare(other.usage, 'en'))
-    .map(({ usage, about, names }) => [`\`${usage}\``, about, names.join(', ')]);
+    .map(({ usage, about, names }) => [`\`${usage}\``, about, commandsText(names)]);
 }
 
 /** A doc comment, and the properties up to the next one. */
@@ -159,6 +169,7 @@ export function currentPages(): [page: string, text: string][] {
       '## Commands',
       table(['Command', 'What it does'], commandRows()),
       '## Flags',
+      `The client commands are ${CLIENT_COMMANDS}.`,
       table(['Flag', 'Meaning', 'Commands'], flagRows()),
     ],
     'docs/reference/limits.md': limitSections(),
