@@ -5,6 +5,7 @@
  */
 
 import { networkFor } from './client/browser-connect.js';
+import { countUnsentFiles } from './files/indexed-db.js';
 import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
 import { INDEXED_DB_ROWS, listIndexedDbs, openIndexedDb } from './offline/storage/indexed-db.js';
 import { expectUnsentOptions } from './offline/input.js';
@@ -32,11 +33,13 @@ export async function openStore<Known extends Service = Service>(
 }
 
 /**
- * Counts the updates that the users of a storage have left on this device. It needs no network and no token.
+ * Counts the updates and files that the users of a storage have left on this device. It needs no network and no token.
  *
  * @throws HearsayError INVALID for wrong options, and UNAVAILABLE if IndexedDB cannot be used.
  */
 export async function countUnsent(options: UnsentOptions): Promise<Unsent> {
   expectUnsentOptions(options);
-  return countIn(await listIndexedDbs(options));
+  return countIn(await listIndexedDbs(options), (owner) =>
+    countUnsentFiles(options.storage, owner),
+  );
 }

@@ -5,6 +5,7 @@
  */
 
 import { networkFor } from './client/connect.js';
+import { countUnsentFiles } from './files/folder.js';
 import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
 import { FOLDER_ROWS, listFolders, openFolder } from './offline/storage/folder.js';
 import { expectUnsentOptions } from './offline/input.js';
@@ -32,11 +33,11 @@ export async function openStore<Known extends Service = Service>(
 }
 
 /**
- * Counts the updates that the users of a storage have left on this device. It needs no network and no token.
+ * Counts the updates and files that the users of a storage have left on this device. It needs no network and no token.
  *
  * @throws HearsayError INVALID for wrong options, and UNAVAILABLE if a user's part of the folder is open or damaged.
  */
 export async function countUnsent(options: UnsentOptions): Promise<Unsent> {
   expectUnsentOptions(options);
-  return countIn(await listFolders(options));
+  return countIn(await listFolders(options), (owner) => countUnsentFiles(options.storage, owner));
 }

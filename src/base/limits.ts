@@ -99,8 +99,8 @@ export const LIMITS = {
   fileBytes: 2 * 1024 * 1024 * 1024,
   /** All files, unless `--file-quota` is given. Beyond: REFUSED, and devices keep their files. */
   fileQuotaBytes: 64 * 1024 * 1024 * 1024,
-  /** A file that no row names. Beyond: it is deleted. */
-  unnamedFileMs: 30 * 24 * 3_600_000,
+  /** A file that no row names. It outlasts `storeMemoryMs`, because an absent store may name it again. Beyond: it is deleted. */
+  unnamedFileMs: 110 * 24 * 3_600_000,
   /** A pause in an upload. Beyond: the upload begins again. */
   partialFileMs: 7 * 24 * 3_600_000,
   /** Default duration of a branch's history, which refills a restored office (rule L6). Beyond: the oldest is dropped. */

@@ -32,7 +32,7 @@ export interface ScopedFile {
 export interface FilesStatus {
   /** The files that are not durable in the cluster yet, oldest first. */
   readonly unsent: readonly (ScopedFile & { readonly error: HearsayError | null })[];
-  /** The added files that no row of their scope names, such as a replaced photo. The device keeps them for 30 days. */
+  /** The added files that no row of their scope names, such as a replaced photo. The device keeps them for 110 days. */
   readonly unattached: readonly ScopedFile[];
 }
 

@@ -10,6 +10,7 @@ export interface FilesContext extends Pick<Channel, 'user' | 'ask'> {
   readonly held: HeldFiles;
   /** Opens the connection for files, if the store is online. Returns whether that connection is up. */
   readonly connect: () => boolean;
+  readonly clusterId: () => string | null;
   readonly isOnline: () => boolean;
   readonly isClosed: () => boolean;
   readonly onChange: () => void;

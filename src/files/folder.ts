@@ -1,5 +1,6 @@
 /** A Node program's files, in a folder beside its store's log. That log's lock keeps other processes out. */
 
+import { existsSync } from 'node:fs';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { digestOf } from '../base/digest.js';
@@ -11,11 +12,12 @@ import {
   writeFileAtomically,
 } from '../platform/files/atomic-file.js';
 import type { WithFiles } from './api.js';
-import type { HeldFile, OpenFileStorage } from './held-files.js';
+import { countUnsentIn, type FileStorage, type HeldFile } from './held-files.js';
 import { filesIn } from './store-files.js';
 
-const openStorage: OpenFileStorage = (storage, user) => {
-  const folder = join(storage, `files-${digestOf(user)}`);
+const folderOf = (storage: string, owner: string): string => join(storage, `files-${owner}`);
+
+const openStorage = (folder: string): FileStorage => {
   const remove = async (name: string): Promise<void> => {
     for (const each of [`${name}.json`, name]) await rm(join(folder, each), { force: true });
   };
@@ -52,4 +54,10 @@ const openStorage: OpenFileStorage = (storage, user) => {
 };
 
 /** Returns the option `files` of `openStore`. */
-export const withFiles = (): WithFiles => filesIn(openStorage);
+export const withFiles = (): WithFiles =>
+  filesIn((storage, user) => openStorage(folderOf(storage, digestOf(user))));
+
+export async function countUnsentFiles(storage: string, owner: string): Promise<number> {
+  const folder = folderOf(storage, owner);
+  return existsSync(folder) ? countUnsentIn(openStorage(folder)) : 0;
+}

@@ -12,6 +12,8 @@ export interface HeldFile extends ScopedFile {
   readonly atMs: number;
   /** Since when the cluster has had no row that names the file. */
   readonly unnamedAtMs?: number | undefined;
+  /** The cluster that is known to have this cached file. A restored cluster has another id. */
+  readonly clusterId?: string | null;
 }
 
 /** Each change is atomic and durable. */
@@ -33,6 +35,18 @@ export const scopeOf = ({ scope, key }: ScopedFile): string => JSON.stringify([s
 
 export const nameOf = (each: ScopedFile, isSent = false): string =>
   `${isSent ? 'cached' : 'unsent'}-${each.file.hash}-${digestOf(scopeOf(each))}`;
+
+/** Counts what `status.files.unsent` would list, and closes the storage. */
+export async function countUnsentIn(storage: FileStorage): Promise<number> {
+  try {
+    return (await storage.list()).filter((each) => !each.isSent && each.unnamedAtMs === undefined)
+      .length;
+  } catch (error) {
+    throw failureOf(error);
+  } finally {
+    storage.close();
+  }
+}
 
 export class HeldFiles {
   /** Oldest first. */
@@ -69,19 +83,26 @@ export class HeldFiles {
   }
 
   /** Never rejects, because the cluster has the file. */
-  async cache({ file, scope, key }: ScopedFile, blob: Blob, atMs: number): Promise<void> {
+  async cache(
+    { file, scope, key }: ScopedFile,
+    blob: Blob,
+    atMs: number,
+    clusterId: string | null,
+  ): Promise<void> {
     let room = LIMITS.cachedFileBytes - file.bytes;
     if (room < 0) return;
     const surplus = new Set(
       this.all.toReversed().filter((each) => each.isSent && (room -= each.file.bytes) < 0),
     );
-    const held = { file, scope, key, name: nameOf({ file, scope, key }, true), isSent: true, atMs };
+    const name = nameOf({ file, scope, key }, true);
+    const held = { file, scope, key, name, isSent: true, atMs, clusterId };
     await Promise.allSettled([this.delete((each) => surplus.has(each)), this.#put(held, blob)]);
   }
 
-  mark(held: HeldFile, unnamedAtMs: number | undefined): Promise<void> {
-    const marked = { ...held, unnamedAtMs };
+  mark(held: HeldFile, change: Pick<HeldFile, 'unnamedAtMs' | 'clusterId'>): Promise<void> {
+    const marked = { ...held, ...change };
     return this.#inTurn(async () => {
+      if (!this.all.some(({ name }) => name === held.name)) return;
       await this.storage.put(marked);
       this.all = this.all.map((each) => (each.name === held.name ? marked : each));
     });

@@ -1,9 +1,9 @@
 /** A browser's files, in an IndexedDB of their own, so that no large write delays an update. */
 
-import { Connection } from '../offline/storage/indexed-db.js';
+import { Connection, hasDatabase } from '../offline/storage/indexed-db.js';
 import type { IdbKeyRanges } from '../offline/storage/indexed-db-types.js';
 import type { WithFiles } from './api.js';
-import type { HeldFile, OpenFileStorage } from './held-files.js';
+import { countUnsentIn, type HeldFile, type OpenFileStorage } from './held-files.js';
 import { filesIn } from './store-files.js';
 
 declare const IDBKeyRange: IdbKeyRanges;
@@ -17,10 +17,12 @@ declare const navigator: {
   };
 };
 
+const databaseOf = (storage: string, user: string): string =>
+  `hearsay-files ${JSON.stringify([storage, user])}`;
 const under = (prefix: string): object => IDBKeyRange.bound(prefix, `${prefix}~`);
 
 const openStorage: OpenFileStorage = (storage, user, onChange) => {
-  const database = `hearsay-files ${JSON.stringify([storage, user])}`;
+  const database = databaseOf(storage, user);
   const opened = Connection.open(database);
   const channel = new BroadcastChannel(database);
   channel.addEventListener('message', onChange);
@@ -72,3 +74,8 @@ const openStorage: OpenFileStorage = (storage, user, onChange) => {
 
 /** Returns the option `files` of `openStore`. */
 export const withFiles = (): WithFiles => filesIn(openStorage);
+
+export const countUnsentFiles = async (storage: string, user: string): Promise<number> =>
+  (await hasDatabase(databaseOf(storage, user)))
+    ? countUnsentIn(openStorage(storage, user, () => {}))
+    : 0;

@@ -58,6 +58,7 @@ export class StoreFiles {
     const context: FilesContext = {
       ...{ scheduler, onChange, user: options.user, held: this.#held },
       connect: () => this.#connect(),
+      clusterId: () => host.context.journal.state.clusterId,
       isOnline: () => isConnected(host.context),
       isClosed: () => this.#isClosed,
       ask: async (request) => {

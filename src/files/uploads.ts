@@ -4,7 +4,7 @@ import { LIMITS } from '../base/limits.js';
 import type { FilesStatus } from './api.js';
 import { Attempts, type FilesContext } from './context.js';
 import { failureOf, type HeldFile } from './held-files.js';
-import { sendFile } from './pieces.js';
+import { requestFor, sendFile } from './pieces.js';
 
 const FAILED_PAUSE_MS = 15_000;
 const UNNAMED_PAUSE_MS = 300_000;
@@ -48,15 +48,15 @@ export class Uploads {
     return this.#attempts.get(name);
   }
 
-  /** Forgets that the cluster had no row for the files of a new update. */
+  /** Forgets what the cluster has said of a new update's files. It may delete a cached file before the update arrives. */
   async onUpdate(args: unknown): Promise<void> {
     const { held } = this.#context;
     const hashes = this.#hashesIn([{ args }]);
     if (hashes.size === 0) return;
-    for (const each of held.unsent.filter(({ file }) => hashes.has(file.hash))) {
+    for (const each of held.all.filter(({ file }) => hashes.has(file.hash))) {
       const wasTried = this.#attempts.delete(each.name);
-      if (wasTried || each.unnamedAtMs !== undefined)
-        await held.mark(each, undefined).catch(() => {});
+      if (wasTried || each.clusterId || each.unnamedAtMs !== undefined)
+        await held.mark(each, { unnamedAtMs: undefined, clusterId: null }).catch(() => {});
     }
   }
 
@@ -73,20 +73,36 @@ export class Uploads {
   async reclaim(): Promise<void> {
     const { held } = this.#context;
     const lost = this.#hashesIn(this.#queues().failed.filter(({ isLost }) => isLost));
-    for (const { name, isSent, file, scope, key, atMs } of held.all) {
-      if (!isSent || !lost.has(file.hash) || this.#reclaimed.has(name)) continue;
-      this.#reclaimed.add(name);
-      await held.storage
-        .read(name)
-        .then((blob) => blob && held.add({ file, scope, key }, blob, atMs))
-        .catch(() => this.#reclaimed.delete(name));
+    for (const each of held.all) {
+      if (!each.isSent || !lost.has(each.file.hash) || this.#reclaimed.has(each.name)) continue;
+      this.#reclaimed.add(each.name);
+      await this.#makeUnsent(each).catch(() => this.#reclaimed.delete(each.name));
     }
   }
 
+  async #makeUnsent({ name, file, scope, key, atMs }: HeldFile): Promise<void> {
+    const { held, isClosed } = this.#context;
+    const blob = await held.storage.read(name);
+    if (blob !== undefined && !isClosed()) await held.add({ file, scope, key }, blob, atMs);
+  }
+
+  /** Asks whether the cluster has a cached file. Without a row the question stays open, because a refill may bring one. */
+  async #confirm(each: HeldFile): Promise<void> {
+    const { held, ask, user, isClosed } = this.#context;
+    const clusterId = this.#context.clusterId();
+    const { outcome } = await ask(requestFor(user, each, { action: 'write' }));
+    if (outcome === 'unnamed' || isClosed()) return;
+    if (outcome !== 'done') await this.#makeUnsent(each);
+    await held.mark(each, { clusterId });
+  }
+
   #next(): HeldFile | undefined {
-    const { held, scheduler, connect } = this.#context;
+    const { held, scheduler, connect, clusterId } = this.#context;
     const dueMs = ({ name }: HeldFile): number => this.#attempts.get(name)?.dueMs ?? 0;
-    const due = held.unsent.filter((each) => dueMs(each) <= scheduler.monotonicMs());
+    const unconfirmed = held.all.filter((each) => each.isSent && each.clusterId !== clusterId());
+    const due = [...held.unsent, ...unconfirmed].filter(
+      (each) => dueMs(each) <= scheduler.monotonicMs(),
+    );
     if (due.length === 0 || !connect()) return undefined;
     const pending = this.#hashesIn(this.#queues().pending);
     return due
@@ -111,7 +127,9 @@ export class Uploads {
     const attempts = this.#attempts.get(each.name) ?? new Attempts();
     this.#attempts.set(each.name, attempts);
     try {
-      await held.storage.alone(each.name, () => this.#send(each, attempts));
+      await held.storage.alone(each.name, () =>
+        each.isSent ? this.#confirm(each) : this.#send(each, attempts),
+      );
       attempts.error = null;
     } catch (error) {
       attempts.error = connect() ? failureOf(error) : null;
@@ -120,7 +138,7 @@ export class Uploads {
     if (connect())
       attempts.postpone(
         scheduler.monotonicMs(),
-        each.unnamedAtMs === undefined ? FAILED_PAUSE_MS : UNNAMED_PAUSE_MS,
+        !each.isSent && each.unnamedAtMs === undefined ? FAILED_PAUSE_MS : UNNAMED_PAUSE_MS,
       );
     onChange();
   }
@@ -134,15 +152,16 @@ export class Uploads {
       attempts.progress = share;
       onChange();
     };
+    const clusterId = this.#context.clusterId();
     const outcome = await sendFile({ ...this.#context, onProgress }, each, blob);
     if (isClosed()) return;
     const nowMs = scheduler.wallMs();
-    if (outcome === 'done') await held.cache(each, blob, nowMs);
+    if (outcome === 'done') await held.cache(each, blob, nowMs, clusterId);
     else {
       const { pending, failed } = this.#queues();
       const isOutdated = this.#attempts.get(each.name) !== attempts;
       if (isOutdated || this.#hashesIn([...pending, ...failed]).has(each.file.hash)) return;
-      if (each.unnamedAtMs === undefined) return held.mark(each, nowMs);
+      if (each.unnamedAtMs === undefined) return held.mark(each, { unnamedAtMs: nowMs });
       if (nowMs - each.unnamedAtMs < LIMITS.unnamedFileMs) return;
     }
     if (!isClosed()) await held.delete(({ name }) => name === each.name);

@@ -143,10 +143,11 @@ export class Views {
       view.attempts.progress = share;
       onChange();
     };
+    const clusterId = this.#context.clusterId();
     const result = await receiveFile({ ...this.#context, onProgress }, view.source, view.pieces);
     view.isAwaited = typeof result === 'string';
     if (typeof result === 'string' || isClosed()) return undefined;
-    await held.cache(view.source, result, scheduler.wallMs());
+    await held.cache(view.source, result, scheduler.wallMs(), clusterId);
     // A stored blob needs no memory.
     return (await held.storage.read(nameOf(view.source, true))) ?? result;
   }

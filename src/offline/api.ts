@@ -99,10 +99,12 @@ export interface UnsentOptions {
 }
 
 export interface Unsent {
-  /** How many users have pending or failed updates. */
+  /** How many users have pending or failed updates, or unsent files. */
   readonly users: number;
   readonly pending: number;
   readonly failed: number;
+  /** Absent if no file is unsent. */
+  readonly files?: number;
 }
 
 /** A value that changes. It fits React's `useSyncExternalStore` and Svelte's stores. */

@@ -27,10 +27,11 @@ import {
 const PHOTOS = Number(process.env['PHOTOS'] ?? 6);
 const PATIENCE_MS = 150_000 + 3000 * PHOTOS;
 
-const SCRIPT = `import { addFile, openStore, watchFile, withFiles } from '../../src/offline-browser.js';
+const SCRIPT = `import { addFile, countUnsent, openStore, watchFile, withFiles } from '../../src/offline-browser.js';
 const scope = ['ofTeam', { team: 'ann' }];
 window.begin = async (url) => void (window.store = await openStore(url, { storage: 'photos', user: 'ann', files: withFiles() }));
 window.unsent = () => store.status.get().files.unsent;
+window.count = () => countUnsent({ storage: 'photos' });
 window.take = async (id) => {
   const parts = Array.from({ length: 50 }, () => crypto.getRandomValues(new Uint8Array(60000)));
   const image = await addFile(store, new Blob(parts, { type: 'image/jpeg' }), ...scope);
@@ -96,6 +97,7 @@ async function survive(options: Partial<ClusterOptions>): Promise<void> {
 
   const tab = await openTab(device, site, url);
   expect(await tab.evaluate('unsent().length')).to.equal(PHOTOS);
+  expect(await tab.evaluate('count()')).to.include({ users: 1, files: PHOTOS });
   await expectShown(tab, images.slice(-1));
   const midway = tab.evaluate(
     `when(unsent()[${PHOTOS >> 1}].file, ({ progress }) => progress > 0)`,

@@ -11,7 +11,7 @@ import {
   downloadFile,
   uploadFile,
 } from '../../src/index.js';
-import { addFile, openStore, watchFile, withFiles } from '../../src/offline-node.js';
+import { addFile, countUnsent, openStore, watchFile, withFiles } from '../../src/offline-node.js';
 import { runCommand } from '../tools/cli/run-command.js';
 import {
   add,
@@ -91,6 +91,12 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
       });
     await addFile(offline, photo(9), ...ANN);
     await offline.erase();
+    expect(await countUnsent({ storage })).to.deep.equal({
+      users: 1,
+      pending: 2,
+      failed: 0,
+      files: 3,
+    });
     const store = await storeAt(url, storage);
     expect(store.status.get().files?.unsent).to.have.length(3);
     const view = watchFile(store, await describeFile(small), ...ANN);

@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { addFile, discardFile, watchFile } from '../../src/offline-node.js';
+import { addFile, countUnsent, discardFile, watchFile } from '../../src/offline-node.js';
+import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 import { connectForCommand } from '../../src/client/connect.js';
 import { createToken, startCluster, uploadFile } from '../../src/index.js';
@@ -36,6 +37,29 @@ describe("files in members' folders", function () {
     await discardFile(store, await addFile(store, photo(10), ...ANN), ...ANN);
     const { unsent = [], unattached = [] } = store.status.get().files ?? {};
     expect([...unsent, ...unattached].map(({ file }) => file)).to.deep.equal([kept]);
+  });
+
+  it('count as unsent without a pending update', async () => {
+    const storage = newFolder();
+    const store = await storeAt(`ws://127.0.0.1:${await reservePort()}`, storage);
+    await addFile(store, photo(9), ...ANN);
+    await store.erase();
+    expect(await countUnsent({ storage })).to.include({ users: 1, pending: 0, files: 1 });
+    expect(await countUnsent({ storage, except: 'ann' })).to.include({ users: 0 });
+  });
+
+  it("return from a device's cache when its update names a deleted file", async () => {
+    const { cluster, url, ann, dataDir } = await start({ replicas: 1 });
+    const [store, blob] = [await storeAt(url), photo()];
+    const row = { team: 'ann', id: 'a', image: await addFile(store, blob, ...ANN) };
+    await store.update('attach', row);
+    await until('the upload', async () => store.status.get().files?.unsent.length === 0);
+    await cluster.kill('rm-1');
+    rmSync(join(dataDir, 'rm-1.files'), { recursive: true });
+    await cluster.start('rm-1');
+    await store.update('attach', row);
+    await untilAllHave(ann, 1);
+    await expectStored(ann, blob);
   });
 
   it('stay on the device until two members have them, and survive damage and a retirement', async () => {

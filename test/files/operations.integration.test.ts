@@ -1,28 +1,61 @@
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { addFile } from '../../src/offline-node.js';
+import { addFile, watchFile } from '../../src/offline-node.js';
 import { z } from 'zod';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
-import { connect, defineService, file } from '../../src/index.js';
+import { connect, defineService, describeFile, file } from '../../src/index.js';
 import { HearsayProcess } from '../tools/cli/hearsay-process.js';
 import { runCommand } from '../tools/cli/run-command.js';
-import { storeAt } from './either-store.js';
+import { storeAt, urlOf } from './either-store.js';
 import {
   add,
   ANN,
+  attach,
   cleanUp,
   closedLater,
+  expectSame,
   expectStored,
   failureOf,
   newFolder,
   photo,
   start,
+  untilAllHave,
 } from './support.js';
 
 const SERVICE = fileURLToPath(new URL('./photos-service.js', import.meta.url));
+
+async function serve(name: string, flags: readonly string[], data = newFolder(), peers?: string) {
+  const listen = peers ?? `127.0.0.1:${await reservePort()}`;
+  const clients = `127.0.0.1:${await reservePort()}`;
+  const addresses = ['--listen', listen, '--client-listen', clients];
+  const own = ['--name', name, '--service', SERVICE, '--data', data];
+  const server = new HearsayProcess('serve', ...own, ...addresses, ...flags);
+  for (const each of [listen, clients])
+    await until(
+      name,
+      () =>
+        fetch(`http://${each}/readyz`).then(
+          ({ ok }) => ok,
+          () => false,
+        ),
+      100,
+    );
+  const url = `ws://${clients}`;
+  const kill = async (): Promise<void> => {
+    server.kill('SIGKILL');
+    await server.ended;
+  };
+  return {
+    url,
+    listen,
+    kill,
+    folder: join(data, `${name}.files`),
+    ann: closedLater(await connect(url, { user: 'ann' })),
+  };
+}
 
 describe('operating a cluster with files', function () {
   this.timeout(180_000);
@@ -83,41 +116,81 @@ describe('operating a cluster with files', function () {
     await expectStored(restored.ann, blob);
   });
 
+  it('gets the files of refilled rows from a branch and from a device', async () => {
+    const office = await serve('office', ['--init']);
+    const shop = await serve('shop', ['--branch', '--join', office.listen]);
+    const [backup, data, storage] = [join(newFolder(), 'backup'), newFolder(), newFolder()];
+    await runCommand('backup', backup, '--frontend', office.url);
+    const [ofBranch, ofDevice] = [await add(shop.ann), await add(office.ann)];
+    const store = await storeAt(office.url, storage);
+    const view = watchFile(store, await describeFile(ofDevice), ...ANN);
+    view.subscribe(() => {});
+    await until('the download', async () => view.get().state === 'ready');
+    await shop.ann.query('photos', ANN[1], { consistency: 'fresh' });
+    await Promise.all([store.close(), office.kill()]);
+    await runCommand('restore', backup, '--refill', '--data', data);
+    const restored = await serve('office', ['--init'], data, office.listen);
+    await storeAt(restored.url, storage);
+    await until(
+      'both files',
+      async () => (await restored.ann.status()).members[0]?.files?.count === 2,
+    );
+    await expectStored(restored.ann, ofBranch, ofDevice);
+  });
+
+  it('needs a second zone for a durable file, also at a branch', async () => {
+    const near = await serve('a1', ['--init', '--zone', 'a']);
+    const joining = ['--join', near.listen, '--zone'];
+    await serve('a2', [...joining, 'a']);
+    const far = await serve('b1', [...joining, 'b']);
+    const shop = await serve('shop', ['--branch', ...joining, 'c']);
+    await expectStored(far.ann, await add(near.ann));
+    await add(shop.ann);
+    await far.kill();
+    for (const { url, ann } of [near, shop]) {
+      const body = photo();
+      const answer = await fetch(urlOf(url, (await attach(ann, body)).hash), {
+        method: 'PUT',
+        body,
+      });
+      expect(await answer.text()).to.include('second zone');
+      await expectStored(ann, body);
+    }
+  });
+
+  it('serves from its own disk, but no damaged byte', async () => {
+    const { url, ann, listen, folder } = await serve('one', ['--init']);
+    const other = await serve('two', ['--join', listen]);
+    const blob = await add(ann, photo(5_000_000));
+    await untilAllHave(ann, 1);
+    const address = urlOf(url, (await describeFile(blob)).hash);
+    const range = { headers: { Range: 'bytes=70001-4000000' } };
+    const damage = (part: string, at: number): void => {
+      const path = join(folder, part, readdirSync(join(folder, part))[0] ?? '');
+      writeFileSync(path, readFileSync(path).fill(0, at, at + 16));
+    };
+    await expectSame(await fetch(address), blob);
+    await expectSame(await fetch(address, range), blob.slice(70_001, 4_000_001));
+    damage('whole', 3_000_000);
+    await expectSame(await fetch(address, range), blob.slice(70_001, 4_000_001));
+    await untilAllHave(ann, 1);
+    await other.kill();
+    damage('sums', 200);
+    await expectSame(await fetch(address), blob);
+    damage('whole', blob.size - 16);
+    expect(await failureOf((await fetch(address)).arrayBuffer())).to.include('terminated');
+  });
+
   it('forwards and caches at a branch, whose devices keep their files while it is cut off', async () => {
     const { cluster, ann } = await start({ replicas: 2 });
-    const [url, member] = [
-      `127.0.0.1:${await reservePort()}`,
-      (await ann.status()).members[0]?.address ?? '',
-    ];
-    const flags = [
-      '--name',
-      'shop',
-      '--service',
-      SERVICE,
-      '--data',
-      newFolder(),
-      '--join',
-      member,
-      '--client-listen',
-      url,
-    ];
-    void new HearsayProcess('serve', '--branch', ...flags);
+    const member = (await ann.status()).members[0]?.address ?? '';
+    const { url, ann: atBranch } = await serve('shop', ['--branch', '--join', member]);
     const [cached, taken] = [await add(ann), photo()];
-    await until(
-      'the branch',
-      () =>
-        fetch(`http://${url}/readyz`).then(
-          ({ ok }) => ok,
-          () => false,
-        ),
-      200,
-    );
-    const atBranch = closedLater(await connect(`ws://${url}`, { user: 'ann' }));
     await atBranch.query('photos', ANN[1], { consistency: 'fresh' });
     await expectStored(atBranch, cached);
     for (const name of ['rm-1', 'rm-2']) await cluster.kill(name);
     await expectStored(atBranch, cached);
-    const store = await storeAt(`ws://${url}`);
+    const store = await storeAt(url);
     await store.outcome(
       await store.update('attach', {
         team: 'ann',

@@ -3,13 +3,14 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import { z } from 'zod';
+import { LIMITS } from '../../src/base/limits.js';
 import { fileColumnsOf, namedFiles } from '../../src/engine/merged/file-columns.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { defineService, describeFile, file } from '../../src/index.js';
 import { Bucket, bucketAccessOf } from '../../src/server/files/bucket.js';
 import { FileFolder } from '../../src/server/files/folder.js';
 import { Shelf } from '../../src/server/files/shelf.js';
-import { sweep } from '../../src/server/files/sweeper.js';
+import { HOUR_MS, sweep } from '../../src/server/files/sweeper.js';
 import { service } from './photos-service.js';
 import { cleanUp, closedLater, failureOf, keysFor, newFolder } from './support.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';
@@ -61,21 +62,37 @@ describe('a file column', () => {
 });
 
 describe('an upload', () => {
-  it('stays with its two members when their ranking changes', async () => {
-    const [ranking, asked] = [[1, 2, 3], [] as number[]];
+  /** Each member's link is its index in `zones`. */
+  function among(zones: (string | null)[], ranking: number[]) {
+    const asked: number[] = [];
     const send = (link: number, request: Message): void => {
       asked.push(link);
       if (request.kind === 'stored-file')
-        holders.onReply(link, { ...replyOf('partial'), requestId: request.requestId });
+        holders.onReply(link, { ...replyOf('done'), requestId: request.requestId });
     };
-    const holders = new Holders(
-      { scheduler: new RealScheduler(), links: { send, supports: () => true } },
-      () => ranking,
-    );
-    await holders.ask(requestOf('write', idOf(1)));
+    const holders = new Holders({
+      scheduler: new RealScheduler(),
+      links: { send, supports: () => true, zoneOf: (link) => zones[link] ?? null },
+      replicasFor: () => ranking,
+      zones: () => zones,
+    });
+    return () => holders.ask(requestOf('write', idOf(1))).then(() => asked);
+  }
+
+  it('stays with its two members when their ranking changes', async () => {
+    const ranking = [0, 1, 2];
+    const write = among([null, null, null], ranking);
+    await write();
     ranking.reverse();
-    await holders.ask(requestOf('write', idOf(1)));
-    expect(asked).to.deep.equal([1, 2, 1, 2]);
+    expect(await write()).to.deep.equal([0, 1, 0, 1]);
+  });
+
+  it('is durable only in two zones, if the members may have two', async () => {
+    expect(await among(['a', 'a', 'b'], [0, 1, 2])()).to.deep.equal([0, 2]);
+    expect(await among([null, null, 'a', 'b'], [0, 1, 2, 3])()).to.deep.equal([0, 2, 3]);
+    expect(await among(['a', 'a', 'a'], [0, 1])()).to.deep.equal([0, 1]);
+    for (const absent of ['b', null])
+      expect(await failureOf(among(['a', 'a', absent], [0, 1])())).to.include('second zone');
   });
 });
 
@@ -83,7 +100,8 @@ describe('the sweeper of files', function () {
   this.timeout(120_000);
   afterEach(cleanUp);
 
-  it('deletes a file after 720 counted hours without a row', async () => {
+  it('deletes a file after 110 counted days without a row, when no absent store is remembered', async () => {
+    expect(LIMITS.unnamedFileMs).to.be.above(LIMITS.storeMemoryMs + 7 * 24 * HOUR_MS);
     const folder = await FileFolder.open(newFolder());
     const shelf = new Shelf({
       folder,
@@ -94,7 +112,7 @@ describe('the sweeper of files', function () {
     });
     const [unnamed, namedOnce, namedLast] = [idOf(1), idOf(2), idOf(3)];
     for (const id of [unnamed, namedOnce, namedLast]) await folder.finish(id);
-    for (let hour = 1; hour <= 724; hour++) {
+    for (let hour = 1; hour <= 110 * 24 + 4; hour++) {
       expect(folder.ids.size).to.equal(3);
       await sweep(shelf, {
         isInUse: (id) => id === namedOnce && hour === 500,

@@ -11,7 +11,7 @@ import type { UnsentOptions } from '../api.js';
 import { openRowLog, openStoreLog } from './folder-log.js';
 import { FolderTexts } from './folder-texts.js';
 import type { RowPlatform } from '../stored-rows.js';
-import type { OpenUserLog } from './unsent.js';
+import type { UserLog } from './unsent.js';
 
 /** A user's name may be no valid file name, or differ from another name only in case. */
 const folderOf = (user: string): string =>
@@ -34,7 +34,7 @@ export const FOLDER_ROWS: Required<RowPlatform> = {
 };
 
 /** Lists the logs of all users but one. */
-export async function listFolders({ storage, except }: UnsentOptions): Promise<OpenUserLog[]> {
+export async function listFolders({ storage, except }: UnsentOptions): Promise<UserLog[]> {
   const names = await readdir(storage).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT') return [];
     const message = `the offline storage cannot be listed: ${thrownText(cause)}`;
@@ -43,7 +43,10 @@ export async function listFolders({ storage, except }: UnsentOptions): Promise<O
   const own = except === undefined ? null : folderOf(except);
   return names
     .filter((name) => /^user-[\da-f]{32}$/.test(name) && name !== own)
-    .map((name) => () => openAt(join(storage, name), openStoreLog));
+    .map((name) => ({
+      owner: name.slice('user-'.length),
+      open: () => openAt(join(storage, name), openStoreLog),
+    }));
 }
 
 async function openAt<Opened>(

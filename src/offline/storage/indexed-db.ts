@@ -21,7 +21,7 @@ import type {
   IdbTransaction,
 } from './indexed-db-types.js';
 import type { RowPlatform } from '../stored-rows.js';
-import type { OpenUserLog } from './unsent.js';
+import type { UserLog } from './unsent.js';
 
 declare const indexedDB: {
   open(name: string): IdbRequest<IdbDatabase>;
@@ -40,14 +40,14 @@ export const openIndexedDb = (storage: string, user: string): Promise<SharedLog>
   openNamed(nameOf(storage, user));
 
 export const INDEXED_DB_ROWS: RowPlatform = {
-  hasLog: hasIndexedDb,
+  hasLog: (storage, user) => hasDatabase(nameOf(storage, user)),
   openTexts: async (storage, user) =>
     new IndexedDbTexts(await Connection.open(nameOf(storage, user))),
 };
 
-async function hasIndexedDb(storage: string, user: string): Promise<boolean> {
+export async function hasDatabase(wanted: string): Promise<boolean> {
   try {
-    return (await indexedDB.databases()).some(({ name }) => name === nameOf(storage, user));
+    return (await indexedDB.databases()).some(({ name }) => name === wanted);
   } catch {
     // An older browser cannot list its databases.
     return true;
@@ -55,17 +55,16 @@ async function hasIndexedDb(storage: string, user: string): Promise<boolean> {
 }
 
 /** Lists the logs of all users but one. */
-export async function listIndexedDbs({ storage, except }: UnsentOptions): Promise<OpenUserLog[]> {
+export async function listIndexedDbs({ storage, except }: UnsentOptions): Promise<UserLog[]> {
   const prefix = nameOf(storage, '').slice(0, -'"]'.length);
   const own = except === undefined ? null : nameOf(storage, except);
   try {
     return (await indexedDB.databases())
       .filter(({ name }) => name.startsWith(prefix) && name !== own)
-      .map(
-        ({ name }) =>
-          () =>
-            openNamed(name),
-      );
+      .map(({ name }) => ({
+        owner: JSON.parse(name.slice(prefix.length - 1, -1)) as string,
+        open: () => openNamed(name),
+      }));
   } catch (error) {
     throw failureOf(error);
   }

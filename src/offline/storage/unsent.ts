@@ -1,4 +1,4 @@
-/** Counts the unsent updates in the logs of a device, and returns nothing else of them. */
+/** Counts the unsent updates and files of a device, and returns nothing else of them. */
 
 import type { LogEntry, SharedLog } from '../../platform/ports/shared-log.js';
 import type { Unsent } from '../api.js';
@@ -6,25 +6,33 @@ import { readEntry, stateOf } from '../log/format.js';
 import { emptyStore, type StoreState } from '../log/state.js';
 import { stepStore } from '../log/step.js';
 
-export type OpenUserLog = () => Promise<SharedLog>;
-
-export async function countIn(logs: readonly OpenUserLog[]): Promise<Unsent> {
-  const unsent = { users: 0, pending: 0, failed: 0 };
-  for (const open of logs) {
-    const { pending, failed } = queueIn(await entriesOf(await open()));
-    if (pending.length + failed.length > 0) unsent.users++;
-    unsent.pending += pending.length;
-    unsent.failed += failed.length;
-  }
-  return unsent;
+export interface UserLog {
+  /** The user as this storage names it: in a folder, by a digest. */
+  readonly owner: string;
+  readonly open: () => Promise<SharedLog>;
 }
 
-async function entriesOf(log: SharedLog): Promise<LogEntry[]> {
-  try {
-    return await log.exchange(0, []);
-  } finally {
-    await log.close();
+export async function countIn(
+  logs: readonly UserLog[],
+  countFiles: (owner: string) => Promise<number>,
+): Promise<Unsent> {
+  const unsent = { users: 0, pending: 0, failed: 0 };
+  let files = 0;
+  for (const { owner, open } of logs) {
+    // The lock of a folder's log also covers the files.
+    const log = await open();
+    try {
+      const { pending, failed } = queueIn(await log.exchange(0, []));
+      const own = await countFiles(owner);
+      if (pending.length + failed.length + own > 0) unsent.users++;
+      unsent.pending += pending.length;
+      unsent.failed += failed.length;
+      files += own;
+    } finally {
+      await log.close();
+    }
   }
+  return files === 0 ? unsent : { ...unsent, files };
 }
 
 function queueIn(entries: readonly LogEntry[]): Pick<StoreState, 'pending' | 'failed'> {

@@ -63,7 +63,7 @@ export interface HttpAnswer {
   readonly more?: AsyncIterable<string>;
   /** Sent between them now and then: proxies end a connection on which nothing comes. */
   readonly lifeSign?: string;
-  /** Replaces the body. The headers state its length, and an error closes the connection. */
+  /** Replaces the body. The headers state its length, and an error closes the connection. Pieces may reuse memory. */
   readonly content?: AsyncIterable<Uint8Array>;
 }
 

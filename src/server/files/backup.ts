@@ -10,31 +10,13 @@ import { jsonIn } from '../../base/or-else.js';
 import { ifMissing, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { fileBytes } from '../../platform/files/file-bytes.js';
 import type { BackupHeader, FilesSummary } from '../storage/backup-file.js';
-import { type FileFolder, isIntact, wholePathIn } from './folder.js';
-import {
-  type Ask,
-  hashIn,
-  idsIn,
-  isFileId,
-  readPiece,
-  requestOf,
-  settled,
-  sizeIn,
-} from './pieces.js';
+import { verifiedSums, wholePathIn } from './checksums.js';
+import type { FileFolder } from './folder.js';
+import { type Ask, hashIn, isFileId, listFiles, readPiece, sizeIn } from './pieces.js';
 
 export type Files = Iterable<readonly [id: string, content: ByteSource]>;
 
 export const restoredFolderIn = (data: string): string => join(data, 'initial-files');
-
-/** Lists the files that a member stores or a row names. */
-export async function listFiles(ask: Ask): Promise<string[]> {
-  const ids: string[] = [];
-  for (;;) {
-    const page = idsIn(await settled(ask, requestOf('list', ids.at(-1) ?? '')));
-    if (page.length === 0) return ids;
-    ids.push(...page);
-  }
-}
 
 /** Appends each file as a line with its id, and then its bytes. Rejects rather than store a wrong file. */
 export async function spoolFiles(
@@ -164,7 +146,8 @@ export async function filesOfArchive(
   if (!(Array.isArray(ids) && ids.every(isFileId))) throw damage(manifestIn(archive));
   const folder = archivedFolderIn(archive);
   for (const id of ids)
-    if (!(await isIntact(id, wholePathIn(folder, id)))) throw damage(wholePathIn(folder, id));
+    if ((await verifiedSums(id, wholePathIn(folder, id))) === null)
+      throw damage(wholePathIn(folder, id));
   const bytes = ids.reduce((sum, id) => sum + sizeIn(id), 0);
   return {
     summary: { count: ids.length, bytes, missing, listedAt },

@@ -13,8 +13,8 @@ import { hashIn, isFileId, NO_BYTES, sizeIn } from './pieces.js';
 const ATTEMPTS = 4;
 const FIRST_PAUSE_MS = 100;
 const SILENCE_MS = 20_000;
-/** S3 reports these passing failures with a status below 500. */
-const PASSING_CODES = new Set(['RequestTimeout', 'OperationAborted', 'ConditionalRequestConflict']);
+/** S3's list of error codes has these passing failures with the statuses 400 and 409. */
+const PASSING_CODES = new Set(['RequestTimeout', 'OperationAborted']);
 
 export interface BucketAccess {
   /** The endpoint with the bucket's name. */

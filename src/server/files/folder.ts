@@ -3,13 +3,10 @@
  * verified and its bytes are synced. So no crash leaves a wrong file there.
  */
 
-import { createHash } from 'node:crypto';
-import { appendFile, type FileHandle, open, readdir, rm, stat } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
-import { LIMITS } from '../../base/limits.js';
 import {
-  hasCode,
   ifMissing,
   makeDirectory,
   renameWithRetries,
@@ -17,7 +14,11 @@ import {
   syncDirectory,
 } from '../../platform/files/atomic-file.js';
 import { flush } from '../../platform/files/flush.js';
-import { hashIn, isFileId, sizeIn } from './pieces.js';
+import { checkedPieces, sumsPathIn, verifiedSums, wholePathIn } from './checksums.js';
+import { hashIn, isFileId, NO_BYTES, sizeIn } from './pieces.js';
+
+/** One sync of a whole large file would stall the journal's syncs on the same disk. */
+const SYNC_BYTES = 1024 * 1024;
 
 /** A set of ids that knows the size of its files. */
 export class FileSet extends Set<string> {
@@ -33,8 +34,6 @@ export class FileSet extends Set<string> {
     return super.delete(id);
   }
 }
-
-export const wholePathIn = (folder: string, id = ''): string => join(folder, 'whole', id);
 
 export const idsInFolder = async (folder: string): Promise<string[]> =>
   (await readdir(wholePathIn(folder)).catch(ifMissing([]))).filter(isFileId);
@@ -83,7 +82,8 @@ export class FileFolder {
         );
       if (offset > held || end <= held) return held;
       try {
-        await appendFile(this.#partialPath(id), content.subarray(held - offset));
+        const syncs = Math.floor(end / SYNC_BYTES) > Math.floor(held / SYNC_BYTES);
+        await appendTo(this.#partialPath(id), content.subarray(held - offset), syncs);
       } catch (error) {
         await this.#dropPartial(id);
         throw error;
@@ -98,13 +98,12 @@ export class FileFolder {
     return this.#inTurn(id, async () => {
       if (this.ids.has(id)) return;
       try {
-        await withFile(this.#partialPath(id), 'a+', async (file) => {
-          if (await hasContentOf(id, file)) return flush(file);
+        await appendTo(this.#partialPath(id), NO_BYTES, true);
+        if (!(await this.#renewSums(id, this.#partialPath(id))))
           throw new HearsayError(
             'INVALID',
             `the bytes do not have the SHA-256 ${hashIn(id)}, and were discarded: send the right file from its start`,
           );
-        });
         await renameWithRetries(this.#partialPath(id), wholePathIn(this.path, id));
         await syncDirectory(wholePathIn(this.path));
         this.ids.add(id);
@@ -128,18 +127,17 @@ export class FileFolder {
     return true;
   }
 
-  read(id: string, offset: number, length: number): Promise<Uint8Array | null> {
-    return withFile(wholePathIn(this.path, id), 'r', async (file) => {
-      const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, offset);
-      return buffer.subarray(0, bytesRead);
-    }).catch(ifMissing(null));
+  /** Returns one piece, or null if the file needs a verification. */
+  async read(id: string, start: number, end: number): Promise<Uint8Array | null> {
+    for await (const piece of checkedPieces(this.path, id, start, end)) return piece;
+    return null;
   }
 
   /** Reads a whole file. A damaged file moves to `damaged`, because it may be the last copy. */
   verify(id: string): Promise<boolean> {
     return this.#inTurn(id, async () => {
       const path = wholePathIn(this.path, id);
-      if (await isIntact(id, path)) return true;
+      if (await this.#renewSums(id, path)) return true;
       this.ids.delete(id);
       await makeDirectory(join(this.path, 'damaged'), 0o700);
       await renameWithRetries(path, join(this.path, 'damaged', id)).catch(ifMissing(null));
@@ -150,7 +148,8 @@ export class FileFolder {
   remove(id: string): Promise<void> {
     return this.#inTurn(id, async () => {
       this.ids.delete(id);
-      for (const part of ['whole', 'damaged']) await rm(join(this.path, part, id), { force: true });
+      for (const part of ['sums', 'whole', 'damaged'])
+        await rm(join(this.path, part, id), { force: true });
     });
   }
 
@@ -160,6 +159,17 @@ export class FileFolder {
       const changedMs = (await statIfExists(this.#partialPath(id)))?.mtimeMs ?? 0;
       if (changedMs < beforeMs) await this.#inTurn(id, () => this.#dropPartial(id));
     }
+  }
+
+  /** Returns false if the file has other bytes than its id states. */
+  async #renewSums(id: string, path: string): Promise<boolean> {
+    const sums = await verifiedSums(id, path);
+    if (sums === null) return false;
+    const stored = await readFile(sumsPathIn(this.path, id)).catch(() => null);
+    if (stored?.equals(sums) === true) return true;
+    await mkdir(sumsPathIn(this.path), { recursive: true, mode: 0o700 });
+    await writeFile(sumsPathIn(this.path, id), sums);
+    return true;
   }
 
   #partialPath(id: string): string {
@@ -182,32 +192,12 @@ export class FileFolder {
   }
 }
 
-export const isIntact = (id: string, path: string): Promise<boolean> =>
-  withFile(path, 'r', (file) => hasContentOf(id, file)).catch((error: unknown) => {
-    if (hasCode(error, 'ENOENT', 'EIO')) return false;
-    throw error;
-  });
-
-async function withFile<Result>(
-  path: string,
-  flags: string,
-  use: (file: FileHandle) => Promise<Result>,
-): Promise<Result> {
-  const file = await open(path, flags);
+async function appendTo(path: string, content: Uint8Array, syncs: boolean): Promise<void> {
+  const file = await open(path, 'a+');
   try {
-    return await use(file);
+    await file.appendFile(content);
+    if (syncs) await flush(file);
   } finally {
     await file.close();
-  }
-}
-
-async function hasContentOf(id: string, file: FileHandle): Promise<boolean> {
-  const hash = createHash('sha256');
-  const buffer = Buffer.allocUnsafe(Math.min(sizeIn(id) + 1, LIMITS.filePieceBytes));
-  for (let offset = 0; ; ) {
-    const { bytesRead } = await file.read(buffer, 0, buffer.length, offset);
-    if (bytesRead === 0) return offset === sizeIn(id) && hash.digest('hex') === hashIn(id);
-    hash.update(buffer.subarray(0, bytesRead));
-    offset += bytesRead;
   }
 }

@@ -26,14 +26,15 @@ export class FrontendFiles implements FilesPart {
   constructor(host: FilesHost, session: SessionId) {
     this.#host = host;
     this.#session = session;
-    this.holders = new Holders(host, (id) => {
+    const replicasFor: FilesHost['replicasFor'] = (id) => {
       const links = host.replicasFor(id).filter((link) => host.links.supports(link, 'files'));
       if (links.length > 0) return links;
       throw new HearsayError(
         'UNAVAILABLE',
         'no replica with files can be reached; see hearsay status',
       );
-    });
+    };
+    this.holders = new Holders({ ...host, replicasFor });
   }
 
   /** Checks no right. */

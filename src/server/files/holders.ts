@@ -6,34 +6,32 @@ import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { Questions } from '../../platform/runtime/questions.js';
 import type { MessageOf } from '../../wire/messages.js';
 import type { FileReply, StoredFile } from '../../wire/messages/files.js';
+import type { FilesHost } from '../frontend/files-part.js';
 import { type Ask, idsIn, pageOf, replyOf } from './pieces.js';
 
 const ANSWER_MS = 30_000;
 const REMEMBERED_UPLOADS = 10_000;
 
-interface HoldersInit {
-  readonly links: Pick<Links, 'send' | 'supports'>;
+interface HoldersInit extends Pick<FilesHost, 'replicasFor' | 'zones'> {
+  readonly links: Pick<Links, 'send' | 'supports' | 'zoneOf'>;
   readonly scheduler: Scheduler;
 }
 
 export class Holders {
   readonly #init: HoldersInit;
-  readonly #linksFor: (id: string) => readonly LinkId[];
   /** The members that have the beginning of each upload. A short overload must not move the upload to other members. */
   readonly #uploads = new Map<string, LinkId[]>();
   /** By link, so that no peer can answer for another. */
   readonly #questions = new Map<LinkId, Questions<FileReply>>();
 
-  /** `linksFor` returns distinct members, best first. */
-  constructor(init: HoldersInit, linksFor: (id: string) => readonly LinkId[]) {
+  constructor(init: HoldersInit) {
     this.#init = init;
-    this.#linksFor = linksFor;
   }
 
   readonly ask: Ask = (request) => {
-    const links = this.#linksFor(request.id).filter((link) =>
-      this.#init.links.supports(link, 'files'),
-    );
+    const links = this.#init
+      .replicasFor(request.id)
+      .filter((link) => this.#init.links.supports(link, 'files'));
     if (request.action === 'write') return this.#write(links, request);
     return request.action === 'read' ? this.#read(links, request) : this.#askAll(links, request);
   };
@@ -49,35 +47,64 @@ export class Holders {
     this.#questions.delete(link);
   }
 
-  /** A write is `done` once two members have synced the file, or one replica whose word suffices. */
+  /** A write is `done` once two members that are apart have synced the file, or one replica whose word suffices. */
   async #write(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
     const replies: FileReply[] = [];
-    let error = new HearsayError(
-      'UNAVAILABLE',
-      'too few members can be reached to store a file durably: keep it, and try again',
-    );
+    let error: HearsayError | undefined;
     if (this.#uploads.size >= REMEMBERED_UPLOADS) this.#uploads.clear();
     const begun = this.#uploads.get(request.id)?.filter((link) => links.includes(link)) ?? [];
     const answering: LinkId[] = [];
-    for (const link of new Set([...begun, ...links])) {
+    const untried = [...new Set([...begun, ...links])];
+    const isApartFrom = this.#apartness(links);
+    const further = (): LinkId | undefined =>
+      untried.find(isApartFrom(answering)) ?? untried.find(isApartFrom(untried));
+    for (let link = untried[0]; link !== undefined; link = further() ?? untried[0]) {
+      untried.splice(untried.indexOf(link), 1);
       const reply = await this.#askOne(link, request);
       if (reply instanceof HearsayError) {
         // Wrong bytes must also reach the other member that has their beginning, which then discards it.
-        if (error.code !== 'INVALID') error = reply;
+        if (error?.code !== 'INVALID') error = reply;
         continue;
       }
       answering.push(link);
       if (reply.suffices || answering.length === 2) this.#uploads.set(request.id, answering);
       if (reply.suffices) return reply;
       if (replies.push(reply) < 2) continue;
-      if (error.code === 'INVALID') break;
+      if (error?.code === 'INVALID') break;
+      const isApart = isApartFrom(answering)(link);
+      if (!isApart && further() !== undefined) continue;
       const outcome = replies.every((each) => each.outcome === 'done') ? 'done' : 'partial';
+      // Meanwhile the readers in this zone have the file.
+      if (outcome === 'done' && !isApart)
+        throw new HearsayError(
+          'UNAVAILABLE',
+          'no member of a second zone has stored the file: keep it, try again, and see hearsay status',
+        );
       return replyOf(outcome, {
         offset: Math.min(...replies.map(({ offset }) => offset)),
         suffices: true,
       });
     }
-    throw error;
+    throw (
+      error ??
+      new HearsayError(
+        'UNAVAILABLE',
+        'too few members can be reached to store a file durably: keep it, and try again',
+      )
+    );
+  }
+
+  /** Two members are apart in two zones, or if the cluster has no second zone. An unseen member may be in any zone. */
+  #apartness(links: readonly LinkId[]): (others: readonly LinkId[]) => (link: LinkId) => boolean {
+    const zoneOf = new Map(links.map((link) => [link, this.#init.links.zoneOf(link)]));
+    const zones = [...new Set(this.#init.zones())];
+    return (others) => (link) =>
+      others.some((other) => {
+        if (other === link) return false;
+        const pair = [zoneOf.get(link), zoneOf.get(other)];
+        if (pair.includes(null)) return zones.filter((zone) => zone !== null).length < 2;
+        return pair[0] !== pair[1] || zones.length === 1;
+      });
   }
 
   async #read(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {

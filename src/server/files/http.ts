@@ -8,6 +8,7 @@ import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js'
 import { errorAnswer, jsonAnswer } from '../http/answers.js';
 import { expectRoom } from '../http/api.js';
 import { argumentsIn, expectOpen, readOptions, userOf } from '../http/request.js';
+import { checkedPieces } from './checksums.js';
 import type { FrontendFiles } from './frontend-files.js';
 import { type Ask, NO_BYTES, readPiece, requestOf } from './pieces.js';
 
@@ -24,10 +25,11 @@ const awaited = (): HearsayError =>
     { definite: true },
   );
 
-/** Rejects with HearsayError. */
+/** `folder` has the files of a replica in this process. Rejects with HearsayError. */
 export async function answerFileRequest(
   files: FrontendFiles,
   request: HttpRequest,
+  folder: string | undefined,
 ): Promise<HttpAnswer> {
   const { method, path, query } = request;
   const [, scope, hash] = /^\/v1\/files\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
@@ -44,7 +46,9 @@ export async function answerFileRequest(
     expectOpen(request);
     return files.ask(piece);
   };
-  return (method.startsWith('P') ? upload : download)(ask, grant, request);
+  return method.startsWith('P')
+    ? upload(ask, grant, request)
+    : download(ask, grant, request, folder);
 }
 
 async function upload(
@@ -103,9 +107,14 @@ async function* inPieces(body: HttpRequest['body']): AsyncGenerator<Uint8Array> 
   }
 }
 
-async function download(ask: Ask, grant: FileGrant, { headers }: HttpRequest): Promise<HttpAnswer> {
+async function download(
+  ask: Ask,
+  grant: FileGrant,
+  request: HttpRequest,
+  folder: string | undefined,
+): Promise<HttpAnswer> {
   const { id, bytes, type, hash, name = hash } = grant;
-  const range = rangeIn(String(headers['range']), bytes);
+  const range = rangeIn(String(request.headers['range']), bytes);
   const [start, end] = range ?? [0, bytes];
   if (range !== null && start >= end)
     return invalid(`the file has ${bytes} bytes`, 416, { 'Content-Range': `bytes */${bytes}` });
@@ -114,11 +123,25 @@ async function download(ask: Ask, grant: FileGrant, { headers }: HttpRequest): P
     /['()*]/g,
     (sign) => `%${sign.charCodeAt(0).toString(16)}`,
   );
+  async function* content(): AsyncGenerator<Uint8Array> {
+    let sent = 0;
+    for await (const piece of folder === undefined ? [] : checkedPieces(folder, id, start, end)) {
+      expectOpen(request);
+      sent += piece.length;
+      yield piece;
+    }
+    if (sent === end - start) return;
+    // The hash of the other copy needs its beginning too.
+    for await (const piece of relayed(ask, grant, start, end)) {
+      if (sent < piece.length) yield piece.subarray(sent);
+      sent = Math.max(0, sent - piece.length);
+    }
+  }
   return {
     status: range === null ? 200 : 206,
     contentType: inertType(type),
     body: '',
-    content: contentOf(ask, grant, start, end),
+    content: content(),
     headers: {
       'Content-Length': String(end - start),
       'Content-Disposition': `attachment; filename*=UTF-8''${encoded}`,
@@ -138,7 +161,7 @@ function rangeIn(header: string, bytes: number): [start: number, end: number] | 
 }
 
 /** Withholds the last piece of a whole file that has another hash, so the client sees a failed download. */
-async function* contentOf(
+async function* relayed(
   ask: Ask,
   { id, bytes, hash }: FileGrant,
   start: number,

@@ -14,6 +14,7 @@ import type { ReplicaOptions } from '../shared/options.js';
 import { filesOfFolder, restoredFolderIn, storeFiles } from './backup.js';
 import { bucketAccessOf } from './bucket.js';
 import { FileFolder, idsInFolder } from './folder.js';
+import { folderOfReplica } from './pieces.js';
 import { ReplicaFiles } from './replica-files.js';
 import { digestOf } from '../../base/digest.js';
 
@@ -33,7 +34,7 @@ export async function openFiles(
   const access =
     fileStore === undefined || isBranch ? null : bucketAccessOf(fileStore, environment);
   const path =
-    data === null ? await mkdtemp(join(tmpdir(), 'hearsay-files-')) : join(data, `${name}.files`);
+    data === null ? await mkdtemp(join(tmpdir(), 'hearsay-files-')) : folderOfReplica(data, name);
   const folder = await attempt(`open ${path}`, () => FileFolder.open(path));
   await expectSameScopes(folder, columns, access !== null || folder.ids.size > 0);
   if (data !== null && !isBranch) await adoptRestored(restoredFolderIn(data), folder);

@@ -1,5 +1,6 @@
 /** The ids of stored files, and the requests and replies that carry their pieces. */
 
+import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FileReply, StoredFile } from '../../wire/messages/files.js';
@@ -10,6 +11,8 @@ export const NO_BYTES: Uint8Array = new Uint8Array(0);
 export const isFileId = (text: string): boolean => /^[\da-f]{64}-[\da-f]{32}-\d{1,10}$/.test(text);
 export const hashIn = (id: string): string => id.slice(0, 64);
 export const sizeIn = (id: string): number => Number(id.slice(98));
+
+export const folderOfReplica = (data: string, name: string): string => join(data, `${name}.files`);
 
 export type Ask = (request: StoredFile) => Promise<FileReply>;
 
@@ -38,10 +41,19 @@ export const idsIn = ({ content }: FileReply): string[] =>
   Buffer.from(content).toString().split('\n').filter(isFileId);
 
 /** Repeats a request while the replica is busy. Each such reply has already waited. */
-export async function settled(ask: Ask, request: StoredFile): Promise<FileReply> {
+async function settled(ask: Ask, request: StoredFile): Promise<FileReply> {
   for (;;) {
     const reply = await ask(request);
     if (reply.outcome !== 'busy') return reply;
+  }
+}
+
+export async function listFiles(ask: Ask, action: 'list' | 'missing' = 'list'): Promise<string[]> {
+  const ids: string[] = [];
+  for (;;) {
+    const page = idsIn(await settled(ask, requestOf(action, ids.at(-1) ?? '')));
+    if (page.length === 0) return ids;
+    ids.push(...page);
   }
 }
 

@@ -35,8 +35,10 @@ export class ReplicaFiles implements FilesPart {
   readonly #shelf: Shelf;
   readonly #members: Holders;
   readonly #named: NamedFiles;
-  /** Null at a branch. */
-  readonly #upkeep: Upkeep | null;
+  readonly #upkeep: Upkeep;
+  readonly #isBranch: boolean;
+  /** The zone in each member's latest hello. */
+  readonly #zones = new Map<string, string | null>();
   readonly #jobs = new Map<string, Promise<boolean>>();
   readonly #stopped = new AbortController();
   #damaged = 0;
@@ -46,6 +48,7 @@ export class ReplicaFiles implements FilesPart {
     const { signal } = this.#stopped;
     setMaxListeners(0, signal);
     this.#context = context;
+    this.#isBranch = init.branch === true;
     this.#quotaBytes = init.fileQuotaBytes ?? LIMITS.fileQuotaBytes;
     this.#shelf = new Shelf({
       ...{ folder, spareBytes, quotaBytes: this.#quotaBytes },
@@ -56,26 +59,30 @@ export class ReplicaFiles implements FilesPart {
           `the file ${id} is damaged or gone, and is fetched again: check the disk of ${folder.path}`,
         );
         this.#damaged++;
-        this.#upkeep?.wanted.add(id);
+        if (!this.#isBranch) this.#upkeep.wanted.add(id);
       },
     });
-    this.#members = new Holders(context, () => this.#memberLinks());
+    this.#members = new Holders({
+      ...context,
+      replicasFor: () => this.#memberLinks(),
+      zones: () =>
+        context.state.membership.configuration.members.map(
+          ({ name }) => this.#zones.get(name) ?? null,
+        ),
+    });
     this.#named = new NamedFiles(context, columns);
     const parts = { shelf: this.#shelf, named: this.#named, ask: this.#members.ask };
-    this.#upkeep =
-      init.branch === true ? null : new Upkeep(context, { ...parts, keep: (id) => this.#keep(id) });
+    this.#upkeep = new Upkeep(context, { ...parts, keep: (id) => this.#keep(id) });
   }
 
   readonly report = (): FilesReport => {
     const { ids, usedBytes } = this.#shelf;
-    let missing = 0;
-    if (this.#upkeep !== null) for (const id of this.#named.ids) if (!ids.has(id)) missing++;
-    const { error = null, isCopying = false } = this.#upkeep ?? {};
+    const { error, isCopying } = this.#upkeep;
     return {
       count: ids.size,
       bytes: usedBytes,
       quotaBytes: this.#quotaBytes,
-      missing,
+      missing: this.#missing().length,
       damaged: this.#damaged,
       isCopying,
       error,
@@ -103,7 +110,7 @@ export class ReplicaFiles implements FilesPart {
   }
 
   eachSecond(): void {
-    void this.#upkeep?.advance(this.#memberLinks().join());
+    void this.#upkeep.advance(this.#memberLinks().join());
   }
 
   stop(): void {
@@ -119,34 +126,54 @@ export class ReplicaFiles implements FilesPart {
 
   #memberLinks(): LinkId[] {
     const { membership, peers } = this.#context.state;
-    return membership.configuration.members.flatMap(({ name }) => peers.get(name)?.link ?? []);
+    return membership.configuration.members.flatMap(({ name }) => {
+      const link = peers.get(name)?.link ?? null;
+      if (link !== null) this.#zones.set(name, this.#context.links.zoneOf(link));
+      return link ?? [];
+    });
+  }
+
+  #missing(): string[] {
+    return this.#isBranch ? [] : [...this.#named.ids].filter((id) => !this.#shelf.ids.has(id));
   }
 
   async #answer(request: StoredFile): Promise<FileReply> {
     const { action, id } = request;
     if (action === 'list') return this.#list(request);
+    if (action === 'missing')
+      return pageOf(
+        this.#missing()
+          .filter((each) => each > id)
+          .sort(),
+      );
     if (!isFileId(id)) throw new HearsayError('INVALID', 'this is not the id of a file');
     if (action === 'read') return this.#read(request);
-    if (action === 'write')
-      return this.#upkeep === null ? this.#forward(request) : this.#write(request);
-    if (!this.#shelf.ids.has(id)) this.#upkeep?.wanted.add(id);
+    if (action === 'write') return this.#isBranch ? this.#forward(request) : this.#write(request);
+    if (!this.#isBranch && !this.#shelf.ids.has(id)) this.#upkeep.wanted.add(id);
     return replyOf('done');
   }
 
   async #read(request: StoredFile): Promise<FileReply> {
     const { id, offset, length } = request;
-    if ((await this.#briefly(this.#job(`verify ${id}`, () => this.#shelf.isIntact(id)))) === null)
+    const { folder, bucket } = this.#shelf;
+    const start = Math.min(offset, sizeIn(id));
+    const end = Math.min(start + Math.min(length, LIMITS.filePieceBytes), sizeIn(id));
+    if (folder.ids.has(id)) {
+      const content = await folder.read(id, start, end);
+      if (content !== null) return replyOf('done', { content });
+      await this.#briefly(this.#job(`verify ${id}`, () => this.#shelf.isIntact(id)));
       return replyOf('busy');
-    const content = await this.#shelf.read(id, offset, length);
+    }
+    const content = (await bucket?.read(id, start, end - start)) ?? null;
     if (content !== null) return replyOf('done', { content });
-    return this.#upkeep === null ? this.#forward(request) : replyOf('missing');
+    return this.#isBranch ? this.#forward(request) : replyOf('missing');
   }
 
   async #write({ id, offset, content }: StoredFile): Promise<FileReply> {
     const { state, init } = this.#context;
     const shelf = this.#shelf;
     if (!isMember(state)) throw new HearsayError('UNAVAILABLE', `${init.name} is not a member yet`);
-    const suffices = shelf.hasBucket || state.membership.configuration.members.length === 1;
+    const suffices = shelf.bucket !== null || state.membership.configuration.members.length === 1;
     const done = replyOf('done', { offset: sizeIn(id), suffices });
     this.#named.released.add(id);
     if (shelf.folder.received(id) === 0 && (await shelf.isInBucket(id))) return done;
@@ -183,8 +210,6 @@ export class ReplicaFiles implements FilesPart {
     const shelf = this.#shelf;
     const { folder } = shelf;
     if (sizeIn(id) > this.#quotaBytes || offset > folder.received(id)) return;
-    if (offset === 0)
-      await folder.dropAbandoned(this.#context.scheduler.wallMs() - LIMITS.partialFileMs);
     while (shelf.shortageFor(id) !== null) {
       const [oldest] = folder.ids;
       if (oldest === undefined) return;
@@ -198,7 +223,7 @@ export class ReplicaFiles implements FilesPart {
     const refresh = (): Promise<boolean> => this.#named.refresh().then(() => true);
     if (request.id === '' && (await this.#briefly(this.#job('list', refresh))) === null)
       return replyOf('busy');
-    const further = this.#upkeep === null ? await this.#members.ask(request) : replyOf('done');
+    const further = this.#isBranch ? await this.#members.ask(request) : replyOf('done');
     if (further.outcome === 'busy') return further;
     const ids = new Set(idsIn(further));
     for (const known of [this.#named.ids, this.#shelf.ids])

@@ -4,11 +4,11 @@ import { describeBytes } from '../../base/bytes.js';
 import { HearsayError } from '../../base/errors.js';
 import { statIfExists } from '../../platform/files/atomic-file.js';
 import type { Bucket } from './bucket.js';
-import { type FileFolder, FileSet, wholePathIn } from './folder.js';
+import { wholePathIn } from './checksums.js';
+import { type FileFolder, FileSet } from './folder.js';
 import { sizeIn } from './pieces.js';
-import { LIMITS } from '../../base/limits.js';
 
-/** So many verified files are remembered, so that a download reads its file only twice. */
+/** So many verified files are remembered, because a sender repeats its last write until both members are done. */
 const VERIFIED_FILES = 1000;
 
 interface ShelfInit {
@@ -22,23 +22,21 @@ interface ShelfInit {
 
 export class Shelf {
   readonly folder: FileFolder;
+  readonly bucket: Bucket | null;
   readonly #init: ShelfInit;
   readonly #inBucket = new FileSet();
   /** The time of each file's last change before its verification. */
-  readonly #verified = new Map<string, number | undefined>();
+  readonly #verified = new Map<string, number>();
 
   constructor(init: ShelfInit) {
     this.#init = init;
     this.folder = init.folder;
-  }
-
-  get hasBucket(): boolean {
-    return this.#init.bucket !== null;
+    this.bucket = init.bucket;
   }
 
   /** The files that are in their final place. */
   get ids(): FileSet {
-    return this.hasBucket ? this.#inBucket : this.folder.ids;
+    return this.bucket ? this.#inBucket : this.folder.ids;
   }
 
   get usedBytes(): number {
@@ -62,7 +60,7 @@ export class Shelf {
   }
 
   async isInBucket(id: string): Promise<boolean> {
-    const isThere = (await this.#init.bucket?.has(id)) === true;
+    const isThere = (await this.bucket?.has(id)) === true;
     this.#inBucket[isThere ? 'add' : 'delete'](id);
     return isThere;
   }
@@ -70,15 +68,26 @@ export class Shelf {
   /** Whether the folder has the file with the right content. */
   async isIntact(id: string): Promise<boolean> {
     if (!this.folder.ids.has(id)) return false;
-    const changedMs = (await statIfExists(wholePathIn(this.folder.path, id)))?.ctimeMs;
-    if (changedMs !== undefined && changedMs === this.#verified.get(id)) return true;
-    if (!this.folder.ids.has(id)) return false;
-    if (!(await this.folder.verify(id))) {
-      this.#init.onDamage(id);
+    if (await this.folder.verify(id)) return true;
+    this.#init.onDamage(id);
+    return false;
+  }
+
+  /** Moves a fully received file to its final place. Returns false if the folder's copy was damaged. */
+  async keep(id: string): Promise<boolean> {
+    const { folder, bucket } = this;
+    const path = wholePathIn(folder.path, id);
+    const changedMs = async (): Promise<number> =>
+      (await statIfExists(path))?.ctimeMs ?? Number.NaN;
+    if (!folder.ids.has(id)) await folder.finish(id);
+    else if (this.#verified.get(id) !== (await changedMs()) && !(await this.isIntact(id)))
       return false;
-    }
     if (this.#verified.size >= VERIFIED_FILES) this.forgetVerified();
-    this.#verified.set(id, changedMs);
+    this.#verified.set(id, await changedMs());
+    if (bucket === null) return true;
+    if (!(await bucket.has(id))) await bucket.put(id, path);
+    this.#inBucket.add(id);
+    await folder.remove(id);
     return true;
   }
 
@@ -86,33 +95,15 @@ export class Shelf {
     this.#verified.clear();
   }
 
-  /** Moves a fully received file to its final place. Returns false if the folder's copy was damaged. */
-  async keep(id: string): Promise<boolean> {
-    const { folder, bucket } = this.#init;
-    if (!folder.ids.has(id)) await folder.finish(id);
-    else if (!(await this.isIntact(id))) return false;
-    if (bucket === null) return true;
-    if (!(await bucket.has(id))) await bucket.put(id, wholePathIn(folder.path, id));
-    this.#inBucket.add(id);
-    await folder.remove(id);
-    return true;
-  }
-
-  async read(id: string, offset: number, most: number): Promise<Uint8Array | null> {
-    const length = Math.max(0, Math.min(most, LIMITS.filePieceBytes, sizeIn(id) - offset));
-    const own = this.folder.ids.has(id) ? await this.folder.read(id, offset, length) : null;
-    return own ?? (await this.#init.bucket?.read(id, offset, length)) ?? null;
-  }
-
   async remove(id: string): Promise<void> {
-    await this.#init.bucket?.remove(id);
+    await this.bucket?.remove(id);
     this.#inBucket.delete(id);
     await this.folder.remove(id);
   }
 
   async listBucket(): Promise<void> {
     const gone = new Set(this.#inBucket);
-    for (const id of (await this.#init.bucket?.list()) ?? [])
+    for (const id of (await this.bucket?.list()) ?? [])
       if (!gone.delete(id)) this.#inBucket.add(id);
     for (const id of gone) this.#inBucket.delete(id);
   }

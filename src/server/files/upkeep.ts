@@ -1,16 +1,21 @@
-/** A member's work on files between requests: it fetches what it lacks, looks for damage, and deletes what no row names. */
+/**
+ * A replica's work on files between requests. It looks for damage, and deletes what no row names. A member also fetches
+ * what it lacks, and a branch sends what the members lack.
+ */
 
 import { thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FilesContext } from '../replica/components.js';
 import type { NamedFiles } from './named-files.js';
-import { type Ask, readPiece } from './pieces.js';
+import { type Ask, listFiles, NO_BYTES, readPiece, requestOf, sizeIn } from './pieces.js';
 import type { Shelf } from './shelf.js';
 import { HOUR_MS, sweep } from './sweeper.js';
 
 /** Members announce each new file, so a search for all missing files only covers lost announcements. */
 const SEARCH_MS = 600_000;
 const AFTER_FAILURE_MS = 10_000;
+/** A branch's link may be thin, and its updates wait behind each piece. */
+const REFILL_BYTES = 32 * 1024;
 /** Each hour verifies one of so many parts of the folder. */
 const SCRUB_HOURS = 720;
 
@@ -32,6 +37,7 @@ export class Upkeep {
   /** The named files that the latest search has covered. */
   #sought: ReadonlySet<string> = new Set();
   #peers = '';
+  #connectedAtMs = 0;
   #isFetching = false;
 
   constructor(context: FilesContext, init: UpkeepInit) {
@@ -49,7 +55,10 @@ export class Upkeep {
   async advance(peers: string): Promise<void> {
     const { loop, sink } = this.#context;
     if (loop.nowMs() < this.#dueMs.round) return;
-    if (peers !== this.#peers) this.#dueMs.search = 0;
+    if (peers !== this.#peers) {
+      this.#dueMs.search = 0;
+      this.#connectedAtMs = loop.nowMs();
+    }
     this.#peers = peers;
     this.#dueMs.round = Infinity;
     try {
@@ -67,7 +76,8 @@ export class Upkeep {
   async #round(nowMs: number): Promise<void> {
     const { shelf, named } = this.#init;
     const due = this.#dueMs;
-    if (named.isDue) await named.refresh();
+    const isBranch = this.#context.init.branch === true;
+    if (named.isDue && !isBranch) await named.refresh();
     if (nowMs >= due.listing) {
       await shelf.listBucket();
       due.listing = nowMs + 24 * HOUR_MS;
@@ -76,9 +86,10 @@ export class Upkeep {
       due.hour = nowMs + HOUR_MS;
       await this.#eachHour();
     }
+    if (isBranch) return nowMs >= due.search ? this.#refill(nowMs) : undefined;
     if (nowMs >= due.search) {
       this.#sought = new Set();
-      if (shelf.hasBucket) for (const id of shelf.folder.ids) this.wanted.add(id);
+      if (shelf.bucket) for (const id of shelf.folder.ids) this.wanted.add(id);
       due.search = nowMs + SEARCH_MS;
     }
     if (this.#sought !== named.ids)
@@ -109,19 +120,44 @@ export class Upkeep {
       if (shortage !== null) throw shortage;
       if (!(await shelf.folder.fill(id, (offset) => readPiece(ask, id, offset)))) return;
     }
-    if (shelf.hasBucket) await keep(id);
+    if (shelf.bucket) await keep(id);
+  }
+
+  /** Sends the cached files that no member has, as after a restore. */
+  async #refill(nowMs: number): Promise<void> {
+    const { shelf, ask } = this.#init;
+    // Refilled rows arrive soon after a new connection, so the pauses begin short.
+    this.#dueMs.search = nowMs + Math.min(SEARCH_MS, nowMs - this.#connectedAtMs);
+    if (shelf.ids.size === 0) return;
+    const failures: unknown[] = [];
+    for (const id of await listFiles(ask, 'missing'))
+      if (shelf.ids.has(id)) await this.#send(id).catch((error: unknown) => (failures[0] = error));
+    if (failures.length > 0) throw failures[0];
+  }
+
+  async #send(id: string): Promise<void> {
+    const { shelf, ask } = this.#init;
+    if ((await readPiece(ask, id, 0, 0)) !== null || !(await shelf.isIntact(id))) return;
+    let content: Uint8Array | null = NO_BYTES;
+    for (let offset = 0; content !== null; ) {
+      const reply = await ask(requestOf('write', id, { offset, content }));
+      if (reply.outcome === 'done') return;
+      offset = reply.offset;
+      content = await shelf.folder.read(id, offset, Math.min(offset + REFILL_BYTES, sizeIn(id)));
+    }
   }
 
   async #eachHour(): Promise<void> {
     const { shelf, named } = this.#init;
     const wallMs = this.#context.scheduler.wallMs();
     await named.refresh();
+    const released = [...named.released];
     await sweep(shelf, {
       isInUse: (id) => named.ids.has(id) || named.released.has(id),
       isNamedNow: (id) => named.mayBeNamed(id),
       isPaused: this.#context.mayLackUpdates(),
     });
-    named.released.clear();
+    for (const id of released) named.released.delete(id);
     await shelf.folder.dropAbandoned(wallMs - LIMITS.partialFileMs);
     shelf.forgetVerified();
     const part = Math.floor(wallMs / HOUR_MS) % SCRUB_HOURS;

@@ -138,7 +138,12 @@ export class FrontendDriver {
       candidates(this.#state, UNTRIED, id.slice(0, 16) as SessionId, this.#loop.nowMs()).flatMap(
         ({ link }) => link ?? [],
       );
-    return { scheduler: this.#parts.scheduler, links: this.#links, here: this.here, replicasFor };
+    const zones = (): (string | null)[] =>
+      (this.#state.known?.configuration.members ?? []).map(
+        ({ name }) => this.#state.replicas.get(name)?.zone ?? null,
+      );
+    const { scheduler } = this.#parts;
+    return { scheduler, links: this.#links, here: this.here, replicasFor, zones };
   }
 
   get reachableReplicas(): number {

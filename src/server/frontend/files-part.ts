@@ -13,6 +13,8 @@ export interface FilesHost {
   readonly here: Pick<LocalClients, 'ask'>;
   /** Returns the replicas that may be asked for a file, best first. */
   readonly replicasFor: (id: string) => readonly LinkId[];
+  /** Returns each member's last known zone, or null. */
+  readonly zones: () => readonly (string | null)[];
 }
 
 export interface FilesPart {

@@ -116,7 +116,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     ...components,
     service: driver.limitedService,
     frontend: driver.here,
-    files: files && ((request) => answerFileRequest(files(), request)),
+    files: files && ((request) => answerFileRequest(files(), request, options.ownFiles)),
     waves: new Waves(scheduler),
   });
   const releaseLimits = runsCode ? useLimits(sinks) : null;

@@ -1,6 +1,7 @@
 /** Runs a replica and its front end in one process, out of the real adapters. */
 
 import { frontendName } from '../../base/ids.js';
+import { folderOfReplica } from '../files/pieces.js';
 import type { FrontendOptions, ReplicaOptions, Running } from '../shared/options.js';
 import { startBoth } from './both-servers.js';
 import { runFrontend } from './frontend.js';
@@ -21,6 +22,7 @@ export async function runBoth(options: ServeOptions, init: RunInit): Promise<Run
         advertise: options.clientAdvertise,
         join: [...new Set([ownReplica.address, ...options.join])],
         ownReplica,
+        ...(options.data !== null && { ownFiles: folderOfReplica(options.data, options.name) }),
         wrapTransport,
       }),
     startReplica: (wrapTransport) => runReplica({ ...options, wrapTransport }, init),

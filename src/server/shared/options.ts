@@ -46,6 +46,8 @@ export interface FrontendOptions extends FrontendFlags, ProcessOptions {
   readonly userClaims?: ReadonlyMap<string, Claims> | undefined;
   /** The replica that shares this process. */
   readonly ownReplica?: Address;
+  /** That replica's folder of files, which downloads read directly. */
+  readonly ownFiles?: string;
   /** Asks the launcher of a local cluster to inject or undo a fault. */
   readonly control?: ControlProcess;
 }

@@ -3,8 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { thrownText } from '../../base/errors.js';
 import type { BackupClient } from '../../client/api.js';
-import { archivedFolderIn, archiveFiles, listFiles } from '../../server/files/backup.js';
+import { archivedFolderIn, archiveFiles } from '../../server/files/backup.js';
 import { FileFolder } from '../../server/files/folder.js';
+import { listFiles } from '../../server/files/pieces.js';
 import { hasFiles, missingFilesNote } from '../cli/backups.js';
 
 const CONNECTING_MS = 200;

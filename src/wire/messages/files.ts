@@ -16,11 +16,19 @@ export const FILE_MESSAGES = {
     { requestId, action: oneOf(['read', 'write']), user: text(), file: args, ...piece },
     added,
   ),
-  /** Names a file by its id, so a client must be an operator. `list` returns the ids after `id`. */
+  /**
+   * Names a file by its id, so a client must be an operator. `list` returns the stored or named ids after `id`, and
+   * `missing` the named ids that are not stored.
+   */
   'stored-file': message(
     211,
     ['client > frontend', 'frontend > replica', 'replica > replica'],
-    { requestId, action: oneOf(['read', 'write', 'list', 'offer']), id: text(), ...piece },
+    {
+      requestId,
+      action: oneOf(['read', 'write', 'list', 'offer', 'missing']),
+      id: text(),
+      ...piece,
+    },
     added,
   ),
   /** After a write, `offset` bytes have arrived. `suffices` means that the file needs no copy at another member. */

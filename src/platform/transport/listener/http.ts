@@ -340,10 +340,18 @@ async function sendContent(
   response: ServerResponse,
   content: AsyncIterable<Uint8Array>,
 ): Promise<void> {
+  const { socket } = response.req;
   try {
     for await (const piece of content) {
-      if (response.destroyed) return;
-      if (!response.write(piece)) await drainedOrClosed(response);
+      if (socket.destroyed) return;
+      // Unlike `drain`, the callback proves that the piece's memory is free.
+      await new Promise<void>((resolve) => {
+        socket.once('close', resolve);
+        response.write(piece, () => {
+          socket.off('close', resolve);
+          resolve();
+        });
+      });
     }
     response.end();
   } catch (error) {
