@@ -12,8 +12,8 @@ const CONNECTING_MS = 200;
 const ROUND_MS = 2000;
 /** A later version of the service may add a file column. */
 const WITHOUT_FILES_MS = 60_000;
-/** Listing takes at most this share of the time. */
-const TIME_SHARE = 0.02;
+/** A long list costs the members time, so it is read less often. */
+const PAUSE_PER_FILE_MS = 1;
 
 /** Runs until the signal. It shares the archiver's client, and the archiver reports an unreachable cluster. */
 export async function copyFiles(
@@ -34,9 +34,8 @@ export async function copyFiles(
         folder ??= await FileFolder.open(archivedFolderIn(archive));
         const ask = client.askFile.bind(client);
         const listedAt = new Date().toISOString();
-        const beganMs = performance.now();
         const listed = await listFiles(ask);
-        pauseMs = Math.max(ROUND_MS, (performance.now() - beganMs) / TIME_SHARE);
+        pauseMs = Math.max(ROUND_MS, listed.length * PAUSE_PER_FILE_MS);
         const missing = await archiveFiles({ ask, archive, folder, signal }, listed, listedAt);
         if (missing > 0) warning = missingFilesNote(missing);
       } else pauseMs = WITHOUT_FILES_MS;
