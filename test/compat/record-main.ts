@@ -14,6 +14,7 @@ import {
   recordedInterface,
 } from './interface/interface.js';
 import { recorded } from './releases.js';
+import { recordFiles } from './stored/record-files.js';
 import { recordNewRows } from './stored/record-new-rows.js';
 import { recordRows } from './stored/record-rows.js';
 import { recordSites } from './stored/record-sites.js';
@@ -39,6 +40,7 @@ try {
   await recordSites(installation, folder);
   await recordRows(installation, folder);
   await recordNewRows(installation, folder);
+  await recordFiles(installation, folder);
   cpSync(folder, target, { recursive: true });
   writeFileSync(INTERFACE_FILE, asRecord(facts));
   console.log(`wrote ${target} and ${INTERFACE_FILE}`);

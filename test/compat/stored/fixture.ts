@@ -1,6 +1,7 @@
 /** The format of `releases/RELEASE/NAME.json`: files that a release wrote, and what they must answer. */
 
 import type { PreparedUpdate } from '../../../src/client/api.js';
+import type { ScopedFile } from '../../../src/files/api.js';
 import type { ProviderOptions } from '../../../src/platform/access/provider/identity-provider.js';
 import type { Boot } from '../../../src/wire/messages/membership.js';
 import type { Identity } from '../answers.js';
@@ -21,6 +22,8 @@ export interface StoredUser {
   readonly retried: readonly string[];
   /** The outcome of each queued or retried update, by id. */
   readonly outcomes: Readonly<Record<string, string>>;
+  /** The cached and the unsent files. */
+  readonly files?: readonly ScopedFile[];
 }
 
 export interface IndexedDbDump {
@@ -92,6 +95,7 @@ export interface Fixture {
   /** What the office reports after that. */
   readonly health?: Health;
   readonly stored: readonly Call[];
+  readonly files?: readonly ScopedFile[];
   readonly credentials?: Readonly<Record<'enrolled' | 'revoked', readonly string[]>>;
   /** A `Hearsay-Timestamp` that the release has issued. */
   readonly seen?: string;

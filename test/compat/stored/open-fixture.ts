@@ -22,6 +22,7 @@ import { visitInBrowser } from './browser-store.js';
 import { clusterOf } from './cluster.js';
 import { heritageIn, startsIn } from './directory.js';
 import type { Call, Device, Fixture } from './fixture.js';
+import { expectFiles, expectHeldFiles } from './open-files.js';
 import { expectCredentials, expectHealth, expectLogins, expectRefillable } from './open-sites.js';
 import { run } from './recording.js';
 import { visitStore } from './visit-store.js';
@@ -128,6 +129,7 @@ async function expectDevice(
     const done = Object.keys(outcomes).filter((id) => outcomes[id] === 'done');
     const executed = (await feedOf(client)).map(({ id }) => id).filter((id) => done.includes(id));
     expect(executed, 'each update runs once, under its stored id').to.have.members(done);
+    await expectHeldFiles(client, visit);
   }
 }
 
@@ -145,6 +147,7 @@ async function expectContents(
     );
   if (fixture.health) await expectHealth(client, fixture.health);
   await expectAnswers(url, stored);
+  await expectFiles(client, fixture.files);
   if (fixture.credentials) await expectCredentials(client, fixture.credentials);
   if (seen && stored[0]) await expectSession(url, seen, stored[0]);
   if (failed)
