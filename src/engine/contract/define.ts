@@ -5,16 +5,13 @@
 
 import type { z } from 'zod';
 import { assert } from '../../base/assert.js';
-import { type Claims, NO_CLAIMS } from '../../base/claims.js';
+import type { Claims } from '../../base/claims.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { ScopePrefix } from '../../base/rows/rows-query.js';
-import { isSameJson } from '../../base/json/same-values.js';
 import type { ServiceLimits } from '../../base/service-limits.js';
 import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
-import { DeclaredLimits } from './declared-limits.js';
-import { UserCheck } from './argument-check.js';
-import { isRefusal, type Refusal } from '../../base/refusal.js';
+import type { Refusal } from '../../base/refusal.js';
 import type {
   Arguments,
   CallerContext,
@@ -23,8 +20,6 @@ import type {
   Ordering,
   Outcomes,
   Outside,
-  Query,
-  Schema,
   Schemas,
   ScopeColumns,
   ScopePrefixes,
@@ -33,66 +28,25 @@ import type {
   Setting,
   TypedAttempt,
   TypedNeeds,
-  Update,
   UpdateContext,
 } from './contract.js';
 import { withVersion } from './default-version.js';
-import { failureText } from '../../base/text/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
 import { movesIn } from '../merged/moved-names.js';
-import { ignoredNeedsWarnings, isLocal } from '../merged/needs.js';
 import { type ObjectColumn, objectColumnsOf } from '../merged/object-columns.js';
-import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
-import { RepeatedTransforms } from '../merged/repeated-transforms.js';
-import { type Scope, scopesOf } from '../merged/scope.js';
-import { forgetWrites } from '../merged/sweep.js';
-import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
-import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
-import { show } from '../../base/text/phrases.js';
-import {
-  completeArguments,
-  defaultWarnings,
-  expectOrdering,
-  incompleteWarnings,
-  known,
-  type Operation,
-  type OperationKind,
-  type Operations,
-  operationsOf,
-  unknownOperation,
-} from './operations.js';
-import { impossibleSchemaWarnings } from './impossible-schemas.js';
-import {
-  expectAllowed,
-  ignoredRuleWarnings,
-  Permissions,
-  type PermissionsOutline,
-} from './permissions.js';
-import { shareableQueries, type Sharing } from './sharing.js';
+import type { Scope } from '../merged/scope.js';
+import type { OperationKind } from './operations.js';
+import type { PermissionsOutline } from './permissions.js';
+import type { Sharing } from './sharing.js';
 import type { JsonOperations, Returned } from './returned-types.js';
 import { noteCallers } from './source-files.js';
-import { isPlain } from './schema-parts.js';
-import { expectFinished } from './promise-state.js';
-import {
-  checkedAnswer,
-  expectResult,
-  expectSynchronous,
-  ReturnedRefusal,
-} from './returned-values.js';
-import { expectEdition, ServiceEdition } from '../sql/edition.js';
-import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
-import { ForeignKeys } from '../sql/foreign-keys.js';
-import { failedMigration, Migrations } from '../sql/migrations/migrations.js';
-import { quotedTextInSchema } from '../sql/mistakes.js';
-import { SCHEMA_AS_TEXT, schemaHashOf, tablesOf } from '../sql/schema.js';
-import { hashingOfState, hashOfState } from '../sql/state-hash.js';
-import { StatementGuard } from '../sql/statement-guard.js';
-import { tieWarner } from '../sql/tied-rows.js';
-import { applyContextOf } from './apply-context.js';
+import { schemaHashOf } from '../sql/schema.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
-import { type Recording, recordingOf } from '../recorded/recording.js';
+import type { Recording } from '../recorded/recording.js';
 import type { ArgumentPath } from './argument-defaults.js';
-import { checkFileColumns } from '../merged/file-columns.js';
+import { checkDefinition, warningsOf } from './checked-definition.js';
+import { argumentMethods, readingMethods, serviceScopes } from './request-methods.js';
+import { applyingMethods, tableMethods, visibleStateMethods } from './state-methods.js';
 
 // A service's file imports this module before it runs its own top level.
 prepareGlobals();
@@ -330,114 +284,11 @@ export function defineService<
 ): TypedService<CallsOf<Queries, Updates, Values, Orderings, Results>>;
 export function defineService(fields: ServiceFields<Schemas, Schemas>): Service {
   const definition = withVersion(fields);
-  const { name, version, schema: handWritten = {}, settings = {} } = definition;
-  checkHeader(definition);
-  const merged = mergedTablesOf(definition.tables ?? {}, handWritten);
-  const tables = tablesOf(name, handWritten, merged.keys());
-  const schema = wholeSchema(handWritten, merged);
-  const { causal, forced } = schema;
-  const visibleStateBy = (allRows: typeof allRowsOf): string[] => [
-    ...(definition.visibleState ?? allRows(handWritten)),
-    ...[...merged.values()].map((table) => table.visibleState),
-  ];
-  const [visibleState, byKey] = [visibleStateBy(allRowsOf), visibleStateBy(allRowsByKeyOf)];
-  const queries = operationsOf<Query>(definition.queries);
-  const permissions = Permissions.of(definition);
-  const updates = operationsOf<Update>(definition.updates, permissions !== null);
-  for (const operation of updates.keys()) {
-    assert(!queries.has(operation), `${operation} of ${name} is both a query and an update`);
-  }
-  const repeated = new RepeatedTransforms(definition.tables ?? {}, definition.updates);
-  const edition = new ServiceEdition(definition);
-  const limits = new DeclaredLimits(definition);
-  const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
-  const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
-  const users = new UserCheck(definition.user);
-  const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
-  const scopesByName = scopesOf(definition, merged);
-  checkFileColumns(merged, scopesByName, edition.number);
-  const localQueries = [...queries.keys()].filter((each) =>
-    isLocal(definition, scopesByName, each),
-  );
-  const guard = new StatementGuard(name, tables, merged, edition.number, {
-    onDatabase: (db) => expectEdition(db, name, edition.number),
-    ...(scopesByName.size > 0 && { onRows: tieWarner(localQueries, merged) }),
-  });
-  const recording = recordingOf(definition, {
-    tables: merged,
-    updates,
-    guard,
-    migrations: migrations.logged,
-  });
-
-  /** Finds the requested operation and validates the user. */
-  function asked<Definition extends Query | Update>(
-    kind: OperationKind,
-    operations: Operations<Definition>,
-    operation: string,
-    user: string,
-  ): Operation<Definition> {
-    expectOrdering(updates, operation);
-    const found = operations.get(operation);
-    if (found === undefined) throw unknownOperation(name, kind, operation, queries, updates);
-    if (!found.description.anonymous) users.check(operation, user);
-    return found;
-  }
-
-  /** Returns the context of a query or check, once the service's permissions allow the call. */
-  function admitted(
-    db: Database,
-    { name: operation, kind }: Pick<OperationDescription, 'name' | 'kind'>,
-    args: Arguments,
-    user: string,
-    claims: Claims | undefined,
-  ): CallerContext {
-    if (permissions === null) return { user, claims: NO_CLAIMS };
-    const call = { operation, kind, args, user };
-    return {
-      user,
-      claims: guard.decide(db, 'authorize', (readable) =>
-        permissions.admit(readable, call, claims),
-      ),
-    };
-  }
-
-  function answerOf(
-    db: Database,
-    { definition: query, description: { name: operation } }: Operation<Query>,
-    args: Arguments,
-    context: CallerContext,
-  ): Json {
-    const answer = query.run(guard.open(db, 'read', operation), args, context);
-    return checkedAnswer(name, operation, answer);
-  }
-
-  const scopes: ServiceScopes = {
-    definition,
-    byName: scopesByName,
-    followsMark: true,
-    idPatterns: () =>
-      [...updates].flatMap(
-        ([update, { generated }]) => generated?.given.idPatterns.digestFor(update) ?? [],
-      ),
-    admit(db, scope, prefix, user, claims) {
-      const isAnonymous = (query: string): boolean => known(queries, query).description.anonymous;
-      if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))
-        users.check(scope.name, user);
-      const args = scope.fieldsOf(prefix);
-      const context = admitted(db, { name: scope.name, kind: 'query' }, args, user, claims);
-      const verdict = guard.decide(db, `allow of ${scope.name}`, (readable) =>
-        scope.allow(readable, args, context),
-      );
-      expectAllowed(scope.name, verdict);
-      // A rule may change a query's arguments, but the device would get the rows of the unchanged prefix.
-      assert(
-        isSameJson(scope.fieldsOf(prefix), args),
-        `authorize or allow changes the arguments of the scope ${scope.name}: refuse instead`,
-      );
-    },
-  };
-  const { allowed, declared } = shareableQueries(definition);
+  const checked = checkDefinition(definition);
+  const { name, version, settings = {} } = definition;
+  const { edition, schema, merged, migrations, byKey, repeated } = checked;
+  const { queries, updates, limits, permissions, scopesByName, recording } = checked;
+  const { allowed, declared } = checked.shareable;
   const service: Service = {
     name,
     version,
@@ -445,18 +296,7 @@ export function defineService(fields: ServiceFields<Schemas, Schemas>): Service 
     oldestVersion: migrations.oldest,
     visibleStatements: byKey,
     schemaHash: schemaHashOf(name, version, schema, definition.foreignKeys, edition.number),
-    warnings: [
-      ...foreignKeys.warnings,
-      ...edition.warnings,
-      ...limits.warnings,
-      ...(typeof definition.schema === 'string' ? [SCHEMA_AS_TEXT] : []),
-      ...incompleteWarnings(queries, updates),
-      ...ignoredRuleWarnings(definition),
-      ...ignoredNeedsWarnings(definition, scopesByName),
-      ...defaultWarnings(updates),
-      ...impossibleSchemaWarnings(definition),
-      ...repeated.warnings,
-    ],
+    warnings: warningsOf(checked),
     sourceFiles: noteCallers(defineService),
     objectColumns: objectColumnsOf(merged, movesIn(version, definition.migrations)),
     foundingFaults: () => repeated.proven(),
@@ -471,169 +311,20 @@ export function defineService(fields: ServiceFields<Schemas, Schemas>): Service 
       declared,
       isOwn: (other) => other.parse === service.parse && other.query === service.query,
     },
-    ...(scopes.byName.size === 0 ? {} : { scopes }),
+    ...(scopesByName.size === 0 ? {} : { scopes: serviceScopes(checked) }),
     ...(permissions === null ? {} : { permissions: permissions.outline }),
     ...(recording && { recording }),
-
-    defaultsOf: (operation) => updates.get(operation)?.defaults.paths ?? [],
-
-    schemaOf: (operation) => (queries.get(operation) ?? updates.get(operation))?.given.jsonSchema,
-
-    completeSchemaOf: (operation) =>
-      (queries.get(operation) ?? updates.get(operation))?.complete.jsonSchema,
-
     limitsOf: (operation) => limits.of(operation),
-
     orderingOf: (operation) => updates.get(operation)?.definition.ordering,
-
-    lookUp: async (operation, rawArgs, user, outside) =>
-      completeArguments(asked('update', updates, operation, user), rawArgs, outside),
-
-    parse(kind, operation, rawArgs, user) {
-      const operations = kind === 'query' ? queries : updates;
-      return asked<Query | Update>(kind, operations, operation, user).complete.parse(rawArgs);
-    },
-
-    generatedArgument: (operation, rawArgs) =>
-      updates.get(operation)?.generated?.complete.missingIn(rawArgs),
-
-    parsesPlainly(operation) {
-      const update = updates.get(operation);
-      return update?.isPlain === true && (hasPlainUsers || update.description.anonymous);
-    },
-
-    authorizeLookup(db, operation, rawArgs, user, claims) {
-      const { description, given } = asked('update', updates, operation, user);
-      admitted(db, description, given.parse(rawArgs), user, claims);
-    },
-
-    check(db, operation, logged, user, claims) {
-      const { definition: update, description, defaults } = known(updates, operation);
-      const args = defaults.addTo(logged);
-      const context = admitted(db, description, args, user, claims);
-      const refusal = guard.decide(db, operation, (readable) =>
-        update.check?.(readable, args, context),
-      );
-      if (refusal === undefined) return undefined;
-      expectSynchronous(operation, refusal);
-      assert(
-        'refused' in Object(refusal),
-        `check of ${operation} must return refuse(…) or nothing`,
-      );
-      return refusal;
-    },
-
-    query(db, operation, args, user, claims, around) {
-      const query = known(queries, operation);
-      const context = admitted(db, query.description, args, user, claims);
-      // A replica of 0.2.0 passes `around` for every query.
-      if (around === undefined || !allowed.includes(operation))
-        return answerOf(db, query, args, context);
-      return around((caller) => answerOf(db, query, args, caller), args, context);
-    },
-
-    apply(db, operation, args, context) {
-      const { definition: update, defaults } = known(updates, operation);
-      assert(
-        update.ordering === 'causal',
-        `${operation} of ${name} is forced, and was run as causal`,
-      );
-      const returned: unknown = guard.lend(
-        db,
-        'apply-causal',
-        operation,
-        (guarded) => update.apply(guarded, defaults.addTo(args), applyContextOf(context)),
-        new ImmediateWrites(context.stamp),
-      );
-      if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
-      expectFinished(operation, returned);
-    },
-
-    applyForced(db, operation, args, context) {
-      const { definition: update, defaults } = known(updates, operation);
-      assert(
-        update.ordering === 'forced',
-        `${operation} of ${name} is causal, and was run as forced`,
-      );
-      const writes = new ForcedWrites();
-      const result = guard.lend(
-        db,
-        'apply-forced',
-        operation,
-        (guarded) => update.apply(guarded, defaults.addTo(args), applyContextOf(context)),
-        mergesForcedWrites(service) ? writes : null,
-      );
-      expectSynchronous(operation, result);
-      if (isRefusal(result)) {
-        const refusal = { kind: 'refused', message: failureText(result) } as const;
-        return writes.isEmpty ? refusal : { ...refusal, needsRollback: true };
-      }
-      expectResult(name, operation, result);
-      writes.run(guard.open(db, 'merge', operation), context.stamp);
-      return { kind: 'value', value: result };
-    },
-
-    forget(db, before) {
-      if (merged.size > 0) forgetWrites(db, before);
-      const returned: unknown = guard.lend(db, 'apply-causal', 'forget', (guarded) =>
-        definition.forget?.(guarded, before),
-      );
-      expectFinished('forget', returned);
-    },
-
-    createTables(db) {
-      if (merged.size > 0) db.exec(RECENT_WRITES_SCHEMA);
-      if (causal !== undefined) db.exec(causal);
-      if (forced !== undefined) db.exec(forced);
-      if (db.onMistake) for (const warning of quotedTextInSchema(db)) db.onMistake(warning);
-      migrations.note(db);
-      migrations.logged?.settle(db);
-      edition.note(db);
-      recording?.note(db);
-      foreignKeys.enable(db);
-      // Run each statement on the empty tables, so that a mistake shows at once.
-      hashOfState(guard.open(db, 'read', 'visibleState'), byKey);
-    },
-
-    bringForward(db, followsLog = false) {
-      edition.expectData(db, migrations.oldest);
-      recording?.expectData(db);
-      migrations.bringForward(db, () => {
-        for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);
-      });
-      edition.note(db);
-      recording?.note(db);
-      const pending = followsLog ? null : recording?.pendingMigration(db);
-      const refusal = pending && recording?.migrate(db, pending);
-      if (refusal) throw failedMigration(name, version, refusal);
-    },
-
-    seed(db, source, progress) {
-      db.begin();
-      const fill = (guarded: Database): unknown => definition.seed?.(guarded, source, progress);
-      const returned = guard.lend(db, 'seed', 'seed', fill, new ImmediateWrites(''));
-      db.commit();
-      progress(1);
-      return returned;
-    },
-
-    stateHash: (db) => hashOfState(guard.open(db, 'read', 'visibleState'), visibleState),
-    hashing: (db) => hashingOfState(guard.open(db, 'read', 'visibleState'), byKey),
-
-    visibleState(db) {
-      const guarded = guard.open(db, 'read', 'visibleState');
-      return visibleState.map((statement) => guarded.all(statement));
-    },
+    ...argumentMethods(checked),
+    ...readingMethods(checked),
+    ...applyingMethods(checked),
+    ...tableMethods(checked),
+    ...visibleStateMethods(checked),
   };
   definitions.set(service, definition);
   return Object.freeze(service);
 }
-
-/**
- * Whether a forced `apply` may write merged tables. Earlier releases know only edition 1, and fail such an update. It
- * must fail in a replay of their logs too.
- */
-export const mergesForcedWrites = ({ edition }: Service): boolean => edition >= 2;
 
 const definitions = new WeakMap<Service, ServiceInput<Schemas, Schemas>>();
 
@@ -642,42 +333,4 @@ export function inputOfService(service: Service): ServiceInput<Schemas, Schemas>
   const definition = definitions.get(service);
   assert(definition !== undefined, `${service.name} does not come from defineService`);
   return definition;
-}
-
-function wholeSchema(handWritten: Schema, merged: MergedTables): Schema {
-  if (merged.size === 0) return handWritten;
-  const statements = [...merged.values()].map((table) => table.schema);
-  return { ...handWritten, causal: [...statements, handWritten.causal ?? ''].join(';\n') };
-}
-
-const SERVICE_NAME = /^[a-z][a-z0-9-]{0,31}$/;
-const SETTING_NAME = /^[a-z][A-Za-z0-9-]{0,31}$/;
-
-/** Throws InvariantError for a malformed name, version, visible-state statement or setting. */
-function checkHeader(definition: ServiceInput<Schemas, Schemas>): void {
-  const { name, version, visibleState, settings = {} } = definition;
-  assert(
-    SERVICE_NAME.test(name),
-    `a service's name is a lower-case letter, then up to 31 letters, digits or "-", not ${show(name)}`,
-  );
-  assert(
-    Number.isSafeInteger(version) && version >= 1,
-    `the version of ${name} is a whole number from 1, not ${version}`,
-  );
-  assert(
-    visibleState !== undefined || definition.forget === undefined,
-    `${name} has \`forget\`, so it needs a \`visibleState\` that leaves its tombstones out`,
-  );
-  for (const statement of visibleState ?? []) {
-    assert(
-      /\bORDER BY\b/i.test(statement),
-      `a statement of ${name}'s visible state needs an ORDER BY: ${statement}`,
-    );
-  }
-  for (const setting of Object.keys(settings)) {
-    assert(
-      SETTING_NAME.test(setting),
-      `the name of a setting of ${name} is a lower-case letter, then up to 31 letters, digits or "-", not ${show(setting)}`,
-    );
-  }
 }

@@ -10,7 +10,8 @@ import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase, WholeTableRead } from '../../../platform/ports/database.js';
 import type { AnswerBasis } from '../../../replica/interface/effects.js';
-import { mergesForcedWrites, type Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/contract/define.js';
+import { mergesForcedWrites } from '../../../engine/contract/state-methods.js';
 import { failureText } from '../../../base/text/failure-text.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
 import type {

@@ -1,0 +1,131 @@
+/** Checks a service's definition once, and derives what the service's methods need. */
+
+import { assert } from '../../base/assert.js';
+import { DeclaredLimits } from './declared-limits.js';
+import { UserCheck } from './argument-check.js';
+import type { Query, Schema, Schemas, ServiceInput, Update } from './contract.js';
+import { ignoredNeedsWarnings, isLocal } from '../merged/needs.js';
+import { RepeatedTransforms } from '../merged/repeated-transforms.js';
+import { scopesOf } from '../merged/scope.js';
+import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
+import { show } from '../../base/text/phrases.js';
+import { defaultWarnings, incompleteWarnings, operationsOf } from './operations.js';
+import { impossibleSchemaWarnings } from './impossible-schemas.js';
+import { ignoredRuleWarnings, Permissions } from './permissions.js';
+import { shareableQueries } from './sharing.js';
+import { isPlain } from './schema-parts.js';
+import { expectEdition, ServiceEdition } from '../sql/edition.js';
+import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
+import { ForeignKeys } from '../sql/foreign-keys.js';
+import { Migrations } from '../sql/migrations/migrations.js';
+import { SCHEMA_AS_TEXT, tablesOf } from '../sql/schema.js';
+import { StatementGuard } from '../sql/statement-guard.js';
+import { tieWarner } from '../sql/tied-rows.js';
+import { recordingOf } from '../recorded/recording.js';
+import { checkFileColumns } from '../merged/file-columns.js';
+
+export type CheckedDefinition = Readonly<ReturnType<typeof checkDefinition>>;
+
+/** Throws InvariantError for the first mistake. */
+export function checkDefinition(definition: ServiceInput<Schemas, Schemas>) {
+  const { name, version, schema: handWritten = {} } = definition;
+  checkHeader(definition);
+  const merged = mergedTablesOf(definition.tables ?? {}, handWritten);
+  const tables = tablesOf(name, handWritten, merged.keys());
+  const schema = wholeSchema(handWritten, merged);
+  const visibleStateBy = (allRows: typeof allRowsOf): string[] => [
+    ...(definition.visibleState ?? allRows(handWritten)),
+    ...[...merged.values()].map((table) => table.visibleState),
+  ];
+  const [visibleState, byKey] = [visibleStateBy(allRowsOf), visibleStateBy(allRowsByKeyOf)];
+  const queries = operationsOf<Query>(definition.queries);
+  const permissions = Permissions.of(definition);
+  const updates = operationsOf<Update>(definition.updates, permissions !== null);
+  for (const operation of updates.keys()) {
+    assert(!queries.has(operation), `${operation} of ${name} is both a query and an update`);
+  }
+  const repeated = new RepeatedTransforms(definition.tables ?? {}, definition.updates);
+  const edition = new ServiceEdition(definition);
+  const limits = new DeclaredLimits(definition);
+  const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
+  const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
+  const users = new UserCheck(definition.user);
+  const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
+  const scopesByName = scopesOf(definition, merged);
+  checkFileColumns(merged, scopesByName, edition.number);
+  const localQueries = [...queries.keys()].filter((each) =>
+    isLocal(definition, scopesByName, each),
+  );
+  const guard = new StatementGuard(name, tables, merged, edition.number, {
+    onDatabase: (db) => expectEdition(db, name, edition.number),
+    ...(scopesByName.size > 0 && { onRows: tieWarner(localQueries, merged) }),
+  });
+  const recording = recordingOf(definition, {
+    tables: merged,
+    updates,
+    guard,
+    migrations: migrations.logged,
+  });
+  const shareable = shareableQueries(definition);
+  return {
+    ...{ definition, name, version, edition, limits },
+    ...{ schema, merged, foreignKeys, migrations, visibleState, byKey },
+    ...{ queries, updates, shareable, repeated, guard, recording },
+    ...{ users, hasPlainUsers, permissions, scopesByName },
+  };
+}
+
+export function warningsOf(checked: CheckedDefinition): string[] {
+  const { definition, foreignKeys, edition, limits, queries, updates, scopesByName, repeated } =
+    checked;
+  return [
+    ...foreignKeys.warnings,
+    ...edition.warnings,
+    ...limits.warnings,
+    ...(typeof definition.schema === 'string' ? [SCHEMA_AS_TEXT] : []),
+    ...incompleteWarnings(queries, updates),
+    ...ignoredRuleWarnings(definition),
+    ...ignoredNeedsWarnings(definition, scopesByName),
+    ...defaultWarnings(updates),
+    ...impossibleSchemaWarnings(definition),
+    ...repeated.warnings,
+  ];
+}
+
+function wholeSchema(handWritten: Schema, merged: MergedTables): Schema {
+  if (merged.size === 0) return handWritten;
+  const statements = [...merged.values()].map((table) => table.schema);
+  return { ...handWritten, causal: [...statements, handWritten.causal ?? ''].join(';\n') };
+}
+
+const SERVICE_NAME = /^[a-z][a-z0-9-]{0,31}$/;
+const SETTING_NAME = /^[a-z][A-Za-z0-9-]{0,31}$/;
+
+/** Throws InvariantError for a malformed name, version, visible-state statement or setting. */
+function checkHeader(definition: ServiceInput<Schemas, Schemas>): void {
+  const { name, version, visibleState, settings = {} } = definition;
+  assert(
+    SERVICE_NAME.test(name),
+    `a service's name is a lower-case letter, then up to 31 letters, digits or "-", not ${show(name)}`,
+  );
+  assert(
+    Number.isSafeInteger(version) && version >= 1,
+    `the version of ${name} is a whole number from 1, not ${version}`,
+  );
+  assert(
+    visibleState !== undefined || definition.forget === undefined,
+    `${name} has \`forget\`, so it needs a \`visibleState\` that leaves its tombstones out`,
+  );
+  for (const statement of visibleState ?? []) {
+    assert(
+      /\bORDER BY\b/i.test(statement),
+      `a statement of ${name}'s visible state needs an ORDER BY: ${statement}`,
+    );
+  }
+  for (const setting of Object.keys(settings)) {
+    assert(
+      SETTING_NAME.test(setting),
+      `the name of a setting of ${name} is a lower-case letter, then up to 31 letters, digits or "-", not ${show(setting)}`,
+    );
+  }
+}
