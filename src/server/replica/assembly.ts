@@ -71,12 +71,87 @@ export type Assembly = ReturnType<typeof assemble>;
 export function assemble(
   components: ReplicaComponents,
   context: ReplicaContext,
-  { recovered, backlog, standings, rollout, math, builds, history, reports, noteColumns }: Recovery,
-  { problems, operations, address, report }: Driver,
+  recovery: Recovery,
+  driver: Driver,
 ) {
-  const { init, state, service, loop, links, scheduler, sink } = context;
+  const { init, state, scheduler, sink } = context;
+  const { backlog, rollout, math, builds, reports } = recovery;
+  const { problems, address, report } = driver;
+  const peerConnections = connectPeers(components, context, recovery, {
+    address,
+    onPeerUp: () => feed.onPeerUp(),
+    onFrontendUp: (link, name) => eventRelay.onFrontendUp(link, name),
+  });
+  const execution = executionParts(components, context, recovery, driver);
+  const { admission, work, disk, feed, comparison, notices, migrator } = execution;
+  const eventLog = new EventLog({ ...context, host: init.name });
+  const eventRelay = new EventRelay({ ...context, host: init.name });
+  const signatureNews = new SignatureNews(context, rollout.peers);
+  const secondBodies = new SecondBodies(sink);
+  const branchGuard = new BranchGuard(context);
+  const rebuilder = new Rebuilder(context);
+  const rejections = new Rejections(state);
+  const resubmission = resubmissionParts(context, disk, peerConnections);
+  const { unsettled, losses } = resubmission;
+  const branchReports = new BranchReports(context, disk.backlog.progress, reports);
+  const branchQuestions = new BranchQuestions(context);
+  const clockWarning = new ClockWarning(init.name, sink);
+  const status = statusKeeper(components, context);
+  const files = filesPart(components, context, { disk, rollout, unsettled });
+  const parts: readonly DriverPart[] = [
+    admission,
+    branchGuard,
+    files,
+    work.queue,
+    work.verdicts,
+    peerConnections,
+    disk,
+    feed,
+    status,
+    new StatusRequests(context, { status, report, faults: problems.faults }),
+    comparison,
+    notices,
+    rebuilder,
+    unsettled,
+    new StrandedRecords(context, backlog.segments),
+    rejections,
+    new OwnReport(context, { reserve: disk.reserve, unsettled, losses }),
+    branchReports,
+    branchQuestions,
+    rollout.peers,
+    signatureNews,
+    migrator,
+    math,
+    builds,
+    eventLog,
+    eventRelay,
+    { eachSecond: () => clockWarning.check(clockAheadMs(state)) },
+    { eachSecond: () => clockWarning.checkDoubt(clockDoubtedMs(state, scheduler.monotonicMs())) },
+  ];
+  return {
+    ...context,
+    ...execution,
+    ...resubmission,
+    ...{ context, parts, partByKind: partsByKind(parts), address, problems, rollout, math, builds },
+    ...{ peerConnections, status, branchGuard, rebuilder, rejections, eventLog },
+    ...{ branchReports, branchQuestions, signatureNews, secondBodies, files },
+  };
+}
+
+interface PeerHooks extends Pick<Driver, 'address'> {
+  readonly onPeerUp: () => void;
+  readonly onFrontendUp: EventRelay['onFrontendUp'];
+}
+
+function connectPeers(
+  components: ReplicaComponents,
+  context: ReplicaContext,
+  { backlog, rollout }: Recovery,
+  { address, onPeerUp, onFrontendUp }: PeerHooks,
+): PeerConnections {
+  const { init, state, loop, links } = context;
   const { clusterId, generation, seeds, listed } = init.cluster;
-  const peerConnections = new PeerConnections({
+  return new PeerConnections({
     ...components,
     links,
     introduction: {
@@ -97,13 +172,23 @@ export function assemble(
     onLinkUp: (link, counterpart) => {
       const { batchBytes } = context.links.flowOf(link);
       loop.handle({ kind: 'link-up', link, counterpart, batchBytes, nowMs: loop.nowMs() });
-      if (counterpart.role === 'replica') feed.onPeerUp();
-      else eventRelay.onFrontendUp(link, counterpart.name);
+      if (counterpart.role === 'replica') onPeerUp();
+      else onFrontendUp(link, counterpart.name);
     },
     onOlderCopy: (message) =>
       loop.handle({ kind: 'must-rejoin', reason: 'rolled-back', message, nowMs: loop.nowMs() }),
     onStranger: init.onStranger,
   });
+}
+
+/** Builds the parts that admit, execute and store updates. They call each other, so one step builds them all. */
+function executionParts(
+  components: ReplicaComponents,
+  context: ReplicaContext,
+  { recovered, backlog, standings, rollout, builds, history, noteColumns }: Recovery,
+  { problems, operations }: Driver,
+) {
+  const { init, state, service, loop, links } = context;
   const migrator = new Migrator(context, { ...components, rollout, noteColumns });
   const updates = { executed: 0 };
   const work = serviceWork(context, {
@@ -138,8 +223,16 @@ export function assemble(
     feed.history,
     () => !migrator.isPending,
   );
-  const eventLog = new EventLog({ ...context, host: init.name });
-  const eventRelay = new EventRelay({ ...context, host: init.name });
+  const { comparison, notices, wholeTables } = stateObservers(components, context, builds);
+  const sweeper = new TombstoneSweeper(context);
+  const bytes = state.tuning.quotaBytes;
+  const quota = new Quota({ ...context, name: init.name, bytes, disk: disk.reserve });
+  const admission = new Admission(context, { work, rollout, quota });
+  return { admission, work, updates, migrator, feed, disk, comparison, notices, wholeTables };
+}
+
+function stateObservers(components: ReplicaComponents, context: ReplicaContext, builds: Builds) {
+  const { state, service, loop, sink } = context;
   const { schemaHash, visibleStatements } = components.service;
   const definition = JSON.stringify([schemaHash, visibleStatements]);
   const comparison = new StateComparison({ ...context, definition, builds });
@@ -151,15 +244,16 @@ export function assemble(
   });
   const wholeTables = new WholeTableReads(sink);
   service.onWholeTable = (operation, read) => wholeTables.add(operation, read);
-  const sweeper = new TombstoneSweeper(context);
-  const bytes = state.tuning.quotaBytes;
-  const quota = new Quota({ ...context, name: init.name, bytes, disk: disk.reserve });
-  const admission = new Admission(context, { work, rollout, quota });
-  const signatureNews = new SignatureNews(context, rollout.peers);
-  const secondBodies = new SecondBodies(sink);
-  const branchGuard = new BranchGuard(context);
-  const rebuilder = new Rebuilder(context);
-  const rejections = new Rejections(state);
+  return { comparison, notices, wholeTables };
+}
+
+/** Builds the parts that save the updates of this replica's earlier identities. */
+function resubmissionParts(
+  context: ReplicaContext,
+  disk: ReplicaDisk,
+  peerConnections: PeerConnections,
+) {
+  const { init, scheduler } = context;
   const unsettled = new UnsettledUpdates(context, disk.writer);
   const losses = new Losses(context.journal, scheduler, init.lossNote ?? null);
   const forResubmission: ResubmissionInit = {
@@ -167,10 +261,12 @@ export function assemble(
     rememberedAt: (link) => peerConnections.rememberedAt(link),
   };
   const storedInheritance = new StoredInheritance(forResubmission, unsettled);
-  const branchReports = new BranchReports(context, disk.backlog.progress, reports);
-  const branchQuestions = new BranchQuestions(context);
-  const clockWarning = new ClockWarning(init.name, sink);
-  const status = new StatusKeeper({
+  return { unsettled, losses, forResubmission, storedInheritance };
+}
+
+function statusKeeper(components: ReplicaComponents, context: ReplicaContext): StatusKeeper {
+  const { state, loop, scheduler, sink } = context;
+  return new StatusKeeper({
     scheduler,
     random: components.random.child('status'),
     load: () => ({ loopDelayMs: components.loopDelayMs(), queueLength: queueLength(state) }),
@@ -179,7 +275,19 @@ export function assemble(
       loop.handle({ kind: 'status', value, source, nowMs: loop.nowMs() });
     },
   });
-  const files =
+}
+
+function filesPart(
+  components: ReplicaComponents,
+  context: ReplicaContext,
+  {
+    disk,
+    rollout,
+    unsettled,
+  }: { disk: ReplicaDisk; rollout: Rollout; unsettled: UnsettledUpdates },
+) {
+  const { state, service, scheduler } = context;
+  return (
     components.filesPart?.({
       ...context,
       database: components.database,
@@ -192,53 +300,6 @@ export function assemble(
         rollout.peers.areMixed ||
         service.failedCount + unsettled.count + (state.membership.absent?.length ?? 0) > 0 ||
         disk.backlog.progress.lags.some((lag) => isLongAbsent(lag, scheduler.wallMs())),
-    }) ?? withoutFiles(context);
-  const parts: readonly DriverPart[] = [
-    admission,
-    branchGuard,
-    files,
-    work.queue,
-    work.verdicts,
-    peerConnections,
-    disk,
-    feed,
-    status,
-    new StatusRequests(context, { status, report, faults: problems.faults }),
-    comparison,
-    notices,
-    rebuilder,
-    unsettled,
-    new StrandedRecords(context, backlog.segments),
-    rejections,
-    new OwnReport(context, { reserve: disk.reserve, unsettled, losses }),
-    branchReports,
-    branchQuestions,
-    rollout.peers,
-    signatureNews,
-    migrator,
-    math,
-    builds,
-    eventLog,
-    eventRelay,
-    { eachSecond: () => clockWarning.check(clockAheadMs(state)) },
-    { eachSecond: () => clockWarning.checkDoubt(clockDoubtedMs(state, scheduler.monotonicMs())) },
-  ];
-  return {
-    ...context,
-    ...{
-      context,
-      parts,
-      partByKind: partsByKind(parts),
-      address,
-      problems,
-      updates,
-      rollout,
-      math,
-      builds,
-    },
-    ...{ admission, work, peerConnections, disk, feed, status, comparison, notices, wholeTables },
-    ...{ branchGuard, rebuilder, rejections, unsettled, losses, eventLog },
-    ...{ forResubmission, storedInheritance },
-    ...{ branchReports, branchQuestions, signatureNews, secondBodies, migrator, files },
-  };
+    }) ?? withoutFiles(context)
+  );
 }
