@@ -56,6 +56,8 @@ export function readiness(
   return () => waitsFor() === null || (isOfUse() && scheduler.monotonicMs() >= contentAtMs);
 }
 
+export type Adapters = Awaited<ReturnType<typeof openAdapters>>;
+
 /** Opens what both kinds of server need. Rejects with FatalError or HearsayError. */
 export async function openAdapters(
   options: ReplicaOptions | FrontendOptions,

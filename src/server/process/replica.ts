@@ -5,7 +5,6 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { type FatalError, HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
@@ -13,14 +12,13 @@ import { LIMITS } from '../../base/limits.js';
 import { CLUSTER_VERSIONS } from '../../compat/capabilities.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ReplicaStorage } from '../../platform/ports/replica-storage.js';
-import { DEFAULT_TUNING } from '../../replica/state.js';
+import { DEFAULT_TUNING, type ReplicaTuning } from '../../replica/state.js';
 import type { Service } from '../../engine/contract/define.js';
 import { hasInitialState, initialStateFile, readInitialState } from '../storage/initial-state.js';
 import { MemoryStorage } from '../storage/memory-storage.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
 import { spaceOfReplica } from '../../platform/files/disk-space.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
-import { warmUpSqlite } from '../../engine/sqlite/warm-up.js';
 import { Arithmetic } from '../../engine/environment/arithmetic.js';
 import { buildOf } from './own-build.js';
 import { isBuiltIn } from '../../services/registry.js';
@@ -32,7 +30,7 @@ import { StatementWarnings } from '../../engine/execution/statement-warnings.js'
 import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
-import { membersOf, openAdapters, readiness, useLimits } from './adapters.js';
+import { type Adapters, membersOf, openAdapters, readiness } from './adapters.js';
 import {
   importOf,
   type InitialStateWanted,
@@ -46,11 +44,7 @@ import type {
 } from '../replica/lifecycle/components.js';
 import { ReplicaLifecycle } from '../replica/lifecycle/lifecycle.js';
 import { quotaFrom } from '../replica/state/quota.js';
-import { fileColumnsOf } from '../../engine/merged/file-columns.js';
-import type { OpenFiles } from '../files/open.js';
-
-/** Other processes of a new cluster are probably still starting until then. */
-const WARM_UP_AFTER_MS = 2000;
+import { Resources } from './replica-resources.js';
 
 /** Callbacks for a replica that stops by itself. */
 export interface RunInit {
@@ -65,45 +59,23 @@ export interface RunInit {
  * Rejects with FatalError or HearsayError INVALID.
  */
 export async function runReplica(options: ReplicaOptions, init: RunInit): Promise<Running> {
-  const { data, importFrom, metrics } = options;
-
-  const logLimit = logLimitFrom(options.logLimit);
-  const quotaBytes = quotaFrom(options.quotaBytes, (options.state ?? 'memory') === 'memory');
+  const tuning = tuningOf(options);
   let lifecycle: ReplicaLifecycle | null = null;
   const adapters = await openAdapters(
     options,
     'replica',
     () => lifecycle?.driver?.credentials ?? null,
   );
-  const { name, service, sinks, discovery, components, listen, certificates } = adapters;
+  const { name, service, sinks, discovery, components, listen } = adapters;
   const { scheduler } = components;
   for (const warning of [...service.warnings, ...(options.sqlWarnings ?? [])])
     sinks.sink.say('warn', warning);
-  const loopDelay = new LoopDelay();
-  const meter = metrics ? new ReplicaMeter(scheduler) : null;
+  const meter = options.metrics ? new ReplicaMeter(scheduler) : null;
   let stopAnnouncing = (): void => {};
   let opened: { readonly waitsFor: string | null } | null = null;
   const waitsFor = (): string | null => (opened === null ? 'its start' : opened.waitsFor);
   const isReady = readiness(scheduler, waitsFor, () => lifecycle?.isOfUse === true);
-
-  const releaseLimits = useLimits(sinks);
-  const warmUp = scheduler.after(WARM_UP_AFTER_MS, () => {
-    // A failure, such as a lack of memory, only postpones the optimization.
-    if ((options.state ?? 'memory') === 'memory') warmUpSqlite().catch(() => {});
-  });
-  let files: OpenFiles | undefined;
-  let released: Promise<void> | null = null;
-  const release = (): Promise<void> => {
-    released ??= (async () => {
-      warmUp.cancel();
-      releaseLimits();
-      loopDelay.close();
-      await files?.close();
-      await discovery?.close();
-      await sinks.close();
-    })();
-    return released;
-  };
+  const resources = new Resources(options, adapters);
   const halt = async (error: FatalError | HearsayError): Promise<void> => {
     stopAnnouncing();
     sinks.keep('error', error.message);
@@ -112,86 +84,37 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
       await sinks.close();
     } finally {
       init.onHalt(error);
-      await release();
+      await resources.release();
     }
-  };
-  const wanted = (): InitialStateWanted => {
-    const say = (words: string): void => sinks.sink.say('info', words);
-    return { service, data, importFrom, onProgress: importProgress(say), onNotice: say };
   };
   try {
-    const fileColumns = fileColumnsOf(service.scopes);
-    if (fileColumns.length > 0) {
-      const { openFiles } = await import('../files/open.js');
-      // oxlint-disable-next-line node/no-process-env -- The keys of S3 must not appear in a command line.
-      files = await openFiles(options, fileColumns, process.env);
-    }
-    lifecycle = await ReplicaLifecycle.start(
-      {
-        ...components,
-        storage: data === null ? new MemoryStorage() : storageIn(data, service, name),
-        measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
-        ...stateStorage(options, (warning, topic) => sinks.sink.say('warn', warning, topic)),
-        service,
-        filesPart: files?.partOf,
-        watchdog: threadWatchdog(),
-        arithmetic: isBuiltIn(options.service) ? undefined : new Arithmetic(service),
-        build: isBuiltIn(options.service) ? undefined : buildOf(service),
-        loopDelayMs: () => loopDelay.sampleMs(),
-        ...(options.followDisturbance === undefined
-          ? {}
-          : { followDisturbance: options.followDisturbance }),
-        ...(meter === null ? {} : { meter }),
+    await resources.openFiles();
+    lifecycle = await ReplicaLifecycle.start(componentsOf(options, adapters, resources, meter), {
+      ...options,
+      name,
+      cluster: clusterWanted(options, discovery),
+      versions: options.versions ?? CLUSTER_VERSIONS,
+      listen,
+      pid: process.pid,
+      ...initialSources(options, adapters),
+      tuning,
+      onHttp: processEndpoints(
+        isReady,
+        meter && metricsOf(adapters, resources, meter, () => lifecycle),
+        waitsFor,
+      ),
+      onOpen: (begun) => {
+        opened = begun;
       },
-      {
-        ...options,
-        name,
-        cluster: clusterWanted(options, discovery),
-        versions: options.versions ?? CLUSTER_VERSIONS,
-        listen,
-        pid: process.pid,
-        initial: async () => {
-          const state = await prepareInitialState(wanted());
-          return { ...state, filesHash: importOf(state).filesHash };
-        },
-        restored: () => restoredBackupIn(data),
-        readImport: importFrom === null ? null : () => readImport(wanted()),
-        tuning: {
-          ...DEFAULT_TUNING,
-          logLimit,
-          logBytesLimit: logBytesLimit(),
-          keepsBacklog: data !== null,
-          quotaBytes,
-          gossip: options.gossip,
-          gossipIntervalMs: options.gossipIntervalMs,
-          maxDowntimeMs: options.maxDowntimeMs ?? DEFAULT_TUNING.maxDowntimeMs,
-          recoversPair: options.ownsAll || options.members.length > 0,
-          trace: options.gossipLog === 'on',
-        },
-        onHttp: processEndpoints(
-          isReady,
-          meter &&
-            serveMetrics(name, [...REPLICA_METRICS, ...(files ? FILE_METRICS : [])], async () => {
-              const figures = lifecycle?.driver?.figures;
-              return figures === undefined
-                ? null
-                : { figures, meter, certificates: certificates() };
-            }),
-          waitsFor,
-        ),
-        onOpen: (begun) => {
-          opened = begun;
-        },
-        onRemoved: () => {
-          stopAnnouncing();
-          void release();
-          init.onRemoved();
-        },
-        onHalt: (error) => void halt(error),
+      onRemoved: () => {
+        stopAnnouncing();
+        void resources.release();
+        init.onRemoved();
       },
-    );
+      onHalt: (error) => void halt(error),
+    });
   } catch (error) {
-    await release();
+    await resources.release();
     throw error;
   }
   const running = lifecycle;
@@ -202,7 +125,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   const ending = async (how: Promise<void>): Promise<void> => {
     stopAnnouncing();
     await how;
-    await release();
+    await resources.release();
   };
   return {
     address: running.address,
@@ -210,6 +133,76 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     settledPosition: () => running.driver?.settledPosition ?? null,
     close: () => ending(running.drain()),
     kill: () => ending(running.kill()),
+  };
+}
+
+function componentsOf(
+  options: ReplicaOptions,
+  { name, service, sinks, components }: Adapters,
+  { files, loopDelay }: Resources,
+  meter: ReplicaMeter | null,
+): LifecycleComponents {
+  const { data } = options;
+  return {
+    ...components,
+    storage: data === null ? new MemoryStorage() : storageIn(data, service, name),
+    measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
+    ...stateStorage(options, (warning, topic) => sinks.sink.say('warn', warning, topic)),
+    service,
+    filesPart: files?.partOf,
+    watchdog: threadWatchdog(),
+    arithmetic: isBuiltIn(options.service) ? undefined : new Arithmetic(service),
+    build: isBuiltIn(options.service) ? undefined : buildOf(service),
+    loopDelayMs: () => loopDelay.sampleMs(),
+    ...(options.followDisturbance === undefined
+      ? {}
+      : { followDisturbance: options.followDisturbance }),
+    ...(meter === null ? {} : { meter }),
+  };
+}
+
+/** Returns the readers of a new cluster's first state, which may come from a backup or an import. */
+function initialSources({ data, importFrom }: ReplicaOptions, { service, sinks }: Adapters) {
+  const wanted = (): InitialStateWanted => {
+    const say = (words: string): void => sinks.sink.say('info', words);
+    return { service, data, importFrom, onProgress: importProgress(say), onNotice: say };
+  };
+  return {
+    initial: async () => {
+      const state = await prepareInitialState(wanted());
+      return { ...state, filesHash: importOf(state).filesHash };
+    },
+    restored: () => restoredBackupIn(data),
+    readImport: importFrom === null ? null : () => readImport(wanted()),
+  };
+}
+
+function metricsOf(
+  { name, certificates }: Adapters,
+  { files }: Resources,
+  meter: ReplicaMeter,
+  lifecycle: () => ReplicaLifecycle | null,
+): ReturnType<typeof serveMetrics> {
+  return serveMetrics(name, [...REPLICA_METRICS, ...(files ? FILE_METRICS : [])], async () => {
+    const figures = lifecycle()?.driver?.figures;
+    return figures === undefined ? null : { figures, meter, certificates: certificates() };
+  });
+}
+
+function tuningOf(options: ReplicaOptions): ReplicaTuning {
+  const logLimit = logLimitFrom(options.logLimit);
+  const quotaBytes = quotaFrom(options.quotaBytes, (options.state ?? 'memory') === 'memory');
+  return {
+    ...DEFAULT_TUNING,
+    logLimit,
+    logBytesLimit: logBytesLimit(),
+    keepsBacklog: options.data !== null,
+    quotaBytes,
+    gossip: options.gossip,
+    gossipIntervalMs: options.gossipIntervalMs,
+    maxDowntimeMs: options.maxDowntimeMs ?? DEFAULT_TUNING.maxDowntimeMs,
+    recoversPair: options.ownsAll || options.members.length > 0,
+    trace: options.gossipLog === 'on',
   };
 }
 
@@ -281,38 +274,6 @@ function importProgress(say: (words: string) => void): (done: number) => void {
     quarters = Math.floor(done * 4);
     say(`imports its initial data: ${quarters * 25} %`);
   };
-}
-
-/** Only delays of 200 ms and more matter. */
-const RESOLUTION_MS = 50;
-
-/** Below this utilization the process counts as idle. */
-const IDLE_SHARE = 0.05;
-
-/** Measures the delay of the event loop. Sampling wakes the process, so it pauses while the process is idle. */
-class LoopDelay {
-  readonly #delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
-  #used = performance.eventLoopUtilization();
-
-  constructor() {
-    this.#delays.enable();
-  }
-
-  /** The 99th percentile since the previous call; 0 if the process was idle. */
-  sampleMs(): number {
-    const delayMs = this.#delays.count === 0 ? 0 : this.#delays.percentile(99) / 1e6;
-    const used = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(used, this.#used);
-    this.#used = used;
-    this.#delays.reset();
-    if (utilization < IDLE_SHARE) this.#delays.disable();
-    else this.#delays.enable();
-    return delayMs;
-  }
-
-  close(): void {
-    this.#delays.disable();
-  }
 }
 
 /** A record takes 600 bytes. After a partition, a log may hold four times its limit, and gets half of the heap. */

@@ -1,0 +1,86 @@
+/** Holds what a replica's process opens beside its lifecycle, and releases it once, however the replica ends. */
+
+import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { warmUpSqlite } from '../../engine/sqlite/warm-up.js';
+import type { ReplicaOptions } from '../shared/options.js';
+import { type Adapters, useLimits } from './adapters.js';
+import { fileColumnsOf } from '../../engine/merged/file-columns.js';
+import type { OpenFiles } from '../files/open.js';
+import type { TimerHandle } from '../../platform/ports/scheduler.js';
+
+/** Other processes of a new cluster are probably still starting until then. */
+const WARM_UP_AFTER_MS = 2000;
+
+export class Resources {
+  readonly loopDelay = new LoopDelay();
+  files: OpenFiles | undefined;
+  readonly #options: ReplicaOptions;
+  readonly #adapters: Adapters;
+  readonly #releaseLimits: () => void;
+  readonly #warmUp: TimerHandle;
+  #released: Promise<void> | null = null;
+
+  constructor(options: ReplicaOptions, adapters: Adapters) {
+    this.#options = options;
+    this.#adapters = adapters;
+    this.#releaseLimits = useLimits(adapters.sinks);
+    this.#warmUp = adapters.components.scheduler.after(WARM_UP_AFTER_MS, () => {
+      // A failure, such as a lack of memory, only postpones the optimization.
+      if ((options.state ?? 'memory') === 'memory') warmUpSqlite().catch(() => {});
+    });
+  }
+
+  async openFiles(): Promise<void> {
+    const fileColumns = fileColumnsOf(this.#adapters.service.scopes);
+    if (fileColumns.length > 0) {
+      const { openFiles } = await import('../files/open.js');
+      // oxlint-disable-next-line node/no-process-env -- The keys of S3 must not appear in a command line.
+      this.files = await openFiles(this.#options, fileColumns, process.env);
+    }
+  }
+
+  release(): Promise<void> {
+    return (this.#released ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    this.#warmUp.cancel();
+    this.#releaseLimits();
+    this.loopDelay.close();
+    await this.files?.close();
+    await this.#adapters.discovery?.close();
+    await this.#adapters.sinks.close();
+  }
+}
+
+/** Only delays of 200 ms and more matter. */
+const RESOLUTION_MS = 50;
+
+/** Below this utilization the process counts as idle. */
+const IDLE_SHARE = 0.05;
+
+/** Measures the delay of the event loop. Sampling wakes the process, so it pauses while the process is idle. */
+class LoopDelay {
+  readonly #delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
+  #used = performance.eventLoopUtilization();
+
+  constructor() {
+    this.#delays.enable();
+  }
+
+  /** The 99th percentile since the previous call; 0 if the process was idle. */
+  sampleMs(): number {
+    const delayMs = this.#delays.count === 0 ? 0 : this.#delays.percentile(99) / 1e6;
+    const used = performance.eventLoopUtilization();
+    const { utilization } = performance.eventLoopUtilization(used, this.#used);
+    this.#used = used;
+    this.#delays.reset();
+    if (utilization < IDLE_SHARE) this.#delays.disable();
+    else this.#delays.enable();
+    return delayMs;
+  }
+
+  close(): void {
+    this.#delays.disable();
+  }
+}
