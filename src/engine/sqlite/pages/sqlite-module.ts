@@ -19,6 +19,8 @@ export async function loadSqlite(
     instantiateWasm: (imports: Imports, receive: (instance: Instance, from: object) => void) =>
       receive(new wasm.Instance(module, withoutClock(imports)), module),
   });
+  // The package would print each failed step of a script, and then throw the same error.
+  sqlite.config.warn = () => {};
   const exports = sqlite.wasm.exports as Instance['exports'];
   boundPatterns({
     memory: Reflect.get(sqlite.wasm, 'memory') as unknown,

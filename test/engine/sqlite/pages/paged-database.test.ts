@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { mock } from 'node:test';
 import { FatalError } from '../../../../src/base/errors.js';
 import type { Database } from '../../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../../src/engine/sqlite/pages/paged-database.js';
@@ -36,6 +37,21 @@ describe('a paged database', () => {
     );
     paged.close();
     inMemory.close();
+  });
+
+  it('prints nothing if a script fails, as a refused migration does', async () => {
+    const db = await openPagedDatabase(new MemoryStore());
+    db.exec('CREATE TABLE item (name); INSERT INTO item VALUES (1), (1)');
+    const write = mock.method(process.stderr, 'write', () => true);
+    try {
+      expect(() => db.exec('CREATE UNIQUE INDEX names ON item (name)')).to.throw(
+        'UNIQUE constraint failed',
+      );
+    } finally {
+      write.mock.restore();
+      db.close();
+    }
+    expect(write.mock.calls.map((call) => call.arguments[0])).to.deep.equal([]);
   });
 
   // Versions differ, as in how they write a number: a replica would have another state than its peers.
