@@ -7,6 +7,7 @@ import { type Backup, backUp } from '../../lab/sim/restore.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient, Client } from '../../src/client/api.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import type { DiskReading } from '../../src/server/replica/disk/disk-reserve.js';
 import { absenceNotes } from '../../src/client/status/member-notes.js';
 import type { StoredIdentity } from '../../src/server/storage/memory-storage.js';
@@ -621,6 +622,25 @@ describe('the rejoin', function () {
       await passDays(10);
       expect(await scene.visitsAt('rm-1')).to.equal(0);
       await scene.expectVisits(25);
+    });
+
+    it('holds the cluster version until the refill ends, so that a late branch of an older release returns its sales', async () => {
+      const [oldest, present] = CLUSTER_VERSIONS;
+      const version = (): unknown => scene.report('rm-1')['clusterVersion'];
+      await start({ branches: 1 });
+      const backup = await takeBackup();
+      await sell('br-1', 3);
+      await world.until(shop.shutDown());
+      world.replica('rm-1').versions = [oldest, present + 1];
+      await restore(backup, ['br-1']);
+      await world.run(10_000);
+      expect(version()).to.equal(present);
+      await startAll();
+      await scene.expectVisits(3);
+      shop.versions = [oldest, present + 1];
+      await scene.restart('br-1');
+      await passDays(37);
+      expect(version()).to.equal(present + 1);
     });
 
     it('ends its wait after five weeks, and then repeats nothing from an image of the earlier cluster', async () => {
