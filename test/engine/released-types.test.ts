@@ -1,12 +1,47 @@
 /** Programs also read the options that they pass, so a released field must not become optional or wider. */
 
 import { expect } from 'chai';
+import { z } from 'zod';
 import type { ClientOptions, ConnectOptions } from '../../src/client/api.js';
-import type { Schemas, ServiceDefinition } from '../../src/engine/contract/contract.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import type {
+  Schemas,
+  ServiceDefinition,
+  ServiceInput,
+} from '../../src/engine/contract/contract.js';
+import { defineService, type TypedService } from '../../src/engine/contract/define.js';
 
-// The compiler checks this line.
+// The compiler checks these lines.
 ({}) as ConnectOptions satisfies ClientOptions;
+({}) as ServiceInput<Schemas, Schemas> satisfies { version: number };
+({}) as Parameters<typeof defineService>[0] satisfies { name: string; version: number };
+({}) as Parameters<typeof defineService<Schemas, Schemas>>[0] satisfies { version: number };
+
+type Calls<Typed> = Typed extends TypedService<infer Found> ? Found : never;
+
+describe('a call of defineService', () => {
+  const empty = { tables: { notes: { key: { id: z.string() } } }, queries: {}, updates: {} };
+
+  it('may omit version 1, and still infers its operations', () => {
+    const service = defineService({
+      ...empty,
+      name: 'notes',
+      queries: { size: { args: z.object({ id: z.string() }), run: (_, { id }) => id.length } },
+    });
+    ({}) as Calls<typeof service>['queries']['size'] satisfies { value: number };
+    expect(service.version).to.equal(1);
+  });
+
+  it('accepts a generic name, and its own parameter type', () => {
+    const named = <Name extends string>(name: Name): [Name, number] => [
+      name,
+      defineService({ ...empty, name, version: 2 }).version,
+    ];
+    const next = (fields: Parameters<typeof defineService>[0]) =>
+      defineService({ ...fields, version: fields.version + 1 });
+    expect(named('notes')).to.deep.equal(['notes', 2]);
+    expect(next({ ...empty, name: 'notes', version: 2 }).version).to.equal(3);
+  });
+});
 
 describe('the type ServiceDefinition', () => {
   it('lets a program derive one service from another', () => {

@@ -371,7 +371,7 @@ export interface ScopeDefinition<
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- only its lack of keys matters
 export type NoTables = Record<never, never>;
 
-/** A service with each `about`, which programs may read. */
+/** A service with `version` and each `about`, which programs may read. */
 export interface ServiceInput<
   Queries extends Schemas,
   Updates extends Schemas,
@@ -382,6 +382,7 @@ export interface ServiceInput<
   Scopes extends string = never,
   By extends string = string,
 > extends ServiceFields<Queries, Updates, Tables, ClaimsSchema, Value, MoreOfAttempt, Scopes, By> {
+  readonly version: number;
   readonly queries: {
     readonly [Name in keyof Queries]: Query<Queries[Name], Value, z.output<ClaimsSchema>>;
   };
@@ -408,8 +409,8 @@ export interface ServiceFields<
   By extends string = string,
 > {
   readonly name: string;
-  /** A whole number from 1, raised when tables change; replicas compare it in the handshake. JavaScript may omit it for 1. */
-  readonly version: number;
+  /** A whole number from 1, raised when tables change; replicas compare it in the handshake. @default 1 */
+  readonly version?: number;
   /**
    * Selects what the service's SQL means, and what its updates log. Declare 3 in a new service. An existing service adopts it
    * with a new version, and cannot go back. @default 1

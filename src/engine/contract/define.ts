@@ -252,6 +252,20 @@ type Answer<Name, Answers> = Name extends keyof Answers
   : Json;
 
 /**
+ * Lets a call omit `version`, while programs can still read it from `Parameters<typeof defineService>`. Only a call
+ * infers `Length`, as a number. The outer condition gives the generic signature the first branch too.
+ * An overload would bury each type error under "No overload matches this call".
+ */
+type VersionOutsideCalls<Length> = Length extends unknown
+  ? Uninferred extends Length
+    ? { readonly version: number }
+    : { readonly name: { readonly length: Length } }
+  : never;
+
+/** Any type that is wider than number would do. */
+type Uninferred = { valueOf(): unknown };
+
+/**
  * Builds a service. Throws InvariantError if a name is reserved, repeated or malformed. The service needs at
  * least one table, and its schema may create only tables and indexes.
  */
@@ -266,6 +280,7 @@ export function defineService<
   Scopes extends string = never,
   By extends string = string,
   const Bys = unknown,
+  Length extends Uninferred = Uninferred,
 >(
   definition: ServiceFields<
     Queries,
@@ -277,6 +292,7 @@ export function defineService<
     Scopes,
     By
   > &
+    VersionOutsideCalls<Length> &
     Outcomes<Values, Orderings, Results> &
     ScopeColumns<Bys> &
     TypedNeeds<NoInfer<keyof Queries>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &

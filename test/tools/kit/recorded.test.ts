@@ -30,8 +30,6 @@ const shop = ({
 }: Build = {}): Service =>
   defineService({
     name: 'shop',
-    // JavaScript may omit version 1, from which the upgrades below start.
-    version: undefined as never,
     edition: 3,
     ...header,
     tables: { items: { key: args.shape, counters: ['sold'] } },
