@@ -51,7 +51,7 @@ export function parseOrigin(text: string): Origin | null {
   return origin;
 }
 
-/** Entries that begin with `!` are reserved for forced operations (rules B). */
+/** Entries that begin with `!` are reserved for forced operations. */
 export const isReservedOrigin = (origin: Origin): boolean => origin.startsWith('!');
 
 export const memberIdOf = (name: Name, nonce: string): MemberId => `${name}.${nonce}` as MemberId;

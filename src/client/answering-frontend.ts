@@ -1,5 +1,5 @@
 /**
- * Looks for another front end while the client's own leaves requests unanswered (rules H). The client keeps its
+ * Looks for another front end while the client's own leaves requests unanswered (rule H, Failover). The client keeps its
  * connection meanwhile, because its front end may be healthy, and only wait for a majority.
  */
 

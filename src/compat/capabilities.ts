@@ -6,7 +6,7 @@
 /** The `version` of package.json, which a test compares. Drivers cannot read that file. */
 export const HEARSAY_VERSION = '0.5.0';
 
-/** The oldest and newest cluster version that this program can run (rules I). */
+/** The oldest and newest cluster version that this program can run. */
 export const CLUSTER_VERSIONS = [1, 7] as const;
 
 /** The newest versions of each release. A change that needs a higher version adds the row `next`. */
@@ -26,48 +26,48 @@ const CAPABILITIES = {
   /** What the other end of one connection can do. */
   protocol: {
     pings: '14286d9',
-    durability: '14286d9', // A21
-    failedUpdates: '14286d9', // A19
-    announcedChanges: '14286d9', // A23
+    durability: '14286d9', // an update chooses which copies it waits for (A21)
+    failedUpdates: '14286d9', // reports and lists updates whose `apply` failed (A19)
+    announcedChanges: '14286d9', // announces changes, so that watches need not poll (A23)
     snapshotLock: '14286d9',
-    rebuild: '14286d9', // C6
-    laterEpochs: '14286d9', // C7
-    bursts: '3ff2e899', // A27
-    storedUpdates: '3ff2e899', // A28
-    overrunVerdicts: '3ff2e899', // A26
-    stateCuts: '3ff2e899', // A17
+    rebuild: '14286d9', // a member takes over another member's state (C6)
+    laterEpochs: '14286d9', // a cluster from `--members` can change its members (C7)
+    bursts: '3ff2e899', // several updates of a session are in flight (A27)
+    storedUpdates: '3ff2e899', // accepts updates that a client has stored (A28)
+    overrunVerdicts: '3ff2e899', // agrees on the fate of an `apply` that never ends (A26)
+    stateCuts: '3ff2e899', // compares states at an agreed timestamp (A17)
     history: '3ff2e899',
     eventRelay: '3ff2e899',
-    ranges: '0.2.0', // A23
-    postponedRuns: '0.2.0', // A23
-    checkedBursts: '0.2.0', // A27
+    ranges: '0.2.0', // names changed ranges of rows, not only tables (A23)
+    postponedRuns: '0.2.0', // a replica may postpone the run of a watched query (A23)
+    checkedBursts: '0.2.0', // a burst may hold updates with a check (A27)
     hearsayVersion: '0.2.0',
-    pacing: '0.3.0', // A36
-    credentials: '0.4.0', // M3
-    unsettledUpdates: '0.3.0', // D13
+    pacing: '0.3.0', // paces transfers on thin links (A36)
+    credentials: '0.4.0', // enrols and revokes branches (M3)
+    unsettledUpdates: '0.3.0', // lists updates that were too old to resubmit (D13)
     inspection: '0.4.0',
     serviceFaults: 'next',
-    refill: '0.4.0', // L6
-    obsoleteUpdates: '0.4.0', // K9
-    branchReports: '0.4.0', // K11, K12
-    storedAtReplicas: '0.4.0', // A6
+    refill: '0.4.0', // branches return their updates to a restored office (L6)
+    obsoleteUpdates: '0.4.0', // accepts a branch's update that the service has dropped (K9)
+    branchReports: '0.4.0', // a branch reports its problems, and answers operators (K11, K12)
+    storedAtReplicas: '0.4.0', // a front end marks stored updates for the replicas (A6)
     files: 'next',
-    madeBodies: 'next', // A24
-    callTimes: 'next', // N8
+    madeBodies: 'next', // one parse decides the arguments for all replicas (A24)
+    callTimes: 'next', // an update carries the time of its call (N8)
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {
     floorRepair: '14286d9',
-    laterEpochs: '14286d9', // C7
-    absences: '14286d9', // D10
-    rebuild: '14286d9', // C6
-    resolutions: '14286d9', // A19
-    groups: '3ff2e899', // A22
-    backlog: '0.3.0', // A38
-    seals: '0.3.0', // D11
-    branches: '0.3.0', // K1
-    credentials: '0.4.0', // M3
-    sentDigests: 'next', // A6
+    laterEpochs: '14286d9', // a cluster from `--members` can change its members (C7)
+    absences: '14286d9', // awaits the updates of a member that was retired while silent (D10)
+    rebuild: '14286d9', // a member takes over another member's state (C6)
+    resolutions: '14286d9', // an operator resolves failed updates (A19)
+    groups: '3ff2e899', // several updates share one record (A22)
+    backlog: '0.3.0', // keeps on disk the records that an absent peer lacks (A38)
+    seals: '0.3.0', // closes origins while a member is away (D11)
+    branches: '0.3.0', // admits replicas that only dial out (K1)
+    credentials: '0.4.0', // enrols and revokes branches (M3)
+    sentDigests: 'next', // a body carries the digest of the arguments as sent (A6)
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 

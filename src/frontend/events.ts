@@ -52,7 +52,7 @@ export type FrontendEvent = {
     }
   /** The front end has left its cluster for another cluster, which its clients have not seen. */
   | { readonly kind: 'cluster-left' }
-  /** A replica has reported its configuration. It always does so before it answers in that epoch (rules C). */
+  /** A replica has reported its configuration. It always does so before it answers in that epoch (rule C3). */
   | {
       readonly kind: 'configuration';
       readonly configuration: Configuration;

@@ -1,5 +1,5 @@
 /**
- * Detects a replica that answers, but delays updates: its disk is slow, or it must first fetch a backlog (rules H).
+ * Detects a replica that answers, but delays updates: its disk is slow, or it must first fetch a backlog (rule H, Lag).
  * Its delay then counts as distance, so that requests prefer every replica that would answer sooner.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Re-evaluates open requests when a configuration changes or is activated (rules C). Only copies from the new
+ * Re-evaluates open requests when a configuration changes or is activated (rules C3, C4). Only copies from the new
  * epoch's members count, quorum reads restart, and no request waits for a former member. The change fails no
  * request.
  */

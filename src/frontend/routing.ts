@@ -14,7 +14,7 @@ import { nonceOf } from '../base/session-owner.js';
 import { isAtBranch, isOwnBranch, mayBranchAsk } from './branch.js';
 import { type FrontendState, isMember, type Pending, type Replica } from './state.js';
 
-/** A replica that was silent for this long is sorted last, and not waited for alone (rules H). */
+/** A replica that was silent for this long is sorted last, and not waited for alone (rule H, Routing). */
 const SILENT_AFTER_MS = 2000;
 
 export const isSilent = (replica: Replica, nowMs: number): boolean =>

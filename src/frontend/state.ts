@@ -83,7 +83,7 @@ export interface Replica {
   roundTripMs: number | null;
   /** The round trip by which the replica is ranked. It ignores small changes. */
   rankedMs: number;
-  /** How long updates have waited for the replica beyond the round trip, and when. 0 unless it lags (rules H). */
+  /** How long updates have waited for the replica beyond the round trip, and when. 0 unless it lags (rule H, Lag). */
   lagMs: number;
   laggedAtMs: number;
   /** Until when slices count as in transit to the replica, and when waiting clients last got a notice (rule A36). */
@@ -297,7 +297,7 @@ export interface ClientUpdateEvent {
   readonly ordering: 'causal' | 'forced';
   /** The operation has a precondition (rule A9). */
   readonly hasPrecondition: boolean;
-  /** Some member may be unable to execute the update, or to receive it in a burst (rules I). */
+  /** Some member may be unable to execute the update, or to receive it in a burst. */
   readonly isDoubted?: boolean;
   readonly checkConsistency?: 'auto' | 'causal' | undefined;
 }
@@ -380,7 +380,7 @@ export interface FrontendState {
 /** A scheduled check runs at most this late. */
 const LOOK_LATE_MS = 50;
 
-/** The least delay before a request is sent to another replica (rules H). */
+/** The least delay before a request is sent to another replica (rule H, Routing). */
 export const HEDGE_MIN_MS = 150;
 
 /** The greatest such delay, however slow recent answers were. */
@@ -419,7 +419,7 @@ export function isMember(
   return member !== undefined && (member.id === null || member.id === memberId);
 }
 
-/** Whether an answer carries the current epoch and comes from a current member (rules C). */
+/** Whether an answer carries the current epoch and comes from a current member. Quorums of different epochs need not overlap (rule C3). */
 export const isOfEpoch = (
   state: FrontendState,
   replica: Replica,

@@ -74,7 +74,7 @@ import {
 } from './turn.js';
 import { whyNoTwoZones } from './zones.js';
 
-/** A tick later than this was held up by a pause of this process (rules H). */
+/** A tick later than this was held up by a pause of this process. */
 const PAUSE_MS = 300;
 
 export function step(state: FrontendState, event: FrontendEvent): FrontendEffect[] {
@@ -350,7 +350,7 @@ function onClientDown(turn: Turn, client: LinkId): void {
 }
 
 /**
- * Discounts a pause of this process, which a late tick reveals (rules H). The replicas' messages are still unread,
+ * Discounts a pause of this process, which a late tick reveals. The replicas' messages are still unread,
  * so the pause must not count as their silence.
  */
 function excuseReplicas({ state, nowMs }: Turn, lateMs: number): void {

@@ -157,7 +157,7 @@ export function noteDeclined(
 export function refuseIfAllDid(turn: Turn, pending: PendingUpdate | PendingForced): void {
   if (pending.unknown || pending.outstanding.size > 0) return;
   const refusals = [...pending.declined.values()];
-  // An older replica may call an update invalid that only waits for an upgrade (rules I).
+  // An older replica may call an update invalid that only waits for an upgrade.
   const first =
     refusals.find(({ code }) => code === 'VERSION') ??
     refusals.find(({ code }) => !ERROR_CODES[code].retriable);
@@ -231,7 +231,7 @@ export const lastLatencyMs = ({ latenciesMs, latencyIndex }: FrontendState): num
   latenciesMs.at(latencyIndex - 1) ?? 0;
 
 /**
- * Returns the hedge delay, max(150 ms, 3 x p99) of recent latencies (rules H). The cap of one second keeps one
+ * Returns the hedge delay, max(150 ms, 3 x p99) of recent latencies (rule H, Routing). The cap of one second keeps one
  * stalled replica from slowing the reaction to the next stall.
  */
 export function hedgeAfterMs({ latenciesMs }: FrontendState): number {

@@ -1,5 +1,5 @@
 /**
- * The forced log: totally ordered operations, and the view state that protects them (rules B). The log changes only
+ * The forced log: totally ordered operations, and the view state that protects them (rule B1). The log changes only
  * by transitions, which reach the disk atomically. A replica keeps one log for its memory and one for its disk, and
  * applies the same transitions to both.
  *
@@ -19,7 +19,7 @@ import { type MembershipChange, replicasIn } from './membership.js';
 import { bytesOfUpdate, type UpdateBody } from './record.js';
 import { weightOf, weightOfPast } from './update-log.js';
 
-/** The entry of timestamps that counts forced operations: `!g`, g the recovery generation (rules F). */
+/** The entry of timestamps that counts forced operations: `!g`, g the recovery generation (rule F3). */
 export const FORCED_ORIGIN = '!0' as Origin;
 
 /** The last forced operation that a timestamp counts, of whatever generation; 0 = none. */
@@ -57,7 +57,7 @@ export type ForcedEntry =
   /** A change of the members; it depends on nothing. */
   | (EntryPlace & { readonly kind: 'change'; readonly change: MembershipChange });
 
-/** Another member's known starts and promises. They expose a disk that was restored from an older copy (rules E). */
+/** Another member's known starts and promises. They expose a disk that was restored from an older copy (rule E). */
 export interface MemberNote {
   readonly member: MemberId;
   readonly boot: { readonly number: number; readonly nonce: string };
@@ -78,7 +78,7 @@ export interface ForcedTransition {
   /** The member remembers all its promises and acknowledgements, so it may vote. */
   readonly mayVote?: boolean;
   readonly note?: MemberNote;
-  /** The recovery plan for which the member is paused (rules F), or empty. */
+  /** The recovery plan for which the member is paused (rule F1), or empty. */
   readonly halted?: string;
   /** The replica creates no record with a stamp older than this, ms (rule A32). */
   readonly floorMs?: number;

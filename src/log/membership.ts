@@ -1,5 +1,5 @@
 /**
- * The members of the cluster and the closed origins (rules C and D). The value depends only on the forced log, so
+ * The members of the cluster and the closed origins (rules C2, D4). The value depends only on the forced log, so
  * all replicas agree on it after the same entry. Snapshots include it.
  *
  * Invariants:
@@ -30,11 +30,11 @@ export interface Configuration {
   readonly leaving: readonly MemberId[];
   /** Origins of earlier starts of members that stay. */
   readonly closing: readonly Origin[];
-  /** The cluster version in force (rules I). */
+  /** The cluster version in force. */
   readonly version: number;
   /** Omitted if there are none. */
   readonly absent?: readonly Absence[];
-  /** The replicas that only dial out, and count in no quorum (rules K). Omitted if the cluster never had one. */
+  /** The replicas that only dial out, and count in no quorum (rule K1). Omitted if the cluster never had one. */
   readonly branches?: readonly MemberId[];
 }
 
@@ -58,7 +58,7 @@ export interface Credential {
 /** A change of the members, as an entry of the forced log. */
 export type MembershipChange =
   | { readonly kind: 'configure'; readonly configuration: Configuration }
-  /** Activates the newest configuration. `cut` covers all that was acknowledged before (rules C). */
+  /** Activates the newest configuration. `cut` covers all that was acknowledged before (rule C4). */
   | {
       readonly kind: 'activate';
       readonly epoch: number;
@@ -76,7 +76,7 @@ export type MembershipChange =
    */
   | { readonly kind: 'drop'; readonly origins: readonly Origin[]; readonly seq?: number }
   /**
-   * Starts the next generation with one survivor, after an operator has declared a majority lost (rules F).
+   * Starts the next generation with one survivor, after an operator has declared a majority lost (rule F3).
    * Timestamps count later entries under a new origin.
    */
   | {
@@ -97,7 +97,7 @@ export interface Final {
 /** A closed origin that timestamps still name. */
 export interface Settlement {
   readonly final: number;
-  /** A request that names more than `final` records waits for this instead (rules D). */
+  /** A request that names more than `final` records waits for this instead (rule D5). */
   readonly cut: VectorTimestamp;
 }
 
@@ -145,7 +145,7 @@ export class Membership {
   readonly #revoked: Credential[];
   #plan: string;
   #seals: Seals;
-  /** A logged configuration that is not known to be committed. It already counts for quorums (rules C). */
+  /** A logged configuration that is not known to be committed. It already counts for quorums (rule C2). */
   readonly proposed: Configuration | null;
 
   constructor(kept: KeptMembership, proposed: Configuration | null = null) {
@@ -247,7 +247,7 @@ export class Membership {
     );
   }
 
-  /** Recovery generation: 0 until a majority was lost for good (rules F). */
+  /** Recovery generation: 0 until a majority was lost for good. */
   get generation(): number {
     return this.#generations.length - 1;
   }
@@ -423,7 +423,7 @@ export class Membership {
   }
 
   /**
-   * Adjusts a received timestamp for closed origins (rules D). Caps each closed origin at its final count, and
+   * Adjusts a received timestamp for closed origins (rule D5). Caps each closed origin at its final count, and
    * removes dropped origins, which every member holds. If the timestamp names void records, the cut replaces them.
    */
   normalise(timestamp: VectorTimestamp): Normalised {
@@ -503,7 +503,7 @@ export const founded = (members: readonly Member[], version: number): KeptMember
   plan: '',
 });
 
-/** `!g`: counts the forced operations of recovery generation g (rules F). */
+/** `!g`: counts the forced operations of recovery generation g (rule F3). */
 const orderOf = (generation: number): Origin => `!${generation}` as Origin;
 
 /** Returns the branches in the form of members. They have no address, because no process dials a branch. */
@@ -516,7 +516,7 @@ export const replicasIn = (configuration: Configuration): readonly Member[] =>
     ? configuration.members
     : [...configuration.members, ...branchesIn(configuration)];
 
-/** w: copies that make an update durable (docs/internals/rules.md). */
+/** w: the number of copies that make an update durable. */
 export const copiesIn = ({ members }: Configuration): number => Math.min(2, members.length);
 
 /** R = N - w + 1: members whose logs together hold every update acknowledged with w copies. */

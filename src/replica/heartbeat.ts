@@ -1,5 +1,5 @@
 /**
- * Sends heartbeats on every connection, with this replica's status and timestamp (rules H). Each receiver gets one
+ * Sends heartbeats on every connection, with this replica's status and timestamp (rule H, Heartbeats). Each receiver gets one
  * a second, and further ones only with news, because each heartbeat wakes its receiver.
  */
 

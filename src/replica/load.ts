@@ -1,4 +1,4 @@
-/** Measures a replica's load, and decides which client requests to decline (rules H). */
+/** Measures a replica's load, and decides which client requests to decline (rule H, Statuses). */
 
 import type { ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';

@@ -62,7 +62,7 @@ export function snapshotForJoiner(state: ReplicaState): SnapshotState {
   };
 }
 
-/** Omits absences (rule D10), seals (D11), branches (K) and bodies. A restore discards them, and earlier builds may not decode them. */
+/** Omits absences (rule D10), seals (D11), branches (K1) and bodies. A restore discards them, and earlier builds may not decode them. */
 export function snapshotForBackup(state: ReplicaState): SnapshotState {
   const { membership, forced, log, ...rest } = snapshotForJoiner(state);
   return {

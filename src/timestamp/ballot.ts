@@ -1,5 +1,5 @@
 /**
- * Ballots name the views of the forced log (rules B; *Viewstamped Replication Revisited*, Liskov and Cowling 2012,
+ * Ballots name the views of the forced log (rule B1; *Viewstamped Replication Revisited*, Liskov and Cowling 2012,
  * section 4). A ballot includes its primary, so two members never create the same ballot. Replicas with different
  * configurations therefore cannot disagree on the primary of a view.
  */

@@ -22,7 +22,7 @@ export function learn(state: Past, timestamp: VectorTimestamp, other?: VectorTim
 
 /**
  * Removes dropped origins from the dependencies. An origin leaves the timestamps once every replica holds all its
- * valid records (rules D). An answer covers one form of its request's dependencies, so an origin that both forms
+ * valid records (rule D9). An answer covers one form of its request's dependencies, so an origin that both forms
  * name and the answer omits was dropped. An origin in only one form stays, because the answer may cover the other
  * form.
  */

@@ -242,7 +242,7 @@ export const MOST_PROCESSES = LIMITS.timestampEntries;
 export const final = fields<Final>({ origin, final: natural });
 export const finals = list(final, MOST_PROCESSES);
 
-/** One start of a process on a data directory. The nonce distinguishes copies of the directory (rules E). */
+/** One start of a process on a data directory. The nonce distinguishes copies of the directory. */
 export const boot = fields({ number: natural, nonce: shortText });
 
 export const memberNote = fields<MemberNote>({ member: memberId, boot, promises: natural });
@@ -314,7 +314,7 @@ const CHANGES: Readonly<Record<ChangeKind, Field<object>>> = {
 
 const changeKind = oneOf(Object.keys(CHANGES) as ChangeKind[]);
 
-/** `[kind, content]`. An unknown kind is rejected, never skipped (rules I). */
+/** `[kind, content]`. An unknown kind is rejected, because a replica that skipped it would diverge. */
 const membershipChange: Field<MembershipChange> = {
   encode: (value, to) => [value.kind, CHANGES[value.kind].encode(value, to)],
   read: (from) => {

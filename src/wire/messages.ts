@@ -387,7 +387,7 @@ export const MESSAGES = {
     timestamp,
     latest: stamp,
     /**
-     * The newest configuration that the replica durably knows to be committed (rules C). It is 0 if the
+     * The newest configuration that the replica durably knows to be committed (rule C3). It is 0 if the
      * replica is not a member or its claim is not granted; the replica then does not count as a copy.
      */
     epoch: whole(),
@@ -518,7 +518,7 @@ export const MESSAGES = {
   /** The greatest stamp that the replica has applied. Sent with each heartbeat (rule A8). */
   applied: message(39, 'replica > frontend', { latest: stamp }),
 
-  /** Replaces `known` of the sender's hello, after an upgrade that the receiver may not have seen (rules I). */
+  /** Replaces `known` of the sender's hello, after an upgrade that the receiver may not have seen. */
   signatures: message(
     200,
     ['replica > frontend', 'replica > replica'],
@@ -526,7 +526,7 @@ export const MESSAGES = {
     { since: 10 },
   ),
 
-  /** Sent periodically on every connection of a replica (rules H). */
+  /** Sent periodically on every connection of a replica (rule H, Heartbeats). */
   heartbeat: message(40, ['replica > frontend', 'replica > replica'], {
     status: fields({
       value: oneOf(STATUS_VALUES),
@@ -538,11 +538,11 @@ export const MESSAGES = {
     standing,
     /** As in `acknowledged`. */
     epoch: whole(),
-    /** The sender's wall clock, by which peers detect wrong clocks (rules H). */
+    /** The sender's wall clock, by which peers detect wrong clocks (rule A31). */
     wallMs: whole(),
     /** The sender creates no record with an older stamp (rule A32). 0 until it has a low watermark. */
     floorMs: whole(),
-    /** Counts all changes to the sender's promises and forced log. Reveals a rolled-back disk (rules E). */
+    /** Counts all changes to the sender's promises and forced log. Reveals a rolled-back disk (rule E). */
     promises: whole(),
     /** Asks peers to accept no new updates (rule A13). */
     isLogOverflowing: since(4, flag, false),

@@ -1,6 +1,6 @@
 import { compareNames } from '../ids.js';
 
-/** The command that resumes a cluster whose majority is gone for good (rules F). */
+/** The command that resumes a cluster whose majority is gone for good (rule F). */
 export function recoveryCommand(survivors: readonly string[], lost: readonly string[]): string {
   const [kept, gone] = [survivors, lost].map((names) => names.toSorted(compareNames).join(','));
   return `hearsay recover --force --survivors ${kept} --lost ${gone}`;

@@ -1,6 +1,6 @@
 /**
  * The updates or the queries of one session that wait for their turn. Under overload, requests wait and fail here,
- * where they cost the cluster nothing (rules H):
+ * where they cost the cluster nothing (rule H, Push-back):
  * 1. OVERLOADED or an overdue answer halves the number of calls that may be under way. Answers widen this window.
  * 2. A call is not sent if its answer would come too late.
  * 3. After such a call, the backlog refuses new calls at once if they would also wait too long.

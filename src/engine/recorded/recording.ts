@@ -1,4 +1,4 @@
-/** Records an update's writes once, and replays them without service code (rules N). */
+/** Records an update's writes once, and replays them without service code (rule N1). */
 
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';

@@ -349,7 +349,7 @@ function hedge(turn: Turn, pending: PendingQuery): void {
   else takeOver(turn, pending, standby);
 }
 
-/** Returns a replica's VERSION message once no replica is left that may have the query (rules I), else null. */
+/** Returns a replica's VERSION message once no replica is left that may have the query, else null. */
 function versionRefusal({ state, nowMs }: Turn, pending: PendingQuery): string | null {
   if (pending.declined.size === 0 || pending.answers.size > 0) return null;
   const refusal = [...pending.declined.values()].find(({ code }) => code === 'VERSION');

@@ -61,7 +61,7 @@ export function freshAnswers(turn: Turn, pending: PendingQuery, target: Target):
   return fresh;
 }
 
-/** Lowers the cut by an answer that covers it. An origin with a lower count in the answer is closed (rules D). */
+/** Lowers the cut by an answer that covers it. An origin with a lower count in the answer is closed (rule D5). */
 function learnClosed({ state: { known } }: Turn, { valueTimestamp }: Answer): void {
   if (known !== null && known.cut !== null) known.cut = closedSince(known.cut, valueTimestamp);
 }

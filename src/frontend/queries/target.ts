@@ -35,7 +35,7 @@ export function mergeOf(reports: readonly Report[]): Target {
 
 /**
  * Lowers a timestamp by an answer that covers it. An origin with a lower count in the answer was closed since, and
- * counts no further (rules D).
+ * counts no further (rule D5).
  */
 export function closedSince(asked: VectorTimestamp, answered: VectorTimestamp): VectorTimestamp {
   if (asked.leq(answered)) return asked;

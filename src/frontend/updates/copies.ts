@@ -91,7 +91,7 @@ export function uncounted(
 
 /**
  * Counts the uncounted members that are worth waiting for. A replica that restarted at a cut-off site has label 0
- * until a majority grants its start (rules E), and must not delay every update meanwhile.
+ * until a majority grants its start (rule C3), and must not delay every update meanwhile.
  */
 export function soonCounted(turn: Turn, pending: PendingUpdate): number {
   if (turn.nowMs >= pending.recountUntilMs) return 0;

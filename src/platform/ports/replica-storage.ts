@@ -17,7 +17,7 @@ export interface Identity {
   readonly initialHash: string;
   /** The cluster that it belongs to; null for a founder in `--members`, whose list gives the id. */
   readonly clusterId: string | null;
-  /** Recovery generation of that cluster (rules F). */
+  /** How often that cluster has recovered from a lost majority. */
   readonly generation: number;
 }
 

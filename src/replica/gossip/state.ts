@@ -216,7 +216,7 @@ export interface ReportedFloor {
 export interface Label {
   /** The epoch of the newest configuration that is durably known to be committed. */
   readonly epoch: number;
-  /** A majority has granted this start (rules E). */
+  /** A majority has granted this start, so no other process of this identity counts. */
   readonly isStartGranted: boolean;
 }
 

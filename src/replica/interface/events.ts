@@ -107,7 +107,7 @@ export type Counterpart =
       readonly replicaTimestamp: VectorTimestamp;
     };
 
-/** Why an update must not enter a log: the quota (rule A18), or a member's version (rules I). */
+/** Why an update must not enter a log: the quota (rule A18), or a member's version. */
 export interface Objection {
   readonly code: ErrorCode;
   readonly message: string;

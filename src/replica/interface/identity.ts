@@ -32,7 +32,7 @@ export interface ReplicaTuning {
   readonly quotaBytes: number;
   /**
    * Set if a launcher or `--members` ties each name to one location. If a new replica then replaces the other of two
-   * members, no process can have the old disk. This replica may therefore continue alone (rules F).
+   * members, no process can have the old disk. This replica may therefore continue alone (rule F).
    */
   readonly recoversPair: boolean;
   /** How long the primary waits before it ends the forming of its cluster, ms. Null: as rule C7 says. */
@@ -50,15 +50,15 @@ export interface ReplicaIdentity {
   readonly origin: Origin;
   /** The address that other processes dial. */
   readonly address: string;
-  /** This start of its process (rules E). */
+  /** This start of its process, by which peers detect a copy of its disk. */
   readonly boot: Boot;
-  /** Cluster versions that it can run (rules I). */
+  /** Cluster versions that it can run. */
   readonly versions: readonly [number, number];
   /** How a replica that is not a member wants to join, or null. */
   readonly joins: 'add' | 'replace' | null;
   /** The names in `--members`, including this replica; else null. */
   readonly members: readonly Name[] | null;
-  /** Set if this replica is a branch, or joins as one (rules K). */
+  /** Set if this replica is a branch, or joins as one (rule K1). */
   readonly branch?: BranchKind | undefined;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Activates configurations and settles origins (rules C and D). The reports of R members of the previous
+ * Activates configurations and settles origins (rules C4, D4). The reports of R members of the previous
  * configuration cover all that was acknowledged under it. Their merge is the cut. A leaving origin's count in the
  * cut is its final count.
  */

@@ -153,7 +153,7 @@ export function onRetired(
     return;
   }
   const message = `${self.name} was retired in epoch ${epoch} while it was away; it rejoins as a new member, and resubmits the updates that only it holds`;
-  // After a recovery, the end of this identity also has to save its lost forced updates (rules F).
+  // After a recovery, the end of this identity also has to save its lost forced updates.
   const isOutdated = finals.some(({ origin }) => origin === membership.order);
   const mayServe = (isAwaited === true && isListed(state)) || isBranch(state);
   if (mayServe && ending.mayStandIn && !isOutdated) standIn(turn, 'retired', finals, message);

@@ -1,5 +1,5 @@
 /**
- * Fences off old copies of a data directory (rules E). A start counts once a majority of the members has stored it.
+ * Fences off old copies of a data directory (rule E). A start counts once a majority of the members has stored it.
  * A member refuses a start if it knows more of that identity than the starting disk does. Such a disk is an older
  * copy, and has forgotten promises.
  */

@@ -1,4 +1,4 @@
-/** Applies the forced log's membership changes to work in progress and to the set of peers (rules C and D). */
+/** Applies the forced log's membership changes to work in progress and to the set of peers (rules C2, D2). */
 
 import { trace } from '../../base/followed-requests.js';
 import { compareNames, type Name } from '../../base/ids.js';

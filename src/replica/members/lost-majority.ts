@@ -1,4 +1,4 @@
-/** Detects that a majority is gone for good, which only an operator can repair (rules F). */
+/** Detects that a majority is gone for good, which only an operator can repair (rule F). */
 
 import { compareNames } from '../../base/ids.js';
 import { recoveryCommand } from '../../base/text/recovery-command.js';

@@ -97,7 +97,7 @@ export function retirementOf(
 ): Retired | null {
   const { membership } = state;
   const { memberId: id, cluster, joins } = hello;
-  // Replicas of an earlier generation must join again (rules F).
+  // Replicas of an earlier generation must join again, because a recovery keeps only one member (rule F4).
   const isOutdated = cluster.generation < membership.generation;
   const isNamed = replicasIn(membership.configuration).some((member) => member.id === id);
   if (!membership.isRetired(id) && (!isOutdated || isNamed)) return null;

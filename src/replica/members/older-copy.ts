@@ -1,5 +1,5 @@
 /**
- * Detects an older copy of a member or a branch, from what the other side has seen (rule L5). Fences (rules E) miss an
+ * Detects an older copy of a member or a branch, from what the other side has seen (rule L5). Fences (rule E) miss an
  * office that has one member or is put back as a whole. They also miss a copy that resumes with its memory.
  */
 
@@ -63,7 +63,7 @@ export function ownOlderCopy(
   if (hello.branch !== undefined || membership.isForming) return null;
   if (hello.cluster.generation !== membership.generation) return null;
   const counts = (hello.lastRecords ?? []).map(({ origin, seq }) => [origin, seq] as const);
-  // A member's missing records are a matter of the fences, or of a repair (rules E, B12).
+  // If a member lacks records, its peers fence it off, or it repairs its log (rule B12).
   const missing = self.branch === undefined ? null : unknownRecord(own.state, counts);
   const replaced = replacedRecord(own, hello);
   const proof = missing ?? describeReplaced(replaced);

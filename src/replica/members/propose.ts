@@ -1,5 +1,5 @@
 /**
- * Chooses the primary's next membership change, once the previous change is in force (rules C). Absences come
+ * Chooses the primary's next membership change, once the previous change is in force (rule C2). Absences come
  * first, then operators' requests, joining replicas, and changes that bound the log.
  */
 
@@ -348,7 +348,7 @@ function addressOf({ self, peers }: MembersState, { name, id }: Member): string 
   return peer !== undefined && peer.link !== null && peer.memberId === id ? peer.address : '';
 }
 
-/** The cluster version rises once all members and branches can run the next one (rules I, K8). */
+/** The cluster version rises once all members and branches can run the next one (rule K8). */
 function upgraded(state: MembersState): Configuration | null {
   // A branch that has yet to refill this cluster may run an earlier release.
   if (isRefilling(state.membership)) return null;

@@ -1,5 +1,5 @@
 /**
- * Recovers from the permanent loss of a majority (rules F). An operator names the survivors and the lost members.
+ * Recovers from the permanent loss of a majority (rule F). An operator names the survivors and the lost members.
  * All survivors pause, and one gathers their data and continues alone as the next generation. The other survivors
  * rejoin and resubmit what only they hold (D7), so no survivor's data is lost.
  *

@@ -47,7 +47,7 @@ interface Look {
   readonly commit: number;
 }
 
-/** A recovery that this replica carries out (rules F). */
+/** A recovery from a lost majority that this replica carries out. */
 export interface Recovery {
   readonly plan: string;
   readonly link: LinkId;

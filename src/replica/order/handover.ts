@@ -1,5 +1,5 @@
 /**
- * Transfers leadership from an unfit primary (rules H; Ongaro 2014, section 3.10). The primary stops ordering until
+ * Transfers leadership from an unfit primary (rule H, Handing over; Ongaro 2014, section 3.10). The primary stops ordering until
  * a member has its whole log. It asks that member to stand for election, and steps down by voting for it. Members
  * vote although they hear a primary. All other conditions for a vote still apply, so safety is unaffected. If the
  * handover times out, the primary resumes.

@@ -1,5 +1,5 @@
 /**
- * Computes quorums from this replica's own log (rules C). A quorum needs a majority of the newest configuration.
+ * Computes quorums from this replica's own log (rule C2). A quorum needs a majority of the newest configuration.
  * Until that configuration is known to be committed, it also needs a majority of the previous one. The quorums of
  * successive configurations therefore intersect (one-entry joint consensus).
  */
@@ -34,7 +34,7 @@ export function heldByQuorum(state: OrderState, heldBy: ReadonlyMap<Name, number
 }
 
 /**
- * A replica may vote if it remembers all its promises (rule B12) and its start is claimed (E). Only the candidate
+ * A replica may vote if it remembers all its promises (rule B12) and a majority has granted its start. Only the candidate
  * must be a member by its own log. It counts the members named in that log, which is as far as any voter's. A new
  * member can therefore vote before it receives the change that added it.
  */

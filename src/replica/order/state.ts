@@ -1,5 +1,5 @@
 /**
- * The state of the order layer (rules B), which extends the gossip layer's state. It holds the forced log in memory
+ * The state of the order layer (rule B1), which extends the gossip layer's state. It holds the forced log in memory
  * and on disk, this member's role, and the requests that wait to be ordered.
  */
 

@@ -32,7 +32,7 @@ export function writeLog(turn: OrderTurn, transition: ForcedTransition): void {
   if (log.commit > commit) onCommit(turn, commit);
 }
 
-/** Finds a logged configuration that is not known to be committed. It already counts for quorums (rules C). */
+/** Finds a logged configuration that is not known to be committed. It already counts for quorums (rule C2). */
 export function findProposed(state: OrderState): void {
   const { log } = state.forced;
   let proposed: Configuration | null = null;

@@ -102,7 +102,7 @@ export const FRONTEND_METRICS: readonly Metric<FrontendReading>[] = [
 
 export interface FrontendFigures {
   readonly pendingRequests: number;
-  /** For a later stamp (rule A8). */
+  /** Updates that the client had to send again with a later stamp (rule A8). */
   readonly updatesSentBack: number;
   readonly connections: number;
   readonly reachableReplicas: number;

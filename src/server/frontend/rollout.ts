@@ -1,4 +1,4 @@
-/** What a front end does while its replicas run another version of the service (rules I). */
+/** What a front end does while its replicas run another version of the service (rule I). */
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';

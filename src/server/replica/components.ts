@@ -100,7 +100,7 @@ export interface IdentityEnd {
   readonly rebuildsFrom: Name | null;
   /** The first metadata of the next identity. They are read from the ended identity's journal, which closes after that. */
   readonly inheritance: AsyncIterable<MetadataEntry>;
-  /** Forced updates that were committed here, and that a later generation does not have (rules F). */
+  /** Forced updates that were committed here, and that a later generation does not have. */
   readonly lost: readonly UpdateBody[];
   /** The other replicas that the identity knew. */
   readonly others: readonly MemberAddress[];
@@ -108,10 +108,10 @@ export interface IdentityEnd {
 
 /** The settings that stay the same for all identities of a replica's process. */
 export interface ReplicaSettings extends Partial<ReplicaFlags> {
-  /** The replica only dials out, and has no vote (rules K). @default false */
+  /** The replica only dials out, and has no vote (rule K1). @default false */
   readonly branch?: boolean;
   readonly name: Name;
-  /** The lowest and highest supported cluster version (rules I). */
+  /** The lowest and highest supported cluster version. */
   readonly versions: readonly [number, number];
   readonly listen: string;
   readonly advertise: string | null;
@@ -126,7 +126,7 @@ export interface ReplicaSettings extends Partial<ReplicaFlags> {
 export interface ReplicaInit extends ReplicaSettings {
   readonly memberId: MemberId;
   readonly origin: Origin;
-  /** This start of its process (rules E). */
+  /** This start of its process, by which peers detect a copy of its disk. */
   readonly boot: Boot;
   readonly cluster: ReplicaCluster;
   readonly initialHash: string;

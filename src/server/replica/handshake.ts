@@ -133,7 +133,7 @@ export function refusalOf(
   const areForming = areBothForming(own.state, hello.cluster);
   const stranger = areForming ? refusalOfName(own, hello) : refusalOfRival(own.state, hello);
   if (stranger !== null) return stranger;
-  // The core must see another incarnation of a connected peer, in order to fence one of the two (rules E).
+  // The core must see another incarnation of a connected peer, in order to fence one of the two.
   const known = own.state.peers.get(hello.name);
   const isOtherStart =
     !areForming && known?.memberId === hello.memberId && known.boot?.nonce !== hello.boot.nonce;

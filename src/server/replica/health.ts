@@ -1,4 +1,4 @@
-/** Tracks the health of a replica: its load, which decides its status, and its clock (rules H). */
+/** Tracks the health of a replica: its load, which decides its status, and its clock (rule H, Statuses and Clocks). */
 
 import { doubtedClockNote } from '../../base/text/doubted-clock.js';
 import type { Random } from '../../base/random.js';

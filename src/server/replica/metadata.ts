@@ -14,7 +14,7 @@ const count = z.tuple([origin, z.number()]).readonly();
 const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
 
 const SCHEMAS = {
-  /** The number of starts (rules E). */
+  /** The number of starts, which exposes an older copy of the disk. */
   boot: z.int(),
   /** A member's latest starts (rule L5). */
   starts: listOf(z.object({ number: z.number(), nonce: z.string() })),

@@ -1,5 +1,5 @@
 /**
- * What a replica knows of the services that the other processes run (rules I). The journal stores what the members
+ * What a replica knows of the services that the other processes run (rule I). The journal stores what the members
  * ran when they were last heard of, because an older member may be down when this replica restarts.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Tracks the members with which a replica cannot exchange records, because one side rejects the other's. Such a
- * replica reconnects again and again, and would otherwise look healthy (rules I).
+ * replica reconnects again and again, and would otherwise look healthy (rule I).
  */
 
 import type { Name } from '../../base/ids.js';

@@ -1,5 +1,5 @@
 /**
- * Decides what a replica declines while processes run different services (rules I). No update enters a log before
+ * Decides what a replica declines while processes run different services (rule I). No update enters a log before
  * every member can execute it, and the replica runs no request that it would misread.
  */
 

@@ -1,4 +1,4 @@
-/** Passes upgrades on to front ends and branches, which do not meet every replica themselves (rules I). */
+/** Passes upgrades on to front ends and branches, which do not meet every replica themselves (rule I). */
 
 import type { LinkId } from '../../platform/runtime/links.js';
 import { isBranchPeer } from '../../replica/questions.js';

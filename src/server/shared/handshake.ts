@@ -1,4 +1,4 @@
-/** Checks that both ends of a connection agree on protocol, service and cluster (rules I). */
+/** Checks that both ends of a connection agree on protocol, service and cluster (rule I). */
 
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';

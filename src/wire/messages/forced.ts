@@ -1,5 +1,5 @@
 /**
- * The messages of the forced log (rules B; *Viewstamped Replication Revisited*, Liskov and Cowling 2012,
+ * The messages of the forced log (rules B1 to B12; *Viewstamped Replication Revisited*, Liskov and Cowling 2012,
  * sections 4 and 5). A primary orders operations, and a majority of members makes them durable.
  */
 

@@ -45,7 +45,7 @@ const zone = z.string().refine(isZone, 'not a zone');
 /** Replicas and front ends reject a peer from another cluster. */
 const cluster = z.object({
   clusterId: text,
-  /** The recovery generation (rules F): 0 until an operator runs `recover --force`. */
+  /** The recovery generation: 0 until an operator runs `recover --force`. */
   generation: whole,
   /** The newest configuration that the sender knows durably, or 0 (rule C3). */
   epoch: whole,
@@ -54,7 +54,7 @@ const cluster = z.object({
   schemaHash: text,
 });
 
-/** The operations of a service and their arguments, as deflated JSON (rules I). */
+/** The operations of a service and their arguments, as deflated JSON. */
 const signature = z.custom<Uint8Array>(
   (raw) => isBytes(raw) && raw.length <= LIMITS.signatureBytes,
   'not a signature',
@@ -174,12 +174,12 @@ const replica = z.object({
     .array(z.object({ name, address: text }))
     .max(64)
     .readonly(),
-  /** The recovery that began this generation. Empty in generation 0 (rules F). */
+  /** The recovery that began this generation. Empty in generation 0. */
   plan: text,
-  /** This start of the process, and the count of promises on its disk (rules E). */
+  /** This start of the process, and the count of promises on its disk. */
   boot,
   promises: whole,
-  /** The cluster versions that the sender can run (rules I). */
+  /** The cluster versions that the sender can run. */
   versions,
   /** The sender asks to become a member, in addition or in place of a dead member of its name. */
   joins: z.enum(['add', 'replace']).nullable(),

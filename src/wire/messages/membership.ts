@@ -1,4 +1,4 @@
-/** The messages about membership (rules C to F): configurations, claims, retirement, snapshots and recovery. */
+/** The messages about membership: configurations, claims, retirement, snapshots and recovery. */
 
 import { LIMITS } from '../../base/limits.js';
 import { type MessagesOf, message, RELAYED_REPLY, RELAYED_REQUEST } from '../declaration.js';
@@ -59,7 +59,7 @@ export const MEMBERSHIP_MESSAGES = {
   /** A member's log after it froze the origins that this epoch closes (rule C4). */
   frozen: message(60, 'replica > replica', { epoch: whole(1), replicaTimestamp: timestamp }),
 
-  /** The sender has durably recorded the receiver's claim to its identity (rules E). */
+  /** The sender has durably recorded the receiver's claim to its identity (rule E). */
   'claim-granted': message(61, 'replica > replica', { boot }),
 
   'claim-refused': message(62, 'replica > replica', {
@@ -79,7 +79,7 @@ export const MEMBERSHIP_MESSAGES = {
     isAwaited: since(7, optional(flag)),
   }),
 
-  /** The primary asks an up-to-date backup to stand for election (rules H). */
+  /** The primary asks an up-to-date backup to stand for election (rule H, Handing over). */
   handover: message(64, 'replica > replica', { view: ballot }),
 
   // ---- Snapshots. The receiver asks for each part, so the sender never runs ahead. ----
@@ -142,7 +142,7 @@ export const MEMBERSHIP_MESSAGES = {
     { since: 7 },
   ),
 
-  /** Declares a majority lost for good (rules F). Every member is in one of the two lists. */
+  /** Declares a majority lost for good (rule F). Every member is in one of the two lists. */
   recover: message(27, RELAYED_REQUEST, {
     requestId,
     plan: text(),

@@ -1,4 +1,4 @@
-/** The state that branches add to the gossip layer (rules K). */
+/** The state that branches add to the gossip layer. */
 
 import type { MemberId } from '../../../base/ids.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';

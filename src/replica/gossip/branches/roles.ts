@@ -1,4 +1,4 @@
-/** Derives each link's policy from the roles of its two ends, so that other code need not ask for those roles (rules K). */
+/** Derives each link's policy from the roles of its two ends, so that other code need not ask for those roles (rule K1). */
 
 import type { LinkId } from '../../interface/events.js';
 import { AMONG_MEMBERS, FROM_BRANCH, TO_BRANCH } from '../links/link-state.js';

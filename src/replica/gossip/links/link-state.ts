@@ -83,7 +83,7 @@ export class Transfers {
   }
 }
 
-/** What the heartbeats between a branch and a member have established, as either end sees it (rules K). */
+/** What the heartbeats between a branch and a member have established, as either end sees it (rule K2). */
 export class BranchLink {
   /** The branch has chosen this member as its relay. */
   isRelay = false;

@@ -136,7 +136,7 @@ export class Backlog {
     const isOnDisk = fetch.ranges.some((range) => beginsInBacklog(state, range));
     const lacksDamaged = (each: Segment): boolean =>
       each.isDamaged && !this.#isHeld(each, peer.timestamp);
-    // An answer without the lost records would make the peer give up its identity (rules E). A pull names all that
+    // An answer without the lost records would make the peer give up its identity. A pull names all that
     // the peer lacks, so it can continue up to the damage.
     if (!(isOnDisk && fetch.isPull === true) && this.segments.all.some(lacksDamaged)) return true;
     if (!isOnDisk) return false;

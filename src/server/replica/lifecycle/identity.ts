@@ -110,7 +110,7 @@ const START_NONCE = 6;
 
 /**
  * Counts this start durably, before the replica contacts any peer. The count exposes a data directory that was
- * restored from a copy or started twice (rules E).
+ * restored from a copy or started twice.
  */
 export async function nextBoot(journal: Journal, random: Random): Promise<Boot> {
   const number = ((await readMetadata(journal, 'boot')) ?? 0) + 1;

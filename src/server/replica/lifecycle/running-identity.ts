@@ -117,7 +117,7 @@ async function startDriver(
   }
 }
 
-/** Saves the forced updates that an ended identity has answered, and that a recovery has dropped (rules F). */
+/** Saves the forced updates that an ended identity has answered, and that a recovery has dropped. */
 export async function keepLostForced(
   { components: { storage, sink } }: LifecycleContext,
   { lost }: IdentityEnd,

@@ -1,6 +1,6 @@
 /**
  * The latest signature that a process knows of each replica. A replica's hello passes on what that replica knows, so
- * a new process also learns of members that are down (rules I).
+ * a new process also learns of members that are down (rule I).
  */
 
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';

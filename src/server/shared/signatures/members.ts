@@ -1,4 +1,4 @@
-/** Finds what keeps a body from all members while their builds differ. Front ends and replicas ask alike (rules I). */
+/** Finds what keeps a body from all members while their builds differ. Front ends and replicas ask alike (rule I). */
 
 import { compareNames, type Name } from '../../../base/ids.js';
 import type { Arguments } from '../../../wire/arguments.js';

@@ -1,6 +1,6 @@
 /**
  * The signature of a service: its version, its edition, its permissions, and the kind, arguments and time limit of each
- * operation. Hellos carry it, so that a process can tell which requests another process can run (rules I).
+ * operation. Hellos carry it, so that a process can tell which requests another process can run (rule I).
  */
 
 import { deflateSync, inflateSync } from 'fflate';

@@ -1,5 +1,5 @@
 /**
- * Forced recovery (rules F). The cluster cannot verify that the lost replicas are dead, so it trusts
+ * Forced recovery (rule F). The cluster cannot verify that the lost replicas are dead, so it trusts
  * the operator.
  */
 
