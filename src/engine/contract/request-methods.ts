@@ -17,7 +17,7 @@ import {
 } from './operations.js';
 import { expectAllowed } from './permissions.js';
 import { checkedAnswer, expectSynchronous } from './returned-values.js';
-import type { Service, ServiceScopes } from './define.js';
+import type { Service, ServiceScopes } from './service.js';
 import type { CheckedDefinition } from './checked-definition.js';
 
 export function argumentMethods(

@@ -14,7 +14,7 @@ import { failedMigration } from '../sql/migrations/migrations.js';
 import { quotedTextInSchema } from '../sql/mistakes.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { applyContextOf } from './apply-context.js';
-import type { Service } from './define.js';
+import type { Service } from './service.js';
 import type { CheckedDefinition } from './checked-definition.js';
 
 /**
