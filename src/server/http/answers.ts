@@ -34,7 +34,8 @@ export function errorAnswer(
 ): HttpAnswer {
   const later = mayRetryRequest(code) ? { 'Retry-After': '1' } : {};
   return jsonAnswer(
-    { error: { code, message, definite, issues } },
+    // Copies of the Python client accept no further field in `error`.
+    { error: { code, message, definite }, issues },
     { ...later, ...headers },
     status,
   );

@@ -99,17 +99,17 @@ const SCHEMAS = {
             type: 'boolean',
             description: 'This request has had no effect, and will have none.',
           },
-          issues: {
-            type: 'array',
-            description: 'The arguments that the schema of the operation has rejected.',
-            items: {
-              type: 'object',
-              required: ['path', 'message'],
-              properties: {
-                path: { type: 'array', items: { type: ['string', 'integer'] } },
-                message: { type: 'string' },
-              },
-            },
+        },
+      },
+      issues: {
+        type: 'array',
+        description: 'The arguments that the schema of the operation has rejected.',
+        items: {
+          type: 'object',
+          required: ['path', 'message'],
+          properties: {
+            path: { type: 'array', items: { type: ['string', 'integer'] } },
+            message: { type: 'string' },
           },
         },
       },

@@ -280,7 +280,10 @@ describe('the HTTP service of a front end', () => {
     const issues = [{ path: ['key'], message: 'is required' }];
     frontend.answers = () => ({ ...failure, code: 'INVALID', issues });
     const invalid = await ask(apiOf('kv'), '/v1/query/get', { body: {} });
-    expect(JSON.parse(invalid.body)).to.have.deep.nested.property('error.issues', issues);
+    expect(JSON.parse(invalid.body)).to.have.deep.property('issues', issues);
+    expect(JSON.parse(invalid.body))
+      .to.have.property('error')
+      .with.keys('code', 'message', 'definite');
     frontend.answers = () => ({ ...failure, code: 'UNAVAILABLE', definite: false });
     const away = await ask(apiOf('kv'), '/v1/query/get', { body: { key: 'k' } });
     expect([away.status, away.headers?.['Retry-After']]).to.deep.equal([503, '1']);
