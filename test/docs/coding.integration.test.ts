@@ -82,9 +82,9 @@ describe('the code blocks of the coding pages', () => {
 });
 
 describe('a page of the coding part or the reference', () => {
-  /** The pages that vite.integration.test.ts, sql.test.ts and operating.integration.test.ts follow. */
+  /** The pages that other tests of this folder follow. */
   const OTHERS =
-    /coding\/(react|vite)\.md|reference\/(sql|upgrades|built-in-services|cli|deployment|errors|formats|limits|metrics)\.md/;
+    /coding\/(files|react|vite)\.md|reference\/(sql|upgrades|built-in-services|cli|deployment|errors|formats|limits|metrics)\.md/;
 
   it('has code blocks only if a test follows it', () => {
     const unfollowed = ['docs/coding', 'docs/reference']

@@ -5,11 +5,13 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { zipSync } from 'fflate';
 import initSqlJs from 'sql.js';
+import { z } from 'zod';
 import { LonePostgres } from '../../bench/beside/lone-postgres.js';
 import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 import { lagNotes } from '../../src/client/status/lag-notes.js';
+import { ArgumentCheck } from '../../src/engine/contract/argument-check.js';
 import { statusTable } from '../../src/tools/lines/status-table.js';
 import { type Nginx, nginxPath, startNginx } from '../integration/support/nginx.js';
 import { PostcodeSite } from '../integration/support/postcode-site.js';
@@ -361,7 +363,7 @@ describe('the operating pages (left out without one of their programs)', () => {
         absentMs: 0,
         relay: 'office',
         serviceVersion: 2,
-        hearsayVersion: '0.5.0',
+        hearsayVersion: 'X.Y.Z',
         unreached: [],
         catchUp: null,
       };
@@ -376,6 +378,13 @@ describe('the operating pages (left out without one of their programs)', () => {
       }));
       const status = { view: null, members: [], frontends: [], branches };
       expect(statusTable('kv', status as never)).to.include(block('branches', 'need attention'));
+    });
+
+    it('show the issues of an invalid call', () => {
+      const args = z.object({ guests: z.array(z.object({ email: z.email() })) });
+      expect(() => new ArgumentCheck('invite', args).parse({ guests: [{ email: 'ann@' }] }))
+        .to.throw()
+        .with.deep.property('issues', JSON.parse(block('errors', '"path"')));
     });
 
     it('have no block that no test runs', () => {
