@@ -73,6 +73,8 @@ describe('operating a cluster with files', function () {
         `${pattern}`,
         async () => pattern.test((await runCommand('verify', archive)).stdout),
         300,
+        // Less than the timeout of a request to a closed client.
+        25_000,
       );
     await shows(/files +1 /);
     const later = await add(ann);

@@ -29,7 +29,8 @@ export const archiveCommand = command({
     await writing(folder, () => makeDirectory(folder));
     const writer = await ArchiveWriter.open(folder);
     const begin = async (): Promise<ArchivePosition> => {
-      const client = await connect();
+      // The copier of files must not get this client, which closes.
+      const client = await reach(cluster, BACKUP_OPTIONS, surroundings);
       try {
         return await transferring(folder, surroundings, (transfer) =>
           beginArchive(writer, client, scheduler, transfer),
