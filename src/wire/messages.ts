@@ -456,7 +456,7 @@ export const MESSAGES = {
     outcome: outcome(['holds', 'executed'], ['denied', 'missing'], ['postponed']),
     /** Entries of `valueTimestamp` that no other member is known to hold (rule A16). */
     unshared: since(4, optional(timestamp)),
-    /** With the outcome `executed`: the digest of that update. */
+    /** With the outcome `executed`: the digest of that update, or empty text if its body is gone. */
     digest: since(4, optional(text())),
     /** Only from the primary: the last forced update that is committed (rule B11). */
     committed: since(4, optional(whole())),
@@ -538,7 +538,7 @@ export const MESSAGES = {
     standing,
     /** As in `acknowledged`. */
     epoch: whole(),
-    /** The sender's wall clock, by which peers detect wrong clocks (rule A31). */
+    /** The sender's wall clock, by which peers detect wrong clocks. Front ends and branches get its trusted time (rule A31). */
     wallMs: whole(),
     /** The sender creates no record with an older stamp (rule A32). 0 until it has a low watermark. */
     floorMs: whole(),

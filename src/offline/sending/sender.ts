@@ -165,6 +165,7 @@ export class Sender {
 
   /** Returns the test of which updates a probe may send after this obstacle. */
   #candidatesAfter(obstacle: HearsayError): (pending: Pending) => boolean {
+    // The first update needs the outcome of a later update in doubt, so that update passes in every order.
     if (obstacle.message === BEHIND_RIVAL.message) return ({ doubts }) => doubts > 0;
     if (this.#role === 'waiting') return () => true;
     if (!isLackOfRoom(obstacle)) return () => this.#order !== 'queue';

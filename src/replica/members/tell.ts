@@ -95,6 +95,7 @@ const LEARN_MS = 5000;
 /**
  * Dismisses and disconnects retired members that no member needs. They may be unable to detect this themselves,
  * because the entries and records they lack may be compacted, and their origins dropped (C5).
+ * Until then such a member may connect, because a peer may still need its records.
  */
 export function dismissRetired(turn: MembersTurn): void {
   const { state, nowMs } = turn;

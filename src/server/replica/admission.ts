@@ -197,6 +197,7 @@ export class Admission implements DriverPart {
     );
   }
 
+  /** If a front end does not mark stored updates, any of its updates may have got a new stamp (rule A6). */
   #marksStoredUpdates(link: LinkId): boolean {
     return supports(this.#init.rollout.peers.at(link)?.versions.protocol ?? 0, 'storedAtReplicas');
   }

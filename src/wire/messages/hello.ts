@@ -167,7 +167,7 @@ const replica = z.object({
   address: text,
   zone: zone.optional(),
   cluster,
-  /** The digest of the state before the first update. It must be equal on all replicas. */
+  /** The digest of the state before the first update. It must be equal on all replicas. A `+` and the imported files' digest may follow. */
   initialHash: text,
   /** The members of the newest configuration that the sender knows. */
   members: z
