@@ -45,6 +45,28 @@ describe('the defaults of arguments that another build has parsed', () => {
     ['a transform that drops a default', line.transform(({ item }) => ({ item })), bare],
     ['an overwrite that drops a default', line.overwrite(() => bare as never), bare],
     ['a default that zod does not parse', line.default(bare as never), undefined],
+    [
+      'a cleared text',
+      z
+        .string()
+        .default('inbox')
+        .transform((text) => text || undefined),
+      '',
+    ],
+    [
+      'a cleared choice',
+      z
+        .enum(['low', 'none'])
+        .default('low')
+        .transform((level) => (level === 'none' ? undefined : level)),
+      'none',
+    ],
+    ['an undefined fallback', z.int().default(3).optional().catch(undefined), 'many'],
+    [
+      'a transform into another option',
+      z.union([z.string().transform((item) => ({ item })), line]),
+      'tea',
+    ],
     ['a fallback', line.catch(bare as never), 5],
     ['another option of a union', z.union([z.strictObject({ item: z.string() }), line]), bare],
   ] as const) {

@@ -83,6 +83,8 @@ export class ArgumentDefaults {
   }
 
   #fillOption(options: readonly AnySchema[], value: unknown): unknown {
+    // The value may be the output of a transform, which only looks like another option.
+    if (options.some((option) => isTransformed(option))) return value;
     const all = options.map((option) => ({ option, filled: this.#fill(option, value) }));
     if (all.every(({ filled }) => filled === value)) return value;
     const fitting = all.filter(({ option }) => atPresent('', () => accepts(option, value)));
@@ -95,7 +97,10 @@ export class ArgumentDefaults {
       const varies = (each: AnySchema): boolean => hasVaryingDefault(each) || generatesValues(each);
       plan = {
         parts: outputPartsOf(schema).filter(([, part]) => within(part).some(hasDefault)),
-        isFilled: hasDefault(schema) && (this.#mayVary || !within(schema).some(varies)),
+        isFilled:
+          hasDefault(schema) &&
+          (this.#mayVary || !within(schema).some(varies)) &&
+          !dropsValue(schema),
       };
       this.#plans.set(schema, plan);
     }
@@ -107,6 +112,25 @@ const within = (schema: AnySchema): AnySchema[] => [...schemasIn(schema).keys()]
 
 const defaultOf = (schema: AnySchema): unknown =>
   orElse(() => z.safeParse(schema, undefined).data, undefined);
+
+function isTransformed(schema: AnySchema): boolean {
+  const definition = definitionOf(schema);
+  return definition.type === 'pipe' && definitionOf(definition.out).type === 'transform';
+}
+
+/** Whether the schema turns a blank value, or one of its choices, into undefined. Its own parse can then lack the argument. */
+function dropsValue(schema: AnySchema): boolean {
+  if (definitionOf(schema).type === 'default') return false;
+  const choices = within(schema)
+    .map(definitionOf)
+    .flatMap((each): unknown[] => {
+      if (each.type === 'literal') return each.values;
+      return each.type === 'enum' ? Object.values(each.entries) : [];
+    });
+  return ['', 0, -1, false, true, null, [], {}, ...choices].some((value) =>
+    orElse(() => atPresent('', () => z.parse(schema, value) === undefined), false),
+  );
+}
 
 function keysOf(schema: AnySchema, step: string | typeof EACH, value: Arguments): string[] {
   if (step !== EACH) return [step];
