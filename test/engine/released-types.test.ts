@@ -3,10 +3,14 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { ClientOptions, ConnectOptions } from '../../src/client/api.js';
-import type {
-  Schemas,
-  ServiceDefinition,
-  ServiceInput,
+import {
+  type ApplyContext,
+  type CausalUpdate,
+  defineUpdate,
+  type ForcedUpdate,
+  type Schemas,
+  type ServiceDefinition,
+  type ServiceInput,
 } from '../../src/engine/contract/contract.js';
 import { defineService, type TypedService } from '../../src/engine/contract/define.js';
 
@@ -15,6 +19,14 @@ import { defineService, type TypedService } from '../../src/engine/contract/defi
 ({}) as ServiceInput<Schemas, Schemas> satisfies { version: number };
 ({}) as Parameters<typeof defineService>[0] satisfies { name: string; version: number };
 ({}) as Parameters<typeof defineService<Schemas, Schemas>>[0] satisfies { version: number };
+({}) as ApplyContext satisfies Parameters<CausalUpdate['apply']>[2];
+({}) as ApplyContext satisfies Parameters<ForcedUpdate['apply']>[2];
+defineUpdate({
+  about: '',
+  ordering: 'forced',
+  args: z.object({}),
+  apply: (_db, _args, { writeTimeMs }) => writeTimeMs satisfies number,
+}).apply({} as never, {}, {} as ApplyContext);
 
 type Calls<Typed> = Typed extends TypedService<infer Found> ? Found : never;
 

@@ -219,6 +219,7 @@ export interface CausalUpdate<
   Known = Claims,
 > extends CausalUpdateFields<Args, Found, Db, Known> {
   readonly about: string;
+  apply(db: Db, args: Complete<Args, Found>, context: ApplyContext & Partial<WriteTime>): void;
 }
 
 interface CausalUpdateFields<
@@ -249,6 +250,11 @@ export interface ForcedUpdate<
   Known = Claims,
 > extends ForcedUpdateFields<Args, Found, Result, Db, Known> {
   readonly about: string;
+  apply(
+    db: Db,
+    args: Complete<Args, Found>,
+    context: ApplyContext & Partial<WriteTime>,
+  ): Result | Refusal;
 }
 
 interface ForcedUpdateFields<
@@ -279,18 +285,28 @@ export const defineQuery = <Args extends z.ZodObject, Value extends Returned = J
   query: Query<Args, Value> & JsonQuery<NoInfer<Value>>,
 ): Query<Args, Value> => query;
 
+/** Its `apply` can rely on the write time. A program that calls the `apply` of an Update may omit that time. */
+type UpdateFields<Args extends z.ZodObject, Found extends z.ZodObject, Result extends Returned> = {
+  readonly about: string;
+} & (
+  | CausalUpdateFields<Args, Found, Database, Claims>
+  | ForcedUpdateFields<Args, Found, Result, Database, Claims>
+);
+
 /** Infers the types of an update that is defined outside `defineService`, or that has a lookup. */
 export function defineUpdate<
   Args extends z.ZodObject,
   Found extends z.ZodObject = z.ZodObject,
   Result extends Json = Json,
->(update: Update<Args, Found, Result>): Update<Args, Found, Result>;
+>(update: UpdateFields<Args, Found, Result>): Update<Args, Found, Result>;
 /** For a result that is an interface. With this signature alone, a causal update's result would be any object. */
 export function defineUpdate<
   Args extends z.ZodObject,
   Found extends z.ZodObject = z.ZodObject,
   Result extends Returned = Json,
->(update: Update<Args, Found, Result> & JsonUpdate<NoInfer<Result>>): Update<Args, Found, Result>;
+>(
+  update: UpdateFields<Args, Found, Result> & JsonUpdate<NoInfer<Result>>,
+): Update<Args, Found, Result>;
 export function defineUpdate(update: object): object {
   return update;
 }
