@@ -161,7 +161,14 @@ export class Api implements HttpService {
           options,
           user,
         });
-        const answer = await whileAuthorized(request, retry, { mayWrite: true });
+        const answer = await whileAuthorized(request, retry, { mayWrite: true }).catch(
+          (error: unknown) => {
+            // An invalid key cannot belong to such an update.
+            if (error instanceof HearsayError && error.code === 'INVALID')
+              return errorAnswer(error);
+            throw error;
+          },
+        );
         if (answer.status !== 400) return answer;
       }
       const error = frontend.explain({ operation: name, args }, unknownTo(service, kind, name));

@@ -293,6 +293,11 @@ describe('the HTTP service of a front end', () => {
     const get = '/v1/query/get';
     const told: [address: string, asked: Asked, said: RegExp][] = [
       ['/v1/query/gett', {}, /^404 INVALID: kv has no query "gett"; did you mean get/],
+      [
+        '/v1/update/sett',
+        { headers: { 'idempotency-key': 'x' } },
+        /^404 INVALID: kv has no update/,
+      ],
       ['/v1/query/set', {}, /^404 INVALID: set is an update, not a query/],
       ['/v1/queries/get', {}, /^404 INVALID: there is no \/v1\/queries\/get here/],
       [get, { method: 'GET' }, /^405 INVALID: \/v1\/query\/get takes POST, not GET/],
