@@ -69,8 +69,10 @@ export class MergedRow {
     if (stamp < lastPut || (lastPut === '' && stamp < this.#writes.last('remove'))) return;
     const existed = lastPut !== '' || stamp >= this.#writes.last('create');
     for (const [column, value] of changes) {
-      if (stamp < this.#writes.last('patch', column)) continue;
-      this.#writes.replace(stamp, 'patch', column, value);
+      const lastPatch = this.#writes.last('patch', column);
+      if (stamp < lastPatch) continue;
+      if (lastPatch !== '') this.#writes.drop('patch', column);
+      this.#writes.append(stamp, 'patch', column, value);
       if (existed) this.#table.set(this.#db, this.#key, column, value);
     }
   }

@@ -50,6 +50,9 @@ export class MergedTable {
   readonly #names: Readonly<Record<Use, readonly string[]>>;
   readonly #where: string;
   readonly #upsert: string;
+  readonly #has: string;
+  /** By column. A new text for each run would be hashed to find its prepared statement. */
+  readonly #setters = new Map<string, string>();
 
   /** Throws InvariantError for a malformed definition, or a constraint that needs ordering. */
   constructor(name: string, definition: TableDefinition) {
@@ -101,6 +104,7 @@ export class MergedTable {
     ].join(';\n');
     this.visibleState = `SELECT * FROM "${name}" ORDER BY ${listOf(keys)}`;
     this.#where = `WHERE ${keys.map((column) => `"${column}" = ?`).join(' AND ')}`;
+    this.#has = `SELECT 1 FROM "${name}" ${this.#where}`;
     const replaced = others.map((column) => `"${column}" = excluded."${column}"`).join(', ');
     this.#upsert = `INSERT INTO "${name}" (${listOf(written)}) VALUES (${written.map(() => '?').join(', ')})
       ON CONFLICT DO ${replaced === '' ? 'NOTHING' : `UPDATE SET ${replaced}`}`;
@@ -190,7 +194,7 @@ export class MergedTable {
   }
 
   has(db: Database, key: RowKey): boolean {
-    return db.get(`SELECT 1 FROM "${this.name}" ${this.#where}`, key) !== undefined;
+    return db.get(this.#has, key) !== undefined;
   }
 
   upsert(db: Database, key: RowKey, values: readonly SqlValue[]): void {
@@ -198,7 +202,10 @@ export class MergedTable {
   }
 
   set(db: Database, key: RowKey, column: string, value: SqlValue): void {
-    db.run(`UPDATE "${this.name}" SET "${column}" = ? ${this.#where}`, [value, ...key]);
+    let sql = this.#setters.get(column);
+    if (sql === undefined)
+      this.#setters.set(column, (sql = `UPDATE "${this.name}" SET "${column}" = ? ${this.#where}`));
+    db.run(sql, [value, ...key]);
   }
 
   delete(db: Database, key: RowKey): void {
