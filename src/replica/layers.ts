@@ -79,6 +79,7 @@ import { onTransitionsDurable } from './order/write-log.js';
 import type { ReplicaTurn } from './state.js';
 import { onOwnClock, onPeerClock } from './timekeeping.js';
 import { onTried } from './order/trials.js';
+import { isRowCheck } from '../wire/row-check.js';
 
 /** Executes the recovered records at a start, and starts the timers. */
 export function resume(turn: ReplicaTurn): void {
@@ -311,7 +312,7 @@ function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
       const { precondition, operation } = message.calls?.[0] ?? message;
       const isPlain = precondition === null && operation !== NOW.name;
       const what = isPlain ? 'query' : 'update';
-      onReader(turn);
+      if (message.collect || !isRowCheck(message)) onReader(turn);
       if (isTaken(turn, link, message.requestId, what)) onQueryArrival(turn, link, message);
       return;
     }

@@ -117,6 +117,18 @@ describe('the edit of a missing row, in edition 3', function () {
     });
   }
 
+  it('is judged by another replica, if the asked one has just been cut off', async () => {
+    await call('put', 'a');
+    for (const replica of ['rm-1', 'rm-2', 'rm-3', 'rm-4', 'rm-5']) {
+      await expectRest(world, 20_000);
+      const links = between(['fe-1'], [replica]);
+      cut(world, links, 0);
+      expect(await call('add', 'a')).to.equal('done');
+      mend(world, links);
+    }
+    expect(await all()).to.deep.equal([{ id: 'a', n: 5 }]);
+  });
+
   it('is judged by one replica, if no other answers', async () => {
     await call('put', 'a');
     await expectRest(world, 20_000);

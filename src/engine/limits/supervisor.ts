@@ -92,14 +92,24 @@ export class Supervisor {
 
   /** Runs `batch`, and returns null. If service code overruns, the rest of the batch is abandoned. See `Watchdog.supervise`. */
   run(batch: () => void, onEnded?: () => void): Overrun | null {
+    return this.#run(batch, true, onEnded);
+  }
+
+  /** Like `run`, for a batch without service code. It skips the costly watchdog, but may still exhaust SQLite. */
+  runUnwatched(batch: () => void): Overrun | null {
+    return this.#run(batch, false);
+  }
+
+  #run(batch: () => void, isWatched: boolean, onEnded?: () => void): Overrun | null {
     const { watchdog, onInterrupted } = this.#init;
     if (watchdog === undefined) {
       batch();
       return null;
     }
-    let overrun: Overrun | null;
+    let overrun: Overrun | null = null;
     try {
-      overrun = watchdog.supervise(batch, onEnded);
+      if (isWatched) overrun = watchdog.supervise(batch, onEnded);
+      else batch();
     } catch (error) {
       if (!(error instanceof FatalError && error.isExhaustion)) throw error;
       overrun = error;

@@ -17,7 +17,13 @@ import { isAtBranch, reachMembers } from '../branch.js';
 import { cancelOutstanding } from '../cancels.js';
 import { isRunning } from './long-queries.js';
 import { awaitsRun, mostRunFirst } from './postponed.js';
-import { detailsOf, groupsOfReads, mayShareGroup, outcomeOf } from './query-groups.js';
+import {
+  detailsOf,
+  groupsOfReads,
+  isFirstRowCheck,
+  mayShareGroup,
+  outcomeOf,
+} from './query-groups.js';
 import { deliver, failRead, type Guarantee, whyExpired } from './query-result.js';
 import {
   addReport,
@@ -151,7 +157,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
 
 /** Answers that this round still needs. */
 function stillWanted(turn: Turn, pending: PendingQuery): number {
-  if (pending.level === 'causal') return ASKED_AT_ONCE;
+  if (pending.level === 'causal') return pending.calls.every(isFirstRowCheck) ? 1 : ASKED_AT_ONCE;
   if (pending.round === 2) return readyStandby(turn, pending) === undefined ? 1 : 0;
   const missingReports = readQuorum(turn.state) - pending.reports.size;
   return pending.tried.size === 0 ? Math.max(missingReports, ASKED_AT_ONCE) : missingReports;

@@ -23,6 +23,13 @@ export const soughtBy = ({ isCheck, request }: ReadCall): Query['seeks'] =>
 export const isWatched = ({ isCheck, request }: ReadCall): boolean =>
   !isCheck && request.watch !== undefined;
 
+/** Whether a check only looks for the rows of an update that no replica can have executed. One replica is enough then (rule N9). */
+export const isFirstRowCheck = ({ isCheck, request }: ReadCall): boolean =>
+  isCheck &&
+  request.isProbed === true &&
+  request.made?.needs !== undefined &&
+  request.digest === undefined;
+
 export function groupsOfReads(calls: readonly ReadCall[]): ReadGroup[] {
   const groups: { readonly key: number; readonly calls: ReadGroup; bytes: number }[] = [];
   for (const call of calls) {

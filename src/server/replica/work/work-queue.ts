@@ -21,6 +21,7 @@ import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
 import { keyOf, type Standings } from './standings.js';
 import type { Overrun, Supervisor } from '../../../engine/limits/supervisor.js';
 import type { Verdicts } from './verdicts.js';
+import { isRowCheck } from '../../../wire/row-check.js';
 
 type EffectOf<Kind> = Extract<ReplicaEffect, { kind: Kind }>;
 type Write = EffectOf<'apply' | 'execute'>;
@@ -33,6 +34,11 @@ export const REPLAY_MARGIN = 8;
 
 /** A larger batch saves little, and would delay the requests behind it. */
 const DEFERRED_UPDATES = 64;
+
+function runsServiceCode(work: Work): boolean {
+  if (work.kind === 'apply') return work.body.writes === undefined;
+  return work.kind === 'read' ? !isRowCheck(work.query) : work.kind !== 'send';
+}
 
 export interface WorkQueueInit {
   readonly state: ReplicaState;
@@ -129,8 +135,11 @@ export class WorkQueue {
     this.#deferral = null;
     this.#isRunning = true;
     try {
-      while (this.#nextWork() !== null) {
-        const overrun = this.#init.supervisor.run(() => this.#runBatch(), onEnded);
+      const { supervisor } = this.#init;
+      for (let work = this.#nextWork(); work !== null; work = this.#nextWork()) {
+        const overrun = runsServiceCode(work)
+          ? supervisor.run(() => this.#runBatch(true), onEnded)
+          : supervisor.runUnwatched(() => this.#runBatch(false));
         if (overrun !== null) this.#onOverrun(overrun);
       }
     } finally {
@@ -167,9 +176,11 @@ export class WorkQueue {
     return this.#queue[this.#next] ?? this.#forced;
   }
 
-  #runBatch(): void {
+  /** Without the watchdog, the batch ends before the first work that runs service code. */
+  #runBatch(isWatched: boolean): void {
     const { scheduler, supervisor, queries, acknowledge, forget } = this.#init;
     for (let work = this.#nextWork(); work !== null; work = this.#nextWork()) {
+      if (!isWatched && runsServiceCode(work)) return;
       if (work.kind === 'apply' || work.kind === 'execute') {
         this.#write(work, scheduler.monotonicMs());
         continue;
