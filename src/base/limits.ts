@@ -240,6 +240,8 @@ export const LIMITS = {
   frameMessages: 4096,
   /** A frame that one server sends to another as a delta. Beyond: sent whole. */
   deltaBytes: 64 * 1024,
+  /** The shapes of recorded writes that a link remembers. Beyond: it begins again. */
+  shapeBytes: 2048,
   /** Depth in a frame, which wraps answers and arguments. Beyond: closed with TOO_LARGE. */
   frameNesting: 128,
   /**

@@ -26,8 +26,6 @@ export interface UpdateBody extends UpdateId {
   readonly user: string;
   /** The digest of the call as it was sent, if the schema has changed its arguments. It identifies a retry (rule A6). */
   readonly sent?: string | undefined;
-  /** The digest that the body would have without its writes. Each receiver computes it. */
-  readonly parsed?: string | undefined;
   /** What a causal `apply` has written, in the engine's format (rule N2). The digest covers it. */
   readonly writes?: string | undefined;
   /** What a forced `apply` has written and returned at the primary (rule N6). The digest does not cover it. */
@@ -35,6 +33,12 @@ export interface UpdateBody extends UpdateId {
   /** Only on a forced update's way to the primary. No log stores it. */
   readonly trial?: TrialTerms | undefined;
 }
+
+/**
+ * If recorded writes have two lines, the first is their shape: methods and names, but no user's value. So a group or a
+ * link may send a shape once, without revealing how similar two users' values are.
+ */
+export const END_OF_SHAPE = '\n';
 
 /** What a front end of edition 3 asks of the primary's trial. */
 export interface TrialTerms {
@@ -49,14 +53,6 @@ export const isRecorded = ({
   writes,
   decision,
 }: Pick<UpdateBody, 'writes' | 'decision'>): boolean => (writes ?? decision) !== undefined;
-
-/** Returns the digest of the call as its client sent it. All bodies of one call have that in common. */
-export const sentDigest = ({ sent, parsed, digest }: UpdateBody): string =>
-  sent ?? parsed ?? digest;
-
-export const isSameCall = (one: UpdateBody, other: UpdateBody): boolean =>
-  sentDigest(one) === sentDigest(other) ||
-  (one.parsed ?? one.digest) === (other.parsed ?? other.digest);
 
 /** Estimates the memory of an update's arguments and writes. */
 export const bytesOfUpdate = ({ args, writes, decision }: UpdateBody): number =>

@@ -79,6 +79,39 @@ export function writeDelta(delta: number[], base: Uint8Array, bytes: Uint8Array)
   addStep(delta, END, 0);
 }
 
+/** A piece of some bytes that the base has too. */
+export interface Copy {
+  readonly at: number;
+  readonly from: number;
+  readonly length: number;
+}
+
+/** Like `writeDelta`, but compares nothing: it copies only the given pieces, which must be in order. */
+export function writeCopies(delta: number[], copies: readonly Copy[], bytes: Uint8Array): void {
+  let at = 0;
+  const replaceUpTo = (end: number): void => {
+    if (end > at) addStep(delta, REPLACE, end - at);
+    for (; at < end; at++) delta.push(bytes[at] ?? 0);
+  };
+  for (const copy of copies) {
+    if (copy.at < at) continue;
+    replaceUpTo(copy.at);
+    addStep(delta, SEEK, copy.from);
+    addStep(delta, COPY, copy.length);
+    at += copy.length;
+  }
+  replaceUpTo(bytes.length);
+  addStep(delta, END, 0);
+}
+
+/** Returns the offsets at which `bytes` have a piece that is not empty. */
+export function offsetsOf(piece: Uint8Array, bytes: Uint8Array): number[] {
+  const found: number[] = [];
+  for (let at = 0; at + piece.length <= bytes.length; at++)
+    if (matchLength(piece, 0, bytes, at) === piece.length) found.push(at);
+  return found;
+}
+
 /**
  * Follows the steps that begin at `delta[start]`. Returns the bytes, and the offset after the last step.
  * Throws HearsayError INVALID, or TOO_LARGE above `mostBytes`.

@@ -4,9 +4,10 @@
  */
 
 import { LIMITS } from '../base/limits.js';
-import { joinBytes, readDelta, writeDelta } from './byte-delta.js';
+import { joinBytes, readDelta, writeCopies, writeDelta } from './byte-delta.js';
 import type { Message, MessageKind, MessageOf } from './messages.js';
 import { malformed, Unpacker } from './unpack.js';
+import { SentShapes } from './write-shapes.js';
 
 /**
  * The frequent kinds without users' data. Each has a series. Of any other frame only the tables are compared, because
@@ -28,6 +29,8 @@ const CONTROL_KINDS: readonly MessageKind[] = [
 ];
 /** The scope `heartbeats` ends with this series. Some heartbeats share their frame with a configuration. */
 const HEARTBEATS = 1;
+/** Compares the link's shapes of recorded writes too. A second delta then builds the frame from shapes and tables. */
+const SHAPES = 14;
 const TABLES = 15;
 
 /** The first byte of a delta is `MARK | series`. A serial of 16 bits follows. */
@@ -72,6 +75,7 @@ function endOfTables(frame: Uint8Array): number {
 
 export class DeltaWriter {
   readonly #bases = new Map<number, Base>();
+  readonly #shapes = new SentShapes();
   scope: DeltaScope = 'none';
 
   /** Returns the bytes to send for a frame that holds some or all of `messages`. */
@@ -80,15 +84,27 @@ export class DeltaWriter {
     const series = seriesOf(messages);
     if (this.scope === 'heartbeats' && series > HEARTBEATS) return frame;
     const length = series === TABLES ? endOfTables(frame) : frame.length;
+    const compared = frame.subarray(0, length);
+    const copies = series === TABLES ? this.#shapes.copiesFor(frame, messages) : [];
+    const { bytes: shapes } = this.#shapes;
+    if (copies.length > 0 && shapes.length + length <= LIMITS.deltaBytes) {
+      const delta = this.#advance(SHAPES, joinBytes([shapes, compared]));
+      writeCopies(delta, [{ at: 0, from: shapes.length, length }, ...copies], frame);
+      return Uint8Array.from(delta);
+    }
     if (length < LEAST_BYTES) return frame;
+    // The copy frees the buffer that frames share.
+    return joinBytes([this.#advance(series, new Uint8Array(compared)), frame.subarray(length)]);
+  }
+
+  /** Makes `bytes` the base of a series, and returns the header and the steps that build them. */
+  #advance(series: number, bytes: Uint8Array): number[] {
     const base = this.#bases.get(series) ?? FIRST_BASE;
     const serial = serialAfter(base.serial);
-    // The copy frees the buffer that frames share.
-    const bytes = new Uint8Array(frame.subarray(0, length));
     this.#bases.set(series, { serial, bytes });
     const delta = [MARK | series, serial >> 8, serial & 0xff];
     writeDelta(delta, base.bytes, bytes);
-    return joinBytes([delta, frame.subarray(length)]);
+    return delta;
   }
 }
 
@@ -106,6 +122,7 @@ export class DeltaReader {
     if (serial !== serialAfter(base.serial)) return null;
     const { bytes, end } = readDelta(frame, HEADER_BYTES, base.bytes, LIMITS.deltaBytes);
     this.#bases.set(series, { serial, bytes });
+    if (series === SHAPES) return readDelta(frame, end, bytes, LIMITS.deltaBytes).bytes;
     return end === frame.length ? bytes : joinBytes([bytes, frame.subarray(end)]);
   }
 }

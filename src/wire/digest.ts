@@ -1,6 +1,6 @@
 /**
  * The digest that distinguishes two bodies with one update id (rule A6): the first 16 bytes of the SHA-256 of
- * `[operation, arguments with sorted keys, user, [physical ms, logical, session]]` in MessagePack.
+ * `[operation, arguments with sorted keys, user, [physical ms, logical, session]]` in MessagePack. Recorded writes are a fifth item.
  * Every replica computes it itself. The digest in an alias needs no trust: a wrong digest matches no body.
  */
 
@@ -17,10 +17,16 @@ export function bodyDigest(
   user: string,
   stamp: Stamp,
   session: SessionId,
+  writes?: string,
 ): string {
   const sortedArgs = hasSortedKeys(args) ? args : withSortedKeys(args);
+  const time = [stamp.physicalMs, stamp.logical, session];
   return digestOf(
-    packWellFormed([operation, sortedArgs, user, [stamp.physicalMs, stamp.logical, session]]),
+    packWellFormed(
+      writes === undefined
+        ? [operation, sortedArgs, user, time]
+        : [operation, sortedArgs, user, time, writes],
+    ),
   );
 }
 
@@ -36,11 +42,19 @@ export function bodyFrom(
   writes?: string,
   sent?: string,
 ): UpdateBody {
-  const parsed = bodyDigest(operation, args, user, stamp, session);
-  if ((writes ?? sent) === undefined)
-    return { session, n, digest: parsed, stamp, operation, args, user };
-  const digest = writes === undefined ? parsed : digestOf(parsed + writes);
-  return { session, n, digest, stamp, operation, args, user, sent, parsed, writes };
+  const digest = bodyDigest(operation, args, user, stamp, session, writes);
+  return (writes ?? sent) === undefined
+    ? { session, n, digest, stamp, operation, args, user }
+    : { session, n, digest, stamp, operation, args, user, sent, writes };
+}
+
+const digestWithoutWrites = (body: UpdateBody): string =>
+  body.writes === undefined ? body.digest : callDigest(body);
+
+/** Whether two bodies belong to one call, although two builds may have made them. */
+export function isSameCall(one: UpdateBody, other: UpdateBody): boolean {
+  const [first, second] = [digestWithoutWrites(one), digestWithoutWrites(other)];
+  return first === second || (one.sent ?? first) === (other.sent ?? second);
 }
 
 /** Most arguments are already sorted, and checking is much cheaper than copying. */

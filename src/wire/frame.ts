@@ -54,6 +54,8 @@ export class FrameWriter {
   readonly #encodedTimestamps: number[][] = [];
   /** The total number of entries in all timestamps. */
   entries = 0;
+  /** The recorded writes of the previous update of a group. */
+  lastWrites: string | undefined;
   /** The protocol version of the receiver. */
   readonly version: number;
 
@@ -86,6 +88,8 @@ export class FrameWriter {
 
 /** Reads values that refer to the tables of a frame. */
 export class FrameReader extends Unpacker {
+  /** The recorded writes of the previous update of a group. */
+  lastWrites: string | undefined;
   #origins: readonly Origin[] = [];
   #timestamps: readonly VectorTimestamp[] = [];
 

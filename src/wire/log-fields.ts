@@ -6,6 +6,7 @@ import type { ForcedEntry, ForcedTransition, MemberNote } from '../log/forced-lo
 import type { Configuration, Final, Member, MembershipChange } from '../log/membership.js';
 import {
   bodyOfAll,
+  END_OF_SHAPE,
   isAlias,
   isGroup,
   isRecorded,
@@ -56,29 +57,64 @@ const shortText = text();
 
 const writes = optional(text(LIMITS.recordedBytes));
 
+type Extension = Pick<UpdateBody, 'sent' | 'writes' | 'decision'>;
+
 /** The last field of a body that has any of these. Earlier releases cannot read such a body. */
-const extension = fields<Pick<UpdateBody, 'sent' | 'writes' | 'decision'>>({
+const extension = fields<Extension>({
   sent: optional(digest),
   writes,
   decision: writes,
 });
 
+/** In a group, `true` stands for a value that has nothing but the previous writes, if those are only a shape. */
+function repeatable<Value extends Pick<UpdateBody, 'writes'>>(
+  field: Field<Value>,
+  hasMore: (value: Value) => boolean,
+): Field<Value> {
+  return {
+    encode(value, to) {
+      const isRepeat =
+        value.writes === to.lastWrites && value.writes?.endsWith(END_OF_SHAPE) === true;
+      to.lastWrites = value.writes;
+      return isRepeat && !hasMore(value) ? true : field.encode(value, to);
+    },
+    read(from) {
+      if (from.lastWrites !== undefined && from.skipsTrue())
+        return { writes: from.lastWrites } as Value;
+      const value = field.read(from);
+      from.lastWrites = value.writes;
+      return value;
+    },
+  };
+}
+
+const groupedExtension = repeatable(
+  extension,
+  ({ sent, decision }) => (sent ?? decision) !== undefined,
+);
+
 const isExtended = (body: UpdateBody): boolean => isRecorded(body) || body.sent !== undefined;
 
 /** Appends the fields of an update's body that follow its id to `head`. */
-function withBody(head: unknown[], body: UpdateBody, to: FrameWriter): unknown[] {
+function withBody(head: unknown[], body: UpdateBody, to: FrameWriter, last = extension): unknown[] {
   head.push(stamp.encode(body.stamp, to), body.operation, body.args, body.user);
-  if (isExtended(body)) head.push(extension.encode(body, to));
+  if (isExtended(body)) head.push(last.encode(body, to));
   return head;
 }
 
 /** Reads those fields. The receiver always computes the digest itself. */
-function readBody(by: SessionId, n: number, from: FrameReader, hasExtension: boolean): UpdateBody {
+function readBody(
+  by: SessionId,
+  n: number,
+  from: FrameReader,
+  hasExtension: boolean,
+  last = extension,
+): UpdateBody {
   const at = stamp.read(from);
   const operation = shortText.read(from);
   const given = args.read(from);
   const user = shortText.read(from);
-  const more = hasExtension ? extension.read(from) : undefined;
+  const more = hasExtension ? last.read(from) : undefined;
   const body = bodyFrom(
     { session: by, n, stamp: at, operation, user },
     given,
@@ -99,16 +135,18 @@ export interface Made {
   readonly needsAt?: Stamp | undefined;
 }
 
-export const made = since(
-  10,
-  optional(
-    fields<Made>({
-      args: optional(args),
-      writes,
-      needs: optional(list(natural, LIMITS.recordedBytes)),
-      needsAt: optional(stamp),
-    }),
-  ),
+const madeFields = fields<Made>({
+  args: optional(args),
+  writes,
+  needs: optional(list(natural, LIMITS.recordedBytes)),
+  needsAt: optional(stamp),
+});
+
+export const made = since(10, optional(madeFields));
+
+const groupedMade = repeatable(
+  madeFields,
+  (each) => (each.args ?? each.needs ?? each.needsAt) !== undefined,
 );
 
 export const trial = since(
@@ -118,7 +156,7 @@ export const trial = since(
 
 /** An update as a front end sends it, with the arguments of the client. */
 export interface OfferedUpdate
-  extends Omit<UpdateBody, 'digest' | 'sent' | 'parsed' | 'writes' | 'decision' | 'trial'> {
+  extends Omit<UpdateBody, 'digest' | 'sent' | 'writes' | 'decision' | 'trial'> {
   readonly follows?: number;
   /** Absent while an earlier release takes part. Each replica then parses the arguments itself. */
   readonly made?: Made | undefined;
@@ -129,7 +167,16 @@ export const offeredUpdate: Field<OfferedUpdate> = {
     const { session: by, n, stamp: at, operation, args: given, user, follows = null } = update;
     const time = stamp.encode(at, to);
     return isKnownTo(to, made)
-      ? [by, n, time, operation, given, user, follows, made.encode(update.made, to)]
+      ? [
+          by,
+          n,
+          time,
+          operation,
+          given,
+          user,
+          follows,
+          update.made && groupedMade.encode(update.made, to),
+        ]
       : [by, n, time, operation, given, user, follows];
   },
   read: (from) => {
@@ -143,22 +190,23 @@ export const offeredUpdate: Field<OfferedUpdate> = {
       user: shortText.read(from),
     };
     if (!from.nil()) update.follows = positive.read(from);
-    if (length === 8 && !from.nil()) update.made = made.read(from);
+    if (length === 8 && !from.nil()) update.made = groupedMade.read(from);
     return update;
   },
 };
 
 const BODY_LENGTH = 6;
 
-const updateBody: Field<UpdateBody> = {
-  encode: (body, to) => withBody([body.session, body.n], body, to),
+const bodyWith = (last: Field<Extension>): Field<UpdateBody> => ({
+  encode: (body, to) => withBody([body.session, body.n], body, to, last),
   read: (from) => {
     const length = from.fieldsBetween(BODY_LENGTH, BODY_LENGTH + 1);
-    return readBody(session.read(from), positive.read(from), from, length > BODY_LENGTH);
+    return readBody(session.read(from), positive.read(from), from, length > BODY_LENGTH, last);
   },
-};
+});
 
-const groupedBodies = list(updateBody, LIMITS.groupUpdates);
+const updateBody = bodyWith(extension);
+const groupedBodies = list(bodyWith(groupedExtension), LIMITS.groupUpdates);
 
 /** The journal and all messages copy one encoding of a group. It is held weakly, because a log keeps groups for long. */
 const encodings = new WeakMap<UpdateGroup, WeakRef<Uint8Array>>();

@@ -135,6 +135,13 @@ export class Unpacker {
     return true;
   }
 
+  /** Skips the next value if it is true, and returns whether it was. */
+  skipsTrue(): boolean {
+    if (this.#bytes[this.#at] !== 0xc3) return false;
+    this.#at++;
+    return true;
+  }
+
   /** Reads a binary value without copying it. Returns null if the next value has another type. */
   bytes(): Uint8Array | null {
     const start = this.#at;

@@ -43,7 +43,7 @@ export function noteAdditions(
   for (const [position, { method, table, key, values }] of writes.entries())
     if (method === 'add') additions.push([position, table, key, values]);
   if (additions.length === 0) return false;
-  const note: Note = [body.parsed ?? callDigest(body), ...additions];
+  const note: Note = [callDigest(body), ...additions];
   notesOf(db, body).append(stamp, 'add', '', JSON.stringify(note));
   return true;
 }

@@ -1,6 +1,7 @@
 /**
  * The text of recorded writes, which is part of an update's digest (docs/internals/protocol.md). It is the JSON of
- * `[version, [method, table, key, values], …]`. Later releases replay old logs, so its meaning must never change.
+ * `[version, [method, table, key, values], …]`, and may have a second line with values. Later releases replay old logs,
+ * so its meaning must never change.
  */
 
 import { isPlainObject } from '../../base/any-realm.js';
@@ -9,6 +10,8 @@ import { isContainer } from '../../base/json/same-values.js';
 import { orElse } from '../../base/or-else.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { Arguments } from '../../wire/arguments.js';
+import { END_OF_SHAPE } from '../../log/record.js';
+import { LIMITS } from '../../base/limits.js';
 
 /** A method is logged as its index. */
 const METHODS = ['put', 'ensure', 'patch', 'add', 'remove', 'removeAll'] as const;
@@ -25,24 +28,44 @@ type Path = readonly (string | number)[];
 
 /** A text of this length that is also an argument is logged as the path to that argument. */
 const LONG_TEXT = 24;
+/** So few writes keep all values out of their first line. Many calls then share that shape, which is sent and parsed once. */
+const FEW_WRITES = 8;
+/** Stands for the next value of the second line. */
+const NEXT_VALUE: Path = [];
+const PARSED_SHAPES = 64;
 
 export function encodeWrites(
   version: number,
   writes: readonly LoggedWrite[],
   args: Arguments,
 ): string {
+  const hasShape = writes.length <= FEW_WRITES;
+  const secondLine: (SqlValue | Path)[] = [];
   let paths: Map<string, Path> | undefined;
   const shortened = (value: SqlValue): SqlValue | Path =>
     typeof value === 'string' && value.length >= LONG_TEXT
       ? ((paths ??= pathsIn(args, [], new Map())).get(value) ?? value)
       : value;
+  const logged = (value: SqlValue): SqlValue | Path => {
+    if (!hasShape) return shortened(value);
+    const path = argumentWith(value, args);
+    if (path === null) secondLine.push(shortened(value));
+    return path ?? NEXT_VALUE;
+  };
   const encoded: unknown[] = [version];
   for (const { method, table, key, values } of writes) {
     const fields: Record<string, SqlValue | Path> = {};
-    for (const column in values) fields[column] = shortened(values[column] as SqlValue);
-    encoded.push([METHODS.indexOf(method), table, key.map(shortened), fields]);
+    encoded.push([METHODS.indexOf(method), table, key.map(logged), fields]);
+    for (const column in values) fields[column] = logged(values[column] as SqlValue);
   }
-  return JSON.stringify(encoded);
+  const firstLine = JSON.stringify(encoded);
+  if (!hasShape) return firstLine;
+  return firstLine + END_OF_SHAPE + (secondLine.length === 0 ? '' : JSON.stringify(secondLine));
+}
+
+function argumentWith(value: SqlValue, args: Arguments): Path | null {
+  for (const name in args) if (args[name] === value) return [name];
+  return null;
 }
 
 function pathsIn(container: Arguments, path: Path, paths: Map<string, Path>): Map<string, Path> {
@@ -61,21 +84,51 @@ export const recordingVersionIn = (text: string): number => Number.parseInt(text
 const malformed = (): HearsayError =>
   new HearsayError('INVALID', 'the recorded writes are malformed');
 
+/** The values of these writes may still be paths. */
+const parsedShapes = new Map<string, readonly LoggedWrite[]>();
+
 /** Throws HearsayError INVALID. The types of the values are still unchecked. */
 export function decodeWrites(text: string, args: Arguments): LoggedWrite[] {
-  const parsed = orElse((): unknown => JSON.parse(text), null);
-  if (!Array.isArray(parsed)) throw malformed();
-  const valueOf = (logged: unknown): SqlValue =>
-    (Array.isArray(logged) ? logged.reduce(argumentAt, args) : logged) as SqlValue;
-  return parsed.slice(1).map((write: unknown) => {
-    const [index, table, key, fields] = (Array.isArray(write) ? write : []) as unknown[];
-    const method = typeof index === 'number' ? METHODS[index] : undefined;
-    if (!method || typeof table !== 'string' || !Array.isArray(key) || !isPlainObject(fields))
-      throw malformed();
-    const values = fields as Record<string, SqlValue>;
-    for (const column in values) values[column] = valueOf(values[column]);
-    return { method, table, key: key.map(valueOf), values };
+  const end = text.indexOf(END_OF_SHAPE) + 1;
+  const writes = end === 0 ? parse(text) : parseShape(text.slice(0, end));
+  const secondLine = end === 0 || end === text.length ? [] : listIn(text.slice(end));
+  let next = 0;
+  const valueOf = (given: unknown): SqlValue => {
+    const logged = Array.isArray(given) && given.length === 0 ? secondLine[next++] : given;
+    return (Array.isArray(logged) ? logged.reduce(argumentAt, args) : logged) as SqlValue;
+  };
+  return writes.map(({ method, table, key, values }) => {
+    const write = { method, table, key: key.map(valueOf), values: { ...values } };
+    for (const column in values) write.values[column] = valueOf(values[column]);
+    return write;
   });
+}
+
+function parseShape(shape: string): readonly LoggedWrite[] {
+  let writes = parsedShapes.get(shape);
+  if (writes !== undefined) return writes;
+  writes = parse(shape);
+  if (parsedShapes.size >= PARSED_SHAPES) parsedShapes.clear();
+  if (shape.length <= LIMITS.shapeBytes) parsedShapes.set(shape, writes);
+  return writes;
+}
+
+function listIn(line: string): unknown[] {
+  const parsed = orElse((): unknown => JSON.parse(line), null);
+  if (!Array.isArray(parsed)) throw malformed();
+  return parsed;
+}
+
+function parse(line: string): LoggedWrite[] {
+  return listIn(line)
+    .slice(1)
+    .map((write: unknown) => {
+      const [index, table, key, values] = (Array.isArray(write) ? write : []) as unknown[];
+      const method = typeof index === 'number' ? METHODS[index] : undefined;
+      if (!method || typeof table !== 'string' || !Array.isArray(key) || !isPlainObject(values))
+        throw malformed();
+      return { method, table, key, values } as LoggedWrite;
+    });
 }
 
 function argumentAt(container: unknown, step: unknown): unknown {

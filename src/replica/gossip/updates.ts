@@ -16,7 +16,6 @@ import { STAMP_IS, TIME_IN_DOUBT } from '../../compat/wording.js';
 import {
   bodyOfAll,
   isGroup,
-  isSameCall,
   type LogRecord,
   numberOf,
   type RecordBody,
@@ -39,6 +38,7 @@ import type { GossipState, UpdateRequest } from './state.js';
 import { appendOwn } from './store.js';
 import { send, type Turn } from './turn.js';
 import { coveredPast, waitFor } from './waiting.js';
+import { isSameCall } from '../../wire/digest.js';
 
 /** What a replica has decided so far about the updates of one request. */
 interface Draft {

@@ -4,7 +4,7 @@ import { traceRequest } from '../../base/followed-requests.js';
 import type { ErrorCode } from '../../base/errors.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { majorityIn } from '../../log/membership.js';
-import { keyOf, numberOf, sentDigest, type UpdateBody, type UpdateId } from '../../log/record.js';
+import { keyOf, numberOf, type UpdateBody, type UpdateId } from '../../log/record.js';
 import type { ForcedAnswer } from '../../log/results-table.js';
 import type { ForcedAnswered } from '../../wire/messages/forced.js';
 import { isBranch } from '../gossip/branches/roles.js';
@@ -29,7 +29,7 @@ export function isAnotherBody({ state }: OrderTurn, { body }: PendingForced): bo
   const result = results.find(body);
   const known = result?.digest == null ? unexecuted.get(numberOf(body))?.body : result;
   if (known === undefined || known.digest === body.digest) return false;
-  return (known.sent ?? known.digest) !== sentDigest(body);
+  return (known.sent ?? known.digest) !== (body.sent ?? body.digest);
 }
 
 export const refuseOtherBody = (turn: OrderTurn, pending: PendingForced): void =>

@@ -69,15 +69,29 @@ describe('recorded writes', () => {
     return service.visibleState(database)[0];
   }
 
-  it('have a fixed text, which refers to long arguments and omits defaults', () => {
+  it('keep the values of each call, whether or not the calls share a shape', () => {
+    for (const count of [2, 20]) {
+      const rowsOf = (note: unknown) =>
+        Array.from({ length: count }, (_, at) => ({ id: `${String(note)}\n${10 + at}`, note }));
+      const service = build((db, { note }) => rowsOf(note).forEach((row) => db.put('totals', row)));
+      const bodies = ['a', 'b'].map((note, at) => recorded(service, callOf(at + 1), { note }));
+      const firstLines = new Set(bodies.map(({ writes }) => writes?.split('\n')[0]));
+      expect(firstLines.size).to.equal(count === 2 ? 1 : 2);
+      expect(stateAfter(build(never), bodies)).to.deep.equal(
+        ['a', 'b'].flatMap(rowsOf).map((row) => ({ ...row, cents: 0 })),
+      );
+    }
+  });
+
+  it('have a fixed text, which refers to arguments and omits defaults', () => {
     const service = build((db, args) => {
       db.put('totals', { id: 'a' });
       db.patch('totals', { id: 'a' }, { note: (args['notes'] as string[]).pop() });
       db.add('totals', { id: 'a' }, { cents: 3 });
     });
-    const body = recorded(service, callOf(1), { notes: ['x'.repeat(100_000)] });
+    const body = recorded(service, callOf(1), { id: 'a', notes: ['x'.repeat(100_000)] });
     expect(body.writes).to.equal(
-      '[1,[0,"totals",["a"],{}],[2,"totals",["a"],{"note":["notes",0]}],[3,"totals",["a"],{"cents":3}]]',
+      '[1,[0,"totals",[["id"]],{}],[2,"totals",[["id"]],{"note":[]}],[3,"totals",[["id"]],{"cents":[]}]]\n[["notes",0],3]',
     );
     expect(stateAfter(build(never), [body])).to.deep.equal([
       { id: 'a', note: 'x'.repeat(100_000), cents: 3 },
