@@ -98,6 +98,16 @@ describe('the proposed migration', () => {
     );
   });
 
+  it('warns if it drops columns, which may have been renamed', async () => {
+    const optional = z.int().optional();
+    const [from, to] = [merged({ n: optional, o: optional }), merged({ m: optional, p: optional })];
+    for (const version of [1, 2])
+      expect(await migrated(from, serviceOf(to, { version }))).to.match(
+        /DROP COLUMN "n".*loses its data/s,
+      );
+    expect(await migrated(MERGED, serviceOf(merged({ m: z.int() })))).not.to.contain('loses');
+  });
+
   it('is also given if only the version was raised, or the migration is incomplete', async () => {
     const wider = sql('k TEXT, n INTEGER, m TEXT');
     const literal = "'ALTER TABLE a ADD COLUMN m TEXT'";

@@ -71,6 +71,12 @@ export function migrationLiteral(statements: readonly string[]): string {
   return /['\\\p{Control}]/u.test(sql) ? JSON.stringify(sql) : `'${sql}'`;
 }
 
+/** Returns a further line for the error, or ''. Several renames at once look like dropped and added names. */
+export const dropWarning = (statements: readonly string[]): string =>
+  statements.some((statement) => /^DROP TABLE | DROP COLUMN /.test(statement))
+    ? '\n  A dropped column or table loses its data. If you renamed it, use ALTER TABLE … RENAME instead.'
+    : '';
+
 /** Returns null if ALTER TABLE cannot make the change. */
 function alterations(old: Table, table: Table): string[] | null {
   const alter = `ALTER TABLE ${table.name}`;

@@ -12,7 +12,7 @@ import { dropFrozenDefaults } from '../../merged/frozen-defaults.js';
 import { upgradeRecentWrites } from '../../merged/recent-writes.js';
 import type { MergedTables } from '../../merged/tables.js';
 import type { ForeignKeys } from '../foreign-keys.js';
-import { migrationLiteral, proposeMigration } from './migration-proposal.js';
+import { dropWarning, migrationLiteral, proposeMigration } from './migration-proposal.js';
 import { MigrationRun } from './migration-run.js';
 import {
   meaningOf,
@@ -34,6 +34,10 @@ type Versions = Pick<
   'name' | 'version' | 'migrations' | 'edition' | 'editionSince' | 'foreignKeys'
 > & {
   readonly schema: Schema;
+};
+
+type Proposal = ({ readonly literal: string } | { readonly obstacle: string }) & {
+  readonly warning: string;
 };
 
 export class Migrations {
@@ -116,7 +120,7 @@ export class Migrations {
           : `\`migrations\` to ${wanted.join(', ')}`;
       throw new FatalError(
         `these data are of version ${written} of the service ${this.#service}, and no migration starts from that version: ` +
-          `give the service ${remedy}, or use version ${written}`,
+          `give the service ${remedy}, or use version ${written}${proposal?.warning ?? ''}`,
       );
     }
     this.#foreignKeys.expectUnchanged(db);
@@ -189,7 +193,7 @@ export class Migrations {
           : '';
       throw new FatalError(
         `the migrations of ${this.#service} from version ${written} to ${version} do not produce the tables of ` +
-          `its schema; the data are unchanged: fix the migrations, then start again${missing}\n${differences}`,
+          `its schema; the data are unchanged: fix the migrations, then start again${missing}\n${differences}${proposal.warning}`,
       );
     }
     const next = version + 1;
@@ -199,23 +203,24 @@ export class Migrations {
     const obstacle = 'obstacle' in proposal ? `, but ${proposal.obstacle}` : '';
     throw new FatalError(
       `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
-        `tables requires \`version: ${next}\` and ${migration}${obstacle}\n${differences}`,
+        `tables requires \`version: ${next}\` and ${migration}${obstacle}\n${differences}${proposal.warning}`,
     );
   }
 
   /** Returns a migration from the stored tables to the schema, after trying it, or the reason why it fails. */
-  #propose(db: StateDatabase): { readonly literal: string } | { readonly obstacle: string } {
+  #propose(db: StateDatabase): Proposal {
     const statements = proposeMigration(db, this.#schema);
+    const warning = dropWarning(statements);
     db.exec('SAVEPOINT proposal');
     try {
       new MigrationRun(db, this.#tables, this.#merged).step(statements, true);
       const fits = tablesIn(db).tables.join() === this.#wanted.tables.join();
       return fits
-        ? { literal: migrationLiteral(statements) }
-        : { obstacle: 'hearsay cannot derive that migration' };
+        ? { literal: migrationLiteral(statements), warning }
+        : { obstacle: 'hearsay cannot derive that migration', warning };
     } catch (error) {
       if (error instanceof FatalError) throw error;
-      return { obstacle: thrownText(error) };
+      return { obstacle: thrownText(error), warning };
     } finally {
       db.exec('ROLLBACK TO proposal; RELEASE proposal');
     }
