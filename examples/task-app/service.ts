@@ -6,7 +6,8 @@ import { z } from 'zod';
 
 const id = z.string().min(1).max(64);
 const title = z.string().min(1).max(200);
-const photo = file({ maxBytes: 20e6, types: ['image/jpeg', 'image/png', 'image/webp'] });
+export const PHOTO_LIMITS = { maxBytes: 20e6, types: ['image/jpeg', 'image/png', 'image/webp'] };
+const photo = file(PHOTO_LIMITS);
 
 const { tables, schema, kysely, all, get } = withKysely({
   tables: {

@@ -185,6 +185,16 @@ describe('the application of `hearsay new --app`', () => {
     await page.getByText('Not saved').waitFor({ state: 'detached' });
   });
 
+  it('queues no photo of a wrong type or size', async () => {
+    const input = page.locator('[type=file]').first();
+    await input.setInputFiles({ name: 'a.gif', mimeType: 'image/gif', buffer: Buffer.alloc(1) });
+    await page.getByText('Choose one of these types').waitFor();
+    project.write('large.png', 'x'.repeat(20e6 + 1));
+    await input.setInputFiles(project.path('large.png'));
+    await page.getByText('at most 20 MB').waitFor();
+    await allSent();
+  });
+
   it('attaches a photo, and downloads it after a logout', async () => {
     const buffer = await page.screenshot();
     await page
