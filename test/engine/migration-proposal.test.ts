@@ -98,9 +98,16 @@ describe('the proposed migration', () => {
     );
   });
 
-  it('warns if it drops columns, which may have been renamed', async () => {
+  it('is withheld if several columns may have been renamed', async () => {
     const optional = z.int().optional();
     const [from, to] = [merged({ n: optional, o: optional }), merged({ m: optional, p: optional })];
+    expect(await migrated(from, serviceOf(to))).to.contain('renamed or dropped "n", "o"');
+    for (const version of [1, 2])
+      expect(await migrated(from, serviceOf(to, { version }))).not.to.contain('DROP COLUMN');
+  });
+
+  it('warns if it drops columns, which may have been renamed', async () => {
+    const [from, to] = [MERGED, merged({ m: z.int().optional() })];
     for (const version of [1, 2])
       expect(await migrated(from, serviceOf(to, { version }))).to.match(
         /DROP COLUMN "n".*loses its data/s,

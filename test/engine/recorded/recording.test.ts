@@ -71,9 +71,11 @@ describe('recorded writes', () => {
 
   it('keep the values of each call, whether or not the calls share a shape', () => {
     for (const count of [2, 20]) {
-      const rowsOf = (note: unknown) =>
-        Array.from({ length: count }, (_, at) => ({ id: `${String(note)}\n${10 + at}`, note }));
-      const service = build((db, { note }) => rowsOf(note).forEach((row) => db.put('totals', row)));
+      const rowsOf = (note: string) =>
+        Array.from({ length: count }, (_, at) => ({ id: `${note}\n${10 + at}`, note }));
+      const service = build((db, { note }) =>
+        rowsOf(String(note)).forEach((row) => db.put('totals', row)),
+      );
       const bodies = ['a', 'b'].map((note, at) => recorded(service, callOf(at + 1), { note }));
       const firstLines = new Set(bodies.map(({ writes }) => writes?.split('\n')[0]));
       expect(firstLines.size).to.equal(count === 2 ? 1 : 2);

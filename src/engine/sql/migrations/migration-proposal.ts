@@ -27,7 +27,7 @@ interface Table {
   readonly isMerged: boolean;
 }
 
-/** Returns the statements, each on one line. A single name that is replaced by another counts as renamed. */
+/** Returns the statements, each on one line. A single name that is replaced by another counts as renamed. Throws if a rename is ambiguous. */
 export function proposeMigration(db: Database, schema: string): string[] {
   const stored = db.all<{ sql: string }>(
     "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL AND tbl_name NOT GLOB 'hearsay_*' AND tbl_name NOT GLOB 'sqlite_*'",
@@ -71,7 +71,7 @@ export function migrationLiteral(statements: readonly string[]): string {
   return /['\\\p{Control}]/u.test(sql) ? JSON.stringify(sql) : `'${sql}'`;
 }
 
-/** Returns a further line for the error, or ''. Several renames at once look like dropped and added names. */
+/** Returns a further line for the error, or ''. A rename with a further change looks like a dropped and an added name. */
 export const dropWarning = (statements: readonly string[]): string =>
   statements.some((statement) => /^DROP TABLE | DROP COLUMN /.test(statement))
     ? '\n  A dropped column or table loses its data. If you renamed it, use ALTER TABLE … RENAME instead.'
@@ -126,15 +126,20 @@ const isRequired = ({ type }: Column): boolean =>
 const renamedColumn = ({ columns: before }: Table, { columns: after }: Table) =>
   onlyPair(without(before, after), without(after, before), ({ type }) => type);
 
-/** Returns the one dropped and the one added item, if they differ only in their names. */
-function onlyPair<Item>(
-  [from, ...moreDropped]: readonly Item[],
-  [to, ...moreAdded]: readonly Item[],
+/** Returns the one dropped and the one added item, if they differ only in their names. Throws if several may be renamed. */
+function onlyPair<Item extends { readonly name: string }>(
+  dropped: readonly Item[],
+  added: readonly Item[],
   shapeOf: (item: Item) => string,
 ): { readonly from: Item; readonly to: Item } | null {
-  if (from === undefined || to === undefined || moreDropped.length + moreAdded.length > 0)
-    return null;
-  return shapeOf(from) === shapeOf(to) ? { from, to } : null;
+  const doubtful = dropped.filter((item) => added.map(shapeOf).includes(shapeOf(item)));
+  const [[from], [to]] = [doubtful, added];
+  if (from === undefined || to === undefined) return null;
+  if (dropped.length === 1 && added.length === 1) return { from, to };
+  const names = doubtful.map(({ name }) => name).join(', ');
+  throw new Error(
+    `hearsay cannot tell whether you have renamed or dropped ${names}: write ALTER TABLE … RENAME to keep the data, or DROP`,
+  );
 }
 
 interface Keyed {

@@ -209,10 +209,10 @@ export class Migrations {
 
   /** Returns a migration from the stored tables to the schema, after trying it, or the reason why it fails. */
   #propose(db: StateDatabase): Proposal {
-    const statements = proposeMigration(db, this.#schema);
-    const warning = dropWarning(statements);
     db.exec('SAVEPOINT proposal');
     try {
+      const statements = proposeMigration(db, this.#schema);
+      const warning = dropWarning(statements);
       new MigrationRun(db, this.#tables, this.#merged).step(statements, true);
       const fits = tablesIn(db).tables.join() === this.#wanted.tables.join();
       return fits
@@ -220,7 +220,7 @@ export class Migrations {
         : { obstacle: 'hearsay cannot derive that migration', warning };
     } catch (error) {
       if (error instanceof FatalError) throw error;
-      return { obstacle: thrownText(error), warning };
+      return { obstacle: thrownText(error), warning: '' };
     } finally {
       db.exec('ROLLBACK TO proposal; RELEASE proposal');
     }
