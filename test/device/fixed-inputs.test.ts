@@ -65,6 +65,10 @@ const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
         ...{ about, ordering, args: z.object({ ...key, note: text }) },
         apply: (db, { note, ...row }) => db.patch('notes', row, { note }),
       },
+      buggy: {
+        ...{ about, ordering, args: z.object({ ws: text }) },
+        apply: () => void JSON.parse('{'),
+      },
       close: {
         ...{ about, ordering, args: z.object(key) },
         apply(db, row) {
@@ -107,7 +111,7 @@ const play = (test: (rows: RowScene) => Promise<void>, service = THIRD): Promise
 
 describe('an update of edition 3 on a device', function () {
   this.timeout(60_000);
-  recordWarnings();
+  const warnings = recordWarnings();
   beforeEach(() => void (isClosed = false));
 
   it('keeps every shown key, also if two tabs call within one millisecond', () =>
@@ -136,6 +140,17 @@ describe('an update of edition 3 on a device', function () {
       for (const by of Object.keys(MOVING))
         expect(await call('start', { by }).catch(String)).to.include('another key of notes');
       expect(store.status.get().pending).to.deep.equal([]);
+    }));
+
+  it('stays queued with one warning if its apply throws', () =>
+    play(async (rows) => {
+      const { call, store } = await offlinePage(rows);
+      await call('buggy', {});
+      await call('buggy', {});
+      expect(store.status.get().pending).to.have.length(2);
+      expect(warnings).to.deep.equal([
+        'hearsay: the update buggy is queued but not shown, because its apply threw',
+      ]);
     }));
 
   it('takes its time to the primary, beside the write time', () =>

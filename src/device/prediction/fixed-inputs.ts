@@ -25,6 +25,7 @@ import { MUCH_LATER_MS, provisionalStampOf, stampTextOf } from './stamp-texts.js
 export class FixedInputs implements UpdateInputs {
   readonly #local: LocalUpdate;
   readonly #generated: GeneratedValues;
+  #hasWarned = false;
 
   constructor(local: LocalUpdate) {
     this.#local = local;
@@ -42,7 +43,9 @@ export class FixedInputs implements UpdateInputs {
       call.args,
     );
     const update = { ...call, args, id: 'trial:1' };
-    const table = this.#tableWithMovingKey(update, user, this.#run(update, user));
+    const recording = this.#run(update, user);
+    this.#warnOfError(call.operation, recording);
+    const table = this.#tableWithMovingKey(update, user, recording);
     if (table === undefined) return args;
     throw new HearsayError(
       'INVALID',
@@ -67,6 +70,23 @@ export class FixedInputs implements UpdateInputs {
       if (orElse(() => isSame(parse(filled)[name], value), false)) args = filled;
     }
     return args;
+  }
+
+  /** The cluster reports invalid arguments and refusals, which are no bugs. */
+  #warnOfError(operation: string, { error, isHidden }: Recording): void {
+    if (
+      error === undefined ||
+      error instanceof HearsayError ||
+      isHidden === true ||
+      this.#hasWarned
+    )
+      return;
+    this.#hasWarned = true;
+    // oxlint-disable-next-line no-console -- The update may still work, and a page has no other log.
+    console.warn(
+      `hearsay: the update ${operation} is queued but not shown, because its apply threw`,
+      error,
+    );
   }
 
   /** Runs a shown update again with another stamp, and returns a held table in which it then writes another row. */

@@ -27,6 +27,8 @@ export interface Recording {
   readonly writes: Prediction;
   /** Why a table has rejected a write, or null. At the cluster, that update would fail. */
   readonly rejection: string | null;
+  /** Any other error of the update's code, which may concern only this device. */
+  readonly error?: unknown;
   /** The update is forced, or its random numbers or generated values are not final. Its writes then only guard new rows (rule A47). */
   readonly isHidden?: boolean;
 }
@@ -61,9 +63,10 @@ export function recordWrites(tables: MergedTables, apply: (db: Database) => unkn
     if (recorder.hasRead || isRefusal(returned)) return NO_WRITES;
     return { writes, rejection: null };
   } catch (error) {
-    // Other errors may concern only the device.
-    const isRejected = error instanceof InvariantError && !recorder.hasRead;
-    return isRejected ? { writes: [], rejection: error.message } : NO_WRITES;
+    if (recorder.hasRead) return NO_WRITES;
+    return error instanceof InvariantError
+      ? { writes: [], rejection: error.message }
+      : { ...NO_WRITES, error };
   }
 }
 
