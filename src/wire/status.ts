@@ -49,6 +49,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly failedUpdates?: number | null;
   /** Absent if the member is unreachable or runs an older release. */
   readonly secondBodies?: SecondBodiesReport;
+  /** The digest of the service's own files. Null or absent if it is unknown. */
+  readonly serviceBuild?: string | null;
   /** In edition 3: the replicas of an earlier edition. Until their upgrade, updates are logged as calls (rule N5). */
   readonly recordingWaitsFor?: readonly string[];
   /** Null if the replica keeps no history. While `isCopying`, a peer may have older history that this replica lacks. */

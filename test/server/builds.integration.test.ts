@@ -67,5 +67,6 @@ describe('the build of a replica', () => {
     await Promise.all([server.untilSaid(causes), peer.server.untilSaid(causes)]);
     const { stdout } = await runCommand('status', '--frontend', url);
     expect(stdout.replaceAll(/\s+/g, ' ')).to.match(causes);
+    expect(stdout).to.include("the service's code differs between rm-1 and rm-2");
   });
 });

@@ -73,6 +73,11 @@ export const UNHEALTHY: Readonly<Record<WarningKind, readonly [ClusterStatus, ..
     }),
     'update s:1 (sell) has a second body',
   ],
+  builds: [
+    statusWith({ serviceBuild: 'a' }, { serviceBuild: 'b' }),
+    'code differs between rm-1 and rm-2',
+    'finish the rollout',
+  ],
   missingFiles: [statusWith({ files: { ...FILES, missing: 2 } }), 'rm-1 lacks 2 of the files'],
   files: [statusWith({ files: { ...FILES, bytes: 9 } }), 'raise --file-quota'],
   recording: [statusWith({ recordingWaitsFor: ['rm-2'] }), 'as calls until rm-2 runs edition 3'],

@@ -78,6 +78,11 @@ const WARNINGS = {
       ),
     remedies: () => ['upgrade or retire each of these replicas before you change an apply'],
   },
+  builds: {
+    severity: 'notice',
+    find: differingBuilds,
+    remedies: () => ['finish the rollout, or give every member the same files'],
+  },
   missingFiles: {
     severity: 'notice',
     find: eachReplica(({ name, files }) =>
@@ -171,6 +176,18 @@ function failedUpdates(status: ClusterStatus): string[] {
 
 /** `status --json` has the others. */
 const SECOND_BODIES_NAMED = 5;
+
+/** The lines of versions show every other difference, but not a changed function. */
+function differingBuilds({ members }: ClusterStatus): string[] {
+  const known = members.filter(({ serviceBuild }) => serviceBuild != null);
+  const builds = [...new Set(known.map(({ serviceBuild }) => serviceBuild))];
+  if (builds.length < 2 || new Set(known.map(({ serviceDigest }) => serviceDigest)).size > 1)
+    return [];
+  const groups = builds.map((build) =>
+    known.flatMap(({ name, serviceBuild }) => (serviceBuild === build ? name : [])).join(', '),
+  );
+  return [`the service's code differs between ${groups.join(' and ')}`];
+}
 
 function secondBodies(status: ClusterStatus): string[] {
   const all = replicasOf(status).flatMap((each) => each.secondBodies?.latest ?? []);

@@ -59,6 +59,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): MemberRepor
     divergenceCauses: comparison.causes,
     hearsayVersion: HEARSAY_VERSION,
     serviceVersion: service.engine.service.version,
+    serviceBuild: replica.build?.code ?? null,
     editionDiffersFrom: rollout.peers.membersOfOtherEdition,
     rebuildsFrom: replica.rebuilder.donor,
     logRecords: state.log.size,
