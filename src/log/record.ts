@@ -54,6 +54,16 @@ export const isRecorded = ({
   decision,
 }: Pick<UpdateBody, 'writes' | 'decision'>): boolean => (writes ?? decision) !== undefined;
 
+/** Whether two bodies belong to one call, although two builds may have made them. */
+export function isSameCall(
+  one: UpdateBody,
+  other: UpdateBody,
+  callDigestOf = (body: UpdateBody): string => body.digest,
+): boolean {
+  const [first, second] = [callDigestOf(one), callDigestOf(other)];
+  return first === second || (one.sent ?? first) === (other.sent ?? second);
+}
+
 /** Estimates the memory of an update's arguments and writes. */
 export const bytesOfUpdate = ({ args, writes, decision }: UpdateBody): number =>
   bytesOf(args) + (writes === undefined ? 0 : bytesOf(writes)) + (decision?.length ?? 0);

@@ -79,7 +79,7 @@ import { onTransitionsDurable } from './order/write-log.js';
 import type { ReplicaTurn } from './state.js';
 import { onOwnClock, onPeerClock } from './timekeeping.js';
 import { onTried } from './order/trials.js';
-import { isRowCheck } from '../wire/row-check.js';
+import { isRowCheck } from './gossip/row-check.js';
 
 /** Executes the recovered records at a start, and starts the timers. */
 export function resume(turn: ReplicaTurn): void {
@@ -110,7 +110,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       const deadlineMs = nowMs + request.timeoutMs;
       if (event.ordering === 'forced')
         return onForcedRequest(turn, { ...event, objection, deadlineMs });
-      const offers = [{ body, objection, mayBeStored }];
+      const offers = [{ body, objection, mayBeStored, callDigestOf: event.callDigestOf }];
       return onUpdates(turn, { link, request, offers, wallMs, deadlineMs });
     }
     case 'group': {

@@ -68,3 +68,4 @@ export { releasedEntries } from './order/committed.js';
 export { knownOrderingOf } from './order/pending.js';
 export { nextTrial } from './order/trials.js';
 export { isShared } from './shared-records.js';
+export { isRowCheck } from './gossip/row-check.js';

@@ -48,15 +48,6 @@ export function bodyFrom(
     : { session, n, digest, stamp, operation, args, user, sent, writes };
 }
 
-const digestWithoutWrites = (body: UpdateBody): string =>
-  body.writes === undefined ? body.digest : callDigest(body);
-
-/** Whether two bodies belong to one call, although two builds may have made them. */
-export function isSameCall(one: UpdateBody, other: UpdateBody): boolean {
-  const [first, second] = [digestWithoutWrites(one), digestWithoutWrites(other)];
-  return first === second || (one.sent ?? first) === (other.sent ?? second);
-}
-
 /** Most arguments are already sorted, and checking is much cheaper than copying. */
 function hasSortedKeys(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return true;

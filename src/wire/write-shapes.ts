@@ -1,10 +1,14 @@
 /** Remembers the shapes of recorded writes, so that a distant link sends each only once (rule A37). */
 
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { END_OF_SHAPE, isAlias, updatesIn } from '../log/record.js';
 import type { Message } from './messages.js';
 import { LIMITS } from '../base/limits.js';
 import { type Copy, joinBytes, offsetsOf } from './byte-delta.js';
+
+/** Node and browsers provide it, but the ECMAScript types do not. */
+declare const TextEncoder: new () => { encode(text: string): Uint8Array };
+
+const UTF8 = new TextEncoder();
 
 export class SentShapes {
   /** The remembered shapes, one after another. */
@@ -12,7 +16,7 @@ export class SentShapes {
 
   /** Remembers the shapes of a frame's messages, and returns their places in the frame, in order. */
   copiesFor(frame: Uint8Array, messages: readonly Message[]): Copy[] {
-    const shapes = shapesIn(messages).map((shape) => utf8ToBytes(shape));
+    const shapes = shapesIn(messages).map((shape) => UTF8.encode(shape));
     const unknown = shapes.filter((shape) => offsetsOf(shape, this.bytes).length === 0);
     if (unknown.length > 0) {
       const all = joinBytes([this.bytes, ...unknown]);

@@ -16,6 +16,7 @@ import { STAMP_IS, TIME_IN_DOUBT } from '../../compat/wording.js';
 import {
   bodyOfAll,
   isGroup,
+  isSameCall,
   type LogRecord,
   numberOf,
   type RecordBody,
@@ -38,7 +39,6 @@ import type { GossipState, UpdateRequest } from './state.js';
 import { appendOwn } from './store.js';
 import { send, type Turn } from './turn.js';
 import { coveredPast, waitFor } from './waiting.js';
-import { isSameCall } from '../../wire/digest.js';
 
 /** What a replica has decided so far about the updates of one request. */
 interface Draft {
@@ -125,7 +125,7 @@ function judge(
 function addKnown(
   state: GossipState,
   draft: Draft,
-  { body: update, mayBeStored }: Offer,
+  { body: update, mayBeStored, callDigestOf }: Offer,
 ): 'new' | 'same' | 'other-body' {
   const { log, executed, durable } = state;
   const numbered = log.withNumber(update.session, update.n);
@@ -133,7 +133,9 @@ function addKnown(
     // Another build may have made another body of the same call.
     const same =
       log.holding(update)[0] ??
-      numbered.find(({ body }) => isSameCall(numberedIn(body, update) as UpdateBody, update));
+      numbered.find(({ body }) =>
+        isSameCall(numberedIn(body, update) as UpdateBody, update, callDigestOf),
+      );
     if (same === undefined) return 'other-body';
     // The first record of an update is durable before any other one is.
     const [position] = same.positions;

@@ -124,6 +124,8 @@ export interface Offer {
   readonly needsTrial?: boolean;
   /** The update may come from an offline store, which can repeat an id with a new stamp (rule A6). @default false */
   readonly mayBeStored?: boolean;
+  /** Computes a body's digest without its writes, which only a retry needs (rule A6). @default the body's digest */
+  readonly callDigestOf?: ((body: UpdateBody) => string) | undefined;
 }
 
 /** An update's decision, or the reason why no decision may enter the log yet. */

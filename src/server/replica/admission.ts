@@ -22,7 +22,7 @@ import type { Quota } from './state/quota.js';
 import { declined } from './state/service-state.js';
 import type { ServiceWork } from './work/service-work.js';
 import type { DriverPart } from './parts.js';
-import { bodyFrom } from '../../wire/digest.js';
+import { bodyFrom, callDigest } from '../../wire/digest.js';
 import { knownOrderingOf, sentBefore } from '../../replica/questions.js';
 
 interface Arrival {
@@ -169,7 +169,11 @@ export class Admission implements DriverPart {
     // The core answers a call that it knows, whatever this build thinks of the call.
     const offer =
       first instanceof HearsayError
-        ? { body: madeBodyOf(request), objection: declined(request.requestId, first) }
+        ? {
+            body: madeBodyOf(request),
+            objection: declined(request.requestId, first),
+            callDigestOf: callDigest,
+          }
         : this.#offerOf(link, first);
     loop.handle({
       kind: 'update',
@@ -216,6 +220,7 @@ export class Admission implements DriverPart {
       body,
       objection: this.#objectionTo(link, body),
       mayMerge,
+      callDigestOf: callDigest,
       needsTrial: this.#init.rollout.needsTrial(body),
     };
   }

@@ -21,7 +21,7 @@ import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
 import { keyOf, type Standings } from './standings.js';
 import type { Overrun, Supervisor } from '../../../engine/limits/supervisor.js';
 import type { Verdicts } from './verdicts.js';
-import { isRowCheck } from '../../../wire/row-check.js';
+import { isRowCheck } from '../../../replica/questions.js';
 
 type EffectOf<Kind> = Extract<ReplicaEffect, { kind: Kind }>;
 type Write = EffectOf<'apply' | 'execute'>;

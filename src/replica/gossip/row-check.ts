@@ -1,5 +1,5 @@
-import { NOW } from '../base/operation-description.js';
-import type { Query, QueryCall } from './messages.js';
+import { NOW } from '../../base/operation-description.js';
+import type { Query, QueryCall } from '../../wire/messages.js';
 
 const seeksRows = ({ operation, made }: QueryCall): boolean =>
   operation === NOW.name && made?.needs !== undefined && made.needsAt === undefined;
