@@ -281,6 +281,9 @@ class Run {
   async #finishRangeWatches(): Promise<void> {
     if (this.#rangeWatches === null || this.#problems.length > 0) return;
     this.#problems.push(...(await this.#world.until(this.#rangeWatches.finish())));
+    // No read waits for the last mark to reach the other branches, whose states are compared too.
+    if (this.#scene !== null && this.#plan.branches > 0)
+      await this.#world.until(this.#healAll(this.#scene));
   }
 
   async #playTenants(): Promise<void> {
@@ -363,6 +366,7 @@ class Run {
     // Other faults may have blocked the missing kinds, so each now gets a healthy cluster.
     while (!this.#isOver()) {
       await scene.rest();
+      for (const name of scene.stuckStatuses.splice(0)) await scene.setStatus(name, 'auto');
       await nemesis.strikeOneOf(nemesis.missing);
     }
   }

@@ -49,6 +49,8 @@ export class SimulatedScene implements Scene {
   readonly leastReplicas: number;
   /** Faults add checks here, which return their problems once the cluster is at rest. */
   readonly checksAtRest = new Set<(world: World) => string[] | Promise<string[]>>();
+  /** The replicas whose manual status could not be ended, because of another fault. */
+  readonly stuckStatuses: string[] = [];
   readonly #init: SimulatedSceneInit;
   /** The replica that lost its disk and may not be in sync yet. */
   #recovering: ReplicaHost | null = null;

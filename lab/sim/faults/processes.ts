@@ -129,7 +129,7 @@ const status: FaultKind = {
     scene.note(`${name} is set to ${value}`);
     const hasStruck = await scene.setStatus(name, value);
     await world.pause(drawMs(random, 100, 1500));
-    await scene.setStatus(name, 'auto');
+    if (!(await scene.setStatus(name, 'auto'))) scene.stuckStatuses.push(name);
     return hasStruck;
   },
 };
