@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { ArgumentDefaults, lacksArgument } from '../../src/engine/contract/argument-defaults.js';
 
 const line = z.object({ item: z.string(), count: z.int().default(1) });
+const inbox = z.string().transform((name) => (name === 'no folder' ? undefined : name));
 const defaultsOf = (value: z.ZodType) => new ArgumentDefaults(z.object({ value }));
 const [bare, whole] = [{ item: 'tea' }, { item: 'tea', count: 1 }];
 
@@ -13,14 +14,16 @@ describe('the defaults of arguments that another build has parsed', () => {
   for (const [place, schema, logged, wanted] of [
     ['at the top', z.int().default(1), undefined, 1],
     [
-      'before a transform',
+      'before a transform that declares its output',
       z
         .int()
         .default(1)
-        .transform((n) => n * 100),
+        .transform((n) => n * 100)
+        .pipe(z.int()),
       undefined,
       100,
     ],
+    ['after a transform', inbox.default('inbox'), undefined, 'inbox'],
     ['in an object', line.optional(), bare, whole],
     ['in a list', z.array(line), [bare, { item: 'a', count: 2 }], [whole, { item: 'a', count: 2 }]],
     ['in a record', z.record(z.string(), line), { a: bare }, { a: whole }],
@@ -61,6 +64,8 @@ describe('the defaults of arguments that another build has parsed', () => {
         .transform((level) => (level === 'none' ? undefined : level)),
       'none',
     ],
+    ['a word that clears', inbox.prefault('inbox'), 'no folder'],
+    ['an optional output', inbox.prefault('inbox').pipe(z.string().optional()), 'no folder'],
     ['an undefined fallback', z.int().default(3).optional().catch(undefined), 'many'],
     [
       'a transform into another option',

@@ -100,7 +100,7 @@ export class ArgumentDefaults {
         isFilled:
           hasDefault(schema) &&
           (this.#mayVary || !within(schema).some(varies)) &&
-          !dropsValue(schema),
+          !mayClear(schema),
       };
       this.#plans.set(schema, plan);
     }
@@ -118,19 +118,24 @@ function isTransformed(schema: AnySchema): boolean {
   return definition.type === 'pipe' && definitionOf(definition.out).type === 'transform';
 }
 
-/** Whether the schema turns a blank value, or one of its choices, into undefined. Its own parse can then lack the argument. */
-function dropsValue(schema: AnySchema): boolean {
-  if (definitionOf(schema).type === 'default') return false;
-  const choices = within(schema)
-    .map(definitionOf)
-    .flatMap((each): unknown[] => {
-      if (each.type === 'literal') return each.values;
-      return each.type === 'enum' ? Object.values(each.entries) : [];
-    });
-  return ['', 0, -1, false, true, null, [], {}, ...choices].some((value) =>
-    orElse(() => atPresent('', () => z.parse(schema, value) === undefined), false),
-  );
+/** Whether the service's code may turn a given value into undefined. An absent argument can then be this build's own parse. */
+function mayClear(schema: AnySchema): boolean {
+  const definition = definitionOf(schema);
+  switch (definition.type) {
+    case 'default':
+      return false;
+    case 'transform':
+    case 'catch':
+      return true;
+    case 'pipe':
+      return mayClear(definition.out) || keepsAbsent(definition.out);
+    default:
+      return partsOf(schema).some(([step, part]) => step === SAME && mayClear(part));
+  }
 }
+
+const keepsAbsent = (schema: AnySchema): boolean =>
+  orElse(() => atPresent('', () => z.parse(schema, undefined) === undefined), false);
 
 function keysOf(schema: AnySchema, step: string | typeof EACH, value: Arguments): string[] {
   if (step !== EACH) return [step];
