@@ -6,10 +6,15 @@ export function makeProxySafe(instance: object): void {
   for (const key of Reflect.ownKeys(prototype)) {
     if (key === 'constructor') continue;
     const member = Object.getOwnPropertyDescriptor(prototype, key) as PropertyDescriptor;
+    // Each use reads the prototype again, because an application's tests may mock a member there.
+    const current = (): unknown => Reflect.get(prototype, key, instance);
     const bound =
       member.get === undefined
-        ? { value: (member.value as () => unknown).bind(instance) }
-        : { get: member.get.bind(instance) };
+        ? {
+            value: (...args: unknown[]): unknown =>
+              Reflect.apply(current() as () => unknown, instance, args),
+          }
+        : { get: current };
     Object.defineProperty(instance, key, { ...member, ...bound });
   }
 }
