@@ -19,6 +19,9 @@ import { defineService, type TypedService } from '../../src/engine/contract/defi
 ({}) as ServiceInput<Schemas, Schemas> satisfies { version: number };
 ({}) as Parameters<typeof defineService>[0] satisfies { name: string; version: number };
 ({}) as Parameters<typeof defineService<Schemas, Schemas>>[0] satisfies { version: number };
+({}) as Parameters<typeof defineService>[0]['queries' | 'updates'][string] satisfies {
+  about: string;
+};
 ({}) as ApplyContext satisfies Parameters<CausalUpdate['apply']>[2];
 ({}) as ApplyContext satisfies Parameters<ForcedUpdate['apply']>[2];
 defineUpdate({

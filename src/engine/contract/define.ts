@@ -73,15 +73,21 @@ type Answer<Name, Answers> = Name extends keyof Answers
   : Json;
 
 /**
- * Lets a call omit `version`, while programs can still read it from `Parameters<typeof defineService>`. Only a call
+ * Lets a call omit `version` and `about`, while programs can still read them from `Parameters<typeof defineService>`. Only a call
  * infers `Length`, as a number. The outer condition gives the generic signature the first branch too.
  * An overload would bury each type error under "No overload matches this call".
  */
-type VersionOutsideCalls<Length> = Length extends unknown
+type RequiredOutsideCalls<Length> = Length extends unknown
   ? Uninferred extends Length
-    ? { readonly version: number }
+    ? ReleasedFields
     : { readonly name: { readonly length: Length } }
   : never;
+
+interface ReleasedFields {
+  readonly version: number;
+  readonly queries: Readonly<Record<string, { readonly about: string }>>;
+  readonly updates: Readonly<Record<string, { readonly about: string }>>;
+}
 
 /** Any type that is wider than number would do. */
 type Uninferred = { valueOf(): unknown };
@@ -113,7 +119,7 @@ export function defineService<
     Scopes,
     By
   > &
-    VersionOutsideCalls<Length> &
+    RequiredOutsideCalls<Length> &
     Outcomes<Values, Orderings, Results> &
     ScopeColumns<Bys> &
     TypedNeeds<NoInfer<keyof Queries>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
