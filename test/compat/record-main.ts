@@ -18,6 +18,7 @@ import { recordFiles } from './stored/record-files.js';
 import { recordNewRows } from './stored/record-new-rows.js';
 import { recordRows } from './stored/record-rows.js';
 import { recordSites } from './stored/record-sites.js';
+import { recordWrites } from './stored/record-writes.js';
 import { recordFixtures } from './stored/record.js';
 
 const target = recorded(HEARSAY_VERSION);
@@ -40,6 +41,7 @@ try {
   await recordSites(installation, folder);
   await recordRows(installation, folder);
   await recordNewRows(installation, folder);
+  await recordWrites(installation, folder);
   await recordFiles(installation, folder);
   cpSync(folder, target, { recursive: true });
   writeFileSync(INTERFACE_FILE, asRecord(facts));

@@ -8,7 +8,7 @@ import { ROOT } from '../../docs/pages.js';
 import { closePages, sharedBrowser } from '../../tools/page/browser.js';
 import type { ServiceChoice } from '../installation.js';
 import type { IndexedDbDump } from './fixture.js';
-import type { Filling, Visit } from './visit-store.js';
+import type { Filled, Filling, Visit } from './visit-store.js';
 
 const SERVICES = './test/compat/releases/services';
 
@@ -24,11 +24,15 @@ function codeFor(service: ServiceChoice | null): string {
 }
 
 const PAGE = `
-import { openStore } from 'hearsay/offline';
+import * as library from 'hearsay/offline';
+import { visitFiles } from './test/compat/stored/visit-files.js';
 import { fillStore, visitStore } from './test/compat/stored/visit-store.js';
 
 const resultOf = (request) =>
   new Promise((onsuccess, onerror) => Object.assign(request, { onsuccess, onerror })).then(() => request.result);
+
+const dumped = async (value) => (value instanceof Blob ? { blob: [...new Uint8Array(await value.arrayBuffer())] } : value);
+const restored = (value) => (value?.blob ? new Blob([new Uint8Array(value.blob)]) : value);
 
 window.visit = async (databases, visit) => {
   for (const { name, version, stores } of databases) {
@@ -36,16 +40,18 @@ window.visit = async (databases, visit) => {
     request.onupgradeneeded = () => {
       for (const { name, autoIncrement, entries } of stores) {
         const store = request.result.createObjectStore(name, { autoIncrement });
-        for (const [key, value] of entries) store.put(value, key);
+        for (const [key, value] of entries) store.put(restored(value), key);
       }
     };
     (await resultOf(request)).close();
   }
-  return visitStore(openStore, code, visit);
+  const found = await visitStore(library.openStore, code, visit);
+  await visitFiles(library, visit);
+  return found;
 };
 
 window.fill = async (filling) => {
-  const id = await fillStore(openStore, code, filling);
+  const filled = await fillStore(library, code, filling);
   const databases = [];
   for (const { name, version } of await indexedDB.databases()) {
     const database = await resultOf(indexedDB.open(name));
@@ -53,11 +59,12 @@ window.fill = async (filling) => {
     for (const name of database.objectStoreNames) {
       const store = database.transaction(name).objectStore(name);
       const [keys, values] = await Promise.all([store.getAllKeys(), store.getAll()].map(resultOf));
-      stores.push({ name, autoIncrement: store.autoIncrement, entries: keys.map((key, at) => [key, values[at]]) });
+      const entries = await Promise.all(keys.map(async (key, at) => [key, await dumped(values[at])]));
+      stores.push({ name, autoIncrement: store.autoIncrement, entries });
     }
     databases.push({ name, version, stores });
   }
-  return { id, databases };
+  return { ...filled, databases };
 };`;
 
 export const visitInBrowser = (
@@ -69,7 +76,7 @@ export const visitInBrowser = (
 export const fillInBrowser = (
   service: ServiceChoice,
   filling: Filling,
-): Promise<{ id: string; databases: IndexedDbDump[] }> =>
+): Promise<Filled & { databases: IndexedDbDump[] }> =>
   evaluate(service, `fill(${JSON.stringify(filling)})`);
 
 async function evaluate<Result>(service: ServiceChoice | null, call: string): Promise<Result> {

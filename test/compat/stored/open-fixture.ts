@@ -11,7 +11,8 @@ import { HearsayError } from '../../../src/base/errors.js';
 import type { BackupClient, Client } from '../../../src/client/api.js';
 import { connect, connectForCommand } from '../../../src/client/connect.js';
 import { onDevice } from '../../../src/device-node.js';
-import { openStore } from '../../../src/offline-node.js';
+import { downloadFile } from '../../../src/index.js';
+import * as library from '../../../src/offline-node.js';
 import type { Optimistic } from '../../../src/offline/api.js';
 import { services } from '../../../src/services/registry.js';
 import { until } from '../../tools/cli/hearsay-process.js';
@@ -22,9 +23,9 @@ import { visitInBrowser } from './browser-store.js';
 import { clusterOf } from './cluster.js';
 import { heritageIn, startsIn } from './directory.js';
 import type { Call, Device, Fixture } from './fixture.js';
-import { expectFiles, expectHeldFiles } from './open-files.js';
 import { expectCredentials, expectHealth, expectLogins, expectRefillable } from './open-sites.js';
 import { run } from './recording.js';
+import { visitFiles } from './visit-files.js';
 import { visitStore } from './visit-store.js';
 
 export interface Site {
@@ -106,6 +107,11 @@ async function expectFeed(client: Client, feed: NonNullable<Fixture['feed']>): P
   }
 }
 
+/** Each download verifies the file's hash. */
+async function expectFiles(client: Client, files: Fixture['files'] = []): Promise<void> {
+  for (const { file, scope, key } of files) await downloadFile(client, file, scope, key);
+}
+
 async function expectDevice(
   site: Site,
   url: string,
@@ -124,12 +130,13 @@ async function expectDevice(
     const visit = { ...user, storage, url, nowhere };
     const found = await (databases
       ? visitInBrowser(device.hasRows ? service : null, databases, visit)
-      : visitStore(openStore, code, visit));
+      : visitStore(library.openStore, code, visit));
     expectKept(found, { offline, outcomes, pending: [] }, `the store of ${user.options.user}`);
     const done = Object.keys(outcomes).filter((id) => outcomes[id] === 'done');
     const executed = (await feedOf(client)).map(({ id }) => id).filter((id) => done.includes(id));
     expect(executed, 'each update runs once, under its stored id').to.have.members(done);
-    await expectHeldFiles(client, visit);
+    if (!databases) await visitFiles(library, visit);
+    await expectFiles(client, user.files);
   }
 }
 

@@ -1,7 +1,7 @@
-/** Writes the fixtures of edition 3 with files: a member's folder, a backup, an archive and an offline store. */
+/** Writes the fixtures of edition 3 with files: a member's folder, a backup, an archive and two offline stores. */
 
 import { join } from 'node:path';
-import { reservePorts } from '../../../lab/processes/ports.js';
+import { reservePort, reservePorts } from '../../../lab/processes/ports.js';
 import { connectForCommand } from '../../../src/client/connect.js';
 import { onDevice } from '../../../src/device-node.js';
 import { addFile, openStore, type ScopedFile, withFiles } from '../../../src/offline-node.js';
@@ -9,7 +9,8 @@ import { until } from '../../tools/cli/hearsay-process.js';
 import { runCommand } from '../../tools/cli/run-command.js';
 import { agreedIdentity, PATIENT } from '../answers.js';
 import type { Installation } from '../installation.js';
-import type { Call } from './fixture.js';
+import { fillInBrowser } from './browser-store.js';
+import type { Call, Device } from './fixture.js';
 import { end, pack, run, save, TEXT } from './recording.js';
 import { awaited } from './visit-store.js';
 
@@ -17,6 +18,23 @@ const SERVICE = { name: 'album' };
 const options = { user: 'ann' };
 const [scope, key] = ['ofTeam', { team: TEXT }];
 const query = ['all', key] as const;
+
+/** The browser holds an unsent file of another team. */
+async function recordBrowser(url: string): Promise<Device> {
+  const [storage, team] = ['files', { team: 'other' }];
+  const user = { options, query: ['all', team] } as const;
+  const { id, files, databases } = await fillInBrowser(SERVICE, {
+    ...user,
+    storage,
+    url,
+    nowhere: `ws://127.0.0.1:${await reservePort()}`,
+    update: ['attach', { ...team, id: 'a' }],
+    attachment: { argument: 'image', scope, key: team },
+  });
+  const offline = { status: { pending: [{ id }] }, answer: { value: [{ id: 'a' }] } };
+  const users = [{ ...user, offline, retried: [], outcomes: { [id]: 'done' }, files }];
+  return { storage, databases, hasRows: true, users };
+}
 
 /** The journal and the archive each hold an update with recorded writes. The device has a cached and an unsent file. */
 export async function recordFiles(installation: Installation, folder: string): Promise<void> {
@@ -53,6 +71,7 @@ export async function recordFiles(installation: Installation, folder: string): P
   await using client = await connectForCommand([url], { ...PATIENT, ...options });
   const stored: Call[] = [['ann', ...query, (await client.query(...query)).value]];
   const identity = await agreedIdentity(client);
+  const inBrowser = await recordBrowser(url);
   await end(process, 'SIGKILL');
 
   const unsent = await attach('unsent');
@@ -62,10 +81,10 @@ export async function recordFiles(installation: Installation, folder: string): P
   const offline = { status: { pending }, answer: { value } };
   const outcomes = Object.fromEntries(pending.map(({ id }) => [id, 'done']));
   const common = { service: SERVICE, states: { 'rm-1': 'memory' }, stored, files: [sent] };
+  const cluster = { ...common, file: pack(data, folder, 'files'), identity };
+  save(folder, 'files-browser', { ...cluster, device: inBrowser, last: stored });
   save(folder, 'files', {
-    ...common,
-    file: pack(data, folder, 'files'),
-    identity,
+    ...cluster,
     device: {
       storage: pack(storage, folder, 'files-device'),
       hasRows: true,

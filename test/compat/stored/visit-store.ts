@@ -1,6 +1,6 @@
 /** Opens one user's stored part, first without a cluster and then with one. This file also runs in a browser. */
 
-import type { openStore } from '../../../src/offline-node.js';
+import type * as Offline from '../../../src/offline-node.js';
 import type { Readable, StoreOptions } from '../../../src/offline/api.js';
 import type { StoredUser } from './fixture.js';
 
@@ -27,7 +27,7 @@ export async function awaited<Value>(
 }
 
 export async function visitStore(
-  open: typeof openStore,
+  open: typeof Offline.openStore,
   code: Pick<StoreOptions, 'optimistic' | 'device'>,
   visit: Visit,
 ): Promise<unknown> {
@@ -59,23 +59,41 @@ export async function visitStore(
 
 export interface Filling extends Pick<Visit, 'options' | 'query' | 'storage' | 'url' | 'nowhere'> {
   readonly update: StoredUser['query'];
+  /** A new file, which the update gets as this argument. */
+  readonly attachment?: Pick<Offline.ScopedFile, 'scope' | 'key'> & { readonly argument: string };
+}
+
+export interface Filled {
+  readonly id: string;
+  readonly files: readonly Offline.ScopedFile[];
 }
 
 /**
- * Downloads the rows of a query, queues an update without a cluster, and returns the update's id.
+ * Downloads the rows of a query, and queues an update without a cluster.
  * @public The page in browser-store.ts imports this function.
  */
 export async function fillStore(
-  open: typeof openStore,
+  { openStore: open, addFile, withFiles }: typeof Offline,
   code: Pick<StoreOptions, 'device'>,
   filling: Filling,
-): Promise<string> {
+): Promise<Filled> {
   const options = { ...filling.options, storage: filling.storage, ...code };
   let store = await open(filling.url, options);
   await awaited(store.query(...filling.query), ({ guarantee }) => guarantee === 'fresh');
   await store.close();
-  store = await open(filling.nowhere, options);
-  const id = await store.update(...filling.update);
+  store = await open(filling.nowhere, {
+    ...options,
+    ...(filling.attachment && { files: withFiles() }),
+  });
+  const [operation, args] = [filling.update[0], { ...filling.update[1] }];
+  const files: Offline.ScopedFile[] = [];
+  if (filling.attachment) {
+    const { argument, scope, key } = filling.attachment;
+    const file = await addFile(store, new File([argument], argument), scope, key);
+    args[argument] = file;
+    files.push({ file, scope, key });
+  }
+  const id = await store.update(operation, args);
   await store.close();
-  return id;
+  return { id, files };
 }
