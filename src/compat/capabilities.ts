@@ -4,7 +4,7 @@
  */
 
 /** The `version` of package.json, which a test compares. Drivers cannot read that file. */
-export const HEARSAY_VERSION = '0.5.0';
+export const HEARSAY_VERSION = '0.6.0';
 
 /** The oldest and newest cluster version that this program can run. */
 export const CLUSTER_VERSIONS = [1, 7] as const;
@@ -19,7 +19,7 @@ export const RELEASES = {
   '0.3.0': { protocol: 7, cluster: 5 },
   '0.4.0': { protocol: 8, cluster: 6 },
   '0.5.0': { protocol: 9, cluster: 6 },
-  next: { protocol: 10, cluster: 7 },
+  '0.6.0': { protocol: 10, cluster: 7 },
 } as const;
 
 const CAPABILITIES = {
@@ -46,14 +46,14 @@ const CAPABILITIES = {
     credentials: '0.4.0', // enrols and revokes branches (M3)
     unsettledUpdates: '0.3.0', // lists updates that were too old to resubmit (D13)
     inspection: '0.4.0',
-    serviceFaults: 'next',
+    serviceFaults: '0.6.0',
     refill: '0.4.0', // branches return their updates to a restored office (L6)
     obsoleteUpdates: '0.4.0', // accepts a branch's update that the service has dropped (K9)
     branchReports: '0.4.0', // a branch reports its problems, and answers operators (K11, K12)
     storedAtReplicas: '0.4.0', // a front end marks stored updates for the replicas (A6)
-    files: 'next',
-    madeBodies: 'next', // one parse decides the arguments for all replicas (A24)
-    callTimes: 'next', // an update carries the time of its call (N8)
+    files: '0.6.0',
+    madeBodies: '0.6.0', // one parse decides the arguments for all replicas (A24)
+    callTimes: '0.6.0', // an update carries the time of its call (N8)
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {
@@ -67,7 +67,7 @@ const CAPABILITIES = {
     seals: '0.3.0', // closes origins while a member is away (D11)
     branches: '0.3.0', // admits replicas that only dial out (K1)
     credentials: '0.4.0', // enrols and revokes branches (M3)
-    sentDigests: 'next', // a body carries the digest of the arguments as sent (A6)
+    sentDigests: '0.6.0', // a body carries the digest of the arguments as sent (A6)
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 
