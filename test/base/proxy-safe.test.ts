@@ -11,7 +11,7 @@ describe('an instance that is safe behind a proxy', () => {
     }
     const till = new Till();
     makeProxySafe(till);
-    const { cost } = Till.prototype;
+    const cost = Reflect.get(Till.prototype, 'cost');
     Till.prototype.cost = function (count) {
       return cost.call(this, count) + 1;
     };
