@@ -85,7 +85,7 @@ export interface Hooks<Known extends Operations, Props = unknown> {
 }
 
 /** Apart from `Hooks`, which programs may implement themselves. */
-interface FileHooks {
+export interface FileHooks {
   /** Loads a file that a row of this scope names. The store needs the option `files`. */
   readonly useFile: (
     file: FileReference | null | undefined,

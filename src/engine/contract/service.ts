@@ -79,7 +79,7 @@ export interface Service {
   readonly sourceFiles?: () => readonly string[];
   /** The digest of the service's own files. Its loader sets it. */
   readonly codeDigest?: string | undefined;
-  /** Absent in a service of 0.5.0 or earlier. */
+  /** Absent in a service of 0.5.0 or earlier. @internal */
   readonly objectColumns?: readonly ObjectColumn[];
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
@@ -87,9 +87,9 @@ export interface Service {
   readonly sharing?: Sharing;
   /** Absent if the service declares no scope. */
   readonly scopes?: ServiceScopes;
-  /** Absent in editions 1 and 2, whose replicas each run `apply`. */
+  /** Absent in editions 1 and 2, whose replicas each run `apply`. @internal */
   readonly recording?: Recording;
-  /** Lists the arguments of an update that have a default. Absent in a service of 0.5.0 or earlier. */
+  /** Lists the arguments of an update that have a default. Absent in a service of 0.5.0 or earlier. @internal */
   readonly defaultsOf?: (operation: string) => readonly ArgumentPath[];
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
