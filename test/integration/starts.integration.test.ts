@@ -12,6 +12,7 @@ import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client, MemberStatus } from '../../src/client/api.js';
 import { until } from '../../lab/processes/until.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 
 const SHIPPED = fileURLToPath(new URL('../../../db/hungry/', import.meta.url));
 
@@ -19,6 +20,7 @@ const NAMES = ['rm-1', 'rm-2', 'rm-3'] as const;
 
 /** Longer than it takes to start all of them. */
 const TIMEOUT_MS = 60_000;
+const [, NEWEST] = CLUSTER_VERSIONS;
 
 describe('parts that are started in a cluster of hungry', () => {
   let cluster: ProcessCluster;
@@ -57,7 +59,7 @@ describe('parts that are started in a cluster of hungry', () => {
     expect(await cluster.part('rm-1').end()).to.include({ exitStatus: 0 });
     cluster.part('rm-1').start();
     await until('the newest version everywhere', async () =>
-      (await reports()).every(({ clusterVersion }) => clusterVersion === 6),
+      (await reports()).every(({ clusterVersion }) => clusterVersion === NEWEST),
     );
     const after = await cluster.agreed(...NAMES);
     expect(after.map(({ id }) => id)).to.deep.equal(before.map(({ id }) => id));
@@ -91,7 +93,9 @@ describe('parts that are started in a cluster of hungry', () => {
       },
       {
         ...{ key: 'outdated', name: 'rm-7', more: ['--versions', '1,1'], status: 4 },
-        words: /VERSION: the cluster of rm-7 runs version 6, this program 1 to 1/,
+        words: new RegExp(
+          `VERSION: the cluster of rm-7 runs version ${NEWEST}, this program 1 to 1`,
+        ),
       },
       {
         ...{ key: 'copy', name: 'rm-3', status: 4 },
@@ -130,7 +134,7 @@ describe('parts that are started in a cluster of hungry', () => {
     part.start('--versions', '1,1');
     const { exitStatus, stderr } = await part.ended();
     expect(exitStatus).to.equal(4);
-    expect(stderr).to.match(/VERSION: the cluster of rm-3 runs version 6/);
+    expect(stderr).to.contain(`VERSION: the cluster of rm-3 runs version ${NEWEST}`);
     await cluster.start('rm-3');
     await cluster.agreed(...NAMES);
   });

@@ -16,7 +16,7 @@ describe('a simulated cluster', () => {
       ...{ frontendTurnMs: 20, faultsAtOnce: 2, calmMs: 100 },
       faults: FAULT_KINDS.filter(({ name }) => /^(failing apply|client moves)$/.test(name)),
     };
-    const report = await playSeed(1, await makeComponents(), { trace: false, plan });
+    const report = await playSeed(2, await makeComponents(), { trace: false, plan });
     expect(report.problems).to.deep.equal([]);
     expect(report.features).to.include.members([
       'groups',

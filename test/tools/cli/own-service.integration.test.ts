@@ -66,7 +66,7 @@ describe('a service of one’s own', () => {
     const stale = await hearsay('up', '--service', changed, '--data', join(folder, 'data'));
     expect(stale.status).to.equal(4);
     expect(stale.stderr).to.match(
-      /^error: cannot use .*: these data are of version 1 of the service tickets, and no migration .*\n$/,
+      /^error: cannot use .*: these data are of version 1 of the service tickets, and no migration .*\n {2}A dropped column or table loses its data.*\n$/,
     );
 
     const none = await hearsay('status', '--service', FILE);
