@@ -75,6 +75,24 @@ describe('a higher cluster version', function () {
     await scene.expectVisits(1);
   });
 
+  for (const [role, leaving, init] of [
+    ['branch', 'br-1', { replicas: 2, branches: 1 }],
+    ['member', 'rm-3', { replicas: 3, branches: 0 }],
+  ] as const) {
+    it(`waits until a retired ${role} of the earlier release has left`, async () => {
+      await start(init);
+      await upgrade('rm-1');
+      await upgrade('rm-2');
+      await scene.visit(await scene.clientAt('rm-1'));
+      const host = world.replica(leaving);
+      const retired = (await scene.clientAt('rm-1')).retire(leaving);
+      await scene.await('the next version', 15_000, () => version() === NEXT[1]);
+      expect(world.isWanted(host), 'still running').to.equal(false);
+      await world.until(retired);
+      await scene.expectVisits(1);
+    });
+  }
+
   it('leaves a branch outdated that has gone back to its earlier release', async () => {
     await start({ replicas: 1, branches: 1 });
     await upgrade('br-1');

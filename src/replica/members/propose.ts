@@ -33,7 +33,12 @@ import { RECENT_MS } from '../order/timing.js';
 import { absencesWith, isGivenUp, nextAbsences } from './absence.js';
 import { isHeldByAnyone } from './activate.js';
 import { unretiredLatecomers } from './forming.js';
-import type { MemberPeer, MembersState, MembersTurn } from './state.js';
+import {
+  type MemberPeer,
+  type MembersState,
+  type MembersTurn,
+  newestVersionOfLeavers,
+} from './state.js';
 
 /** The least interval between two closings of origins, ms. No request waits for them. */
 const CLOSE_EVERY_MS = 10_000;
@@ -354,7 +359,8 @@ function upgraded(state: MembersState): Configuration | null {
   if (isRefilling(state.membership)) return null;
   const { version, members, branches } = state.membership.configuration;
   // Branches need not be connected, so the driver reports what they ran last.
-  let highest = branches === undefined ? state.self.versions[1] : state.proposals.commonVersion;
+  const common = branches === undefined ? state.self.versions[1] : state.proposals.commonVersion;
+  let highest = Math.min(common, newestVersionOfLeavers(state));
   for (const { name, id } of members) {
     if (id === state.self.memberId) continue;
     const peer = state.peers.get(name);

@@ -12,7 +12,12 @@ import { toldEpoch } from '../gossip/membership/label.js';
 import { hear } from '../gossip/timestamp-table.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
 import { hasLearners, orderDrop } from './activate.js';
-import type { MemberPeer, MembersState, MembersTurn } from './state.js';
+import {
+  type MemberPeer,
+  type MembersState,
+  type MembersTurn,
+  newestVersionOfLeavers,
+} from './state.js';
 
 /** A member that the primary hears in the current epoch. */
 interface Present extends Confirmation {
@@ -46,7 +51,8 @@ export function advanceSeals(turn: MembersTurn): void {
   const { state } = turn;
   const { membership, proposals } = state;
   const { configuration, isActivated } = membership;
-  const version = Math.max(configuration.version, proposals.commonVersion);
+  const common = Math.min(proposals.commonVersion, newestVersionOfLeavers(state));
+  const version = Math.max(configuration.version, common);
   if (!mayOrderChange(turn) || !clusterSupports(version, 'seals')) return;
   if (!isActivated && configuration.leaving.length > 0) return;
   const present = presentMembers(state);

@@ -210,3 +210,15 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
   ending: new Ending(),
   telling: new Telling(),
 });
+
+/**
+ * Returns the newest cluster version that all connected retired replicas can run. Such a replica follows the forced log
+ * until it has passed on its last records, and a newer version would halt it first.
+ */
+export function newestVersionOfLeavers({ membership, peerByLink, self }: MembersState): number {
+  let newest = self.versions[1];
+  for (const { memberId, versions } of peerByLink.values()) {
+    if (memberId !== null && membership.isRetired(memberId)) newest = Math.min(newest, versions[1]);
+  }
+  return newest;
+}
