@@ -435,10 +435,18 @@ class Run {
     await scene.mendAll(null);
     if (!(await scene.waitFor(() => !world.isForming, CONVERGENCE_MS)))
       this.#problems.push('the cluster does not finish forming');
+    if (!(await this.#reachesRest())) return;
+    for (const check of scene.checksAtRest) this.#problems.push(...(await check(world)));
+    // A check may send an update, and no read waits until that update has reached the branches.
+    if (this.#plan.branches > 0 && scene.checksAtRest.size > 0) await this.#reachesRest();
+  }
+
+  async #reachesRest(): Promise<boolean> {
+    const world = this.#world;
     const { problem, tookMs } = await converge(world, world.replicas, { isWhole: true });
     this.#convergenceMs = Math.max(this.#convergenceMs, tookMs);
     if (problem !== null) this.#problems.push(`no rest after ${tookMs} ms: ${problem}`);
-    else for (const check of scene.checksAtRest) this.#problems.push(...(await check(world)));
+    return problem === null;
   }
 
   /** Every request must be served while one replica is away. */

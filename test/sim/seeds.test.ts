@@ -28,6 +28,7 @@ const REGRESSIONS = new Map([
   [1239, 'orders a late payment after a forced update of the rooms'],
   [1589, 'keeps borrowed rows while a frozen tab stores an older answer'],
   [165, 'raises the cluster version only after a retired branch of the older release has left'],
+  [166, 'compares branches only after the update of a check at rest could reach them'],
   [7033, 'ends a drain whose end a cut has swallowed'],
   [7479, 'compares branches only after the last update could reach them'],
   [7488, 'does the same while only one branch lacks that update'],
