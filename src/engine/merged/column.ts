@@ -34,6 +34,11 @@ export class Column {
   readonly hasComputedDefault: boolean;
   /** The value of an omitted column. Undefined if the column is required or its default is computed. */
   readonly constantDefault: SqlValue | undefined;
+  /**
+   * What a stored write means if it lacks this column; undefined if that is impossible. SQL does not declare a default of null,
+   * so a later build may have lost that default.
+   */
+  readonly valueIfUnwritten: SqlValue | undefined;
   /** Whether the schema lists all its values, as a boolean or an enum does. */
   readonly isChoice: boolean;
   /** The JSON Schema of a column of objects or lists. Null for other columns. */
@@ -79,6 +84,7 @@ export class Column {
     this.constantDefault = this.hasComputedDefault ? undefined : sample;
     const isNullable = kinds.includes('null') || this.constantDefault === null;
     this.isNullable = isNullable;
+    this.valueIfUnwritten = this.constantDefault ?? (isNullable ? null : undefined);
     this.canBeKey = !isNullable && sample === undefined && type !== JSON_TEXT;
     this.declaration = `"${name}" ${type}${isNullable ? '' : ' NOT NULL'}${defaultClause(this.constantDefault)}`;
   }

@@ -134,7 +134,9 @@ export class MergedRow {
   #ensuredValues(stamp: string): SqlValue[] {
     return this.#table.columns.map((column) => {
       const value = this.#writes.valueAt(stamp, 'ensure', column.name);
-      return value === undefined ? column.parse(undefined) : value;
+      if (value !== undefined) return value;
+      const { valueIfUnwritten = column.parse(undefined) } = column;
+      return valueIfUnwritten;
     });
   }
 

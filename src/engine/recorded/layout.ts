@@ -13,7 +13,7 @@ const TABLE_LAYOUT = z.object({
   /** The SQL type of each key column. */
   key: z.array(z.string()),
   columns: z.record(z.string(), z.object({ type: z.string(), isNullable: z.boolean() })),
-  /** The columns without a constant default. */
+  /** The columns that have no constant default, and cannot be null. */
   required: z.array(z.string()),
   prefixLengths: z.array(z.int()).readonly(),
 });
@@ -44,7 +44,7 @@ function layoutOf(table: MergedTable, identities: Identities): TableLayout {
     key: table.key.map(({ type }) => type),
     columns: Object.fromEntries(columns),
     required: table.columns
-      .filter(({ constantDefault }) => constantDefault === undefined)
+      .filter(({ valueIfUnwritten }) => valueIfUnwritten === undefined)
       .map(({ name }) => identities.ofColumn(table.name, name)),
     prefixLengths: table.prefixLengths,
   };

@@ -49,9 +49,9 @@ export class Translation {
     if (found === undefined) return null;
     const { table, names, identities } = found;
     if (method === 'put' || method === 'ensure') {
-      const all = table.columns.map(({ constantDefault }, at) => {
+      const all = table.columns.map(({ valueIfUnwritten }, at) => {
         const column = identities[at] as string;
-        return (Object.hasOwn(values, column) ? values[column] : constantDefault) as SqlValue;
+        return (Object.hasOwn(values, column) ? values[column] : valueIfUnwritten) as SqlValue;
       });
       return { method, table, key, values: all };
     }

@@ -156,6 +156,34 @@ describe('recorded writes', () => {
     expect(stateAfter(first, bodies)).to.deep.equal([{ id: 'a', note: 'dropped', cents: 3 }]);
   });
 
+  for (const [title, later] of [
+    ['no default', z.int().nullable()],
+    [
+      'a computed default',
+      z
+        .int()
+        .nullable()
+        .default(() => Date.now()),
+    ],
+  ] as const) {
+    it(`keep their null in a column that now has ${title}`, () => {
+      const withColumn = (due: z.ZodType, apply: Apply): Service =>
+        build(apply, { tables: { totals: { key, columns: { due } } } });
+      const earlier = (apply: Apply, n: number): UpdateBody =>
+        recorded(withColumn(z.int().optional(), apply), callOf(n));
+      const bodies = [
+        earlier((db) => db.put('totals', { id: 'a' }), 1),
+        earlier((db) => db.remove('totals', { id: 'b' }), 2),
+        earlier((db) => db.ensure('totals', { id: 'b' }), 3),
+      ];
+      for (const order of ordersOf(bodies))
+        expect(stateAfter(withColumn(later, never), order)).to.deep.equal([
+          { id: 'a', due: null },
+          { id: 'b', due: null },
+        ]);
+    });
+  }
+
   it('keep a service from starting that has lost a rename', () => {
     stateAfter(build(never, third), []);
     const pruned = build(never, { ...third, migrations: { 3: third.migrations[3] } });
