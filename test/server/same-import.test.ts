@@ -1,5 +1,8 @@
 import { expect } from 'chai';
+import { z } from 'zod';
 import type { Name } from '../../src/base/ids.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { compareImport, type Import } from '../../src/server/shared/initial-hash.js';
 import { addressOf, LifecycleWorld, type Machine } from './lifecycle-world.js';
 
@@ -81,22 +84,40 @@ describe('a replica with --import', () => {
     expect(ignoring(second.warnings)).to.have.length(1);
   });
 
-  it('returns to its listed members with an empty disk', async () => {
+  /** Forms a cluster of listed members, and returns its flags once rm-3 is dead. */
+  async function listedWithoutThird(imported: Import | string, service: Service = kv) {
     const names = ['rm-1', 'rm-2', 'rm-3'] as Name[];
     const cluster = {
       listed: names.map((name) => ({ name, address: addressOf(name) })),
       seeds: null,
     };
-    const machines = names.map((name) => world.machine(name));
-    for (const machine of machines) await world.start(machine, cluster, SEEDED);
+    const machines = names.map((name) => Object.assign(world.machine(name), { service }));
+    for (const machine of machines) await world.start(machine, cluster, imported);
     await world.until('the cluster has formed', () =>
       machines.every(({ lifecycle }) => lifecycle?.waitsFor === null),
     );
     await world.passMs(5000);
     for (const machine of machines.slice(2)) await world.kill(machine);
+    return cluster;
+  }
+
+  it('returns to its listed members with an empty disk', async () => {
+    const cluster = await listedWithoutThird(SEEDED);
     const empty = world.machine('rm-3');
     await world.start(empty, cluster, LATER);
     await world.until('rm-3 is ready', () => empty.lifecycle?.waitsFor === null);
     expect(ignoring(empty.warnings)).to.have.length(1);
+  });
+
+  it('returns without --import too, if a later service begins with another state', async () => {
+    const service = defineService({
+      ...{ name: 'later', version: 2, migrations: { 2: '' } },
+      ...{ tables: { rows: { key: { id: z.string() } } }, queries: {}, updates: {} },
+    });
+    const cluster = await listedWithoutThird('then', service);
+    const empty = Object.assign(world.machine('rm-3'), { service });
+    await world.start(empty, cluster);
+    await world.until('rm-3 is ready', () => empty.lifecycle?.waitsFor === null);
+    expect(empty.warnings.join()).not.to.include('began with');
   });
 });

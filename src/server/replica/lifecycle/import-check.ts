@@ -4,8 +4,7 @@ import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { ReplicaHello } from '../../../wire/messages.js';
-import { anonymous, askAll, type Network, PeerRefusal } from '../../shared/ask.js';
-import { isForming } from '../../shared/handshake.js';
+import { PeerRefusal } from '../../shared/ask.js';
 import {
   type Beginning,
   compareImport,
@@ -15,9 +14,6 @@ import {
   stateHashIn,
 } from '../../shared/initial-hash.js';
 import type { LifecycleInit } from './components.js';
-
-/** After the first answer, the other members get this long. */
-const PATIENCE_MS = 1000;
 
 export class ImportCheck {
   readonly #name: Name;
@@ -39,17 +35,12 @@ export class ImportCheck {
    */
   static async againstFormed(
     init: Pick<LifecycleInit, 'name' | 'readImport'>,
-    components: Network & { readonly sink: EventSink },
-    clusterId: string | null,
-    addresses: readonly string[],
+    sink: EventSink,
+    formed: ReplicaHello,
   ): Promise<ImportCheck | null> {
-    if (init.readImport === null) return null;
-    const { hellos } = await askAll(anonymous(components, clusterId), addresses, PATIENCE_MS);
-    const formed = hellos.find((hello) => !isForming(hello));
-    if (formed === undefined) return null;
-    const imported = await init.readImport();
-    const isSame = imported.stateHash === stateHashIn(formed.initialHash);
-    return isSame ? null : new ImportCheck(init.name, imported, components.sink);
+    const check = await ImportCheck.prepare(init, sink);
+    if (check === null) return null;
+    return check.#import.stateHash === stateHashIn(formed.initialHash) ? null : check;
   }
 
   private constructor(name: Name, imported: Import, sink: EventSink) {

@@ -5,7 +5,8 @@ import { HearsayError } from '../../../base/errors.js';
 import { expectFoundable, objectionToFounding } from '../../../engine/contract/founding.js';
 import type { LogRecord } from '../../../log/record.js';
 import { AddressBook } from '../../../platform/runtime/address-book.js';
-import { anonymous } from '../../shared/ask.js';
+import { anonymous, askAll } from '../../shared/ask.js';
+import { isForming } from '../../shared/handshake.js';
 import { type FirstCluster, ClusterProbe } from '../../shared/which-cluster.js';
 import { describeFirstCluster, resolveSecondCluster } from '../rejoin/second-cluster.js';
 import { entriesOf, RESUBMIT } from '../rejoin/stored-updates.js';
@@ -16,6 +17,9 @@ import { ImportCheck } from './import-check.js';
 import { Joining, type JoinWish } from './joining.js';
 import { type Phase, type PhaseOf, STOPPED } from './phases.js';
 import { describeRestored } from './restored-start.js';
+
+/** After the first answer, the other listed members get this long. */
+const PATIENCE_MS = 1000;
 
 export const toJoining = (context: LifecycleContext, wish: JoinWish): Phase => ({
   kind: 'joining',
@@ -61,9 +65,16 @@ async function openAsListed(context: LifecycleContext): Promise<Phase> {
 /** A founder in `--members` begins in epoch 1. If its cluster has formed, the members end that identity, and it joins. */
 async function beginAsListed(context: LifecycleContext): Promise<Phase> {
   const { init, components, listedId: clusterId } = context;
+  const founding: Phase = { kind: 'founding', restored: null };
+  // An import, or a later version of the service, may begin with another state. The members would reject such a founder.
+  const isLater = components.service.version > 1;
+  if (init.readImport === null && !isLater) return founding;
   const others = context.addressBook().addresses();
-  const importCheck = await ImportCheck.againstFormed(init, components, clusterId, others);
-  if (importCheck === null) return { kind: 'founding', restored: null };
+  const { hellos } = await askAll(anonymous(components, clusterId), others, PATIENCE_MS);
+  const formed = hellos.find((hello) => !isForming(hello));
+  if (formed === undefined) return founding;
+  const importCheck = await ImportCheck.againstFormed(init, components.sink, formed);
+  if (importCheck === null && init.readImport !== null) return founding;
   return toJoining(context, { importCheck, clusterId, replaces: true });
 }
 
