@@ -532,6 +532,30 @@ describe('the rows of typed statements', () => {
     }
   });
 
+  it('store the value of a path with ->, and its JSON text only in a JSON column', () => {
+    const first = kysely.selectFrom('people').where('id', '=', '1');
+    const [id, inner] = [eb.val(99), first.select(sql`${city}`.as('city'))];
+    const row = first.select([id.as('id'), sql`${city}`.as('word'), sql`${city}`.as('v')]);
+    const into = kysely.insertInto('options');
+    const changes = { word: inner, v: inner };
+    for (const statements of [
+      [into.values({ id: 99, ...changes })],
+      [into.columns(['id', 'word', 'v']).expression(row)],
+      [into.columns(['id', 'word', 'v']).expression(row.union(row))],
+      [into.values({ id: 99 }), kysely.updateTable('options').set(changes).where('id', '=', 99)],
+      [
+        into.values({ id: 99 }),
+        into.values({ id: 99 }).onConflict((conflict) => conflict.doUpdateSet(changes)),
+      ],
+    ]) {
+      for (const statement of statements) typed.run(db, statement);
+      const stored = db.all('DELETE FROM options WHERE id = 99 RETURNING word, v');
+      expect(stored, statements.at(-1)?.compile().sql).to.deep.equal([
+        { word: 'York', v: '"York"' },
+      ]);
+    }
+  });
+
   it('give the same rows with -> as with ->>, wherever the path stands', () => {
     const statementsWith = (arrow: '->' | '->>'): Compilable[] => {
       const at = (...steps: string[]) => sql<never>`${pathOf('card', arrow, steps)}`;

@@ -10,8 +10,10 @@ import {
   BinaryOperationNode,
   CaseNode,
   ColumnNode,
+  ColumnUpdateNode,
   FunctionNode,
   IdentifierNode,
+  InsertQueryNode,
   JSONReferenceNode,
   type OperationNode,
   OperatorNode,
@@ -24,9 +26,11 @@ import {
   SelectionNode,
   SelectQueryNode,
   SetOperationNode,
+  TableNode,
   TupleNode,
   ValueListNode,
   ValueNode,
+  ValuesNode,
   WhenNode,
 } from 'kysely';
 import { assert } from '../../base/assert.js';
@@ -45,9 +49,9 @@ import { choicesOf, encodingWithin, nameOf, operationOf, yieldsJson } from './re
 /** What a position needs of a path. With `text`, the program itself works on JSON text, so nothing changes. */
 type Use = 'value' | 'json' | 'text';
 
-/** The children of these nodes are returned, stored, or only tested for equality with each other. */
+/** The children of these nodes are returned, or only tested for equality with each other. */
 const JSON_POSITIONS: ReadonlySet<string> = new Set([
-  ...['FromNode', 'JoinNode', 'WithNode', 'ReturningNode', 'InsertQueryNode', 'ColumnUpdateNode'],
+  ...['FromNode', 'JoinNode', 'WithNode', 'ReturningNode'],
   ...['GroupByItemNode', 'PartitionByItemNode'],
 ]);
 
@@ -86,6 +90,7 @@ class PathValues {
         ? withOperator(node, '->>')
         : node;
     if (ReferenceNode.is(node)) return use === 'value' ? this.#column(node) : node;
+    if (ColumnUpdateNode.is(node)) return this.#children(node, this.#useOfTarget(node.column));
     if (OrderByItemNode.is(node))
       return mapChildren(node, (child) => this.#selectedAs(child) ?? this.rewrite(child, 'value'));
     if (BinaryOperationNode.is(node) && COMPARISON.test(operationOf(node)))
@@ -110,6 +115,12 @@ class PathValues {
   }
 
   #statement(node: OperationNode, use: Use): OperationNode {
+    if (InsertQueryNode.is(node)) {
+      const uses = (node.columns ?? []).map((column) => this.#useOfTarget(column));
+      return mapChildren(node, (child, key) =>
+        key === 'values' ? this.#inserted(child, uses) : this.rewrite(child, 'json'),
+      );
+    }
     if (!SelectQueryNode.is(node)) return this.#children(node, 'json');
     if (node.setOperations === undefined) return this.#children(node, use);
     const outside = new PathValues(this.#tables, this.#statements.slice(0, -1));
@@ -124,6 +135,38 @@ class PathValues {
       return compares
         ? mapChildren(child, (other) => this.#inFormOf(node, other))
         : this.rewrite(child, use);
+    });
+  }
+
+  /** A written column stores a path's value, unless the column may hold JSON. */
+  #useOfTarget(column: OperationNode): Use {
+    const { into, table = into } = this.#statements.at(-1) as {
+      readonly into?: OperationNode;
+      readonly table?: OperationNode;
+    };
+    const target = table !== undefined && AliasNode.is(table) ? table.node : table;
+    if (target === undefined || !TableNode.is(target)) return 'json';
+    const name = (ColumnNode.is(column) ? column.column.name : nameOf(column))?.toLowerCase();
+    const columns = this.#tables.get(target.table.identifier.name.toLowerCase()) ?? [];
+    const [, encoding = UNKNOWN] = columns.find(([each]) => each.toLowerCase() === name) ?? [];
+    return hasKind(encoding, 'unknown') || encoding.some(isJsonText) ? 'json' : 'value';
+  }
+
+  /** Gives each value of inserted rows the use of its column. */
+  #inserted(rows: OperationNode, uses: readonly Use[]): OperationNode {
+    if (ValuesNode.is(rows)) return mapChildren(rows, (row) => this.#inserted(row, uses));
+    let at = 0;
+    if (ValueListNode.is(rows))
+      return mapChildren(rows, (value) => this.rewrite(value, uses[at++] ?? 'json'));
+    if (!SelectQueryNode.is(rows) || rows.selections?.length !== uses.length)
+      return this.rewrite(rows, 'json');
+    const inner = new PathValues(this.#tables, [...this.#statements, rows]);
+    return mapChildren(rows, (child, key) => {
+      if (key === 'selections') return inner.rewrite(child, uses[at++] ?? 'json');
+      if (SetOperationNode.is(child))
+        return mapChildren(child, (part) => this.#inserted(part, uses));
+      // The order of a union must repeat a selected column.
+      return key === 'orderBy' && rows.setOperations ? child : inner.rewrite(child, 'json');
     });
   }
 
