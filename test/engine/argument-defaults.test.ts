@@ -44,6 +44,11 @@ describe('the defaults of arguments that another build has parsed', () => {
   }
 
   for (const [what, schema, given] of [
+    [
+      'an absent key that zod does not parse',
+      z.preprocess((value) => value, z.string().default('inbox').optional()),
+      undefined,
+    ],
     ['an absent object', line.optional(), undefined],
     ['a transform that drops a default', line.transform(({ item }) => ({ item })), bare],
     ['an overwrite that drops a default', line.overwrite(() => bare as never), bare],
@@ -76,7 +81,7 @@ describe('the defaults of arguments that another build has parsed', () => {
     ['another option of a union', z.union([z.strictObject({ item: z.string() }), line]), bare],
   ] as const) {
     it(`leave this build's own parse alone, with ${what}`, () => {
-      const parsed = z.object({ value: schema }).parse({ value: given });
+      const parsed = z.object({ value: schema }).parse(given === undefined ? {} : { value: given });
       expect(defaultsOf(schema).addTo(parsed)).to.equal(parsed);
     });
   }

@@ -27,7 +27,8 @@ export type ArgumentPath = readonly (string | null)[];
 /** What a schema does to the output of its parts. */
 interface Plan {
   readonly parts: readonly Part[];
-  readonly isFilled: boolean;
+  /** An object with only this argument, if its default is filled. zod may skip the default of an absent key. */
+  readonly holder: z.ZodType<{ value?: unknown }> | null;
 }
 
 export class ArgumentDefaults {
@@ -61,8 +62,8 @@ export class ArgumentDefaults {
 
   /** Returns the same value if it lacks nothing. */
   #fill(schema: AnySchema, value: unknown): unknown {
-    const { parts, isFilled } = this.#planOf(schema);
-    if (value === undefined) return isFilled ? defaultOf(schema) : undefined;
+    const { parts, holder } = this.#planOf(schema);
+    if (value === undefined) return holder === null ? undefined : defaultIn(holder);
     if (parts.length === 0 || !isContainer(value)) return value;
     const definition = definitionOf(schema);
     // zod returns a default unparsed, so the defaults inside it do not apply.
@@ -95,12 +96,11 @@ export class ArgumentDefaults {
     let plan = this.#plans.get(schema);
     if (plan === undefined) {
       const varies = (each: AnySchema): boolean => hasVaryingDefault(each) || generatesValues(each);
+      const isFilled =
+        hasDefault(schema) && (this.#mayVary || !within(schema).some(varies)) && !mayClear(schema);
       plan = {
         parts: outputPartsOf(schema).filter(([, part]) => within(part).some(hasDefault)),
-        isFilled:
-          hasDefault(schema) &&
-          (this.#mayVary || !within(schema).some(varies)) &&
-          !mayClear(schema),
+        holder: isFilled ? z.object({ value: schema }) : null,
       };
       this.#plans.set(schema, plan);
     }
@@ -110,8 +110,8 @@ export class ArgumentDefaults {
 
 const within = (schema: AnySchema): AnySchema[] => [...schemasIn(schema).keys()];
 
-const defaultOf = (schema: AnySchema): unknown =>
-  orElse(() => z.safeParse(schema, undefined).data, undefined);
+const defaultIn = (holder: NonNullable<Plan['holder']>): unknown =>
+  orElse(() => holder.safeParse({}, { jitless: true }).data?.value, undefined);
 
 function isTransformed(schema: AnySchema): boolean {
   const definition = definitionOf(schema);
