@@ -215,11 +215,11 @@ describe('operating a cluster with files', function () {
     );
   });
 
-  it('adds and renames a file column, but refuses to rename its scope', async () => {
+  it('adds and renames a file column and its table, but refuses to rename its scope', async () => {
     const key = { team: z.string(), id: z.string() };
     const image = file({ maxBytes: 1e6 }).nullable().default(null);
     const dataDir = newFolder();
-    const run = (version: number, column: string | null, scope = 'ofTeam') =>
+    const run = (version: number, column: string | null, scope = 'ofTeam', table = 'photos') =>
       start({
         replicas: 1,
         dataDir,
@@ -230,16 +230,17 @@ describe('operating a cluster with files', function () {
           migrations: {
             ...(version > 1 && { 2: '' }),
             ...(version > 2 && { 3: 'ALTER TABLE photos RENAME COLUMN image TO picture' }),
+            ...(version > 3 && { 4: 'ALTER TABLE photos RENAME TO pictures' }),
           },
-          tables: { photos: { key, columns: column === null ? {} : { [column]: image } } },
-          scopes: { [scope]: { by: ['team'], tables: ['photos'], queries: [], allow: () => true } },
+          tables: { [table]: { key, columns: column === null ? {} : { [column]: image } } },
+          scopes: { [scope]: { by: ['team'], tables: [table], queries: [], allow: () => true } },
           queries: {},
           updates: {
             attach: {
               about: 'Sets',
               ordering: 'causal',
               args: z.object({ ...key, image }),
-              apply: (db, row) => db.put('photos', row as never),
+              apply: (db, row) => db.put(table, row as never),
             },
           },
         }),
@@ -250,6 +251,10 @@ describe('operating a cluster with files', function () {
     const blob = await add(second.ann);
     await second.cluster.close();
     expect(await failureOf(run(2, 'image', 'ofGroup'))).to.include("keep that scope's name");
-    await expectStored((await run(3, 'picture')).ann, blob);
+    const third = await run(3, 'picture');
+    await expectStored(third.ann, blob);
+    await third.cluster.close();
+    expect(await failureOf(run(4, 'picture', 'ofGroup', 'pictures'))).to.include('scope ofTeam');
+    await expectStored((await run(4, 'picture', 'ofTeam', 'pictures')).ann, blob);
   });
 });

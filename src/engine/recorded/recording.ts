@@ -41,6 +41,8 @@ export interface Recorded {
 /** What a service of edition 3 adds. */
 export interface Recording {
   readonly layout: WriteLayout;
+  /** Returns the name that a table has in every version (rule N4). */
+  identityOf(table: string): string;
   /** Whether a front end records the writes of this update. */
   covers(operation: string): boolean;
   /** Runs a causal `apply` on parsed arguments, and returns its writes. Throws if `apply` throws or refuses. */
@@ -143,6 +145,7 @@ export function recordingOf(
 
   return {
     layout,
+    identityOf: (table) => identities.ofTable(table),
     covers: (operation) => recorded.has(operation),
 
     record(operation, args, context) {
