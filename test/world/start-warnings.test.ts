@@ -107,6 +107,14 @@ describe('a start', () => {
       'an optional field': [theme, theme.extend({ alerts: z.boolean().optional() })],
       'more values': [theme, theme.extend({ theme: z.string().nullable() })],
       'a further variant': [theme, z.union([z.object({ preset: z.int() }), theme])],
+      'a further type': [
+        z.array(z.string().nullable()),
+        z.array(z.union([z.string(), z.null(), z.int()])),
+      ],
+      'further values in a union': [
+        z.array(z.enum(['a', 'b'])),
+        z.array(z.union([z.literal('a'), z.literal('b'), z.literal('c')])),
+      ],
       'a help text': [theme, theme.describe('The look')],
     };
 
@@ -151,6 +159,27 @@ describe('a start', () => {
     it('checks the rows of an earlier release, which has stored no shapes', async () => {
       await begin({ ...people(theme), objectColumns: [] }, 'join', { value: { theme: 'dark' } });
       expect(await restart(people(alerts, { sql: '' }))).to.include('a stored row with no alerts');
+    });
+
+    it('accepts the rows of an earlier release that the same schema has written', async () => {
+      const note = z
+        .string()
+        .optional()
+        .transform((text) => text?.trim());
+      const schema = z.object({ note, price: z.number().multipleOf(0.01) });
+      const value = { price: 123456789.07 };
+      await begin({ ...people(schema), objectColumns: [] }, 'join', { value });
+      expect(await restart(people(schema, { sql: '' }, 3))).to.equal('');
+    });
+
+    it('accepts a wider built-in format in edition 3, but not another prefix', async () => {
+      const column = (offset: boolean, prefix: string) =>
+        z.object({ at: z.iso.datetime({ offset }), code: z.string().startsWith(prefix) });
+      await begin(people(column(false, 'a'), {}, 3));
+      expect(await restart(people(column(true, 'a'), {}, 3))).to.equal('');
+      expect(await restart(people(column(true, 'b'), {}, 3)).catch(String)).to.include(
+        'settings.code accepts fewer',
+      );
     });
 
     it('checks the rows if a removed field returns with another type', async () => {

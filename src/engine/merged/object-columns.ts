@@ -1,5 +1,8 @@
 /** Lists the columns that store objects or lists. SQLite sees only text there, so no migration notices their changes. */
 
+import { isSame } from '../../base/json/same-values.js';
+import { orElse } from '../../base/or-else.js';
+import { atPresent } from '../environment/update-time.js';
 import type { NameMove } from './moved-names.js';
 import type { MergedTables } from './tables.js';
 
@@ -11,20 +14,27 @@ type Column = {
   readonly shape: object;
   /** Returns `table.column` of an earlier version in lower case, or null if that name meant another column. */
   nameAt(version: number): string | null;
+  /** Whether the column's own schema accepts a stored value, and leaves the value unchanged. */
+  keeps(value: unknown): boolean;
 };
 
 export type ObjectColumn = Column;
 
 export const objectColumnsOf = (tables: MergedTables, moves: readonly NameMove[]): ObjectColumn[] =>
   [...tables.values()].flatMap(({ name: table, columns }) =>
-    columns.flatMap(({ name: column, objectShape: shape }) => {
+    columns.flatMap((each) => {
+      const { name: column, objectShape: shape } = each;
       const nameAt = (version: number): string | null =>
         nameBefore(
           moves.filter((move) => move.version > version),
           table,
           column,
         );
-      return shape === null ? [] : { table, column, shape, nameAt };
+      const rewritten = (value: unknown): unknown =>
+        JSON.parse(String(atPresent('', () => each.parse(value))));
+      const keeps = (value: unknown): boolean =>
+        orElse(() => isSame(rewritten(value), value), false);
+      return shape === null ? [] : { table, column, shape, nameAt, keeps };
     }),
   );
 

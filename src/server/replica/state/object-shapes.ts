@@ -2,25 +2,42 @@
 
 import { misfit, type Schema, shortfall } from '../../shared/signatures/schema.js';
 
-const branchesOf = (schema: Schema): readonly Schema[] =>
-  (schema.anyOf ?? schema.oneOf)?.flatMap(branchesOf) ?? [schema];
+/** These formats are only names for a service's own pattern. */
+const OWN_PATTERNS: ReadonlySet<string> = new Set([
+  'regex',
+  'starts_with',
+  'ends_with',
+  'includes',
+]);
 
-/** Describes why a value of `old` may not fit `next`, or returns null. A lost field counts only if `keepsFields` is set. */
+function branchesOf(schema: Schema): readonly Schema[] {
+  const { type, anyOf = schema.oneOf } = schema;
+  if (anyOf !== undefined) return anyOf.flatMap(branchesOf);
+  return typeof type === 'object' ? type.map((one) => ({ ...schema, type: one })) : [schema];
+}
+
+/** Whether each value that `old` lists fits some branch of `next`. */
+const hasListedValues = (next: Schema, old: Schema): boolean =>
+  old.enum?.every((value) => misfit(next, {}, value) === null) === true;
+
+/**
+ * Describes why a value of `old` may not fit `next`, or returns null. With `logsCalls`, each replica parses a written
+ * value itself. A lost field then counts too, as does another pattern of the same format, which an upgrade of zod may bring.
+ */
 export function narrowing(
   next: Schema,
   old: Schema,
   path: string,
-  keepsFields: boolean,
+  logsCalls: boolean,
 ): string | null {
   for (const branch of branchesOf(old)) {
-    const found = branchesOf(next).map((each) =>
-      narrowingOfBranch(each, branch, path, keepsFields),
-    );
+    if (hasListedValues(next, branch)) continue;
+    const found = branchesOf(next).map((each) => narrowingOfBranch(each, branch, path, logsCalls));
     if (!found.includes(null))
       return found[branchesOf(old).indexOf(branch)] ?? `${path} accepts fewer values`;
   }
   for (const [name, inner] of Object.entries(old.$defs ?? {})) {
-    const found = narrowing(next.$defs?.[name] ?? {}, inner, `${path}…`, keepsFields);
+    const found = narrowing(next.$defs?.[name] ?? {}, inner, `${path}…`, logsCalls);
     if (found !== null) return found;
   }
   return null;
@@ -30,14 +47,15 @@ function narrowingOfBranch(
   next: Schema,
   old: Schema,
   path: string,
-  keepsFields: boolean,
+  logsCalls: boolean,
 ): string | null {
   const outline = { ...next, properties: undefined, items: undefined, $defs: undefined };
   const isNew = (keyword: 'pattern' | 'format' | 'multipleOf'): boolean =>
     next[keyword] !== undefined && next[keyword] !== old[keyword];
+  const isBuiltIn = next.format !== undefined && !OWN_PATTERNS.has(next.format);
   if (
     shortfall(outline, old) !== null ||
-    isNew('pattern') ||
+    (isNew('pattern') && (logsCalls || !isBuiltIn)) ||
     isNew('format') ||
     isNew('multipleOf')
   )
@@ -47,8 +65,7 @@ function narrowingOfBranch(
   const fields = Object.entries(old.properties ?? {});
   const fieldOf = (name: string): Schema | undefined =>
     next.properties?.[name] ?? next.additionalProperties;
-  const lost =
-    keepsFields && next.properties && fields.find(([name]) => fieldOf(name) === undefined);
+  const lost = logsCalls && next.properties && fields.find(([name]) => fieldOf(name) === undefined);
   if (lost) return `${path}.${lost[0]} is removed`;
   const parts = [
     ...fields.map(([name, inner]) => [fieldOf(name), inner, `.${name}`] as const),
@@ -61,7 +78,7 @@ function narrowingOfBranch(
     [next.propertyNames, old.propertyNames, '.*'] as const,
   ];
   for (const [inner, oldInner, step] of parts) {
-    const found = inner && oldInner && narrowing(inner, oldInner, path + step, keepsFields);
+    const found = inner && oldInner && narrowing(inner, oldInner, path + step, logsCalls);
     if (found) return found;
   }
   return null;

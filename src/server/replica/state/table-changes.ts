@@ -50,7 +50,6 @@ async function reviewObjectColumns(init: Init, migrates: boolean): Promise<() =>
     // A joiner, a restore and the data of earlier releases have no stored shape, so only their rows can show a change.
     if (stored === text || (stored === undefined && !migrates)) continue;
     const old = stored === undefined ? null : SCHEMA.parse(JSON.parse(stored));
-    // Where replicas run `apply` themselves, only the earlier build stores a removed field.
     const change =
       (old && narrowing(next, old, title, edition <= 2)) ?? misfitIn(init, column, next, old ?? {});
     if (change !== null) reportChange(init, change);
@@ -64,18 +63,22 @@ async function reviewObjectColumns(init: Init, migrates: boolean): Promise<() =>
 
 function misfitIn(
   { database }: Init,
-  { table, column }: ObjectColumn,
+  objectColumn: ObjectColumn,
   next: Schema,
   old: Schema,
 ): string | null {
+  const { table, column } = objectColumn;
   const check = valueChecker(next, old);
   let found: string | null = null;
   database.scan(
     `SELECT ${quoted(column)} FROM ${quoted(table)} WHERE json_valid(${quoted(column)})`,
     ([text]) => {
-      const part = check(JSON.parse(String(text)));
-      if (part !== null) found = `${table}.${column} rejects a stored row with ${part}`;
-      return part === null;
+      const value: unknown = JSON.parse(String(text));
+      const part = check(value);
+      // A JSON Schema only approximates the column's schema, as with the length of an emoji.
+      if (part === null || objectColumn.keeps(value)) return true;
+      found = `${table}.${column} rejects a stored row with ${part}`;
+      return false;
     },
   );
   return found;
