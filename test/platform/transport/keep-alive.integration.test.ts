@@ -14,7 +14,7 @@ describe('a kept-alive HTTP connection', () => {
   let listener: Listener;
   let bodies: string[];
   /** Each function answers one request whose body is `hold`. */
-  let held: (() => void)[];
+  let held: (() => void)[] = [];
 
   async function listen(limits: Partial<TransportLimits> = {}): Promise<void> {
     [bodies, held] = [[], []];
@@ -138,6 +138,36 @@ describe('a kept-alive HTTP connection', () => {
     await listen({ httpIdleMs: 50 });
     await (await usedPeer()).closed();
   });
+
+  for (const [transfer, request] of [
+    ['upload', 'PUT /v1 HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nabc'],
+    ['download', 'GET /v1 HTTP/1.1\r\nHost: x\r\n\r\n'],
+  ] as const) {
+    it(`is closed if its ${transfer} stalls for the idle time`, async () => {
+      let hasEnded = false;
+      async function* content(): AsyncGenerator<Uint8Array> {
+        for (;;) yield new Uint8Array(1 << 20);
+      }
+      listener = await new WebSocketTransport({ httpIdleMs: 50 }).listen({
+        address: '127.0.0.1:0',
+        onConnection: () => {},
+        httpService: {
+          path: '/v1',
+          async answer({ body = [], accepted, signal }) {
+            signal.addEventListener('abort', () => (hasEnded = true));
+            accepted();
+            for await (const chunk of body) expect(chunk).to.have.length(3);
+            const headers = { 'Content-Length': String(2 ** 40) };
+            return { status: 200, contentType: 'a/b', body: '', headers, content: content() };
+          },
+        },
+      });
+      const { socket } = await RawPeer.connect(listener.address);
+      socket.pause().write(request);
+      await eventually(() => hasEnded, 'the request has ended');
+      socket.destroy();
+    });
+  }
 
   it('makes room for new connections while it is idle', async () => {
     await listen({ connections: 3, newcomers: 2 });

@@ -48,6 +48,8 @@ export interface HttpDeadlines {
   readonly wait: () => () => void;
   /** Starts the long deadline of an idle connection. */
   readonly rest: () => void;
+  /** Closes the connection if one step of a long transfer outlasts that deadline. */
+  readonly limit: <Value>(step: Promise<Value>) => Promise<Value>;
 }
 
 /**
@@ -185,16 +187,21 @@ export class HttpConnection {
       signal: ended,
       accepted: () => this.#deadlines.accept(request),
       readBody: () => readBody(request),
-      body: request,
+      body: { [Symbol.asyncIterator]: () => this.#chunksOf(request) },
     });
     this.#writeHead(response, answer, origin);
     if (answer.content !== undefined && method !== 'HEAD')
-      await sendContent(response, answer.content);
+      await sendContent(response, answer.content, this.#deadlines);
     else if (answer.more === undefined || method === 'HEAD') response.end(answer.body);
     else await stream(response, answer, answer.more);
     // Neither an unread answer nor an endless body may keep the connection's slot for ever.
     if (!request.complete) this.#deadlines.begin();
     else if (this.#socket.writableLength > 0) this.#deadlines.rest();
+  }
+
+  #chunksOf(request: IncomingMessage): AsyncIterator<Uint8Array> {
+    const chunks: AsyncIterator<Uint8Array> = request[Symbol.asyncIterator]();
+    return { next: () => this.#deadlines.limit(chunks.next()) };
   }
 
   #writeHead(
@@ -339,19 +346,21 @@ async function stream(
 async function sendContent(
   response: ServerResponse,
   content: AsyncIterable<Uint8Array>,
+  { limit }: HttpDeadlines,
 ): Promise<void> {
   const { socket } = response.req;
   try {
     for await (const piece of content) {
       if (socket.destroyed) return;
       // Unlike `drain`, the callback proves that the piece's memory is free.
-      await new Promise<void>((resolve) => {
+      const written = new Promise<void>((resolve) => {
         socket.once('close', resolve);
         response.write(piece, () => {
           socket.off('close', resolve);
           resolve();
         });
       });
+      await limit(written);
     }
     response.end();
   } catch (error) {

@@ -268,6 +268,10 @@ export class WebSocketListener implements Listener {
         admission.rest(guest, performance.now());
         this.#sweepSoon();
       },
+      limit: (step) => {
+        const timer = setTimeout(() => guest.socket.destroy(), this.#limits.httpIdleMs).unref();
+        return step.finally(() => clearTimeout(timer));
+      },
     };
   }
 
