@@ -65,6 +65,15 @@ const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
         ...{ about, ordering, args: z.object({ ...key, note: text }) },
         apply: (db, { note, ...row }) => db.patch('notes', row, { note }),
       },
+      sell: {
+        ...{ about, ordering, args: z.object({ ws: text, ensures: z.boolean() }) },
+        check: () => (isClosed ? refuse('closed') : undefined),
+        apply(db, { ws, ensures }, { id }) {
+          db.put('notes', { ws, id });
+          if (ensures) db.ensure('notes', { ws, id: 'total' });
+          db.patch('notes', { ws, id: 'total' }, { note: 'sold' });
+        },
+      },
       buggy: {
         ...{ about, ordering, args: z.object({ ws: text }) },
         apply: () => void JSON.parse('{'),
@@ -211,6 +220,37 @@ describe('an update of edition 3 on a device', function () {
       await send();
       expect(await rows.query('all')).to.deep.include({ id: 'a', note: 'later' });
     }));
+
+  it('overtakes a waiting update if it creates their common row itself', () =>
+    play(async (rows) => {
+      const { call, store, tab } = await offlinePage(rows, { order: 'dependencies' });
+      await rows.scene.world.replica('rm-2').shutDown();
+      await rows.scene.world.pause(10_000);
+      await call('order', { id: 'total' });
+      await call('sell', { ensures: true });
+      tab.goOnline();
+      await rows.scene.world.pause(60_000);
+      expect(store.status.get().pending.map(({ operation }) => operation)).to.deep.equal(['order']);
+    }));
+
+  for (const ensures of [true, false]) {
+    it(`keeps its key in a retry, beside a later update of a row that it ${ensures ? 'ensures' : 'edits'}`, () =>
+      play(async (rows) => {
+        await rows.update('order', { id: 'total' });
+        const { call, store, send, tab } = await offlinePage(rows);
+        const id = await call('sell', { ensures });
+        const edit = await call('write', { id, note: 'paid' });
+        isClosed = true;
+        await send();
+        isClosed = false;
+        tab.goOffline();
+        await call('sell', { ensures: true });
+        expect(await store.retry(id)).to.equal(id);
+        await store.retry(edit);
+        await send();
+        expect(await rows.query('all')).to.deep.include({ id, note: 'paid' });
+      }));
+  }
 
   it('waits for a cluster of edition 2', () =>
     play(async (rows) => {

@@ -54,9 +54,16 @@ export class PageJudge implements UpdateJudge {
 
   rowUseOf(update: QueuedUpdate): ReturnType<UpdateJudge['rowUseOf']> {
     const { writes } = this.#service.predict(update, this.#context.options.user);
+    // An update needs no other update for a row that it has created itself.
+    const own = new Set<string>();
+    const edits = writes.filter((write) => {
+      const row = JSON.stringify([write.table, write.key]);
+      if (creates(write)) own.add(row);
+      return !own.has(row);
+    });
     return {
       created: writes.filter(creates).map(({ key }) => key.at(-1)),
-      edited: writes.filter((write) => !creates(write)).map(({ key }) => key.at(-1)),
+      edited: edits.map(({ key }) => key.at(-1)),
       named: writes.length === 0 ? [update.id, ...valuesIn(update.args)] : [],
     };
   }

@@ -1,8 +1,10 @@
 /** Returns a failed update to the queue. The first entry takes the update off the list, so further entries do nothing. */
 
 import { countBelow } from '../../base/collections/count-below.js';
+import { isSame } from '../../base/json/same-values.js';
 import { LIMITS } from '../../base/limits.js';
 import { storeOf } from '../../base/session-owner.js';
+import type { QueuedUpdate } from '../api.js';
 import { isInRun } from './done.js';
 import { describeIfFailed, dismiss } from './failures.js';
 import { queueAtItsTime, UNSENT } from './outbox.js';
@@ -48,11 +50,17 @@ export function followsLaterUpdate(
   const listed = failed.find((update) => update.id === id);
   const later = new CreatedRows(judge);
   for (const { update, n } of pending) if (n > numberIn(id)) later.add(update);
-  if (listed !== undefined && later.areNeededBy(listed)) return true;
+  if (listed !== undefined && later.areNeededBy(listed)) return !hasKeyFromId(listed, judge);
   const { newKeys = [] } = repeats.get(id) ?? {};
   return newKeys.some(
     (key) => (pending.find((each) => judge.guard.creates(each, key))?.n ?? 0) > numberIn(id),
   );
+}
+
+/** A retry at the end of the queue gets a new id, and must not change a key that the device has shown (rule N8). */
+function hasKeyFromId(update: QueuedUpdate, judge: UpdateJudge): boolean {
+  const id = `${sessionIn(update.id)}:${numberIn(update.id) + 1}`;
+  return !isSame(judge.rowUseOf(update).created, judge.rowUseOf({ ...update, id }).created);
 }
 
 /** Returns the update's id, or false if no retry can queue the update. The dependant of a listed update stays listed. */
