@@ -5,7 +5,7 @@
  */
 
 import { networkFor } from './client/browser-connect.js';
-import { countUnsentFiles } from './files/indexed-db.js';
+import { countUnsentFiles, eraseFiles } from './files/indexed-db.js';
 import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
 import { INDEXED_DB_ROWS, listIndexedDbs, openIndexedDb } from './offline/storage/indexed-db.js';
 import { expectUnsentOptions } from './offline/input.js';
@@ -28,7 +28,13 @@ export async function openStore<Known extends Service = Service>(
   options: StoreOptions<OperationsOf<Known>>,
 ): Promise<StoreOf<Known>> {
   const network = networkFor(where);
-  const store: unknown = await OfflineStore.open(network, openIndexedDb, options, INDEXED_DB_ROWS);
+  const store: unknown = await OfflineStore.open(
+    network,
+    openIndexedDb,
+    options,
+    INDEXED_DB_ROWS,
+    eraseFiles,
+  );
   return store as StoreOf<Known>;
 }
 

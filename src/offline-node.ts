@@ -5,7 +5,7 @@
  */
 
 import { networkFor } from './client/connect.js';
-import { countUnsentFiles } from './files/folder.js';
+import { countUnsentFiles, eraseFiles } from './files/folder.js';
 import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
 import { FOLDER_ROWS, listFolders, openFolder } from './offline/storage/folder.js';
 import { expectUnsentOptions } from './offline/input.js';
@@ -28,7 +28,13 @@ export async function openStore<Known extends Service = Service>(
   options: StoreOptions<OperationsOf<Known>>,
 ): Promise<StoreOf<Known>> {
   const network = networkFor(where, options ?? {});
-  const store: unknown = await OfflineStore.open(network, openFolder, options, FOLDER_ROWS);
+  const store: unknown = await OfflineStore.open(
+    network,
+    openFolder,
+    options,
+    FOLDER_ROWS,
+    eraseFiles,
+  );
   return store as StoreOf<Known>;
 }
 

@@ -12,7 +12,7 @@ import {
   writeFileAtomically,
 } from '../platform/files/atomic-file.js';
 import type { WithFiles } from './api.js';
-import { countUnsentIn, type FileStorage, type HeldFile } from './held-files.js';
+import { countUnsentIn, eraseIn, type FileStorage, type HeldFile } from './held-files.js';
 import { filesIn } from './store-files.js';
 
 const folderOf = (storage: string, owner: string): string => join(storage, `files-${owner}`);
@@ -60,4 +60,9 @@ export const withFiles = (): WithFiles =>
 export async function countUnsentFiles(storage: string, owner: string): Promise<number> {
   const folder = folderOf(storage, owner);
   return existsSync(folder) ? countUnsentIn(openStorage(folder)) : 0;
+}
+
+export async function eraseFiles(storage: string, user: string, unsentToo: boolean): Promise<void> {
+  const folder = folderOf(storage, digestOf(user));
+  if (existsSync(folder)) await eraseIn(openStorage(folder), unsentToo);
 }

@@ -48,6 +48,18 @@ export async function countUnsentIn(storage: FileStorage): Promise<number> {
   }
 }
 
+/** Erases for a store that is open without its files, and closes the storage. */
+export async function eraseIn(storage: FileStorage, unsentToo: boolean): Promise<void> {
+  try {
+    for (const { name, isSent } of await storage.list())
+      if (isSent || unsentToo) await storage.delete(name);
+  } catch (error) {
+    throw failureOf(error);
+  } finally {
+    storage.close();
+  }
+}
+
 export class HeldFiles {
   /** Oldest first. */
   all: readonly HeldFile[] = [];

@@ -3,7 +3,7 @@
 import { Connection, hasDatabase } from '../offline/storage/indexed-db.js';
 import type { IdbKeyRanges } from '../offline/storage/indexed-db-types.js';
 import type { WithFiles } from './api.js';
-import { countUnsentIn, type HeldFile, type OpenFileStorage } from './held-files.js';
+import { countUnsentIn, eraseIn, type HeldFile, type OpenFileStorage } from './held-files.js';
 import { filesIn } from './store-files.js';
 
 declare const IDBKeyRange: IdbKeyRanges;
@@ -79,3 +79,11 @@ export const countUnsentFiles = async (storage: string, user: string): Promise<n
   (await hasDatabase(databaseOf(storage, user)))
     ? countUnsentIn(openStorage(storage, user, () => {}))
     : 0;
+
+export async function eraseFiles(storage: string, user: string, unsentToo: boolean): Promise<void> {
+  if (await hasDatabase(databaseOf(storage, user)))
+    await eraseIn(
+      openStorage(storage, user, () => {}),
+      unsentToo,
+    );
+}

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { FileReference, ScopeKey } from '../base/file-reference.js';
+import { makeProxySafe } from '../base/proxy-safe.js';
 import { errorOf } from '../client/link.js';
 import type { Readable, StoreOptions } from '../offline/api.js';
 import { isConnected, type TabContext } from '../offline/context.js';
@@ -74,6 +75,7 @@ export class StoreFiles {
     };
     this.uploads = new Uploads(context, host.queues);
     this.#views = new Views(context);
+    makeProxySafe(this);
   }
 
   async start(): Promise<this> {

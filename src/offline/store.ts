@@ -64,10 +64,14 @@ export interface Network {
   readonly addresses: readonly string[];
 }
 
+/** Deletes a user's files for a store without the option `files`, as at a logout page. */
+type EraseFiles = (storage: string, user: string, unsentToo: boolean) => Promise<void>;
+
 interface StoreInit extends Network {
   readonly log: SharedLog;
   readonly openLog: OpenLog;
   readonly rowPlatform: RowPlatform | undefined;
+  readonly eraseFiles: EraseFiles | undefined;
   readonly options: StoreOptions;
   readonly settings: Required<ClientOptions>;
   readonly predict: Predict;
@@ -89,6 +93,7 @@ export class OfflineStore implements Store {
   readonly #rows: DeviceRows | undefined;
   /** Absent without the option `files`. */
   #files: StoreFiles | undefined;
+  readonly #eraseFiles: EraseFiles | undefined;
   readonly #clearRows: () => Promise<void>;
   /** Why the rows are still stored after an erasure. */
   #unerased: Error | null = null;
@@ -115,6 +120,7 @@ export class OfflineStore implements Store {
     openLog: OpenLog,
     options: StoreOptions,
     rowPlatform?: RowPlatform,
+    eraseFiles?: EraseFiles,
   ): Promise<OfflineStore> {
     let store: OfflineStore | undefined;
     try {
@@ -126,6 +132,7 @@ export class OfflineStore implements Store {
         log,
         openLog,
         rowPlatform,
+        eraseFiles,
         options,
         settings,
         predict,
@@ -158,6 +165,7 @@ export class OfflineStore implements Store {
     this.user = settings.user;
     this.#predict = predict;
     this.#options = options;
+    this.#eraseFiles = init.eraseFiles;
     const isWatched = (key: string): boolean => this.#watches.get(key) !== undefined;
     this.#context = {
       isWatched,
@@ -358,6 +366,8 @@ export class OfflineStore implements Store {
     // The rows go first, because nothing would delete them if this tab died after the entry.
     if (this.#rows !== undefined) await this.#rows.erase();
     if (this.#files !== undefined) await this.#files.erase(updates);
+    else if (this.#eraseFiles !== undefined)
+      await this.#eraseFiles(this.#options.storage, this.user, updates);
     await this.#context.journal.append({ kind: 'erase', updates });
     await this.close();
     if (this.#unerased !== null) throw this.#unerased;

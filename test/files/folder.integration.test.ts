@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { addFile, countUnsent, discardFile, watchFile } from '../../src/offline-node.js';
+import { addFile, countUnsent, discardFile, openStore, watchFile } from '../../src/offline-node.js';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 import { connectForCommand } from '../../src/client/connect.js';
@@ -46,6 +46,29 @@ describe("files in members' folders", function () {
     await store.erase();
     expect(await countUnsent({ storage })).to.include({ users: 1, pending: 0, files: 1 });
     expect(await countUnsent({ storage, except: 'ann' })).to.include({ users: 0 });
+  });
+
+  it('are erased by a store that is open without them', async () => {
+    const [storage, url] = [newFolder(), `ws://127.0.0.1:${await reservePort()}`];
+    const store = await storeAt(url, storage);
+    await addFile(store, photo(9), ...ANN);
+    await store.close();
+    for (const updates of [false, true]) {
+      await (await openStore(url, { storage, user: 'ann' })).erase({ updates });
+      expect((await countUnsent({ storage })).files ?? 0).to.equal(updates ? 0 : 1);
+    }
+  });
+
+  it('work behind a proxy of their store, as in reactive state', async () => {
+    const reactive = <Value>(value: Value): Value =>
+      typeof value === 'object' && value !== null
+        ? new Proxy(value, { get: (target, key, self) => reactive(Reflect.get(target, key, self)) })
+        : value;
+    const store = await storeAt(`ws://127.0.0.1:${await reservePort()}`);
+    const file = await addFile(reactive(store), photo(9), ...ANN);
+    watchFile(reactive(store), reactive(file), ...ANN).subscribe(() => {})();
+    await discardFile(reactive(store), reactive(file), ...ANN);
+    expect(store.status.get().files).to.deep.equal({ unsent: [], unattached: [] });
   });
 
   it("return from a device's cache when its update names a deleted file", async () => {
