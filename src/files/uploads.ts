@@ -19,7 +19,8 @@ export class Uploads {
   readonly #queues: Queues;
   readonly #attempts = new Map<string, Attempts>();
   readonly #hashes = new WeakMap<object, readonly string[]>();
-  readonly #reclaimed = new Set<string>();
+  /** A retry waits for the copy that an earlier call has begun. */
+  readonly #reclaimed = new Map<string, Promise<unknown>>();
   #isRunning = false;
 
   constructor(context: FilesContext, queues: Queues) {
@@ -74,9 +75,12 @@ export class Uploads {
     const { held } = this.#context;
     const lost = this.#hashesIn(this.#queues().failed.filter(({ isLost }) => isLost));
     for (const each of held.all) {
-      if (!each.isSent || !lost.has(each.file.hash) || this.#reclaimed.has(each.name)) continue;
-      this.#reclaimed.add(each.name);
-      await this.#makeUnsent(each).catch(() => this.#reclaimed.delete(each.name));
+      if (!each.isSent || !lost.has(each.file.hash)) continue;
+      const copying =
+        this.#reclaimed.get(each.name) ??
+        this.#makeUnsent(each).catch(() => this.#reclaimed.delete(each.name));
+      this.#reclaimed.set(each.name, copying);
+      await copying;
     }
   }
 

@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { z } from 'zod';
 import { LIMITS } from '../../src/base/limits.js';
 import { fileColumnsOf, namedFiles } from '../../src/engine/merged/file-columns.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { Uploads } from '../../src/files/uploads.js';
 import { defineService, describeFile, file } from '../../src/index.js';
 import { Bucket, bucketAccessOf } from '../../src/server/files/bucket.js';
 import { FileFolder } from '../../src/server/files/folder.js';
@@ -93,6 +95,23 @@ describe('an upload', () => {
     expect(await among(['a', 'a', 'a'], [0, 1])()).to.deep.equal([0, 1]);
     for (const absent of ['b', null])
       expect(await failureOf(among(['a', 'a', absent], [0, 1])())).to.include('second zone');
+  });
+});
+
+describe('the cached file of a lost update', () => {
+  it('is unsent once any call that reclaims it has resolved', async () => {
+    const added: unknown[] = [];
+    const held = {
+      all: [{ name: 'cached', isSent: true, file: { hash } }],
+      storage: { read: () => setImmediate(new Blob([])) },
+      add: async (each: unknown) => void added.push(each),
+    };
+    const uploads = new Uploads({ held, isClosed: () => false } as never, () => ({
+      pending: [],
+      failed: [{ args: { hash }, isLost: true }],
+    }));
+    await Promise.race([uploads.reclaim(), uploads.reclaim()]);
+    expect(added).to.have.length(1);
   });
 });
 
