@@ -32,7 +32,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
         return step(state, { ...event, message: { ...event.message, except: [] } });
       }),
     ],
-    test: { file: 'test/sim/groups.test.ts', title: 'fails single updates of a group' },
+    test: { file: 'test/frontend/groups.test.ts', title: 'sends an excepted update again alone' },
   },
   {
     id: 'forged-dependency-joins-group',
