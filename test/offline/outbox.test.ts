@@ -7,7 +7,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import { TAKE_OVER_MS } from '../../src/offline/sending/sender.js';
 import { between, cut } from '../world/crowd.js';
 import { PLACES } from '../world/places.js';
-import { DAY_MS, errorOf, Scene } from './scene.js';
+import { DAY_MS, errorOf, Scene, type Tab } from './scene.js';
 import { shopOf } from './shop.js';
 
 const TEA = { item: 'tea' };
@@ -187,6 +187,26 @@ describe('the outbox', function () {
       for (const dependsOn of [invalid, done]) await next.store.update('ticket', {}, { dependsOn });
       await scene.drained(next);
       expect(next.failed).to.deep.equal(['ticket refused REFUSED']);
+      expect((await scene.item()).tickets).to.equal(1);
+    }));
+
+  it('sends an update that depends on a replaced update, whose successor is done and forgotten', () =>
+    Scene.play(async (scene) => {
+      const type = ({ store }: Tab, label: string) =>
+        store.update('label', { ...TEA, label }, { replaces: 'label' });
+      const tab = await scene.open({ isOffline: true });
+      await tab.store.update('sell', TEA);
+      const dependsOn = await type(tab, 'a');
+      await type(tab, 'ab');
+      tab.goOnline();
+      await scene.drained(tab);
+      await tab.store.erase();
+      const next = await scene.open({ isOffline: true });
+      for (const label of ['abc', 'abcd']) await type(next, label);
+      await next.store.update('ticket', {}, { dependsOn });
+      next.goOnline();
+      await scene.drained(next);
+      expect(next.failed).to.deep.equal([]);
       expect((await scene.item()).tickets).to.equal(1);
     }));
 

@@ -27,10 +27,12 @@ export function dropIfReplaced(state: StoreState, next: Pending): void {
   forgetOldRuns(state);
 }
 
+/** Keeps each run that leaves a gap in `doneRuns`, because such a gap otherwise means a failure. */
 function forgetOldRuns(state: StoreState): void {
-  const { replaced, forgotten, repeats } = state;
+  const { replaced, forgotten, repeats, doneRuns } = state;
+  const lastUnneeded = Math.min(forgotten, doneRuns[0]?.first ?? Infinity);
   const isOver = (id: string): boolean =>
     replaced.length > LIMITS.outboxUpdates + LIMITS.doneUpdates ||
-    (numberIn(id) <= forgotten && !repeats.has(id) && pendingWithId(state, id) === undefined);
+    (numberIn(id) <= lastUnneeded && !repeats.has(id) && pendingWithId(state, id) === undefined);
   while (replaced[0] !== undefined && isOver(replaced[0].by)) replaced.shift();
 }
