@@ -48,11 +48,15 @@ export async function countUnsentIn(storage: FileStorage): Promise<number> {
   }
 }
 
+/** `erase` deletes the cached files, and the unsent files only on request. */
+export const isErasable = ({ isSent }: HeldFile, unsentToo: boolean): boolean =>
+  isSent || unsentToo;
+
 /** Erases for a store that is open without its files, and closes the storage. */
 export async function eraseIn(storage: FileStorage, unsentToo: boolean): Promise<void> {
   try {
-    for (const { name, isSent } of await storage.list())
-      if (isSent || unsentToo) await storage.delete(name);
+    for (const held of await storage.list())
+      if (isErasable(held, unsentToo)) await storage.delete(held.name);
   } catch (error) {
     throw failureOf(error);
   } finally {

@@ -13,7 +13,7 @@ import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { FilesStatus, FileState, ScopedFile, WithFiles } from './api.js';
 import type { FilesContext } from './context.js';
-import { HeldFiles, nameOf, type OpenFileStorage } from './held-files.js';
+import { HeldFiles, isErasable, nameOf, type OpenFileStorage } from './held-files.js';
 import { scopedFile } from './pieces.js';
 import { describeFile } from './transfer.js';
 import { type Queues, Uploads } from './uploads.js';
@@ -119,10 +119,9 @@ export class StoreFiles {
     return this.#held.delete((each) => each.name === name);
   }
 
-  /** Deletes the cached files, and the unsent files only on request. */
   async erase(unsentToo = false): Promise<void> {
     await this.#held.refresh();
-    await this.#held.delete(({ isSent }) => isSent || unsentToo);
+    await this.#held.delete((held) => isErasable(held, unsentToo));
   }
 
   advance(afterMs = SOON_MS): void {

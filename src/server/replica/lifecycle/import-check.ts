@@ -29,24 +29,15 @@ export class ImportCheck {
     return readImport === null ? null : new ImportCheck(name, await readImport(), sink);
   }
 
-  /**
-   * Like `prepare`, but only if the members have formed their cluster with another state. They would reject a replica
-   * that founds with the imported state, so it must join.
-   */
-  static async againstFormed(
-    init: Pick<LifecycleInit, 'name' | 'readImport'>,
-    sink: EventSink,
-    formed: ReplicaHello,
-  ): Promise<ImportCheck | null> {
-    const check = await ImportCheck.prepare(init, sink);
-    if (check === null) return null;
-    return check.#import.stateHash === stateHashIn(formed.initialHash) ? null : check;
-  }
-
   private constructor(name: Name, imported: Import, sink: EventSink) {
     this.#name = name;
     this.#import = imported;
     this.#sink = sink;
+  }
+
+  /** Whether a formed cluster began with the imported state. Otherwise its members reject a replica that founds with that state. */
+  isStateOf(formed: ReplicaHello): boolean {
+    return this.#import.stateHash === stateHashIn(formed.initialHash);
   }
 
   /** Throws INVALID if the data in `where` began with another import. */

@@ -73,8 +73,8 @@ async function beginAsListed(context: LifecycleContext): Promise<Phase> {
   const { hellos } = await askAll(anonymous(components, clusterId), others, PATIENCE_MS);
   const formed = hellos.find((hello) => !isForming(hello));
   if (formed === undefined) return founding;
-  const importCheck = await ImportCheck.againstFormed(init, components.sink, formed);
-  if (importCheck === null && init.readImport !== null) return founding;
+  const importCheck = await importCheckOf(context);
+  if (importCheck?.isStateOf(formed) === true) return founding;
   return toJoining(context, { importCheck, clusterId, replaces: true });
 }
 

@@ -1,6 +1,6 @@
 /** Compares the JSON Schemas of an object column in two builds. Such a schema shows no `refine` or transform. */
 
-import { misfit, type Schema, shortfall } from '../../shared/signatures/schema.js';
+import { branchesOf, misfit, type Schema, shortfall } from '../../shared/signatures/schema.js';
 
 /** These formats are only names for a service's own pattern. */
 const OWN_PATTERNS: ReadonlySet<string> = new Set([
@@ -10,11 +10,9 @@ const OWN_PATTERNS: ReadonlySet<string> = new Set([
   'includes',
 ]);
 
-function branchesOf(schema: Schema): readonly Schema[] {
-  const { type, anyOf = schema.oneOf } = schema;
-  if (anyOf !== undefined) return anyOf.flatMap(branchesOf);
-  return typeof type === 'object' ? type.map((one) => ({ ...schema, type: one })) : [schema];
-}
+/** Returns the branches of a union, also those of nested unions. */
+const leavesOf = (schema: Schema): readonly Schema[] =>
+  branchesOf(schema).flatMap((branch) => (branch === schema ? [branch] : leavesOf(branch)));
 
 /** Whether each value that `old` lists fits some branch of `next`. */
 const hasListedValues = (next: Schema, old: Schema): boolean =>
@@ -30,11 +28,10 @@ export function narrowing(
   path: string,
   logsCalls: boolean,
 ): string | null {
-  for (const branch of branchesOf(old)) {
+  for (const [at, branch] of leavesOf(old).entries()) {
     if (hasListedValues(next, branch)) continue;
-    const found = branchesOf(next).map((each) => narrowingOfBranch(each, branch, path, logsCalls));
-    if (!found.includes(null))
-      return found[branchesOf(old).indexOf(branch)] ?? `${path} accepts fewer values`;
+    const found = leavesOf(next).map((each) => narrowingOfBranch(each, branch, path, logsCalls));
+    if (!found.includes(null)) return found[at] ?? `${path} accepts fewer values`;
   }
   for (const [name, inner] of Object.entries(old.$defs ?? {})) {
     const found = narrowing(next.$defs?.[name] ?? {}, inner, `${path}…`, logsCalls);

@@ -205,7 +205,7 @@ export function shortfall(target: Schema, reference: Schema, path = ''): string 
   return shortfall(target.items, reference.items, `${path}[]`);
 }
 
-function branchesOf(schema: Schema): readonly Schema[] {
+export function branchesOf(schema: Schema): readonly Schema[] {
   const { type, anyOf = schema.oneOf } = schema;
   return (
     anyOf ?? (typeof type === 'object' ? type.map((one) => ({ ...schema, type: one })) : [schema])
