@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { build } from 'esbuild';
 import { type BrowserContext, chromium, type Page } from 'playwright-core';
+import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 import { type ClusterOptions, downloadFile, type FileReference } from '../../src/index.js';
 import { runCommand } from '../tools/cli/run-command.js';
@@ -30,6 +31,10 @@ const PATIENCE_MS = 150_000 + 3000 * PHOTOS;
 const SCRIPT = `import { addFile, countUnsent, openStore, watchFile, withFiles } from '../../src/offline-browser.js';
 const scope = ['ofTeam', { team: 'ann' }];
 window.begin = async (url) => void (window.store = await openStore(url, { storage: 'photos', user: 'ann', files: withFiles() }));
+window.eraseWithoutFiles = async (url, options) => {
+  await store.close();
+  await (await openStore(url, { storage: 'photos', user: 'ann' })).erase(options);
+};
 window.unsent = () => store.status.get().files.unsent;
 window.count = () => countUnsent({ storage: 'photos' });
 window.take = async (id) => {
@@ -138,6 +143,19 @@ describe('photos in a browser', function () {
   it('survive the same with S3', async function () {
     if (!hasRclone()) this.skip();
     await survive(await startS3());
+  });
+
+  it('are erased by a store that is open without them', async () => {
+    const url = `ws://127.0.0.1:${await reservePort()}`;
+    const tab = await openTab(await newDevice(), await servePage(), url);
+    await tab.evaluate("take('roof')");
+    for (const updates of [false, true]) {
+      await tab.evaluate(`eraseWithoutFiles('${url}', { updates: ${updates} })`);
+      await tab.evaluate(`begin('${url}')`);
+      expect(
+        await tab.evaluate('unsent().length + store.status.get().files.unattached.length'),
+      ).to.equal(updates ? 0 : 1);
+    }
   });
 
   it('are rejected by a full device, which keeps the earlier ones', async () => {
