@@ -215,10 +215,10 @@ describe('operating a cluster with files', function () {
     );
   });
 
-  it('adds and renames a file column and its table, but refuses to rename its scope', async () => {
+  it('adds and renames a file column and its table, but refuses another scope, also after a crash or a restore', async () => {
     const key = { team: z.string(), id: z.string() };
     const image = file({ maxBytes: 1e6 }).nullable().default(null);
-    const dataDir = newFolder();
+    let dataDir = newFolder();
     const run = (version: number, column: string | null, scope = 'ofTeam', table = 'photos') =>
       start({
         replicas: 1,
@@ -249,11 +249,19 @@ describe('operating a cluster with files', function () {
     expect(readdirSync(dataDir)).not.to.include('rm-1.files');
     const second = await run(2, 'image');
     const blob = await add(second.ann);
+    await second.cluster.kill('rm-1');
     await second.cluster.close();
     expect(await failureOf(run(2, 'image', 'ofGroup'))).to.include("keep that scope's name");
     const third = await run(3, 'picture');
     await expectStored(third.ann, blob);
     await third.cluster.close();
+    expect(await failureOf(run(4, 'picture', 'ofGroup', 'pictures'))).to.include('scope ofTeam');
+    const fourth = await run(4, 'picture', 'ofTeam', 'pictures');
+    await expectStored(fourth.ann, blob);
+    const backup = join(newFolder(), 'backup');
+    await runCommand('backup', backup, '--frontend', fourth.url);
+    dataDir = newFolder();
+    await runCommand('restore', backup, '--data', dataDir);
     expect(await failureOf(run(4, 'picture', 'ofGroup', 'pictures'))).to.include('scope ofTeam');
     await expectStored((await run(4, 'picture', 'ofTeam', 'pictures')).ann, blob);
   });

@@ -22,7 +22,7 @@ import { SCHEMA_AS_TEXT, tablesOf } from '../sql/schema.js';
 import { StatementGuard } from '../sql/statement-guard.js';
 import { tieWarner } from '../sql/tied-rows.js';
 import { recordingOf } from '../recorded/recording.js';
-import { checkFileColumns } from '../merged/file-columns.js';
+import { checkFileColumns, fileColumnsOf } from '../merged/file-columns.js';
 
 export type CheckedDefinition = Readonly<ReturnType<typeof checkDefinition>>;
 
@@ -65,6 +65,7 @@ export function checkDefinition(definition: ServiceInput<Schemas, Schemas>) {
     updates,
     guard,
     migrations: migrations.logged,
+    fileColumns: fileColumnsOf({ byName: scopesByName }),
   });
   const shareable = shareableQueries(definition);
   return {

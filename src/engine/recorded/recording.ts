@@ -9,11 +9,13 @@ import { stampText } from '../../timestamp/stamp.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { applyContextOf, type RunContext } from '../contract/apply-context.js';
 import type { Arguments, Schemas, ServiceInput, Update } from '../contract/contract.js';
+import type { FileColumn } from '../merged/file-columns.js';
 import { movesIn } from '../merged/moved-names.js';
 import type { MergedTables } from '../merged/tables.js';
 import { announce, type MergedWrite, mergeWrite } from '../merged/write.js';
 import { noteAdditions, retractRivals } from './additions.js';
 import { decodeWrites, encodeWrites, type LoggedWrite } from './format.js';
+import { FileScopes } from './file-scopes.js';
 import { Identities } from './identities.js';
 import { unstorableIn, type WriteLayout, writeLayoutOf } from './layout.js';
 import { missingIn, needsIn } from './needed-rows.js';
@@ -41,8 +43,8 @@ export interface Recorded {
 /** What a service of edition 3 adds. */
 export interface Recording {
   readonly layout: WriteLayout;
-  /** Returns the name that a table has in every version (rule N4). */
-  identityOf(table: string): string;
+  /** Null without file columns. */
+  readonly fileScopes: FileScopes | null;
   /** Whether a front end records the writes of this update. */
   covers(operation: string): boolean;
   /** Runs a causal `apply` on parsed arguments, and returns its writes. Throws if `apply` throws or refuses. */
@@ -78,7 +80,7 @@ export interface Recording {
   migrate(db: StateDatabase, migration: ForcedMigration): string | null;
   /** Call this after a causal body without writes has run. The same call may have a recorded body too. */
   afterCall(db: StatementDatabase, body: UpdateBody): void;
-  /** Throws FatalError if logged writes would mean other tables or columns than they did for these data. */
+  /** Throws FatalError if logged writes or stored files would mean something else than they did for these data. */
   expectData(db: StateDatabase): void;
   /** Stores what `expectData` compares. Call it whenever a database has got new data. */
   note(db: StateDatabase): void;
@@ -89,6 +91,7 @@ interface ServiceParts {
   readonly updates: Operations<Update>;
   readonly guard: StatementGuard;
   readonly migrations: LoggedMigrations | null;
+  readonly fileColumns: readonly FileColumn[];
 }
 
 /** Sorts a recorded body after every body of the same call that has no writes. */
@@ -97,13 +100,14 @@ const RECORDED = '~';
 /** Returns undefined for editions 1 and 2. Throws InvariantError for a wrong `logs`. */
 export function recordingOf(
   { name, version, migrations: texts }: ServiceInput<Schemas, Schemas>,
-  { tables, updates, guard, migrations }: ServiceParts,
+  { tables, updates, guard, migrations, fileColumns }: ServiceParts,
 ): Recording | undefined {
   if (migrations === null) return undefined;
   const recorded = new Map([...updates].filter(isCovered));
   const identities = new Identities(movesIn(version, texts));
   const translation = new Translation(tables, identities);
   const layout = writeLayoutOf(tables, identities);
+  const fileScopes = fileColumns.length === 0 ? null : new FileScopes(fileColumns, identities);
 
   /** The forced tables may belong to another version, so logged statements have a guard that follows the data. */
   const replayGuards = new WeakMap<StatementDatabase, StatementGuard>();
@@ -145,7 +149,7 @@ export function recordingOf(
 
   return {
     layout,
-    identityOf: (table) => identities.ofTable(table),
+    fileScopes,
     covers: (operation) => recorded.has(operation),
 
     record(operation, args, context) {
@@ -228,10 +232,14 @@ export function recordingOf(
       if (tables.size > 0) retractRivals(db, body, translation);
     },
 
-    expectData: (db) => identities.expectKept(db),
+    expectData(db) {
+      identities.expectKept(db);
+      fileScopes?.expectKept(db);
+    },
     note(db) {
       replayGuards.delete(db);
       identities.note(db);
+      fileScopes?.note(db);
     },
   };
 }

@@ -31,11 +31,11 @@ export class Resources {
   }
 
   async openFiles(): Promise<void> {
-    const { service } = this.#adapters;
-    if (fileColumnsOf(service.scopes).length > 0) {
+    const fileColumns = fileColumnsOf(this.#adapters.service.scopes);
+    if (fileColumns.length > 0) {
       const { openFiles } = await import('../files/open.js');
       // oxlint-disable-next-line node/no-process-env -- The keys of S3 must not appear in a command line.
-      this.files = await openFiles(this.#options, service, process.env);
+      this.files = await openFiles(this.#options, fileColumns, process.env);
     }
   }
 

@@ -28,6 +28,8 @@ const SCHEMAS = {
   code: z.object({ digest: z.string(), changedAtMs: z.number().nullable() }),
   /** The JSON Schema of each object column at the latest start, by `table.column` of that version (rule A35). */
   'object-columns': z.object({ version: z.number(), shapes: z.record(z.string(), z.string()) }),
+  /** The scope of each table with files at the latest start. */
+  'file-scopes': listOf(z.tuple([z.string(), z.string(), z.number()]).readonly()),
   /** The donor of a rebuild. Without it, a crash would turn the rebuild into a retirement (rule C6). */
   'rebuild-from': z.custom<MemberId>((raw) => typeof raw === 'string'),
   /** The older cluster of a founder, until an operator chooses between the two (rule C1). */

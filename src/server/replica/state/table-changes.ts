@@ -24,6 +24,7 @@ export async function migrateTables(init: Init): Promise<() => Promise<void>> {
   const migrates = (notedIn(database) || service.oldestVersion) < service.version;
   const before = migrates ? constraintsIn(database) : null;
   service.bringForward(database, true);
+  const noteScopes = await reviewFileScopes(init);
   const noteColumns = await reviewObjectColumns(init, migrates);
   for (const constraint of before === null
     ? []
@@ -34,7 +35,22 @@ export async function migrateTables(init: Init): Promise<() => Promise<void>> {
         'and then cannot migrate; send no update that violates the constraint until every replica is upgraded',
     );
   }
-  return noteColumns;
+  return async () => {
+    await noteScopes();
+    await noteColumns();
+  };
+}
+
+/** The state has these scopes too, but its latest snapshot may be older than a file column. */
+async function reviewFileScopes({ journal, service }: Init): Promise<() => Promise<void>> {
+  const scopes = service.recording?.fileScopes ?? null;
+  if (scopes === null) return async () => {};
+  const previous = await readMetadata(journal, 'file-scopes');
+  scopes.expectSame(previous ?? []);
+  return async () => {
+    if (JSON.stringify(scopes.all) !== JSON.stringify(previous))
+      await writeMetadata(journal, 'file-scopes', scopes.all);
+  };
 }
 
 async function reviewObjectColumns(init: Init, migrates: boolean): Promise<() => Promise<void>> {
