@@ -42,8 +42,10 @@ async function releasedFolder(root: string): Promise<Image> {
 async function readTill(stage: Stage) {
   const reading = await stage.askTill({ kind: 'read' });
   if (reading.problems.length === 0) return reading;
-  // A store must report a failed write of its rows. That ends a workload, as the exit of a replica does.
-  const isFailedWrite = reading.problems.every((text) => text.includes('cannot keep its rows'));
+  // A store must report a failed write of its log or its rows. That ends a workload, as the exit of a replica does.
+  const isFailedWrite = reading.problems.every(
+    (text) => text.startsWith('"cannot write ') || text.includes('cannot keep its rows'),
+  );
   throw new (isFailedWrite ? Stopped : Error)(`the store reports ${reading.problems.join(', ')}`);
 }
 
