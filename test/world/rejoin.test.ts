@@ -252,6 +252,34 @@ describe('the rejoin', function () {
       await scene.expectVisits(25);
     });
 
+    it('reports why the office rejects it, and rejoins with a new credential', async () => {
+      await start({ hasKey: true, branches: 1 });
+      await sell('br-1', 3);
+      await world.until(shop.crash());
+      shop.damageSnapshots();
+      world.keys?.revoke(shop.name);
+      await scene.await(
+        'the revocation',
+        30_000,
+        () => world.replica('rm-1').driver?.credentials.get(shop.name) === null,
+      );
+      await startAll();
+      await world.run(5000);
+      expect(said('waits for its cluster').join()).to.include('credential of br-1 is revoked');
+      world.keys?.issue(shop.name);
+      await scene.expectVisits(3);
+    });
+
+    it('reports an office that was restored without a refill', async () => {
+      await start({ branches: 1 });
+      const backup = await takeBackup(false);
+      await world.until(shop.crash());
+      shop.damageSnapshots();
+      await restore(backup);
+      await world.run(10_000);
+      expect(shop.readiness?.waitsFor).to.include('does not ask for the updates of this branch');
+    });
+
     it('rejoins if its backlog has lost a segment, which would block all later sales', async () => {
       await start({ tuning: { logLimit: 40 } });
       await scene.cutOff('br-1');

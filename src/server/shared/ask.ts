@@ -90,7 +90,7 @@ export async function askReplica(
   }
 }
 
-interface Answers {
+export interface Answers {
   readonly hellos: readonly ReplicaHello[];
   readonly refusals: readonly PeerRefusal[];
   /** Set if a process listens at an address, but TLS failed. */

@@ -3,13 +3,13 @@
  * takes its place. The predecessor's files are complete until then, so a restart only repeats these steps.
  */
 
-import { memberIdOf } from '../../../base/ids.js';
+import { isContinued, memberIdOf } from '../../../base/ids.js';
 import { span } from '../../../base/text/phrases.js';
 import type { Identity } from '../../../platform/ports/replica-storage.js';
 import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import { meteredPauseMs } from '../../../platform/runtime/retry.js';
 import type { MemberAddress } from '../../../wire/messages.js';
-import { anonymous, askAll } from '../../shared/ask.js';
+import { type Answers, anonymous, askAll } from '../../shared/ask.js';
 import type { ReplicaDriver } from '../driver.js';
 import { InheritedRecords, type Predecessor } from '../rejoin/inherited-records.js';
 import { readMetadata } from '../metadata.js';
@@ -19,6 +19,7 @@ import { asChecked } from '../rejoin/unsettled.js';
 import type { LifecycleContext } from './context.js';
 import { type JoinWish, wishAfter } from './joining.js';
 import { asksForRefill, type ClusterName } from './other-clusters.js';
+import { describeNoRefill } from './restored-start.js';
 import { Successor } from './successor.js';
 
 const POLL_MS = 100;
@@ -57,6 +58,8 @@ export class Replacement {
   /** The addresses at which a branch looks for its cluster. Null for a member, which never changes its cluster. */
   readonly #office: AddressSource | null;
   #phase: Phase = { kind: 'looking' };
+  /** Why the latest look found no cluster, if an address has answered. */
+  #obstacle: string | null = null;
   /** Set by `stop`, in any phase. A kill must not interrupt that stop of the successor. */
   #stop: { ended?: Promise<void> | undefined } | null = null;
   readonly #wakers = new Set<() => void>();
@@ -89,7 +92,8 @@ export class Replacement {
   get waitsFor(): string {
     const { failure, waitsFor } = this.#successor ?? {};
     const resubmission = 'resubmission' in this.#phase ? this.#phase.resubmission : null;
-    return resubmission?.waitsFor ?? failure?.message ?? waitsFor ?? 'its cluster';
+    const cluster = this.#obstacle === null ? 'its cluster' : `its cluster (${this.#obstacle})`;
+    return resubmission?.waitsFor ?? failure?.message ?? waitsFor ?? cluster;
   }
 
   /**
@@ -237,10 +241,12 @@ export class Replacement {
   async #look(): Promise<ClusterName | null> {
     const own = this.#former;
     const asker = anonymous(this.#context.components, null);
-    const { hellos } = await askAll(asker, this.#office?.addresses() ?? []);
+    const answers = await askAll(asker, this.#office?.addresses() ?? []);
+    const { hellos } = answers;
     const hello =
       hellos.find((each) => asksForRefill(each, own)) ??
       hellos.find(({ cluster }) => cluster.clusterId === own.clusterId);
+    this.#obstacle = hello === undefined ? obstacleIn(answers, own) : null;
     if (hello === undefined) return null;
     return { clusterId: hello.cluster.clusterId, initialHash: hello.initialHash };
   }
@@ -270,4 +276,18 @@ export class Replacement {
   #wakeAll(): void {
     for (const wake of this.#wakers) wake();
   }
+}
+
+/** Describes why none of these answers leads to the cluster of a branch. Returns null if no address has answered. */
+function obstacleIn(
+  { hellos: [hello], refusals, tlsFailure }: Answers,
+  own: ClusterName,
+): string | null {
+  // UNAVAILABLE passes by itself, so any other answer matters more.
+  const lasting = refusals.find(({ code }) => code !== 'UNAVAILABLE');
+  if (lasting !== undefined) return lasting.message;
+  if (hello === undefined) return tlsFailure ?? refusals[0]?.message ?? null;
+  return isContinued(own.clusterId, hello.cluster.clusterId)
+    ? describeNoRefill(hello)
+    : `${hello.name} belongs to the cluster ${hello.cluster.clusterId}, and this branch to ${own.clusterId}`;
 }
