@@ -55,7 +55,7 @@ export interface Recovery {
   readonly builds: Builds;
   readonly history: RecoveredHistory;
   readonly reports: StoredReports;
-  readonly noteColumns: () => Promise<void>;
+  readonly noteTables: () => Promise<void>;
 }
 
 interface Driver {
@@ -185,11 +185,11 @@ function connectPeers(
 function executionParts(
   components: ReplicaComponents,
   context: ReplicaContext,
-  { recovered, backlog, standings, rollout, builds, history, noteColumns }: Recovery,
+  { recovered, backlog, standings, rollout, builds, history, noteTables }: Recovery,
   { problems, operations }: Driver,
 ) {
   const { init, state, service, loop, links } = context;
-  const migrator = new Migrator(context, { ...components, rollout, noteColumns });
+  const migrator = new Migrator(context, { ...components, rollout, noteTables });
   const updates = { executed: 0 };
   const work = serviceWork(context, {
     problems,

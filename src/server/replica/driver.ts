@@ -87,7 +87,7 @@ export class ReplicaDriver {
       components.loading,
       init.branch === true,
     );
-    const noteColumns = await migrateTables(components);
+    const noteTables = await migrateTables(components);
     await database.recovery?.prepare();
     const standings = await Standings.read(journal);
     const backlog = await recoverBacklog(components, recovered.snapshot);
@@ -126,10 +126,10 @@ export class ReplicaDriver {
       builds,
       history,
       reports,
-      noteColumns,
+      noteTables,
     };
     const driver = new ReplicaDriver(components, init, state, recovery);
-    if (!driver.awaitsMigration) await noteColumns();
+    if (!driver.awaitsMigration) await noteTables();
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();

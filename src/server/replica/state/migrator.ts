@@ -27,7 +27,7 @@ const RENEWAL_MS = 60_000;
 interface MigratorInit extends Pick<ReplicaComponents, 'service' | 'database' | 'random'> {
   readonly rollout: Rollout;
   /** Stores what would keep the earlier build from starting. */
-  readonly noteColumns: () => Promise<void>;
+  readonly noteTables: () => Promise<void>;
 }
 
 export class Migrator implements DriverPart {
@@ -76,7 +76,7 @@ export class Migrator implements DriverPart {
       return loop.fail(new FatalError(message));
     }
     this.#review();
-    if (!this.isPending) this.#init.noteColumns().catch(onWriteFailure);
+    if (!this.isPending) this.#init.noteTables().catch(onWriteFailure);
   }
 
   /** A branch submits nothing, and keeps serving until the entry arrives. */

@@ -16,8 +16,8 @@ const OBJECT_REMEDY =
   'keep the earlier fields and values, and make each new field .optional(), or add a new column';
 
 /**
- * Rejects with FatalError if the start is refused. Resolves with a function that stores this build's columns. Call that
- * function once nothing else can refuse the start, because the earlier build must be able to start again.
+ * Rejects with FatalError if the start is refused. Resolves with a function that stores this build's columns and file scopes.
+ * Call that function once nothing else can refuse the start, because the earlier build must be able to start again.
  */
 export async function migrateTables(init: Init): Promise<() => Promise<void>> {
   const { database, service, sink } = init;
