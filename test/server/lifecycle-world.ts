@@ -131,7 +131,8 @@ export class LifecycleWorld {
         ...{ scheduler, random, transport, storage, service: machine.service },
         keepConnected: (address, onConnection) =>
           keepConnected({ transport, address, scheduler, random, onConnection }),
-        openDatabase: async () => (machine.database = await openSqlDatabase()),
+        openDatabase: async () =>
+          (machine.database = await openSqlDatabase({ edition: machine.service.edition })),
         sink: {
           trace: ({ event }) => void events.push(event),
           say: (level, message) => {
@@ -154,7 +155,7 @@ export class LifecycleWorld {
         tuning: { ...DEFAULT_TUNING, logLimit: machine.logLimit, trace: true },
         initial: async () => {
           if (machine.initial !== null) return machine.initial;
-          const database = await openSqlDatabase();
+          const database = await openSqlDatabase({ edition: machine.service.edition });
           machine.service.createTables(database);
           const state = { stateHash: imported?.stateHash ?? 'empty', database: database.export() };
           return typeof given === 'string'

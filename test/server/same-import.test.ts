@@ -109,15 +109,20 @@ describe('a replica with --import', () => {
     expect(ignoring(empty.warnings)).to.have.length(1);
   });
 
-  it('returns without --import too, if a later service begins with another state', async () => {
-    const service = defineService({
-      ...{ name: 'later', version: 2, migrations: { 2: '' } },
-      ...{ tables: { rows: { key: { id: z.string() } } }, queries: {}, updates: {} },
+  for (const [what, release] of Object.entries({
+    'a later service': { version: 2, migrations: { 2: '' } },
+    'an edited service of edition 3': { edition: 3 as const },
+  })) {
+    it(`returns without --import too, if ${what} begins with another state`, async () => {
+      const service = defineService({
+        ...{ name: 'later', ...release },
+        ...{ tables: { rows: { key: { id: z.string() } } }, queries: {}, updates: {} },
+      });
+      const cluster = await listedWithoutThird('then', service);
+      const empty = Object.assign(world.machine('rm-3'), { service });
+      await world.start(empty, cluster);
+      await world.until('rm-3 is ready', () => empty.lifecycle?.waitsFor === null);
+      expect(empty.warnings.join()).not.to.include('began with');
     });
-    const cluster = await listedWithoutThird('then', service);
-    const empty = Object.assign(world.machine('rm-3'), { service });
-    await world.start(empty, cluster);
-    await world.until('rm-3 is ready', () => empty.lifecycle?.waitsFor === null);
-    expect(empty.warnings.join()).not.to.include('began with');
-  });
+  }
 });

@@ -66,9 +66,10 @@ async function openAsListed(context: LifecycleContext): Promise<Phase> {
 async function beginAsListed(context: LifecycleContext): Promise<Phase> {
   const { init, components, listedId: clusterId } = context;
   const founding: Phase = { kind: 'founding', restored: null };
-  // An import, or a later version of the service, may begin with another state. The members would reject such a founder.
-  const isLater = components.service.version > 1;
-  if (init.readImport === null && !isLater) return founding;
+  // An import, or a later build of the service, may begin with another state. The members would reject such a founder.
+  // Edition 3 allows edits without a new version.
+  const mayBeLater = components.service.version > 1 || components.service.edition > 2;
+  if (init.readImport === null && !mayBeLater) return founding;
   const others = context.addressBook().addresses();
   const { hellos } = await askAll(anonymous(components, clusterId), others, PATIENCE_MS);
   const formed = hellos.find((hello) => !isForming(hello));
