@@ -58,6 +58,15 @@ const service = defineService({
         db.add('rows', key, { n });
       },
     },
+    upsert: {
+      ...causal,
+      logs: 'call',
+      apply(db, key) {
+        if (db.run('DELETE FROM seen WHERE id = ?', [key.id]) === 0) db.put('rows', key);
+        db.run('INSERT INTO seen VALUES (?)', [key.id]);
+        db.add('rows', key, { n: 1 });
+      },
+    },
     number: {
       ...forced,
       apply(db, key) {
@@ -116,6 +125,17 @@ describe('the edit of a missing row, in edition 3', function () {
       }
     });
   }
+
+  it('follows the real count of a statement before it refuses a logged call', async () => {
+    expect([await call('upsert', 'a'), await call('upsert', 'a')]).to.deep.equal(['done', 'done']);
+    expect(await all()).to.deep.equal([{ id: 'a', n: 2 }]);
+    await call('remove', 'a');
+    expect([await call('upsert', 'a'), await call('upsert', 'a')]).to.deep.equal([
+      MISSING,
+      MISSING,
+    ]);
+    await expectRest(world, 20_000);
+  });
 
   it('is judged by another replica, if the asked one has just been cut off', async () => {
     await call('put', 'a');

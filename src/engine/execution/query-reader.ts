@@ -23,7 +23,6 @@ import { RoundedIntegers } from './rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
 import { madeBodyOf, type UpdateBodies } from './update-bodies.js';
 import { contextOf } from './update-runner.js';
-import { during } from '../contract/apply-context.js';
 import { argumentsForSchema } from './marked-updates.js';
 import type { UpdateId } from '../../log/record.js';
 import { copyArguments } from '../../wire/arguments.js';
@@ -143,8 +142,11 @@ export class QueryReader {
       message = recording.missingFor(this.#database, args, { writes, needs });
     else if (recording && needsAt) {
       const context = contextOf(madeBodyOf({ ...call, ...id, stamp: needsAt }));
-      message = during(context, () =>
-        recording.missingForCall(this.#database, call.operation, withoutMark(args), context),
+      message = recording.missingForCall(
+        this.#database,
+        call.operation,
+        withoutMark(args),
+        context,
       );
     }
     return message === null ? { kind: 'holds' } : { kind: 'missing', message };

@@ -7,19 +7,20 @@ import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase, StatementDatabase } from '../../platform/ports/database.js';
 import { stampText } from '../../timestamp/stamp.js';
 import { copyArguments } from '../../wire/arguments.js';
-import { applyContextOf, type RunContext } from '../contract/apply-context.js';
+import { applyContextOf, during, type RunContext } from '../contract/apply-context.js';
 import type { Arguments, Schemas, ServiceInput, Update } from '../contract/contract.js';
 import type { FileColumn } from '../merged/file-columns.js';
 import { movesIn } from '../merged/moved-names.js';
 import type { MergedTables } from '../merged/tables.js';
 import { announce, type MergedWrite, mergeWrite } from '../merged/write.js';
 import { noteAdditions, retractRivals } from './additions.js';
+import { missingInCall } from './call-check.js';
 import { decodeWrites, encodeWrites, type LoggedWrite } from './format.js';
 import { FileScopes } from './file-scopes.js';
 import { Identities } from './identities.js';
 import { unstorableIn, type WriteLayout, writeLayoutOf } from './layout.js';
 import { missingIn, needsIn } from './needed-rows.js';
-import { foreseenWritesOf, writesOf } from './recorder.js';
+import { writesOf } from './recorder.js';
 import { Translation } from './translation.js';
 import { ForcedWrites, ImmediateWrites, type WriteSchedule } from '../merged/write-schedule.js';
 import { known, type Operation, type Operations } from '../contract/operations.js';
@@ -53,7 +54,7 @@ export interface Recording {
   missingFor(db: StatementDatabase, args: Arguments, recorded: Recorded): string | null;
   /** The same for an update that logs its call. It runs `apply`, and changes nothing. */
   missingForCall(
-    db: StatementDatabase,
+    db: StateDatabase,
     operation: string,
     args: Arguments,
     context: RunContext,
@@ -174,12 +175,12 @@ export function recordingOf(
 
     missingForCall(db, operation, args, context) {
       const { definition: update } = known(updates, operation);
-      const writes = guard.lend(db, 'read', operation, (readable) =>
-        foreseenWritesOf(readable, tables, (recorder) =>
-          update.apply(recorder, copyArguments(args), applyContextOf(context)),
-        ),
-      );
-      return missingIn(db, writes, needsIn(writes));
+      return missingInCall(db, {
+        tables,
+        lend: (access, use) => guard.lend(db, access, operation, use),
+        apply: (lent) =>
+          during(context, () => update.apply(lent, copyArguments(args), applyContextOf(context))),
+      });
     },
 
     replay(db, body, text) {

@@ -8,7 +8,7 @@ import type { MergedWrite } from '../merged/write.js';
 import type { LentDatabase } from '../sql/statement-guard.js';
 import { loggedParameter, type LoggedStatement, parameterOf } from './decision.js';
 
-/** The `db` of a forced `apply` at the primary. Statements run, and writes to merged tables only join the list. */
+/** The `db` of an `apply` in a trial. Statements run, and writes to merged tables only join the list. */
 export class StatementRecorder extends TableWriter implements Database {
   readonly #db: LentDatabase;
   readonly #statements: LoggedStatement[];

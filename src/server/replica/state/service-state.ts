@@ -256,6 +256,8 @@ export class ServiceState {
 
   /** Runs a query, or the check of an update. Throws HearsayError, which fails only this request. */
   read(query: QueryCall): Outcome {
+    // The check of a logged call may need a trial (rule N9).
+    if (query.made?.needsAt !== undefined) this.#stopHashing();
     return this.#engine.read(query);
   }
 
