@@ -2,11 +2,12 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
+import type { WorldInit } from '../../lab/sim/world.js';
 import { refuse } from '../../src/base/refusal.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { Api } from '../../src/server/http/api.js';
 import { ask } from '../server/api/support.js';
-import { expectRest } from './crowd.js';
+import { between, cut, expectRest, type Link, mend } from './crowd.js';
 import { World } from './world.js';
 
 interface Build {
@@ -17,7 +18,11 @@ interface Build {
   readonly item?: z.ZodType<string | undefined>;
   readonly price?: number;
   readonly hasSeller?: boolean;
+  readonly hasCheck?: boolean;
 }
+
+const refuseGin = (_: unknown, { item }: { item?: string | undefined }) =>
+  item === 'gin' ? refuse('no gin') : undefined;
 
 const till = ({
   edition = 2,
@@ -27,6 +32,7 @@ const till = ({
   item = z.string(),
   price = 100,
   hasSeller = false,
+  hasCheck = true,
 }: Build): Service =>
   defineService({
     ...{ name: 'till', version, edition, migrations: version === 2 ? { 2: '' } : {} },
@@ -49,7 +55,7 @@ const till = ({
     updates: {
       [operation]: {
         ...{ about: '', ordering: ordering as 'causal', args: z.object({ item }) },
-        check: (_, args) => (args.item === 'gin' ? refuse('no gin') : undefined),
+        ...(hasCheck && { check: refuseGin }),
         apply(db, { item = 'none' }, { user }) {
           if (item === 'gin' || item === 'bug') throw new Error('a bug');
           db.ensure('totals', { item, ...(hasSeller && { seller: user }) });
@@ -60,13 +66,18 @@ const till = ({
     },
   });
 
+const OTHERS = ['rm-1', 'rm-2', 'rm-3'];
+/** The two replicas with a first attempt are late with their answers and their gossip. */
+const LATE = ['rm-4', 'rm-5'].flatMap((from) => ['fe-1', ...OTHERS].map((to): Link => [from, to]));
+
 describe('a call during a release', function () {
   this.timeout(60_000);
   let world: World;
   afterEach(() => world.close());
 
-  async function begin(build: Build): Promise<void> {
-    world = new World({ seed: 1, service: till(build), replicas: 3, frontends: 3, trace: false });
+  async function begin(build: Build, init: Partial<WorldInit> = {}): Promise<void> {
+    const size = { replicas: 3, frontends: 3 };
+    world = new World({ seed: 1, service: till(build), trace: false, ...size, ...init });
     await world.start();
     await world.run(3000);
   }
@@ -86,6 +97,14 @@ describe('a call during a release', function () {
   const outcomeOf = (call: Promise<unknown>) => world.until(call.catch((error: unknown) => error));
   const sell = async (frontend: string, item?: string) =>
     outcomeOf((await clientAt(frontend)).update('sell', { item }));
+
+  function post(frontend: string, { key, args }: { key: string; args: unknown }) {
+    const { driver, service } = world.frontend(frontend);
+    const { scheduler, random } = world;
+    const api = new Api({ service, scheduler, random, frontend: (driver ?? expect.fail()).here });
+    const headers = { 'idempotency-key': key };
+    return ask(api, '/v1/update/sell?user=ann', { body: args, headers });
+  }
 
   async function expectTotals(...wanted: string[]): Promise<void> {
     await expectRest(world, 20_000);
@@ -120,18 +139,7 @@ describe('a call during a release', function () {
           await release({ edition, ordering, ...change }, names);
           const other = await clientAt('fe-1');
           expect(await outcomeOf(other.send(job))).to.include({ result });
-          const { driver, service } = world.frontend('fe-1');
-          const { scheduler, random } = world;
-          const api = new Api({
-            service,
-            scheduler,
-            random,
-            frontend: (driver ?? expect.fail()).here,
-          });
-          const headers = { 'idempotency-key': job.key };
-          const answer = await world.until(
-            ask(api, '/v1/update/sell?user=ann', { body: job.args, headers }),
-          );
+          const answer = await world.until(post('fe-1', job));
           expect(answer.status, JSON.stringify(answer)).to.equal(200);
           if (names === undefined) continue;
           const misused = other.send({ ...job, args: { item: 'rum' } });
@@ -140,6 +148,60 @@ describe('a call during a release', function () {
         await expectTotals('tea,100');
       });
     }
+  }
+
+  const trimming = { item: z.string().trim() };
+  for (const [what, before, after] of [
+    ['edition 2', {}, trimming],
+    ['edition 2, if the new build has no transform', trimming, {}],
+    ['edition 3', { edition: 3 }, { edition: 3, ...trimming }],
+    ['the adoption', {}, { edition: 3, version: 2, ...trimming }],
+  ] as [string, Build, Build][]) {
+    it(`takes effect once if the last old front end dies minutes after the other restarts, in ${what}`, async () => {
+      // A check would find the first attempt by itself.
+      await begin({ ...before, hasCheck: false }, { replicas: 5 });
+      await release({ ...after, hasCheck: false }, 'rm-1 rm-2 rm-3 rm-4 rm-5 fe-2');
+      cut(world, between(['fe-1'], OTHERS), 0);
+      await world.run(70_000);
+      const old = world.frontend('fe-1');
+      for (const count of [1, 5]) {
+        const client = await world.client(['fe-1', 'fe-2'], { user: 'ann' });
+        cut(world, LATE, null);
+        const sales = Array.from({ length: count }, () => client.update('sell', { item: 'tea ' }));
+        await world.run(50);
+        old.crash();
+        await world.run(200);
+        mend(world, LATE);
+        await world.until(Promise.all(sales));
+        await world.until(old.start());
+        await world.run(2000);
+      }
+      await expectRest(world, 20_000);
+      expect(world.said.filter((line) => /second body/i.test(line))).to.deep.equal([]);
+      const { value } = await world.until((await clientAt('fe-2')).query('totals', {}));
+      const cents = (value as string[]).map((row) => Number(row.split(',')[1]));
+      expect(cents.reduce((sum, each) => sum + each)).to.equal(600);
+    });
+  }
+
+  for (const way of ['prepared', 'over HTTP'] as const) {
+    it(`takes effect once if it is ${way}, and another caller repeats it at once during a release`, async () => {
+      await begin({ hasCheck: false }, { replicas: 5 });
+      await release({ ...trimming, hasCheck: false }, 'rm-1 rm-2 rm-3 rm-4 rm-5');
+      cut(world, between(['fe-1'], OTHERS), 0);
+      await world.run(70_000);
+      await release({ ...trimming, hasCheck: false }, 'fe-2');
+      const [first, second] = [await clientAt('fe-1'), await clientAt('fe-2')];
+      const job = await world.until(first.prepare('sell', { item: 'tea ' }));
+      cut(world, LATE, null);
+      void first.send(job).catch(() => {});
+      await world.run(50);
+      const retry = way === 'prepared' ? second.send(job) : post('fe-2', job);
+      await world.run(200);
+      mend(world, LATE);
+      await world.until<unknown>(retry);
+      await expectTotals('tea ,100');
+    });
   }
 
   it('gets the default of one member through an older front end', async () => {

@@ -99,12 +99,16 @@ export class UpdateIntake {
     });
   }
 
-  /** A replica that lacks the first attempt would log this one too. The check costs a round trip, so only restarts cause it. */
+  /**
+   * A replica that lacks the first attempt would log this one too. That attempt may have met any build, because a front
+   * end learns nothing of another front end's release. A follower waits for its predecessor, whose check covers it.
+   */
   #mayBeSecondBody(request: MadeUpdate, nowMs: number): boolean {
     const { service, rollout } = this.#init;
     const { attempt, follows, operation, made } = request;
-    if (attempt === 1 || follows !== undefined || made === undefined) return false;
-    const isCausal = service.orderingOf(operation) === 'causal';
-    return isCausal && runsCodeFor(service, operation) && rollout.mayBeUnderWay(nowMs);
+    if (!mayBeRetry(request) || follows !== undefined || made === undefined) return false;
+    if (service.orderingOf(operation) !== 'causal') return false;
+    // Most updates with a stored id are no retries. The check costs a round trip, so only restarts cause it for those.
+    return attempt > 1 || (runsCodeFor(service, operation) && rollout.mayBeUnderWay(nowMs));
   }
 }
