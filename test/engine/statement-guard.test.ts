@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { InvariantError } from '../../src/base/assert.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
+import { countStoppedCall } from '../../src/engine/environment/stopped-calls.js';
 import { tablesOf } from '../../src/engine/sql/schema.js';
 import { type Access, StatementGuard } from '../../src/engine/sql/statement-guard.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
@@ -30,6 +31,12 @@ describe('statement guard', () => {
   afterEach(() => db.close());
 
   const open = (access: Access) => guard.open(db, access, 'doing');
+
+  it('serves a query after a stop, although an earlier check has borrowed its database', () => {
+    guard.lend(db, 'read', 'checking', (lent) => lent.all('SELECT 1'));
+    countStoppedCall();
+    expect(open('read').all('SELECT 1 AS one')).to.deep.equal([{ one: 1 }]);
+  });
 
   const allowed: [Access, string][] = [
     ['read', 'SELECT name FROM facts ORDER BY name'],

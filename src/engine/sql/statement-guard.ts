@@ -183,9 +183,7 @@ export class StatementGuard {
       };
       this.#guarded.set(db, guarded);
     }
-    guarded[access].operation = operation;
-    guarded[access].isOpen = true;
-    guarded[access].decides = false;
+    guarded[access].openFor(operation);
     return guarded[access];
   }
 
@@ -339,6 +337,15 @@ class GuardedDatabase implements Database, Caller {
     this.#guard = guard;
     this.db = db;
     this.access = access;
+  }
+
+  /** Drops all that the previous function has left, because that function may have been stopped. */
+  openFor(operation: string): void {
+    this.operation = operation;
+    this.isOpen = true;
+    this.decides = false;
+    this.stopsBeforeLoan = null;
+    this.writer = null;
   }
 
   /** Terminating service code skips the end of its loan, so every stop ends all loans. */
