@@ -27,7 +27,7 @@ const MAY_IMPORT = {
   timestamp: 'base',
   log: 'base timestamp',
   wire: `${DATA} zod msgpackr`,
-  compat: `${FORMATS} type:engine`,
+  compat: FORMATS,
 
   'replica/interface': CORE,
   'replica/gossip': `${CORE} replica/interface`,
@@ -43,8 +43,7 @@ const MAY_IMPORT = {
 
   engine: `${FORMATS} platform node zod sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string`,
   // Kysely is optional, so only `hearsay/kysely` may load it.
-  'engine/typed': 'base platform/ports engine compat/typed zod kysely',
-  'compat/typed': 'base engine kysely',
+  'engine/typed': 'base platform/ports engine zod kysely',
   // The compiler loads only if two machines round differently.
   'engine/environment/math-uses': 'engine node esbuild',
   services: 'base platform/ports engine zod postcode',
@@ -59,8 +58,6 @@ const MAY_IMPORT = {
   offline: `${CLIENT} client node type:files`,
   files: `${CLIENT} client offline node`,
   device: `${CLIENT} offline engine sql.js`,
-  'compat/rows': `${CLIENT} offline engine device`,
-  'compat/device': `${CLIENT} offline engine device`,
 
   tools: `${FORMATS} platform engine services server client device browser node computed blessed esbuild preact`,
   // The checker judges what clients saw, so it must not know the protocol.
@@ -72,16 +69,20 @@ const MAY_IMPORT = {
  * listed entries, and only from the listed modules.
  */
 const FENCES = {
-  'compat/device': {
-    guesses: 'device/local-service',
-    'id-patterns': 'engine/contract/generated-values',
-  },
-  'compat/rows': {
+  'engine/compat': {
     'earlier-shapes': 'engine/merged/scope',
+    'id-patterns': 'engine/contract/generated-values',
+    service: 'tools/cluster/in-process tools/kit/check-convergence tools/service-file/own-service',
+  },
+  'engine/typed/compat': {
+    'released-writers': 'engine/typed/run',
+    'plugin-trials': 'engine/typed/run',
+  },
+  'device/compat/guesses': { guesses: 'device/local-service' },
+  'device/compat/rows': {
     'positional-rows': 'device/scope-copies device/storage/lenders',
     'row-slots': 'device/storage/row-storage',
   },
-  'compat/typed': { 'released-writers': 'engine/typed/run', 'plugin-trials': 'engine/typed/run' },
 };
 
 /** The package's entry points and the rest of the laboratory may import anything. */

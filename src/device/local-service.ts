@@ -31,7 +31,7 @@ import { FixedInputs } from './prediction/fixed-inputs.js';
 import { LocalUpdate } from './prediction/local-update.js';
 import { NO_WRITES, type Recording } from './prediction/prediction.js';
 import type { ScopedQuery, ScopeGuard } from './scope-guard.js';
-import { GUESSES } from '../compat/device/guesses.js';
+import { GUESSES } from './compat/guesses/guesses.js';
 import type { TabContext } from '../offline/context.js';
 import type { DeviceEdition, UpdateInputs } from './edition.js';
 

@@ -14,7 +14,7 @@ import { Copy } from './copy.js';
 import { type Group, joinDigests } from './group.js';
 import { canRead, changesInImage } from './storage/image-rows.js';
 import type { Lenders } from './storage/lenders.js';
-import { namedPut } from '../compat/rows/positional-rows.js';
+import { namedPut } from './compat/rows/positional-rows.js';
 import type { Image, PartChanges, Step } from './storage/row-changes.js';
 import { lengthOf, type RowLog } from './storage/row-log.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { z } from 'zod';
-import { type ReleasedService, upgradeService } from '../../src/compat/service.js';
+import { type ReleasedService, upgradeService } from '../../src/engine/compat/service.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { UpdateBodies } from '../../src/engine/execution/update-bodies.js';
 import { session } from '../log/support.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { canStandIn } from '../../src/compat/device/stand-in.js';
+import { canStandIn } from '../../src/device/compat/guesses/stand-in.js';
 import { type Gap, mayRead } from '../../src/device/row-gaps.js';
 import { markOfName, nameHistoryOf } from '../../src/engine/merged/moved-names.js';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { z } from 'zod';
 import { onDevice } from '../../src/device-node.js';
-import { RowSlots } from '../../src/compat/rows/row-slots.js';
+import { RowSlots } from '../../src/device/compat/rows/row-slots.js';
 import { defineService } from '../../src/index.js';
 import { openStore } from '../../src/offline-node.js';
 import { FOLDER_ROWS, openFolder } from '../../src/offline/storage/folder.js';

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { nanoid } from 'nanoid';
 import { z } from 'zod';
 import type { UpdateBody } from '../../src/log/record.js';
-import { upgradeService } from '../../src/compat/service.js';
+import { upgradeService } from '../../src/engine/compat/service.js';
 import { UpdateBodies } from '../../src/engine/execution/update-bodies.js';
 import type { Update as Definition } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';

@@ -9,7 +9,7 @@ import type * as refusals from '../../src/device/refusals.js';
 import type * as rowGaps from '../../src/device/row-gaps.js';
 import type * as log from '../../src/device/storage/row-log.js';
 import type * as eviction from '../../src/device/storage/eviction.js';
-import type * as slots from '../../src/compat/rows/row-slots.js';
+import type * as slots from '../../src/device/compat/rows/row-slots.js';
 import type * as storage from '../../src/device/storage/row-storage.js';
 import type * as writer from '../../src/device/row-writer.js';
 import type * as unknownGroup from '../../src/device/unknown-group.js';
@@ -139,7 +139,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A42',
     about: 'the rows that release 0.3.0 has stored stay after a refusal',
     wrappers: [
-      wrap<typeof slots>('src/compat/rows/row-slots.ts', {
+      wrap<typeof slots>('src/device/compat/rows/row-slots.ts', {
         RowSlots: (Real) => override(Real, { drop: async () => {} }),
       }),
     ],

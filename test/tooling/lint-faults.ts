@@ -77,8 +77,8 @@ const FORBIDDEN_IMPORTS = `
   timestamp/import-log < ../log/timer.js
   log/import-wire < type ../wire/messages.js
   wire/import-ws < ws
-  device/import-guess < ../compat/device/distinctive.js
-  offline/import-guesses < ../compat/device/guesses.js
+  device/import-guess < ./compat/guesses/distinctive.js
+  offline/import-guesses < ../device/compat/guesses/guesses.js
   compat/import-engine < ../engine/engine.js
   replica/import-platform < type ../platform/ports/clock.js
   replica/import-running-messages < ../wire/messages.js

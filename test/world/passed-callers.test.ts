@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
-import { upgradeService } from '../../src/compat/service.js';
+import { upgradeService } from '../../src/engine/compat/service.js';
 import { defineQuery } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { startWorld } from './world.js';

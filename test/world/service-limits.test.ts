@@ -6,7 +6,7 @@ import { spend } from '../../lab/sim/simulated-watchdog.js';
 import type { HearsayError } from '../../src/base/errors.js';
 import { STANDARD_LIMITS } from '../../src/base/service-limits.js';
 import type { Client } from '../../src/client/api.js';
-import { upgradeService } from '../../src/compat/service.js';
+import { upgradeService } from '../../src/engine/compat/service.js';
 import { OVERRAN } from '../../src/compat/stored-errors.js';
 import type { Schemas, ServiceInput } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';

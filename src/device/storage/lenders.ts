@@ -11,7 +11,7 @@ import { ownAnswer, type TabContext } from '../../offline/context.js';
 import type { CachedAnswer } from '../../offline/log/state.js';
 import { digestAt, type Group, groupNameIn, joinDigests, partNamesIn } from '../group.js';
 import { canRead, changesInImage, type Moves } from './image-rows.js';
-import { namedImage, namedStep } from '../../compat/rows/positional-rows.js';
+import { namedImage, namedStep } from '../compat/rows/positional-rows.js';
 import { changesIn, type PartChanges } from './row-changes.js';
 import type { RowLog } from './row-log.js';
 

@@ -20,7 +20,7 @@ import {
   type StoredGroup,
   useOf,
 } from './row-keys.js';
-import { RowSlots } from '../../compat/rows/row-slots.js';
+import { RowSlots } from '../compat/rows/row-slots.js';
 
 /** After a failure, a tab stores no rows for this long. */
 const PAUSE_MS = 10_000;

@@ -9,7 +9,7 @@ import { isPromise } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
 import { differingArgument, isContainer, isSame } from '../../base/json/same-values.js';
 import type { Arguments } from './contract.js';
-import { IdPatterns } from '../../compat/device/id-patterns.js';
+import { IdPatterns } from '../compat/id-patterns.js';
 import {
   type AnySchema,
   definitionOf,

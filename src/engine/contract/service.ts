@@ -57,7 +57,7 @@ export interface ServiceScopes {
   admit(db: Database, scope: Scope, prefix: ScopePrefix, user: string, claims?: Claims): void;
 }
 
-/** A service as the rest of the system uses it. A new member needs a default in `src/compat/service.ts`. */
+/** A service as the rest of the system uses it. A new member needs a default in `src/engine/compat/service.ts`. */
 export interface Service {
   readonly name: string;
   readonly version: number;

@@ -14,7 +14,7 @@ import type {
 } from '../../base/rows/rows-query.js';
 import type { Schemas, ScopeDefinition, ServiceInput } from '../contract/contract.js';
 import type { Column } from './column.js';
-import { type Addition, earlierShapesOf, shapeOf } from '../../compat/rows/earlier-shapes.js';
+import { type Addition, earlierShapesOf, shapeOf } from '../compat/earlier-shapes.js';
 import { scopeLayoutOf, tableLayoutOf } from './layout.js';
 import { nameHistoryOf } from './moved-names.js';
 import type { MergedTable } from './table.js';

@@ -14,8 +14,8 @@ import {
   UNDECLARED_PLUGIN,
 } from './plugins.js';
 import { type Decoder, type Guarded, TYPED, warn } from './typed-rows.js';
-import { tryPluginsLater } from '../../compat/typed/plugin-trials.js';
-import { AS_RELEASED } from '../../compat/typed/released-writers.js';
+import { tryPluginsLater } from './compat/plugin-trials.js';
+import { AS_RELEASED } from './compat/released-writers.js';
 
 const isOfEarlierEdition = ({ db }: Partial<Caller>): boolean => (db?.edition ?? 1) <= 2;
 

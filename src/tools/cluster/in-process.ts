@@ -13,7 +13,7 @@ import { FRONTEND_FLAGS, REPLICA_FLAGS, webOrigin } from '../../server/flags.js'
 import { runFrontend } from '../../server/process/frontend.js';
 import { runReplica } from '../../server/process/replica.js';
 import type { Running } from '../../server/shared/options.js';
-import { upgradeService } from '../../compat/service.js';
+import { upgradeService } from '../../engine/compat/service.js';
 import type { Service } from '../../engine/contract/define.js';
 import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { guardProcess } from '../../engine/environment/process-guard.js';

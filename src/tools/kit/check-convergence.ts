@@ -1,6 +1,6 @@
 /** The convergence kit for a service's own tests, with all that it needs. */
 
-import { upgradeService } from '../../compat/service.js';
+import { upgradeService } from '../../engine/compat/service.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
 import type { Service } from '../../engine/contract/define.js';

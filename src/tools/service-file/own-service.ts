@@ -7,7 +7,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { HearsayError, thrownText } from '../../base/errors.js';
-import { type ReleasedService, upgradeService } from '../../compat/service.js';
+import { type ReleasedService, upgradeService } from '../../engine/compat/service.js';
 import type { Service } from '../../engine/contract/define.js';
 import { asServiceFile, withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { serviceByName, services } from '../../services/registry.js';

@@ -1,17 +1,17 @@
 /** Keeps a store's open and done updates in indexes by their rows (rule A47). */
 
-import type { Prediction } from '../../device/prediction/prediction.js';
-import type { QueuedUpdate } from '../../offline/api.js';
-import type { Drafts } from '../../offline/drafts.js';
-import { asSent, doneAfter, serialOf } from '../../offline/log/done.js';
+import type { Prediction } from '../../prediction/prediction.js';
+import type { QueuedUpdate } from '../../../offline/api.js';
+import type { Drafts } from '../../../offline/drafts.js';
+import { asSent, doneAfter, serialOf } from '../../../offline/log/done.js';
 import {
   type Done,
   emptyStore,
   pendingAfter,
   pendingWith,
   type StoreState,
-} from '../../offline/log/state.js';
-import type { Sent } from '../../offline/sending/update-judge.js';
+} from '../../../offline/log/state.js';
+import type { Sent } from '../../../offline/sending/update-judge.js';
 import { type Row, RowIndex } from './row-index.js';
 
 /** An index is rebuilt once it has twice the store's updates, and this many more. */

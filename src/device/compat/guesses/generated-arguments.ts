@@ -3,14 +3,14 @@
  * other value may follow from a front end's clock, counter or settings, so the front end generates it.
  */
 
-import { isContainer, isSame } from '../../base/json/same-values.js';
-import { orElse } from '../../base/or-else.js';
-import type { Arguments } from '../../engine/contract/contract.js';
-import type { GeneratedValues } from '../../engine/contract/generated-values.js';
-import { isRealReading } from '../../engine/environment/update-time.js';
-import type { QueuedUpdate } from '../../offline/api.js';
-import { copyArguments } from '../../wire/arguments.js';
-import { withoutMark } from '../../wire/random-mark.js';
+import { isContainer, isSame } from '../../../base/json/same-values.js';
+import { orElse } from '../../../base/or-else.js';
+import type { Arguments } from '../../../engine/contract/contract.js';
+import type { GeneratedValues } from '../../../engine/contract/generated-values.js';
+import { isRealReading } from '../../../engine/environment/update-time.js';
+import type { QueuedUpdate } from '../../../offline/api.js';
+import { copyArguments } from '../../../wire/arguments.js';
+import { withoutMark } from '../../../wire/random-mark.js';
 
 /** A schema that generates one of few values may repeat itself a few times. */
 const DRAWS = 32;

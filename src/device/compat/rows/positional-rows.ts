@@ -1,12 +1,12 @@
 /** Converts the rows that release 0.3.0 sends and stores. The scope must have the shape of those rows (rule A44). */
 
-import { headingOf, rowListOf, type RowTexts } from '../../base/rows/row-list.js';
-import { ID_DIGITS } from '../../base/rows/row-set.js';
-import type { PositionalRow, RowValue } from '../../base/rows/rows-query.js';
-import { valueNamer } from '../../engine/merged/layout.js';
-import type { Scope, ScopeTable } from '../../engine/merged/scope.js';
-import type { ImageSchema } from '../../device/group-schema.js';
-import { type Image, keyInGroup, type Step } from '../../device/storage/row-changes.js';
+import { headingOf, rowListOf, type RowTexts } from '../../../base/rows/row-list.js';
+import { ID_DIGITS } from '../../../base/rows/row-set.js';
+import type { PositionalRow, RowValue } from '../../../base/rows/rows-query.js';
+import { valueNamer } from '../../../engine/merged/layout.js';
+import type { Scope, ScopeTable } from '../../../engine/merged/scope.js';
+import type { ImageSchema } from '../../group-schema.js';
+import { type Image, keyInGroup, type Step } from '../../storage/row-changes.js';
 
 const POSITIONAL = /^\[\["[\da-f]+",\d/;
 

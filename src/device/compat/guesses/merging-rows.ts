@@ -1,18 +1,13 @@
 /** Keeps two rows that have shown apart from getting one key, because their updates are sent at one time (rule A47). */
 
-import { isSame } from '../../base/json/same-values.js';
-import {
-  creates,
-  type Prediction,
-  shownIn,
-  type Write,
-} from '../../device/prediction/prediction.js';
-import type { RowKey } from '../../engine/merged/table.js';
-import type { Reason, StoreState } from '../../offline/log/state.js';
-import type { Sent } from '../../offline/sending/update-judge.js';
+import { isSame } from '../../../base/json/same-values.js';
+import { creates, type Prediction, shownIn, type Write } from '../../prediction/prediction.js';
+import type { RowKey } from '../../../engine/merged/table.js';
+import type { Reason, StoreState } from '../../../offline/log/state.js';
+import type { Sent } from '../../../offline/sending/update-judge.js';
 import { DoneUpdates } from './indexed-updates.js';
 import { isOn, lastCreationOrRemoval, type Row } from './row-index.js';
-import type { PageService } from '../../device/edition.js';
+import type { PageService } from '../../edition.js';
 
 export const MERGES: Reason = {
   code: 'REFUSED',

@@ -3,11 +3,11 @@
  * longer than the store remembers that update, because a few large updates fill the store's memory.
  */
 
-import { bytesOf } from '../../base/bytes.js';
-import { LIMITS } from '../../base/limits.js';
-import type { QueuedUpdate } from '../../offline/api.js';
-import { doneAfter, isInRun } from '../../offline/log/done.js';
-import { type Done, settledOf, type StoreState } from '../../offline/log/state.js';
+import { bytesOf } from '../../../base/bytes.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { QueuedUpdate } from '../../../offline/api.js';
+import { doneAfter, isInRun } from '../../../offline/log/done.js';
+import { type Done, settledOf, type StoreState } from '../../../offline/log/state.js';
 
 export class DoneCreators {
   readonly #isCreator: (update: QueuedUpdate) => boolean;

@@ -1,10 +1,10 @@
 /** Connects the guesses about new rows to a tab's calls, its sender and its predictions (rule A47). */
 
-import type { GuardedTab, TabGuard } from '../../device/edition.js';
-import type { Prediction } from '../../device/prediction/prediction.js';
-import type { QueuedUpdate } from '../../offline/api.js';
-import { isInRun } from '../../offline/log/done.js';
-import { type NewKey, type Pending, pendingWithId } from '../../offline/log/state.js';
+import type { GuardedTab, TabGuard } from '../../edition.js';
+import type { Prediction } from '../../prediction/prediction.js';
+import type { QueuedUpdate } from '../../../offline/api.js';
+import { isInRun } from '../../../offline/log/done.js';
+import { type NewKey, type Pending, pendingWithId } from '../../../offline/log/state.js';
 import { movesOf, withMoves } from './key-moves.js';
 import { MERGES, MergingRows } from './merging-rows.js';
 import { NewRows } from './new-rows.js';

@@ -1,14 +1,14 @@
 /** Predicts an update whose time and defaults only the cluster will choose (rule A43). */
 
-import { isSame } from '../../base/json/same-values.js';
-import { applyContextOf, seedOf } from '../../engine/contract/apply-context.js';
-import type { Arguments } from '../../engine/contract/contract.js';
-import { GeneratedValues } from '../../engine/contract/generated-values.js';
-import { atTime, hasDrawn, presentAsText } from '../../engine/environment/update-time.js';
-import type { QueuedUpdate } from '../../offline/api.js';
-import type { Stamp } from '../../timestamp/stamp.js';
-import { provisionalStampOf, stampTextOf } from '../../device/prediction/stamp-texts.js';
-import { isMarked, withMark } from '../../wire/random-mark.js';
+import { isSame } from '../../../base/json/same-values.js';
+import { applyContextOf, seedOf } from '../../../engine/contract/apply-context.js';
+import type { Arguments } from '../../../engine/contract/contract.js';
+import { GeneratedValues } from '../../../engine/contract/generated-values.js';
+import { atTime, hasDrawn, presentAsText } from '../../../engine/environment/update-time.js';
+import type { QueuedUpdate } from '../../../offline/api.js';
+import type { Stamp } from '../../../timestamp/stamp.js';
+import { provisionalStampOf, stampTextOf } from '../../prediction/stamp-texts.js';
+import { isMarked, withMark } from '../../../wire/random-mark.js';
 import { isTime } from './distinctive.js';
 import { GeneratedArguments } from './generated-arguments.js';
 import {
@@ -18,12 +18,12 @@ import {
   type Recording,
   recordWrites,
   type Write,
-} from '../../device/prediction/prediction.js';
-import { ROWS } from '../../base/rows/rows-query.js';
-import type { UpdateInputs } from '../../device/edition.js';
-import type { LocalUpdate } from '../../device/prediction/local-update.js';
-import type { CachedRows } from '../../device/storage/lenders.js';
-import type { TabContext } from '../../offline/context.js';
+} from '../../prediction/prediction.js';
+import { ROWS } from '../../../base/rows/rows-query.js';
+import type { UpdateInputs } from '../../edition.js';
+import type { LocalUpdate } from '../../prediction/local-update.js';
+import type { CachedRows } from '../../storage/lenders.js';
+import type { TabContext } from '../../../offline/context.js';
 import { STAYS_HIDDEN, warnOnce } from './warnings.js';
 
 /**

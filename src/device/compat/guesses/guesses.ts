@@ -3,7 +3,7 @@
  * device guesses which values are ids and keys. Released programs rely on these guesses: keep them, and add none.
  */
 
-import type { DeviceEdition } from '../../device/edition.js';
+import type { DeviceEdition } from '../../edition.js';
 import { GuessedUpdate } from './guessed-update.js';
 import { NewRowGuard } from './new-row-guard.js';
 import { canStandIn } from './stand-in.js';

@@ -5,7 +5,7 @@
 
 import { digestOf } from '../../base/digest.js';
 import { orElse } from '../../base/or-else.js';
-import { usesTimeOrChance } from '../../engine/environment/update-time.js';
+import { usesTimeOrChance } from '../environment/update-time.js';
 
 const DRAWS = 16;
 

@@ -1,12 +1,7 @@
 /** Finds the updates that may create or remove a row, without a pass over all updates (rule A47). */
 
-import {
-  creates,
-  type Prediction,
-  valuesIn,
-  type Write,
-} from '../../device/prediction/prediction.js';
-import type { QueuedUpdate } from '../../offline/api.js';
+import { creates, type Prediction, valuesIn, type Write } from '../../prediction/prediction.js';
+import type { QueuedUpdate } from '../../../offline/api.js';
 
 export type Row = Pick<Write, 'table' | 'key'>;
 

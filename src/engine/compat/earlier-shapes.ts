@@ -4,7 +4,7 @@
  */
 
 import { digestOf } from '../../base/digest.js';
-import type { MergedTable } from '../../engine/merged/table.js';
+import type { MergedTable } from '../merged/table.js';
 
 /** With 20 possible additions, that covers any three of them. With 60, it covers any two. */
 const SHAPES_MAX = 2000;

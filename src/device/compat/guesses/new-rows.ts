@@ -3,11 +3,11 @@
  * creates it. That update may be refused, or may write another key than the page has shown.
  */
 
-import { isSame } from '../../base/json/same-values.js';
-import type { RowKey } from '../../engine/merged/table.js';
-import type { QueuedUpdate } from '../../offline/api.js';
-import type { Drafts } from '../../offline/drafts.js';
-import { asSent, isInRun, serialOf } from '../../offline/log/done.js';
+import { isSame } from '../../../base/json/same-values.js';
+import type { RowKey } from '../../../engine/merged/table.js';
+import type { QueuedUpdate } from '../../../offline/api.js';
+import type { Drafts } from '../../../offline/drafts.js';
+import { asSent, isInRun, serialOf } from '../../../offline/log/done.js';
 import {
   type Done,
   type NewKey,
@@ -16,9 +16,9 @@ import {
   type Reason,
   type StoredUpdate,
   type StoreState,
-} from '../../offline/log/state.js';
-import type { KnownBody, Sent } from '../../offline/sending/update-judge.js';
-import type { Arguments } from '../../wire/arguments.js';
+} from '../../../offline/log/state.js';
+import type { KnownBody, Sent } from '../../../offline/sending/update-judge.js';
+import type { Arguments } from '../../../wire/arguments.js';
 import { isDistinctive, isTime } from './distinctive.js';
 import { DoneCreators } from './done-creators.js';
 import { withMoves } from './key-moves.js';
@@ -28,9 +28,9 @@ import {
   shownIn,
   valuesIn,
   type Write,
-} from '../../device/prediction/prediction.js';
-import { MUCH_LATER_MS } from '../../device/prediction/stamp-texts.js';
-import type { HeldRows, PageService } from '../../device/edition.js';
+} from '../../prediction/prediction.js';
+import { MUCH_LATER_MS } from '../../prediction/stamp-texts.js';
+import type { HeldRows, PageService } from '../../edition.js';
 import { DoneUpdates, OpenUpdates } from './indexed-updates.js';
 import { isOn, lastCreationOrRemoval, type Row } from './row-index.js';
 

@@ -1,9 +1,9 @@
 /** Completes a service that an older copy of the package has defined. Call it wherever a user's service enters. */
 
-import { HearsayError } from '../base/errors.js';
-import { differingArgument } from '../base/json/same-values.js';
-import { defaultLimitsOf } from '../base/service-limits.js';
-import type { Service } from '../engine/contract/define.js';
+import { HearsayError } from '../../base/errors.js';
+import { differingArgument } from '../../base/json/same-values.js';
+import { defaultLimitsOf } from '../../base/service-limits.js';
+import type { Service } from '../contract/define.js';
 
 /** The members that a released `defineService` may omit. */
 const ADDED = {

@@ -1,11 +1,11 @@
 /** Replaces a new row's provisional key with the key that the cluster has given that row (rule A47). */
 
-import { isContainer, isSame } from '../../base/json/same-values.js';
+import { isContainer, isSame } from '../../../base/json/same-values.js';
 import { isDistinctive } from './distinctive.js';
-import { creates } from '../../device/prediction/prediction.js';
-import { asSent } from '../../offline/log/done.js';
-import type { Done, NewKey } from '../../offline/log/state.js';
-import type { PageService } from '../../device/edition.js';
+import { creates } from '../../prediction/prediction.js';
+import { asSent } from '../../../offline/log/done.js';
+import type { Done, NewKey } from '../../../offline/log/state.js';
+import type { PageService } from '../../edition.js';
 
 /** `moves` has the final value of each provisional key value. */
 export function withMoves(value: unknown, moves: ReadonlyMap<unknown, unknown>): unknown {

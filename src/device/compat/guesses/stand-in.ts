@@ -1,7 +1,7 @@
 /** Guesses from its fields whether the cluster's answer means what the page's query would return (rule A44). */
 
-import { isContainer, isSameJson } from '../../base/json/same-values.js';
-import type { Gap, OwnRun } from '../../device/row-gaps.js';
+import { isContainer, isSameJson } from '../../../base/json/same-values.js';
+import type { Gap, OwnRun } from '../../row-gaps.js';
 
 /** Whether the cluster's answer can stand in for a run that has read these gaps. Its query may have other fields than the page's. */
 export function canStandIn(answer: unknown, run: OwnRun, gaps: readonly Gap[]): boolean {

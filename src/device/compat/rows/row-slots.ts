@@ -9,9 +9,9 @@ import {
   type RowLogName,
   SLOTS,
   TEXTS_SLOT,
-} from '../../offline/stored-rows.js';
-import type { LogEntry, SharedLog } from '../../platform/ports/shared-log.js';
-import { LOG_ENTRIES, type TextStore } from '../../platform/ports/text-store.js';
+} from '../../../offline/stored-rows.js';
+import type { LogEntry, SharedLog } from '../../../platform/ports/shared-log.js';
+import { LOG_ENTRIES, type TextStore } from '../../../platform/ports/text-store.js';
 
 /** The scope that was opened last comes last. */
 type Slots = readonly (readonly [owner: string, slot: number])[];

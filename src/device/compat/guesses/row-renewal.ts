@@ -3,12 +3,12 @@
  * row is often refused because another user has just created that row.
  */
 
-import { ROWS } from '../../base/rows/rows-query.js';
-import { isConnected } from '../../offline/context.js';
-import type { Group } from '../../device/group.js';
+import { ROWS } from '../../../base/rows/rows-query.js';
+import { isConnected } from '../../../offline/context.js';
+import type { Group } from '../../group.js';
 import type { Orphan } from './new-rows.js';
-import { namesOf } from '../../device/storage/lenders.js';
-import type { GuardedTab, RenewableRows } from '../../device/edition.js';
+import { namesOf } from '../../storage/lenders.js';
+import type { GuardedTab, RenewableRows } from '../../edition.js';
 
 export class RowRenewal {
   readonly #tab: GuardedTab;

@@ -1,10 +1,10 @@
 /** In editions 1 and 2, a rule may read through an undeclared plugin. Its verdict counts once that plugin has left the rows unchanged. */
 
-import { assert } from '../../base/assert.js';
-import { isSame } from '../../base/json/same-values.js';
-import { conditionCollector } from '../../engine/sql/running-calls.js';
-import type { Row } from '../../engine/typed/decode.js';
-import { type ResultPlugins, UNDECLARED_PLUGIN } from '../../engine/typed/plugins.js';
+import { assert } from '../../../base/assert.js';
+import { isSame } from '../../../base/json/same-values.js';
+import { conditionCollector } from '../../sql/running-calls.js';
+import type { Row } from '../decode.js';
+import { type ResultPlugins, UNDECLARED_PLUGIN } from '../plugins.js';
 
 /** Compares the first `count` rows, which the rule gets. Throws InvariantError if the host cannot hold a verdict back. */
 export function tryPluginsLater(

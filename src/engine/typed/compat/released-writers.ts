@@ -4,18 +4,11 @@
  */
 
 import { JSONReferenceNode } from 'kysely';
-import { thrownText } from '../../base/errors.js';
-import { differingArgument } from '../../base/json/same-values.js';
-import { orElse } from '../../base/or-else.js';
-import {
-  decodeRow,
-  isOpaqueText,
-  mixturesIn,
-  ONE_TYPE,
-  parsed,
-  type Row,
-} from '../../engine/typed/decode.js';
-import { type Compiled, storedValuesOf } from '../../engine/typed/dialect.js';
+import { thrownText } from '../../../base/errors.js';
+import { differingArgument } from '../../../base/json/same-values.js';
+import { orElse } from '../../../base/or-else.js';
+import { decodeRow, isOpaqueText, mixturesIn, ONE_TYPE, parsed, type Row } from '../decode.js';
+import { type Compiled, storedValuesOf } from '../dialect.js';
 import {
   ANY_JSON,
   type Columns,
@@ -25,16 +18,10 @@ import {
   isEncoded,
   type TableColumns,
   UNKNOWN,
-} from '../../engine/typed/encodings.js';
-import { renamingIn } from '../../engine/typed/plugins.js';
-import { resultColumnsOf, type Tracing } from '../../engine/typed/result-columns.js';
-import {
-  type Decoder,
-  encodedAmong,
-  type Guarded,
-  type Read,
-  warn,
-} from '../../engine/typed/typed-rows.js';
+} from '../encodings.js';
+import { renamingIn } from '../plugins.js';
+import { resultColumnsOf, type Tracing } from '../result-columns.js';
+import { type Decoder, encodedAmong, type Guarded, type Read, warn } from '../typed-rows.js';
 
 export const AS_RELEASED: Decoder = {
   corrected(db, compiled) {
