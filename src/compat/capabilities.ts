@@ -7,7 +7,7 @@
 export const HEARSAY_VERSION = '0.6.0';
 
 /** The oldest and newest cluster version that this program can run. */
-export const CLUSTER_VERSIONS = [1, 7] as const;
+export const CLUSTER_VERSIONS = [1, 8] as const;
 
 /** The newest versions of each release. A change that needs a higher version adds the row `next`. */
 export const RELEASES = {
@@ -20,6 +20,7 @@ export const RELEASES = {
   '0.4.0': { protocol: 8, cluster: 6 },
   '0.5.0': { protocol: 9, cluster: 6 },
   '0.6.0': { protocol: 10, cluster: 7 },
+  next: { protocol: 11, cluster: 8 },
 } as const;
 
 const CAPABILITIES = {
