@@ -147,6 +147,8 @@ export const LIMITS = {
    * are dropped, but none that a tab has subscribed to in the last ten minutes.
    */
   storedRowBytes: 256 * 1024 * 1024,
+  /** Spans of the times that a store's calls had, which a corrected clock skips. Beyond: close spans are joined. */
+  callTimeSpans: 128,
   /** Sent and downloaded files on a device. Beyond: the oldest are deleted. */
   cachedFileBytes: 256 * 1024 * 1024,
   /** Scopes that one tab watches. Beyond: it asks for further scopes once a minute. */

@@ -9,6 +9,8 @@ import { isSamePrediction, type Prediction, shownIn, writesIn } from './predicti
 import type { TabContext } from '../offline/context.js';
 import type { LocalService } from './local-service.js';
 import type { QueuedWrites } from './prediction/queued-writes.js';
+import { StampOrder } from './prediction/stamp-order.js';
+import type { Stamp } from '../timestamp/stamp.js';
 
 interface Device {
   readonly service: LocalService;
@@ -21,6 +23,7 @@ interface Listed {
   readonly generation: number;
   readonly all: Prediction[];
   readonly byNumber: Map<number, Prediction>;
+  readonly order: StampOrder;
   last: number;
 }
 
@@ -32,6 +35,7 @@ export class Basis {
   readonly #ahead: ReadonlySet<number>;
   /** The acknowledged updates that write the group, and that the answer lacks. The store's list of them is bounded. */
   readonly #done: Prediction[] = [];
+  readonly #latest: Stamp;
   #doneUpTo: number;
   #listed: Listed | null = null;
 
@@ -41,6 +45,7 @@ export class Basis {
     this.#device = device;
     this.#group = group;
     this.#ahead = new Set(answer.ahead);
+    this.#latest = device.context.journal.state.stamp;
     this.#doneUpTo = answer.includes;
   }
 
@@ -68,14 +73,17 @@ export class Basis {
     const { queued } = this.#device;
     queued.follow(this.#listed?.generation !== queued.generation);
     const { generation, last } = queued;
-    if (this.#listed?.generation !== generation)
-      this.#listed = { generation, all: [...this.#done], byNumber: new Map(), last: 0 };
+    if (this.#listed?.generation !== generation) {
+      const order = new StampOrder(this.#latest);
+      const all = this.#done.map((prediction) => order.next(prediction));
+      this.#listed = { generation, all, byNumber: new Map(), order, last: 0 };
+    }
     const listed = this.#listed;
     if (listed.last === last) return listed.all;
     for (const { n, prediction } of queued.near(this.#group, listed.last)) {
       const own = writesIn(prediction, this.#group);
       if (own.length === 0 || this.#ahead.has(n)) continue;
-      listed.all.push(own);
+      listed.all.push(listed.order.next(own));
       listed.byNumber.set(n, own);
     }
     listed.last = last;

@@ -246,6 +246,7 @@ export interface Store<Known extends Operations = AnyOperations> {
   /**
    * Moves an update from the list `failed` back to the queue, once however many tabs call this. Resolves with the
    * update's id, which may be new. The dependant of a listed update stays listed, so retry that update first.
+   * If a later update with the same `replaces` is pending or done, nothing is sent, and the id is that update's.
    * Resolves with null if the update is not listed, or depends on a dismissed or withdrawn update.
    */
   retry<Result>(id: UpdateId<Result>): Promise<UpdateId<Result> | null>;

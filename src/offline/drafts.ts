@@ -4,8 +4,10 @@
  */
 
 import type { QueuedUpdate } from './api.js';
+import { nextCallTime } from './log/call-times.js';
 import {
   callIn,
+  type CallTimes,
   type Entry,
   type EntryOf,
   frozen,
@@ -26,10 +28,21 @@ export class Drafts {
     return this.#entries.length;
   }
 
-  /** Returns the time for a call with fixed inputs. These times ascend strictly, so that each is fit for a key (rule N8). */
-  nextTimeMs({ calledAtMs }: StoreState, wallMs: number): number {
-    const draftedAtMs = this.#entries.findLast(({ isFixed }) => isFixed)?.timeMs ?? 0;
-    return Math.max(Math.floor(wallMs), calledAtMs + 1, draftedAtMs + 1);
+  /** Returns the times of the store's calls, with those of the drafts (rule N8). */
+  callTimes({ calledAtMs, usedTimes }: StoreState): CallTimes {
+    const last = this.#entries.findLast(({ isFixed }) => isFixed);
+    if (last === undefined) return { calledAtMs, usedTimes };
+    const isRewound = this.#entries.some(({ rewinds }) => rewinds !== undefined);
+    return { calledAtMs: isRewound ? last.timeMs : Math.max(last.timeMs, calledAtMs), usedTimes };
+  }
+
+  /** Returns the time for a call with fixed inputs. Only a call without earlier drafts follows a clock that was set back. */
+  nextTimeMs(state: StoreState, wallMs: number): number {
+    const times = this.callTimes(state);
+    return nextCallTime(
+      times,
+      Math.max(Math.floor(wallMs), this.length > 0 ? times.calledAtMs : 0),
+    );
   }
 
   add(entry: QueueEntry): void {

@@ -53,7 +53,7 @@ import { UpdateLists } from './update-lists.js';
 import { Watches } from './watches.js';
 import { digestOf } from '../base/digest.js';
 import type { OperationDescription } from '../base/operation-description.js';
-import { successorOf } from './log/replacements.js';
+import { replacementOfFailed, successorOf } from './log/replacements.js';
 import type { FilesHost, StoreFiles } from '../files/store-files.js';
 
 /** A tab reads the log this often, because another tab may die before it has announced an entry. */
@@ -296,6 +296,7 @@ export class OfflineStore implements Store {
         args,
       };
       const newKeys = call.isFixed ? [] : (this.#rows?.updates.guard.keysNeededBy(call) ?? []);
+      const times = drafts.callTimes(state);
       const stored = journal.append({
         kind: 'queue',
         ...inputs,
@@ -306,6 +307,7 @@ export class OfflineStore implements Store {
         edits,
         ...(replaces !== undefined && this.#replacing(call, replaces)),
         ...(newKeys.length > 0 && { newKeys }),
+        ...(call.isFixed && call.timeMs < times.calledAtMs && { rewinds: times }),
         reads: NEWEST_FORMAT,
         ...this.#order,
       });
@@ -343,6 +345,11 @@ export class OfflineStore implements Store {
     this.#expectOpen();
     const { journal } = this.#context;
     if (this.#files !== undefined) await this.#files.uploads.reclaim();
+    const replacedBy = replacementOfFailed(journal.state, id);
+    if (replacedBy !== undefined)
+      return (await journal.append({ kind: 'retry', id, replacedBy })) === false
+        ? null
+        : replacedBy;
     if (hasLostItsBasis(journal.state, id)) return null;
     const judge = this.#rows?.updates;
     const goesLast = judge !== undefined && followsLaterUpdate(journal.state, id, judge);

@@ -74,6 +74,10 @@ const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
           db.patch('notes', { ws, id: 'total' }, { note: 'sold' });
         },
       },
+      stamp: {
+        ...{ about, ordering, args: z.object(key) },
+        apply: (db, row, { stamp }) => db.put('notes', { ...row, note: stamp }),
+      },
       buggy: {
         ...{ about, ordering, args: z.object({ ws: text }) },
         apply: () => void JSON.parse('{'),
@@ -141,6 +145,34 @@ describe('an update of edition 3 on a device', function () {
       });
       await page.send();
       expect(await rows.query('all')).to.deep.equal(shown);
+    }));
+
+  it('has the time of a corrected clock', () =>
+    play(async (rows) => {
+      const { tab, call, shown, send } = await offlinePage(rows);
+      const wallMs = tab.scheduler.wallMs.bind(tab.scheduler);
+      tab.scheduler.wallMs = () => wallMs() + 1e10;
+      await call('start', { by: 'timeMs' });
+      tab.scheduler.wallMs = wallMs;
+      const nowMs = Math.floor(wallMs());
+      await Promise.all([1, 2].map(() => call('start', { by: 'timeMs' })));
+      const before = shown();
+      expect(before.map(({ id }) => Number(id) - nowMs)).to.include.members([0, 1]);
+      await send();
+      expect(await rows.query('all')).to.deep.equal(before);
+    }));
+
+  it('sorts by its stamp after the rows that arrive while it is pending', () =>
+    play(async (rows) => {
+      const { tab, call, shown } = await offlinePage(rows);
+      for (const id of 'bc') await call('stamp', { id });
+      await rows.scene.world.pause(5000);
+      await rows.update('stamp', { id: 'a' });
+      tab.loses = ['client-update'];
+      tab.goOnline();
+      await rows.scene.becomes('the other row', () => shown().length === 3);
+      const stamps = shown().map(({ note }) => note);
+      expect(stamps).to.deep.equal(stamps.toSorted());
     }));
 
   it('is rejected at its call if its key would change', () =>

@@ -598,8 +598,8 @@ describe('the outbox', function () {
 
   it('refuses a storage of a newer format by name, and leaves it unchanged', () =>
     Scene.play(async (scene) => {
-      await scene.device.open().exchange(0, ['[7,{}]']);
-      expect(await errorOf(scene.open())).to.match(/^VERSION: the offline storage has format 7/);
+      await scene.device.open().exchange(0, ['[8,{}]']);
+      expect(await errorOf(scene.open())).to.match(/^VERSION: the offline storage has format 8/);
       expect(scene.device.entries).to.have.length(1);
     }));
 });

@@ -72,6 +72,30 @@ describe('a retry of a failed update', function () {
       ]);
     }));
 
+  for (const state of ['pending', 'forgotten'])
+    it(`yields to a ${state} update that replaces it, and frees its dependants`, () =>
+      Scene.play(async (scene) => {
+        let tab = await scene.open();
+        const type = (label: string) =>
+          tab.store.update('label', { ...TEA, label }, { replaces: 'a' });
+        const dependsOn = await type(7 as never);
+        const dependant = await tab.store.update('ticket', {}, { dependsOn });
+        await scene.drained(tab);
+        if (state === 'pending') tab.goOffline();
+        const newer = await type('newer');
+        if (state === 'forgotten') {
+          await scene.drained(tab);
+          await tab.store.erase();
+          tab = await scene.open();
+        }
+        expect(await tab.store.retry(dependsOn)).to.equal(newer);
+        await tab.store.retry(dependant);
+        tab.goOnline();
+        await scene.drained(tab);
+        expect(tab.failed).to.deep.equal([]);
+        expect(await scene.item()).to.include({ label: 'newer', tickets: 1 });
+      }, SMALL));
+
   it('resolves with null once the failed update that it depends on is dismissed', () =>
     Scene.play(async (scene) => {
       const { store } = await scene.open();

@@ -20,6 +20,7 @@ import {
   recordWrites,
   type Write,
 } from './prediction.js';
+import { withStampMarks } from './stamp-order.js';
 import { MUCH_LATER_MS, provisionalStampOf, stampTextOf } from './stamp-texts.js';
 
 export class FixedInputs implements UpdateInputs {
@@ -57,7 +58,8 @@ export class FixedInputs implements UpdateInputs {
   predict(update: QueuedUpdate, user: string, sent?: Stamp): Recording {
     const recording = this.#run(update, user, sent);
     // The call has not seen the result of a lookup, or the `apply` of a later page.
-    return this.#tableWithMovingKey(update, user, recording) === undefined ? recording : NO_WRITES;
+    if (this.#tableWithMovingKey(update, user, recording) !== undefined) return NO_WRITES;
+    return { ...recording, writes: withStampMarks(recording.writes, provisionalStampOf(update)) };
   }
 
   /** Given values stay unparsed, so that no transform runs twice. A default that its own schema would change stays out. */

@@ -18,6 +18,8 @@ export interface Write {
   /** For `removeAll`, only the leading values. */
   readonly key: RowKey;
   readonly values: Readonly<Record<string, SqlValue>>;
+  /** The provisional stamp of the update, if a value contains it. */
+  readonly stamp?: string;
 }
 
 /** The writes of one update, in their order. */

@@ -45,12 +45,13 @@ export function remember(
   pending: Pending,
   { result, copies }: Pick<Done, 'result' | 'copies'>,
 ): Done {
-  const { update, n, dependsOn, edits, body, newKeys, isOvertaken } = pending;
+  const { update, n, dependsOn, edits, body, newKeys, revision, isOvertaken } = pending;
   const serial = Math.max(settledOf(state) + 1, n);
   const stampMs = body?.stamp.physicalMs ?? 0;
   const done: Done = frozen({
     ...{ update, n, result, copies, stampMs, logical: body?.stamp.logical ?? 0 },
     ...(edits === undefined ? {} : { edits }),
+    ...(revision === undefined ? {} : { revision }),
     ...(serial === n ? {} : { serial }),
     ...(dependsOn === null ? {} : { dependsOn }),
     ...(body?.args === undefined ? {} : { completed: body.args }),
@@ -169,6 +170,7 @@ export function listLost(
       completed: newKeys === undefined ? completed : undefined,
       edits,
       newKeys,
+      revision: done.revision,
       rank,
       keepsId,
     });
@@ -196,6 +198,7 @@ export function requeueLost(state: StoreState, { lost, runs }: EntryOf<'resend'>
       ...{ update, session: sessionIn(update.id), n, dependsOn, completed, edits, body },
       ...{ rank: rankOf(done), renewedAt: state.claims, attempts: 1, doubts: 0 },
       newKeys: keysCreatedBy(numbers, done),
+      revision: done.revision,
       // An update that has overtaken a waiting update does so again.
       ...(n > neverDone && { mayOvertake: true }),
       isOvertaken: true,
@@ -214,6 +217,9 @@ function undo(state: StoreState, lost: ReadonlySet<number>, runs: readonly DoneR
     state.doneBytes -= bytesOf(done);
     state.bytes += sizeOf(done.update);
   }
+  for (const open of [...state.repeats.values(), ...state.pending])
+    if (open.supersededBy !== undefined && lost.has(numberIn(open.supersededBy)))
+      open.supersededBy = undefined;
   for (const run of runs) reportRun(state, run);
   return removed;
 }

@@ -52,8 +52,16 @@ export function list(
 
 /** Moves a pending update to the failed updates, with all updates that depend on it. */
 export function fail(state: StoreState, failed: Pending, failure: Failure, keepsId: boolean): void {
-  const { update, dependsOn, completed, edits, newKeys } = failed;
-  list(state, update, failure, { dependsOn, completed, edits, newKeys, keepsId });
+  const { update, dependsOn, completed, edits, newKeys, revision, supersededBy } = failed;
+  list(state, update, failure, {
+    dependsOn,
+    completed,
+    edits,
+    newKeys,
+    revision,
+    supersededBy,
+    keepsId,
+  });
   removeWithDependants(state, [update]);
 }
 
@@ -75,6 +83,8 @@ export function removeWithDependants(state: StoreState, removed: readonly Cause[
       completed,
       edits,
       newKeys,
+      revision: pending.revision,
+      supersededBy: pending.supersededBy,
       rank: kept,
       keepsId: isHarmless(pending),
     });
@@ -94,10 +104,10 @@ const sentBefore = (cause: Cause): Failure => ({
 /** Lists all pending updates as failed. They depend on a state that the new cluster never had. */
 export function failAll(state: StoreState, message: string): void {
   for (const pending of state.pending.splice(0)) {
-    const { update, dependsOn, newKeys } = pending;
+    const { update, dependsOn, newKeys, revision } = pending;
     const outcome = isHarmless(pending) ? 'refused' : 'unknown';
     const failure = { outcome, code: 'UNAVAILABLE', message } as const;
-    list(state, update, failure, { dependsOn, newKeys, keepsId: isHarmless(pending) });
+    list(state, update, failure, { dependsOn, newKeys, revision, keepsId: isHarmless(pending) });
   }
   state.waiting.clear();
   state.changes++;

@@ -3,6 +3,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { keepAnswer } from './answers.js';
+import { withTimesOfOlderTabs } from './call-times.js';
 import { restored, summarized, type SummarizedAnswer } from './logged-values.js';
 import {
   type Authorship,
@@ -21,11 +22,12 @@ import {
   type StoreState,
 } from './state.js';
 
-export const NEWEST_FORMAT = 6;
+export const NEWEST_FORMAT = 7;
 
-/** Release 3ff2e899 reads format 1, 0.2.0 format 2, 0.3.0 format 3, 0.4.0 format 4, and 0.5.0 format 5. Their tabs work until an entry needs more, and then ask for a reload. */
+/** Release 3ff2e899 reads format 1, 0.2.0 format 2, 0.3.0 format 3, 0.4.0 format 4, 0.5.0 format 5, and 0.6.0 format 6. Their tabs work until an entry needs more, and then ask for a reload. */
 function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'summary') return entry.format ?? 1;
+  if ('rewinds' in entry || 'replacedBy' in entry) return 7;
   if (entry.kind === 'queue' && (entry.replaces ?? entry.isFixed) !== undefined) return 6;
   if (entry.kind === 'retry' && entry.goesLast === true) return 5;
   if (entry.kind === 'resend') return 4;
@@ -58,6 +60,7 @@ type LaterField =
   | 'hasUsedBranch'
   | 'withdrawn'
   | 'calledAtMs'
+  | 'usedTimes'
   | 'replaced'
   | 'settled'
   | 'doneRuns'
@@ -135,7 +138,7 @@ export function readEntry(text: string): (Entry | Summary) & Authorship {
       'the offline storage is damaged: save a copy, then delete the storage, which loses its unsent updates';
     throw new HearsayError('UNAVAILABLE', message, { cause, retriable: false });
   }
-  if ([1, 2, 3, 4, 5, NEWEST_FORMAT].includes(format as number)) {
+  if ([1, 2, 3, 4, 5, 6, NEWEST_FORMAT].includes(format as number)) {
     const isFromOlderTab = writer === undefined && entry.kind !== 'summary';
     return isFromOlderTab ? { ...entry, isFromOlderTab } : (difference ?? entry);
   }
@@ -147,6 +150,7 @@ export function stateOf(summary: Summary): StoreState {
   const { kind: _, past, answers, waiting, repeats, isClaimed, ...rest } = summary;
   const maps = { waiting: new Map(waiting), repeats: new Map(repeats) };
   const state: StoreState = { ...emptyStore(), ...rest, ...maps, past: pastOf(past) };
+  state.usedTimes = withTimesOfOlderTabs(state);
   if (state.format === 1)
     for (const pending of claimedOf(state)) pending.claim = isClaimed ? state.claims : undefined;
   for (const { update } of state.pending) frozen(update);

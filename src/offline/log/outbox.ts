@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.js';
 import { laterStamp } from '../../timestamp/stamp.js';
 import type { QueuedUpdate } from '../api.js';
 import { noteDone } from '../sending/call-order.js';
+import { takeCallTime } from './call-times.js';
 import { remember } from './done.js';
 import { describeIfFailed, fail, failureOfDependant, list } from './failures.js';
 import {
@@ -25,13 +26,12 @@ import {
 } from './state.js';
 import { isFromOutdatedTab } from './format.js';
 import { reasonOf } from '../../base/errors.js';
-import { dropIfReplaced, successorOf } from './replacements.js';
+import { dropIfReplaced, successorOf, supersedeEarlier } from './replacements.js';
 
-/** Returns the id of the new update. Another tab may have taken the call's time, which may become a key (rule N8). */
+/** Returns the id of the new update. */
 export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
   if (entry.isFixed !== true) return queueAtItsTime(state, entry);
-  state.calledAtMs = Math.max(entry.timeMs, state.calledAtMs + 1);
-  return queueAtItsTime(state, { ...entry, timeMs: state.calledAtMs });
+  return queueAtItsTime(state, { ...entry, timeMs: takeCallTime(state, entry) });
 }
 
 export function queueAtItsTime(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
@@ -43,11 +43,18 @@ export function queueAtItsTime(state: StoreState, entry: EntryOf<'queue'> & Auth
   const settledAtCall = settledOf(state);
   const n = ++state.n;
   const update: QueuedUpdate = frozen({ id: `${session}:${n}`, ...callIn(entry) });
+  const revision = replaces === undefined ? undefined : { of: replaces, n };
   state.bytes += sizeOf(update);
   state.changes++;
   const cause = describeIfFailed(state, dependsOn, entry.dependsOnFailure);
   if (cause !== null)
-    list(state, update, failureOfDependant(cause), { dependsOn, edits, newKeys, keepsId: true });
+    list(state, update, failureOfDependant(cause), {
+      dependsOn,
+      edits,
+      revision,
+      newKeys,
+      keepsId: true,
+    });
   else {
     const pending: Pending = {
       update,
@@ -57,6 +64,7 @@ export function queueAtItsTime(state: StoreState, entry: EntryOf<'queue'> & Auth
       mayOvertake,
       edits,
       replaces,
+      revision,
       newKeys,
       isOrphan,
       settledAtCall,
@@ -135,6 +143,7 @@ export function report(
     else if (attempt.kind === 'done') {
       state.hasUsedBranch ||= isAtBranch === true && attempt.copies < 2;
       done.push(pending);
+      supersedeEarlier(state, pending);
       onDone(remember(state, pending, attempt));
     } else refuse(state, pending, attempt);
   }

@@ -2,7 +2,15 @@
 
 import { countBelow } from '../../base/collections/count-below.js';
 import { LIMITS } from '../../base/limits.js';
-import { numberIn, type Pending, pendingWithId, sizeOf, type StoreState } from './state.js';
+import {
+  type Done,
+  numberIn,
+  type Pending,
+  pendingWithId,
+  type Revision,
+  sizeOf,
+  type StoreState,
+} from './state.js';
 
 /** Returns the id of the update that has replaced an update, or else the same id. */
 export function successorOf({ replaced }: StoreState, id: string): string {
@@ -35,4 +43,28 @@ function forgetOldRuns(state: StoreState): void {
     replaced.length > LIMITS.outboxUpdates + LIMITS.doneUpdates ||
     (numberIn(id) <= lastUnneeded && !repeats.has(id) && pendingWithId(state, id) === undefined);
   while (replaced[0] !== undefined && isOver(replaced[0].by)) replaced.shift();
+}
+
+const overwrites = (later: Revision | undefined, earlier: Revision | undefined): boolean =>
+  later !== undefined && later.of === earlier?.of && later.n > earlier.n;
+
+/** Marks the open updates whose text a done update has overwritten. They may be retried after the store has forgotten that update. */
+export function supersedeEarlier(state: StoreState, { update, n, revision }: Pending): void {
+  if (revision === undefined) return;
+  for (const earlier of state.pending) {
+    if (earlier.n >= n) break;
+    if (overwrites(revision, earlier.revision)) earlier.supersededBy = update.id;
+  }
+  for (const repeat of state.repeats.values())
+    if (overwrites(revision, repeat.revision)) repeat.supersededBy = update.id;
+}
+
+/** Returns the id of a later call that overwrites all that a listed update would write. */
+export function replacementOfFailed(state: StoreState, id: string): string | undefined {
+  const { revision, supersededBy } = state.repeats.get(id) ?? {};
+  if (revision === undefined) return undefined;
+  const isLater = (each: Pending | Done): boolean => overwrites(each.revision, revision);
+  return (
+    (state.pending.findLast(isLater) ?? state.done.findLast(isLater))?.update.id ?? supersededBy
+  );
 }

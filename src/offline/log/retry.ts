@@ -66,11 +66,16 @@ function hasKeyFromId(update: QueuedUpdate, judge: UpdateJudge): boolean {
 /** Returns the update's id, or false if no retry can queue the update. The dependant of a listed update stays listed. */
 export function retry(
   state: StoreState,
-  { id, mayOvertake, goesLast }: EntryOf<'retry'>,
+  { id, mayOvertake, goesLast, replacedBy }: EntryOf<'retry'>,
 ): string | false {
   const failed = state.failed.find((update) => update.id === id);
   if (failed === undefined) return false;
-  const { dependsOn, completed, edits, newKeys, rank, keepsId } =
+  if (replacedBy !== undefined) {
+    dismiss(state, id);
+    redirectDependants(state, id, replacedBy);
+    return replacedBy;
+  }
+  const { dependsOn, completed, edits, newKeys, revision, rank, keepsId } =
     state.repeats.get(id) ?? UNRECORDED;
   if (describeIfFailed(state, dependsOn) !== null)
     return state.failed.some((update) => update.id === dependsOn) && id;
@@ -91,6 +96,7 @@ export function retry(
       ...UNSENT,
       edits,
       newKeys,
+      revision,
       rank,
       ...(rank === undefined && { calledAfter: state.n }),
       settledAtCall: state.settled,
@@ -106,12 +112,17 @@ export function retry(
   const queued = pendingWithId(state, newId);
   if (queued !== undefined && rank?.most !== undefined)
     Object.assign(queued, { rank, isOvertaken: true });
-  for (const [dependant, repeat] of state.repeats)
-    if (repeat.dependsOn === id) state.repeats.set(dependant, { ...repeat, dependsOn: newId });
+  if (queued !== undefined) queued.revision = revision;
+  redirectDependants(state, id, newId);
   for (const open of [...state.repeats.values(), ...state.pending])
     if (open.newKeys !== undefined)
       open.newKeys = open.newKeys.map((key) =>
         key.creator === id ? { calledAs: id, ...key, creator: newId } : key,
       );
   return newId;
+}
+
+function redirectDependants({ repeats }: StoreState, from: string, to: string): void {
+  for (const [dependant, repeat] of repeats)
+    if (repeat.dependsOn === from) repeats.set(dependant, { ...repeat, dependsOn: to });
 }

@@ -62,6 +62,12 @@ export const callIn = ({ operation, args, timeMs, isFixed }: StoredCall): Stored
   ...(isFixed && { isFixed }),
 });
 
+/** The `replaces` of a call, and the call's first number. A retry keeps both. */
+export interface Revision {
+  readonly of: string;
+  readonly n: number;
+}
+
 export interface Pending {
   readonly update: StoredUpdate;
   readonly session: SessionId;
@@ -70,6 +76,9 @@ export interface Pending {
   readonly edits?: string | undefined;
   /** The next update takes this update's place if it has the same text here. */
   readonly replaces?: string | undefined;
+  revision?: Revision | undefined;
+  /** A later update with the same `replaces` is done. Only the caller of `retry` reads this. */
+  supersededBy?: string | undefined;
   /** Only the sender reads this, so tabs of earlier releases may ignore it. */
   newKeys?: readonly NewKey[] | undefined;
   rank?: Rank | undefined;
@@ -110,6 +119,7 @@ export interface Done {
   readonly stampMs?: number;
   readonly logical?: number;
   readonly edits?: string;
+  readonly revision?: Revision;
   readonly dependsOn?: string;
   /** The arguments that a lookup has completed. */
   readonly completed?: Arguments;
@@ -128,7 +138,10 @@ export interface DoneRun {
 
 /** How `retry` returns a failed update to the queue. Without a `rank`, the retry counts as a new call. */
 export interface Repeat
-  extends Pick<Pending, 'dependsOn' | 'completed' | 'edits' | 'rank' | 'newKeys'> {
+  extends Pick<
+    Pending,
+    'dependsOn' | 'completed' | 'edits' | 'rank' | 'newKeys' | 'revision' | 'supersededBy'
+  > {
   /** No replica knows the id. The update then keeps it, because it may be the key of a row. */
   readonly keepsId: boolean;
 }
@@ -178,9 +191,18 @@ export interface CachedAnswer {
   readonly logged: LoggedValue | null;
 }
 
-export interface StoreState {
+export type TimeSpan = readonly [firstMs: number, lastMs: number];
+
+export interface CallTimes {
+  /** The time of the latest call with fixed inputs. */
+  calledAtMs: number;
+  /** Ascending spans that cover the times of all such calls. */
+  usedTimes: readonly TimeSpan[];
+}
+
+export interface StoreState extends CallTimes {
   /** The highest format among the entries so far. */
-  format: 1 | 2 | 3 | 4 | 5 | 6;
+  format: 1 | 2 | 3 | 4 | 5 | 6 | 7;
   clusterId: string | null;
   /** Counts changes of the cluster. Replies from an earlier cluster are ignored. */
   era: number;
@@ -192,8 +214,6 @@ export interface StoreState {
   /** The session of new updates. Numbers continue across sessions. */
   session: SessionId | null;
   n: number;
-  /** The time of the latest call with fixed inputs. */
-  calledAtMs: number;
   /** Ordered by number. */
   pending: Pending[];
   /** Why pending updates wait, by their numbers. */
@@ -290,6 +310,8 @@ export type Entry =
       readonly dependsOnFailure?: true;
       /** The tab is about to send the last update, which therefore stays despite `replaces`. */
       readonly keepsLast?: true;
+      /** The clock was set back, so the call is earlier than these times. */
+      readonly rewinds?: CallTimes;
     } & Pick<Pending, 'dependsOn' | 'mayOvertake' | 'edits' | 'replaces' | 'newKeys'> &
       StoredCall)
   /** A tab may send these updates once, if no other claim came first. */
@@ -322,6 +344,8 @@ export type Entry =
       readonly id: string;
       /** A later update of the queue creates the update's row. */
       readonly goesLast?: true;
+      /** This later update takes the place of the listed update. */
+      readonly replacedBy?: string;
     } & Pick<Pending, 'mayOvertake'>)
   /** The numbers of the done updates that a restored cluster lacks, and of those that it may lack. */
   | {
@@ -375,6 +399,7 @@ export const emptyStore = (): StoreState => ({
   session: null,
   n: 0,
   calledAtMs: 0,
+  usedTimes: [],
   pending: [],
   waiting: new Map(),
   failed: [],
