@@ -14,7 +14,7 @@ import { withRemedy } from '../../src/tools/kit/convergence/report.js';
 import { rowsOf } from '../../src/tools/kit/convergence/trial.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { isReturnedRefusal } from '../../src/engine/contract/returned-values.js';
-import { contextOf } from '../../src/engine/execution/update-runner.js';
+import { contextOf } from '../../src/engine/calls/call-runner.js';
 import type { Recording } from '../../src/engine/recorded/recording.js';
 import type { UpdateBody } from '../../src/log/record.js';
 

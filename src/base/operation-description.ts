@@ -55,6 +55,9 @@ export const NOW: OperationDescription = {
   administrator: false,
 };
 
+/** A check without service code. It asks only whether an update has executed, and whether its rows exist (rule N9). */
+export const PROBE = '!probe';
+
 /** Fits a service's text into a hello, which clients would otherwise reject. A service in JavaScript may give no text. */
 export const descriptionText = (text: unknown): string =>
   typeof text === 'string' ? shortened(text, LIMITS.stringLength - 1) : '';

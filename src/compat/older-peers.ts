@@ -10,6 +10,7 @@ import { tableOf } from '../base/rows/range-names.js';
 import type { Failed, FrontendHello, Hello, Message } from '../wire/messages.js';
 import { NEWEST_PROTOCOL } from '../wire/versions.js';
 import { type Capability, supports } from './capabilities.js';
+import { withReleasedProbes } from './probes.js';
 
 type Peer = Readonly<{ role: Hello['role'] | null; name: Name | null; version: number }>;
 type Lacks = (capability: Capability) => boolean;
@@ -37,6 +38,7 @@ export function translateFor<Receiver extends Peer>(
       // The front end would pass the names on to older replicas, which never report a range.
       return [{ ...message, tables: [...new Set(message.tables.map(tableOf))] }];
     }
+    if (message.kind === 'query' && lacks('probes')) return [withReleasedProbes(message)];
     const reply = (role === 'frontend' ? frontendReply : replicaReply)(message, name, lacks);
     if (reply !== null) replies.push([peer, reply]);
     return reply === null ? [message] : [];

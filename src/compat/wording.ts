@@ -3,6 +3,8 @@
  * these are part of the protocol. Give any new cause a code or a field instead.
  */
 
+import type { Declined } from '../wire/messages.js';
+
 export const TOKEN_EXPIRED = 'this token has expired';
 export const DUPLICATE_NAME = 'DUPLICATE_NAME';
 export const OTHER_INITIAL_STATE = 'was given the initial state';
@@ -58,8 +60,11 @@ export const lacksOperation = ({ code, message }: Failure): boolean =>
   code === 'INVALID' &&
   / has no (query|update) | takes no argument| must be | needs /.test(message);
 
-/** The primary declines a forced update with this, and the front end then confirms the miss (rule N9). */
+/** Release 0.6.0 knows the cause `missing-row` only by these last words of a message (rule N9). */
 export const PRIMARY_LACKS_ROW = 'the primary lacks a row that the update edits';
+
+export const causeOf = ({ cause, message }: Declined): Declined['cause'] =>
+  cause ?? (message.endsWith(PRIMARY_LACKS_ROW) ? 'missing-row' : undefined);
 
 /** The cluster would run the update with another time than its device has shown (rule N8). */
 export const AWAITS_EDITION_3 = {

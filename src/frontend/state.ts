@@ -3,7 +3,7 @@
  * travel with each request as `prev`, so a client may move to another front end at any time.
  */
 
-import type { TrialTerms } from '../log/record.js';
+import { type FormAtFrontend, UNPARSED } from '../log/update-form.js';
 import { FollowedRequests } from '../base/followed-requests.js';
 import type { MemberId, Name, SessionId } from '../base/ids.js';
 import { TimeSlots } from '../base/collections/time-slots.js';
@@ -27,13 +27,10 @@ import type {
   ClientUpdate,
   Consistency,
   Declined,
-  Failed,
-  QueryCall,
   ReplicaStatus,
   Updated,
 } from '../wire/messages.js';
 import { newPaces, type Paces } from './pace.js';
-import type { Reason } from '../base/errors.js';
 
 /** The number that the driver gives a connection; never used twice in a process. */
 export type LinkId = number;
@@ -145,22 +142,20 @@ export interface Asking {
   readonly declined: Map<Name, Declined>;
 }
 
-/** Why this front end makes no body of a call. */
-export type Rejection = Reason & Pick<Failed, 'suitsOtherBuild'>;
-
 /** A client's update, with what the front end has made of it (rule A24). No message of a client has these fields. */
-export type MadeUpdate = ClientUpdate &
-  Pick<QueryCall, 'made' | 'toParse'> & {
-    /** The answer, unless the check fails first or finds the update executed. */
-    readonly rejection?: Rejection;
-    /** The digest of the made body, if the update has a check and may be a retry. */
-    readonly digest?: string;
-    /** The check only asks whether the update has executed, and whether its rows exist. */
-    readonly isProbed?: boolean;
-    readonly trial?: TrialTerms;
-    /** The call has an idempotency key, so its first attempt here may be a retry. */
-    readonly hasKey?: boolean;
-  };
+export type MadeUpdate = ClientUpdate & {
+  /** @default unparsed */
+  readonly form?: FormAtFrontend;
+  /** The digest of the made body, if the update has a check and may be a retry. */
+  readonly digest?: string;
+  /** The call has an idempotency key, so its first attempt here may be a retry. */
+  readonly hasKey?: boolean;
+};
+
+export const formOf = ({ form = UNPARSED }: Pick<MadeUpdate, 'form'>): FormAtFrontend => form;
+
+/** A `probe` runs no service code. It asks only whether the update has executed, and whether its rows exist. */
+export type CheckKind = 'service' | 'probe';
 
 /** An update that has passed its check, has none, or `repeats` an executed update (rule A9). */
 export type CheckedUpdate = MadeUpdate & {
@@ -245,6 +240,7 @@ interface PlainQueryCall extends ReadCallBase {
 /** The check of an update. The front end sends the update if the check holds (rule A9). */
 export interface CheckCall extends ReadCallBase {
   readonly isCheck: true;
+  readonly checkKind: CheckKind;
   readonly request: WithCaller<MadeUpdate>;
   readonly ordering: 'causal' | 'forced';
   /** The replica checks these too (rule A27). */
@@ -297,6 +293,8 @@ export interface ClientUpdateEvent {
   readonly ordering: 'causal' | 'forced';
   /** The operation has a precondition (rule A9). */
   readonly hasPrecondition: boolean;
+  /** @default service */
+  readonly checkKind?: CheckKind;
   /** Some member may be unable to execute the update, or to receive it in a burst. */
   readonly isDoubted?: boolean;
   readonly checkConsistency?: 'auto' | 'causal' | undefined;

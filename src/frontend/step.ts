@@ -321,7 +321,7 @@ function onAnswerToPending(
       else if (pending.kind === 'forced') {
         const request = endForMiss(turn, pending, message);
         if (request === null) onForcedDeclined(turn, pending, replica, message);
-        else confirmMiss(turn, { ...pending, request }, 'forced');
+        else confirmMiss(turn, { ...pending, request, ordering: 'forced', checkKind: 'probe' });
       } else onQueryDeclined(turn, pending, replica, message);
       return;
     default:

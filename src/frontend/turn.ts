@@ -7,6 +7,7 @@ import { traceRequest } from '../base/followed-requests.js';
 import { compareNames, type Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { numberOf } from '../log/record.js';
+import { sentFormOf } from '../log/update-form.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Declined, Failed, Trace } from '../wire/messages.js';
 import { isAtBranch } from './branch.js';
@@ -21,6 +22,7 @@ import {
   isListed,
   isMember,
   type LinkId,
+  formOf,
   type MadeUpdate,
   type Pending,
   type PendingForced,
@@ -104,7 +106,7 @@ export const updatesOf = (pending: PendingUpdate | PendingForced): readonly Upda
 export const isOver = ({ state }: Turn, { requestIds: [id] }: Pending): boolean =>
   id === undefined || !state.pending.has(id);
 
-type Requested = WithCaller<Pick<MadeUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs' | 'made'>>;
+type Requested = WithCaller<Pick<MadeUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs' | 'form'>>;
 
 /** Counts a client's request towards the limits. */
 export function openCall<Kind extends Call['kind'], Request extends Requested>(
@@ -114,12 +116,13 @@ export function openCall<Kind extends Call['kind'], Request extends Requested>(
   request: Request,
   startedAtMs: number,
 ): Call & { readonly kind: Kind; readonly request: Request } {
-  const { prev, args, timeoutMs, caller, made } = request;
+  const { prev, args, timeoutMs, caller } = request;
+  const form = sentFormOf(formOf(request));
   const bytes =
     bytesOf(args) +
     (caller?.claims.length ?? 0) +
-    (made?.writes?.length ?? 0) +
-    (made?.args ? bytesOf(made.args) : 0);
+    (form.kind === 'writes' ? form.writes.length : 0) +
+    (form.kind !== 'unparsed' && form.args ? bytesOf(form.args) : 0);
   const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
   state.paces[kind].underWay++;
   state.pendingBytes += bytes;

@@ -48,12 +48,6 @@ export interface TrialTerms {
   readonly isAfterRead?: boolean | undefined;
 }
 
-/** Whether replicas execute this update without service code (rule N1). */
-export const isRecorded = ({
-  writes,
-  decision,
-}: Pick<UpdateBody, 'writes' | 'decision'>): boolean => (writes ?? decision) !== undefined;
-
 /** Whether two bodies belong to one call, although two builds may have made them. */
 export function isSameCall(
   one: UpdateBody,

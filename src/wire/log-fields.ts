@@ -9,13 +9,13 @@ import {
   END_OF_SHAPE,
   isAlias,
   isGroup,
-  isRecorded,
   type RecordBody,
   type TravellingRecord,
   type TrialTerms,
   type UpdateBody,
   type UpdateGroup,
 } from '../log/record.js';
+import { isRecorded, type Made } from '../log/update-form.js';
 import type { ForcedOutcome } from '../log/results-table.js';
 import { bodyFrom } from './digest.js';
 import {
@@ -46,8 +46,6 @@ import {
 import { FrameReader, FrameWriter } from './frame.js';
 import { packWellFormed } from './msgpack.js';
 import { malformed } from './unpack.js';
-import type { Stamp } from '../timestamp/stamp.js';
-import type { Arguments } from './arguments.js';
 
 const natural = whole();
 const positive = whole(1);
@@ -124,17 +122,6 @@ function readBody(
   return more?.decision === undefined ? body : { decision: more.decision, ...body };
 }
 
-/** What a front end has made of a call. Replicas log that, whatever their own builds would make (rule A24). */
-export interface Made {
-  /** The parsed arguments, unless they equal those of the call. */
-  readonly args?: Arguments | undefined;
-  readonly writes?: string | undefined;
-  /** The indexes of the writes whose rows a check must find (rule N9). */
-  readonly needs?: readonly number[] | undefined;
-  /** The stamp of an update that logs its call. A check runs `apply` with it, to learn those rows. */
-  readonly needsAt?: Stamp | undefined;
-}
-
 const madeFields = fields<Made>({
   args: optional(args),
   writes,
@@ -157,7 +144,7 @@ export const trial = since(
 /** An update as a front end sends it, with the arguments of the client. */
 export interface OfferedUpdate
   extends Omit<UpdateBody, 'digest' | 'sent' | 'writes' | 'decision' | 'trial'> {
-  readonly follows?: number;
+  readonly follows?: number | undefined;
   /** Absent while an earlier release takes part. Each replica then parses the arguments itself. */
   readonly made?: Made | undefined;
 }

@@ -48,7 +48,14 @@ import {
   timestamp,
   whole,
 } from './fields.js';
-import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './messages/forced.js';
+import {
+  cause,
+  entries,
+  FORCED_MESSAGES,
+  requestedUpdate,
+  standing,
+  tip,
+} from './messages/forced.js';
 import { HELLO_MESSAGES, knownSignatures } from './messages/hello.js';
 import { made, offeredUpdate, record, trial } from './log-fields.js';
 import { MEMBERSHIP_MESSAGES } from './messages/membership.js';
@@ -508,6 +515,7 @@ export const MESSAGES = {
     code,
     message: longText,
     issues,
+    cause,
   }),
 
   /** Another replica has answered these queries. */

@@ -215,6 +215,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   offer: tuple(session, count, ...body, count.nullable(), made.nullish()),
   made,
   moment,
+  cause: z.enum(['missing-row']),
   trial: tuple(moment.nullable(), flag.nullable()),
   known: z.object({
     signatures: z.array(z.instanceof(Uint8Array)),

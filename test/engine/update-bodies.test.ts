@@ -258,7 +258,7 @@ describe('a logged update of an earlier version', () => {
     note: '',
   });
   const replay = (args: z.ZodObject) => () =>
-    new UpdateBodies(serviceOf(args)).expectExecutable(body);
+    new UpdateBodies(serviceOf(args)).calls.expectExecutable(body);
 
   it('executes if the service has dropped an argument and a value', () => {
     expect(replay(z.object({ status: z.enum(['open']) }))).not.to.throw();

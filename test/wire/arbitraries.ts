@@ -134,6 +134,7 @@ const made = maybe(
 const trial = maybe(
   fc.record({ calledAtMs: fc.nat(), isAfterRead: fc.boolean() }, { requiredKeys: [] }),
 );
+const cause = maybe(fc.constantFrom('missing-row' as const));
 const issues = maybe(fc.constant([{ path: ['items', 0], message: 'is required' }]));
 
 export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<Kind>> } = {
@@ -391,7 +392,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     epoch: whole,
     tip: aTip,
   }),
-  declined: of('declined', { requestId, code, message: text, issues }),
+  declined: of('declined', { requestId, code, message: text, issues, cause }),
   cancel: of('cancel', { requestIds: fc.array(requestId, { maxLength: 20 }) }),
   'forced-answered': of('forced-answered', {
     requestId,
@@ -483,6 +484,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
       fc.record({ of: aForcedOutcome, timestamp: aTimestamp, copies: whole, latest: aStamp }),
       fc.record({ code, message: text }),
     ),
+    cause,
   }),
   'pre-vote': of('pre-vote', { round: whole, lnv: aBallot, op: whole }),
   vote: of('vote', {

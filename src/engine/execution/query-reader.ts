@@ -5,8 +5,9 @@ import type { Claims } from '../../base/claims.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { NOW } from '../../base/operation-description.js';
-import { ROWS } from '../../base/rows/rows-query.js';
-import { SQL } from '../../base/sql-query.js';
+import { isProbe } from '../../compat/probes.js';
+import { formOfRequest } from '../../log/update-form.js';
+import { BUILT_INS } from '../built-ins.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Outcome, QueryCall } from '../../wire/messages.js';
@@ -18,17 +19,14 @@ import { runAs } from '../environment/service-calls.js';
 import { shielded } from '../limits/signals.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { type ScopeHost, ScopeServer } from '../scopes/scope-server.js';
-import { answerSql } from '../sql/read-only-sql.js';
 import { RoundedIntegers } from './rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
 import { madeBodyOf, type UpdateBodies } from './update-bodies.js';
-import { contextOf } from './update-runner.js';
+import { contextOf } from '../calls/call-runner.js';
 import { argumentsForSchema } from './marked-updates.js';
 import type { UpdateId } from '../../log/record.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
-import { FILE } from '../../base/file-reference.js';
-import { answerFile } from '../merged/file-columns.js';
 
 /** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */
 const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
@@ -69,8 +67,8 @@ export class QueryReader {
   }
 
   read(query: QueryCall): Outcome {
-    if (query.operation === NOW.name && query.made === undefined)
-      return { kind: 'value', value: null };
+    // The requests for a timestamp are frequent, and need no limit.
+    if (query.operation === NOW.name && !isProbe(query)) return { kind: 'value', value: null };
     try {
       return this.#supervisor.limit(() => this.#read(query));
     } catch (error) {
@@ -79,9 +77,7 @@ export class QueryReader {
         if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
         // As an outcome, a denial must be as fresh as an answer, and yields to a replica that executed the update.
         const isJudged =
-          query.caller !== undefined ||
-          query.operation === ROWS.name ||
-          query.operation === FILE.name;
+          query.caller !== undefined || BUILT_INS.get(query.operation)?.caller === 'user';
         if (error.code === 'UNAUTHORIZED' && isJudged)
           return { kind: 'denied', message: failureText(error) };
         throw error;
@@ -92,26 +88,18 @@ export class QueryReader {
   }
 
   #read(query: QueryCall): Outcome {
-    const { operation, args, user, precondition, caller } = query;
-    if (precondition === null && operation === SQL.name) {
-      const { visibleStatements } = this.#service;
-      return { kind: 'value', value: answerSql(this.#database, visibleStatements, args) };
-    }
+    const { operation, user, precondition, caller } = query;
     const claims = caller && (JSON.parse(caller.claims) as Claims);
     if (claims !== undefined && caller?.isBeforeLookup === true) {
       const given = argumentsForSchema(this.#service, query);
       this.#service.authorizeLookup(this.#database, operation, given, user, claims);
       return { kind: 'holds' };
     }
-    if (precondition === null && operation === ROWS.name)
-      return { kind: 'value', value: this.scopes?.answer(query, claims) ?? { kind: 'foreign' } };
-    if (precondition === null && operation === FILE.name)
-      return {
-        kind: 'value',
-        value: answerFile(this.#service.scopes, this.#database, query, claims),
-      };
-    if (precondition === null) return { kind: 'value', value: this.#answer(query, claims) };
-    return this.#check(query, precondition, claims);
+    if (precondition !== null) return this.#check(query, precondition, claims);
+    const builtIn = BUILT_INS.get(operation);
+    if (builtIn?.kind !== 'query') return { kind: 'value', value: this.#answer(query, claims) };
+    const reader = { service: this.#service, database: this.#database, scopes: this.scopes };
+    return { kind: 'value', value: builtIn.answer(reader, query, claims) };
   }
 
   /** If the front end has asked for a parse, a check that holds returns the arguments to log (rule A24). */
@@ -120,8 +108,10 @@ export class QueryReader {
     id: Pick<UpdateId, 'session' | 'n'>,
     claims: Claims | undefined,
   ): Outcome {
-    const { operation, user, toParse } = call;
-    if (operation === NOW.name) return this.#findRows(call, id);
+    if (isProbe(call)) return this.#findRows(call, id);
+    const { operation, user } = call;
+    const form = formOfRequest(call);
+    const toParse = form.kind === 'unparsed' && form.toParse;
     const logged =
       toParse &&
       this.#bodies.argumentsOf({ ...call, ...id, stamp: toParse.stamp }, toParse.hasPeers);
@@ -136,18 +126,15 @@ export class QueryReader {
   /** The implied check of edition 3. It follows the rule, so that it shows no row to a caller without access (rule N9). */
   #findRows(call: QueryCall, id: Pick<UpdateId, 'session' | 'n'>): Outcome {
     const { recording } = this.#service;
-    const { args = call.args, writes, needs, needsAt } = call.made ?? {};
+    const form = formOfRequest(call);
     let message: string | null = null;
-    if (recording && needs && writes !== undefined)
+    if (recording && form.kind === 'writes' && form.needs) {
+      const { args = call.args, writes, needs } = form;
       message = recording.missingFor(this.#database, args, { writes, needs });
-    else if (recording && needsAt) {
-      const context = contextOf(madeBodyOf({ ...call, ...id, stamp: needsAt }));
-      message = recording.missingForCall(
-        this.#database,
-        call.operation,
-        withoutMark(args),
-        context,
-      );
+    } else if (recording && form.kind === 'call' && form.needsAt) {
+      const body = madeBodyOf({ ...call, ...id, stamp: form.needsAt });
+      const args = withoutMark(body.args);
+      message = recording.missingForCall(this.#database, call.operation, args, contextOf(body));
     }
     return message === null ? { kind: 'holds' } : { kind: 'missing', message };
   }

@@ -5,7 +5,7 @@
 
 import { isPlainObject } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
-import type { OperationDescription } from '../../base/operation-description.js';
+import { unreachable } from '../../base/assert.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
 import {
   isAlias,
@@ -15,6 +15,9 @@ import {
   type UpdateId,
   updatesIn,
 } from '../../log/record.js';
+import { formOfBody, formOfRequest, withTermsOf } from '../../log/update-form.js';
+import { isBuiltInUpdate } from '../built-ins.js';
+import { KnownCalls } from '../calls/known-calls.js';
 import type { Service } from '../contract/define.js';
 import { atPresent, atTime } from '../environment/update-time.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
@@ -22,7 +25,7 @@ import { bodyFrom, callDigest } from '../../wire/digest.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/messages/forced.js';
 import type { Arguments, QueryCall } from '../../wire/messages.js';
-import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
+import { withMark, withoutMark } from '../../wire/random-mark.js';
 import { argumentsForSchema } from './marked-updates.js';
 import type { OfferedUpdate } from '../../wire/log-fields.js';
 import { MIGRATE } from '../../wire/forced-migration.js';
@@ -32,19 +35,17 @@ export type UnjudgedUpdate = Omit<UpdateBody, 'digest'> &
 type Ordering = 'causal' | 'forced';
 
 export class UpdateBodies {
+  readonly calls: KnownCalls;
   readonly #service: Service;
-  readonly #operations: ReadonlyMap<string, OperationDescription>;
 
   constructor(service: Service) {
     this.#service = service;
-    this.#operations = new Map(service.operations.map((each) => [each.name, each]));
+    this.calls = new KnownCalls(service, (call, args) => this.#parse(call, args));
   }
 
   /** How an update is ordered; undefined when the service has no such update. */
   orderingOf(operation: string): Ordering | undefined {
-    return RESOLUTIONS.has(operation) || operation === MIGRATE
-      ? 'forced'
-      : this.#service.orderingOf(operation);
+    return isBuiltInUpdate(operation) ? 'forced' : this.#service.orderingOf(operation);
   }
 
   /** Whether `bodyOf` runs no service code for this update, and so needs neither a limit nor the write time. */
@@ -57,30 +58,30 @@ export class UpdateBodies {
     call: UnjudgedUpdate & { readonly kind?: 'update' | 'forward' },
     hasPeers = true,
   ): UpdateBody {
-    const body = this.#loggedBodyOf(call, hasPeers);
-    return call.trial === undefined ? body : { trial: call.trial, ...body };
+    return withTermsOf(call, this.#loggedBodyOf(call, hasPeers));
   }
 
   #loggedBodyOf(call: Parameters<UpdateBodies['bodyOf']>[0], hasPeers: boolean): UpdateBody {
     // The forwarding replica has the body. A second parse could make another one.
     if (call.kind === 'forward') return bodyFrom(call, call.args, undefined, call.sent);
-    const { made } = call;
-    if (made === undefined) return bodyOfCall(call, this.argumentsOf(call, hasPeers));
-    if (made.writes === undefined) this.#parse(call, argumentsForSchema(this.#service, call));
-    return madeBodyOf(call);
+    const form = formOfRequest(call);
+    if (form.kind === 'unparsed') return bodyOfCall(call, this.argumentsOf(call, hasPeers));
+    if (form.kind !== 'writes') this.#parse(call, argumentsForSchema(this.#service, call));
+    return madeBodyOf(call, form);
   }
 
   /** Returns the arguments for an update's `check`. Without a stamp, a schema sees the present. */
   argumentsOfCheck(call: QueryCall, id: Pick<UpdateId, 'session' | 'n'>): Arguments {
-    const { operation, user, made } = call;
+    const { operation, user } = call;
+    const form = formOfRequest(call);
     const parse = (): Arguments =>
       atPresent(numberOf(id), () =>
         this.#service.parse('update', operation, argumentsForSchema(this.#service, call), user),
       );
-    if (made === undefined) return parse();
-    if (made.writes === undefined) parse();
+    if (form.kind === 'unparsed') return parse();
+    if (form.kind !== 'writes') parse();
     // A check may change its arguments, and a dry run uses them again.
-    return copyArguments(withoutMark(made.args ?? call.args));
+    return copyArguments(withoutMark(form.args ?? call.args));
   }
 
   /** Returns the arguments to log. Throws HearsayError INVALID. */
@@ -170,68 +171,46 @@ export class UpdateBodies {
     if (why !== null) throw notExecutable(`update ${numberOf(forward)}`, why);
   }
 
-  /** Parses only arguments that this version of the service may not know. An upgrade ends such an objection. */
+  /** Returns why this build cannot execute an update of that log, or null. */
   objectionTo(call: UnjudgedUpdate, ordering: Ordering, isPeerNewer: boolean): string | null {
-    if (call.decision !== undefined && ordering === 'causal')
-      return 'only the primary supplies statements';
-    if (call.decision !== undefined) return null;
-    if (call.operation === MIGRATE && ordering === 'forced' && this.#service.recording) return null;
-    // Writes need no operation. If they are malformed, they fail at every replica alike.
-    if (call.writes !== undefined) return ordering === 'causal' ? null : 'it has causal writes';
-    const args = argumentsForSchema(this.#service, call);
-    if (args !== call.args) return this.objectionTo({ ...call, args }, ordering, isPeerNewer);
-    try {
-      if (isPeerNewer || !this.#knowsNames(call)) this.#parse(call, call.args);
-    } catch (error) {
-      if (error instanceof HearsayError) return error.message;
-      throw error;
-    }
     const { operation } = call;
-    return this.orderingOf(operation) === ordering ? null : `${operation} is not ${ordering}`;
-  }
-
-  /**
-   * Throws if this version of the service cannot execute a causal update that an earlier version has accepted (rule K9).
-   * A dropped argument or value does no harm. A dropped argument beside a missing one was renamed.
-   */
-  expectExecutable(body: UpdateBody): void {
-    const { operation, args } = body;
-    const known = this.#operations.get(operation);
-    if (known?.ordering !== 'causal')
-      throw new Error(
-        `version ${this.#service.version} of the service has no causal update ${operation}`,
-      );
-    if (isMarked(args) && this.#service.scopes !== undefined && !this.#service.scopes.followsMark)
-      throw new Error(`${operation} needs a later hearsay than the service imports: upgrade it`);
-    if (this.#knowsNames(body)) return;
-    if (known.arguments.every(({ name, required }) => !required || Object.hasOwn(args, name)))
-      return;
-    const isKnown = (given: string): boolean => known.arguments.some(({ name }) => name === given);
-    this.#parse(body, Object.fromEntries(Object.entries(args).filter(([given]) => isKnown(given))));
-  }
-
-  /** A service may get a new operation or argument without a new version. */
-  #knowsNames({ operation, args }: UnjudgedUpdate): boolean {
-    const known = this.#operations.get(operation);
-    if (known === undefined) return false;
-    // The description omits the arguments that a lookup finds.
-    if (known.hasLookup && known.onlyGenerates !== true) return true;
-    for (const given in args) if (!known.arguments.some(({ name }) => name === given)) return false;
-    return true;
+    const form = formOfBody(call);
+    switch (form.kind) {
+      // Writes need no operation. If they are malformed, they fail at every replica alike.
+      case 'writes':
+        return ordering === 'causal' ? null : 'it has causal writes';
+      case 'decision':
+        return ordering === 'forced' ? null : 'only the primary supplies statements';
+      case 'trial':
+      case 'call':
+        if (operation === MIGRATE && ordering === 'forced' && this.#service.recording) return null;
+        return (
+          this.calls.objectionTo(call, isPeerNewer) ??
+          (this.orderingOf(operation) === ordering ? null : `${operation} is not ${ordering}`)
+        );
+      default:
+        return unreachable(form);
+    }
   }
 }
 
 /** Returns the body that a call has if no schema runs here. */
-export const madeBodyOf = (call: UnjudgedUpdate): UpdateBody =>
-  bodyOfCall(call, call.made?.args ?? call.args);
+export function madeBodyOf(call: UnjudgedUpdate, form = formOfRequest(call)): UpdateBody {
+  switch (form.kind) {
+    case 'writes':
+      return bodyOfCall(call, form.args ?? call.args, form.writes);
+    case 'trial':
+    case 'call':
+      return bodyOfCall(call, form.args ?? call.args);
+    case 'unparsed':
+      return bodyOfCall(call, call.args);
+    default:
+      return unreachable(form);
+  }
+}
 
-const bodyOfCall = (call: UnjudgedUpdate, args: Arguments): UpdateBody =>
-  bodyFrom(
-    call,
-    args,
-    call.made?.writes,
-    isUnchanged(args, call.args) ? undefined : callDigest(call),
-  );
+const bodyOfCall = (call: UnjudgedUpdate, args: Arguments, writes?: string): UpdateBody =>
+  bodyFrom(call, args, writes, isUnchanged(args, call.args) ? undefined : callDigest(call));
 
 const during = <Result>(call: UnjudgedUpdate, work: () => Result): Result =>
   atTime(call.calledAtMs ?? call.trial?.calledAtMs ?? call.stamp.physicalMs, numberOf(call), work);

@@ -6,24 +6,28 @@
 import { bytesOf } from '../../base/bytes.js';
 import { FatalError, isMachineFailure } from '../../base/errors.js';
 import { forcedFailure, OVERRAN, withRemainingWrites } from '../../compat/stored-errors.js';
-import { numberOf, type UpdateBody } from '../../log/record.js';
+import type { UpdateBody } from '../../log/record.js';
+import { formOfBody } from '../../log/update-form.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../platform/ports/database.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
-import type { RunContext } from '../contract/apply-context.js';
+import { BUILT_INS } from '../built-ins.js';
+import {
+  type CallRunner,
+  redoUpToRefusal,
+  runCausalCall,
+  runForcedCall,
+} from '../calls/call-runner.js';
 import type { Service } from '../contract/define.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { ReturnedRefusal } from '../contract/returned-values.js';
 import { atWriteTime } from '../environment/timed-service.js';
-import { stampText } from '../../timestamp/stamp.js';
-import { DISCARD, RETRY } from '../../wire/failed-updates.js';
 import type { Supervisor } from '../limits/supervisor.js';
-import { isMarked, withoutMark } from '../../wire/random-mark.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
-import { assert } from '../../base/assert.js';
+import { assert, InvariantError, unreachable } from '../../base/assert.js';
 import { decodeDecision, type LoggedDecision } from '../recorded/decision.js';
-import { type ForcedMigration, MIGRATE } from '../../wire/forced-migration.js';
+import type { ForcedMigration } from '../../wire/forced-migration.js';
 
 const NEEDS_EDITION_3 = 'only a service of edition 3 can store recorded writes';
 
@@ -34,7 +38,7 @@ export class UpdateRunner {
   /** How often the service's code has thrown since the start. */
   failures = 0;
   readonly #service: Service;
-  readonly #bodies: UpdateBodies;
+  readonly #calls: CallRunner;
   readonly #database: StateDatabase;
   readonly #supervisor: Pick<Supervisor, 'limit'>;
   readonly #problems: Pick<ProblemLog, 'tellFault'>;
@@ -48,7 +52,7 @@ export class UpdateRunner {
   ) {
     this.#supervisor = supervisor;
     this.#service = atWriteTime(service);
-    this.#bodies = bodies;
+    this.#calls = { service: this.#service, calls: bodies.calls, database, supervisor };
     this.#database = database;
     this.#problems = problems;
     this.failed = new FailedUpdates(database);
@@ -73,34 +77,24 @@ export class UpdateRunner {
 
   #apply(body: UpdateBody): void {
     const { recording } = this.#service;
-    if (body.writes !== undefined) {
-      assert(recording !== undefined, NEEDS_EDITION_3);
-      return recording.replay(this.#database, body, body.writes);
+    const form = formOfBody(body);
+    switch (form.kind) {
+      case 'writes':
+        assert(recording !== undefined, NEEDS_EDITION_3);
+        return recording.replay(this.#database, body, form.writes);
+      case 'call':
+      case 'trial':
+        return runCausalCall(this.#calls, body);
+      case 'decision':
+        throw new InvariantError('only a forced update has a decision');
+      default:
+        return unreachable(form);
     }
-    this.#supervisor.limit(() => {
-      this.#bodies.expectExecutable(body);
-      const args = copyOf(withoutMark(body.args));
-      this.#service.apply(this.#database, body.operation, args, contextOf(body));
-    });
-    recording?.afterCall(this.#database, body);
   }
 
-  /**
-   * Repeats the writes of an `apply` that refused, and returns whether a row changed. Earlier builds keep such writes,
-   * so their logs must replay alike. A second run saves counting the rows of every update.
-   */
   #redoUpToRefusal(body: UpdateBody): boolean {
-    const changes = (): unknown => this.#database.get('SELECT total_changes() AS count')?.['count'];
     try {
-      return this.#database.atomically(() => {
-        const before = changes();
-        try {
-          this.#apply(body);
-        } catch (error) {
-          if (!(error instanceof ReturnedRefusal)) throw error;
-        }
-        return changes() !== before;
-      });
+      return this.#database.atomically(() => redoUpToRefusal(this.#calls, body));
     } catch (error) {
       this.#report(body.operation, error);
       return false;
@@ -119,11 +113,12 @@ export class UpdateRunner {
   /** Executes a forced update. An error becomes the update's result. */
   applyForced(body: UpdateBody): ForcedResult {
     const { operation } = body;
-    if (operation === RETRY.name || operation === DISCARD.name) return this.#resolve(body);
-    if (operation === MIGRATE) return this.#migrate(body.args as ForcedMigration);
-    if (body.decision !== undefined) return this.#replay(body, decodeDecision(body.decision));
+    const builtIn = BUILT_INS.get(operation);
+    if (builtIn?.kind === 'update') return builtIn.execute(this, body.args);
+    const form = formOfBody(body);
+    if (form.kind === 'decision') return this.#replay(body, decodeDecision(form.decision));
     try {
-      return this.#database.atomically(() => this.#applyForced(body));
+      return this.#database.atomically(() => runForcedCall(this.#calls, body));
     } catch (error) {
       if (error instanceof ReturnedRefusal) return { kind: 'refused', message: error.message };
       return this.#refusalOf(operation, error);
@@ -131,7 +126,7 @@ export class UpdateRunner {
   }
 
   /** A migration has no time limit, as at a start. */
-  #migrate(migration: ForcedMigration): ForcedResult {
+  migrate(migration: ForcedMigration): ForcedResult {
     const { recording } = this.#service;
     if (recording === undefined) throw new FatalError(`${NEEDS_EDITION_3}: upgrade the service`);
     const message = recording.migrate(this.#database, migration);
@@ -152,17 +147,6 @@ export class UpdateRunner {
     return decision[0];
   }
 
-  /** Throws ReturnedRefusal for a refusal whose writes must be rolled back. */
-  #applyForced(body: UpdateBody): ForcedResult {
-    const decision = this.#supervisor.limit(() =>
-      this.#service.applyForced(this.#database, body.operation, copyOf(body.args), contextOf(body)),
-    );
-    if (decision.kind === 'refused' && decision.needsRollback === true)
-      throw new ReturnedRefusal('REFUSED', decision.message);
-    // The service may keep its result, and change it later.
-    return copyOf(decision);
-  }
-
   #refusalOf(operation: string, error: unknown): ForcedResult {
     const message = forcedFailure(this.#service.name, operation, this.#report(operation, error));
     return { kind: 'refused', message };
@@ -178,12 +162,12 @@ export class UpdateRunner {
   /** Tries an update and rolls it back. Returns what executing it would add to the state. */
   growthBy(body: UpdateBody): Growth {
     const { operation, args } = body;
-    if (operation === RETRY.name || operation === DISCARD.name || operation === MIGRATE)
-      return NO_GROWTH;
-    const isCausal = body.writes !== undefined || this.#service.orderingOf(operation) === 'causal';
+    if (BUILT_INS.has(operation)) return NO_GROWTH;
+    const isCausal =
+      formOfBody(body).kind === 'writes' || this.#service.orderingOf(operation) === 'causal';
     try {
       return this.#database.growthBy(() =>
-        isCausal ? this.#apply(body) : this.#applyForced(body),
+        isCausal ? this.#apply(body) : runForcedCall(this.#calls, body),
       );
     } catch (error) {
       if (error instanceof FatalError) throw error;
@@ -208,9 +192,8 @@ export class UpdateRunner {
   }
 
   /** Acts only at replicas that keep the update as failed. Those may differ, so the result says nothing. */
-  #resolve({ operation, args }: UpdateBody): ForcedResult {
-    const id = String(args['id']);
-    if (operation === DISCARD.name) this.failed.discard(id);
+  resolve(action: 'retry' | 'discard', id: string): ForcedResult {
+    if (action === 'discard') this.failed.discard(id);
     else for (const body of this.failed.withId(id)) this.#retry(body);
     return { kind: 'value', value: null };
   }
@@ -229,20 +212,4 @@ export class UpdateRunner {
     this.#problems.tellFault(operation, error);
     return text;
   }
-}
-
-export const contextOf = (body: UpdateBody): RunContext => ({
-  user: body.user,
-  stamp: stampText(body.stamp, body.session, body.digest),
-  id: numberOf(body),
-  isMarked: isMarked(body.args),
-});
-
-/** The log sends the same arguments to peers later. If `apply` changed them, peers would see a second update. */
-function copyOf<Value>(value: Value): Value {
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(copyOf) as Value;
-  const copy = { ...value };
-  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = copyOf(copy[key]);
-  return copy;
 }

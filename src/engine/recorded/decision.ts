@@ -6,6 +6,7 @@
 import { isBytes } from '../../base/any-realm.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { ForcedResult } from '../../log/results-table.js';
+import { formOfBody } from '../../log/update-form.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 
 /** A parameter that JSON lacks is logged with its type. */
@@ -36,11 +37,11 @@ export const encodeRefusal = (message: string): string =>
   encodeDecision({ kind: 'refused', message }, [], null);
 
 /** Returns the recorded writes to merged tables, of a causal or a forced update. */
-export const mergedWritesOf = ({
-  writes,
-  decision,
-}: Pick<UpdateBody, 'writes' | 'decision'>): string | null =>
-  writes ?? (decision === undefined ? null : decodeDecision(decision)[2]);
+export function mergedWritesOf(body: Pick<UpdateBody, 'writes' | 'decision'>): string | null {
+  const form = formOfBody(body);
+  if (form.kind === 'decision') return decodeDecision(form.decision)[2];
+  return form.kind === 'writes' ? form.writes : null;
+}
 
 export function loggedParameter(value: SqlValue | boolean | bigint): LoggedParameter {
   if (typeof value === 'bigint') return ['bigint', String(value)];

@@ -14,7 +14,7 @@ import { movesIn } from '../merged/moved-names.js';
 import type { MergedTables } from '../merged/tables.js';
 import { announce, type MergedWrite, mergeWrite } from '../merged/write.js';
 import { noteAdditions, retractRivals } from './additions.js';
-import { missingInCall } from './call-check.js';
+import { missingInCall } from '../calls/call-check.js';
 import { decodeWrites, encodeWrites, type LoggedWrite } from './format.js';
 import { FileScopes } from './file-scopes.js';
 import { Identities } from './identities.js';

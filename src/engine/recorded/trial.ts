@@ -11,7 +11,7 @@ import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import { during } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
 import { isReturnedRefusal } from '../contract/returned-values.js';
-import { contextOf } from '../execution/update-runner.js';
+import { contextOf } from '../calls/call-runner.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { encodeRefusal, type LoggedStatement } from './decision.js';
 import { expectFitting } from './record-call.js';

@@ -73,9 +73,10 @@ export function startCheck(
   event: ClientUpdateEvent,
   followers: readonly WaitingFollower[],
 ): void {
-  const { client, request, ordering, checkConsistency = 'auto' } = event;
+  const { client, request, ordering, checkKind = 'service', checkConsistency = 'auto' } = event;
   start(turn, {
     isCheck: true,
+    checkKind,
     ordering,
     followers,
     level: levelAt(turn, checkConsistency),
@@ -89,12 +90,13 @@ export function startCheck(
 /** Repeats a check as a quorum read, because one replica may only be late in getting a row (rule N9). */
 export function confirmMiss(
   turn: Turn,
-  { client, request, deadlineMs }: Pick<CheckCall, 'client' | 'request' | 'deadlineMs'>,
-  ordering: CheckCall['ordering'],
+  missed: Pick<CheckCall, 'client' | 'request' | 'deadlineMs' | 'ordering' | 'checkKind'>,
 ): void {
+  const { client, request, deadlineMs, ordering, checkKind } = missed;
   const startedAtMs = deadlineMs - request.timeoutMs;
   const call: CheckCall = {
     isCheck: true,
+    checkKind,
     ordering,
     followers: [],
     level: levelAt(turn, 'auto'),
@@ -280,7 +282,7 @@ function finish(turn: Turn, pending: PendingQuery, given: Given, guarantee: Guar
       onQueryDeclined(turn, alone, { name }, { ...outcome, requestId });
     } else if (outcome.kind === 'missing' && call.isCheck && call.level !== levelAt(turn, 'auto')) {
       closeCall(turn, call);
-      confirmMiss(turn, call, call.ordering);
+      confirmMiss(turn, call);
     } else
       deliver(turn, call, requestId, outcome, detailsOf(pending, answer, index), given, guarantee);
   }

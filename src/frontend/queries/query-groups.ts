@@ -5,8 +5,15 @@
 
 import { LIMITS } from '../../base/limits.js';
 import type { Answer, CallOutcome, Query, QueryCall, RunDetails } from '../../wire/messages.js';
-import type { PendingQuery, ReadCall, ReadGroup } from '../state.js';
-import { NOW } from '../../base/operation-description.js';
+import {
+  type CheckCall,
+  formOf,
+  type PendingQuery,
+  type ReadCall,
+  type ReadGroup,
+} from '../state.js';
+import { PROBE } from '../../base/operation-description.js';
+import { fieldsOf } from '../../log/update-form.js';
 
 /**
  * The check of a retry often finds the update executed, and only a lone check learns its digest. A causal query needs no
@@ -24,11 +31,14 @@ export const isWatched = ({ isCheck, request }: ReadCall): boolean =>
   !isCheck && request.watch !== undefined;
 
 /** Whether a check only looks for the rows of an update that no replica can have executed. One replica is enough then (rule N9). */
-export const isFirstRowCheck = ({ isCheck, request }: ReadCall): boolean =>
-  isCheck &&
-  request.isProbed === true &&
-  request.made?.needs !== undefined &&
-  request.digest === undefined;
+export const isFirstRowCheck = (call: ReadCall): boolean =>
+  call.isCheck &&
+  call.checkKind === 'probe' &&
+  editsRows(call) &&
+  call.request.digest === undefined;
+
+const editsRows = ({ request: { form } }: CheckCall): boolean =>
+  form?.kind === 'writes' && form.needs !== undefined;
 
 export function groupsOfReads(calls: readonly ReadCall[]): ReadGroup[] {
   const groups: { readonly key: number; readonly calls: ReadGroup; bytes: number }[] = [];
@@ -56,12 +66,13 @@ const keyOf = ({ level, acceptsOneCopy, isCheck, request }: ReadCall): number =>
   (acceptsOneCopy ? 2 : 0) +
   (isCheck ? 1 : 0);
 
-export function callOf({ isCheck, request }: ReadCall): QueryCall {
+export function callOf(call: ReadCall): QueryCall {
+  const { isCheck, request } = call;
   const precondition = isCheck ? { session: request.session, n: request.n } : null;
-  if (isCheck && request.isProbed === true) {
-    const { args, made } = request;
-    const probe = { precondition, operation: NOW.name, args: {}, user: '' };
-    return made?.needs === undefined ? probe : { ...probe, args, made };
+  const made = isCheck && fieldsOf(formOf(request), 'check');
+  if (call.isCheck && call.checkKind === 'probe') {
+    const rows = editsRows(call) ? { args: request.args, ...made } : { args: {} };
+    return { precondition, operation: PROBE, user: '', ...rows };
   }
   return {
     precondition,
@@ -71,8 +82,7 @@ export function callOf({ isCheck, request }: ReadCall): QueryCall {
     ...(request.caller === undefined ? null : { caller: request.caller }),
     ...(isCheck || request.watch === undefined ? null : { wantsTables: true }),
     ...(isCheck || request.tracks === undefined ? null : { tracks: request.tracks }),
-    ...(isCheck && request.made && { made: request.made }),
-    ...(isCheck && request.toParse && { toParse: request.toParse }),
+    ...made,
   };
 }
 

@@ -3,6 +3,7 @@
 import { digestOf } from '../../base/digest.js';
 import { type ErrorCode, reasonOf } from '../../base/errors.js';
 import { traceRequest } from '../../base/followed-requests.js';
+import { isUnmade, type Rejection } from '../../log/update-form.js';
 import type { Answer, Arguments, Outcome, RunDetails } from '../../wire/messages.js';
 import type { TrackedFailure } from '../events.js';
 import { startForced } from '../updates/on-forced.js';
@@ -12,11 +13,11 @@ import { nameOfRead } from './send-query.js';
 import type { Given } from './sharing.js';
 import {
   type CheckedUpdate,
+  formOf,
   type MadeUpdate,
   type PendingQuery,
   type ReadCall,
   readQuorum,
-  type Rejection,
 } from '../state.js';
 import { closeCall, describeReach, replyFailed, type Turn, traceOfFailure } from '../turn.js';
 import { returnsForStamp } from '../updates/bursts.js';
@@ -47,8 +48,8 @@ export function deliver(
     return failRead(turn, call, id, { code: CODES[outcome.kind], message: outcome.message }, basis);
   }
   const { client, isCheck, request, startedAtMs } = call;
-  if (isCheck && request.rejection !== undefined && outcome.kind !== 'executed')
-    return failRead(turn, call, id, request.rejection);
+  if (isCheck && request.form?.kind === 'rejected' && outcome.kind !== 'executed')
+    return failRead(turn, call, id, request.form.reason);
   closeCall(turn, call);
   if (outcome.kind === 'postponed') {
     const { requestId } = request;
@@ -66,7 +67,8 @@ export function deliver(
   if (isCheck) {
     clearFollowers(turn, call, answer);
     // This build may have lost the operation of a rejected retry.
-    const isForced = call.ordering === 'forced' || (request.rejection && answer.wasForced);
+    const isForced =
+      call.ordering === 'forced' || (request.form?.kind === 'rejected' && answer.wasForced);
     const start = isForced === true ? startForced : startUpdate;
     return start(turn, client, afterCheck(request, outcome, answer), startedAtMs);
   }
@@ -94,13 +96,16 @@ export function deliver(
 /** Adds to an update what its check has found: the parsed arguments, or the body that has executed. */
 function afterCheck(request: MadeUpdate, outcome: Outcome, answer: Answer): CheckedUpdate {
   const { digest: repeats } = answer;
-  if (request.trial?.isAfterRead === true && repeats === undefined)
+  const form = formOf(request);
+  if (form.kind === 'trial' && form.terms.isAfterRead === true && repeats === undefined)
     return dependingOn(request, answer);
-  if (request.toParse !== undefined && outcome.kind === 'value')
-    return { ...request, made: { args: outcome.value as Arguments } };
+  if (form.kind === 'unparsed' && outcome.kind === 'value' && isUnmade(form)) {
+    const [{ terms }, args] = [form, outcome.value as Arguments];
+    return { ...request, form: terms ? { kind: 'trial', args, terms } : { kind: 'call', args } };
+  }
   if (repeats === undefined) return request;
-  const { digest = repeats, toParse, rejection } = request;
-  if ((toParse ?? rejection) === undefined && digest === repeats) return { ...request, repeats };
+  const { digest = repeats } = request;
+  if (!isUnmade(form) && digest === repeats) return { ...request, repeats };
   // A replica must not log this body, so it first fetches the executed one.
   return { ...dependingOn(request, answer), repeats };
 }
@@ -122,7 +127,7 @@ export function failRead(
   basis?: TrackedFailure['basis'],
 ): void {
   // A schema or `apply` may have failed only at the time of a wrong clock.
-  const wasTimed = call.isCheck && (call.request.toParse ?? call.request.rejection) !== undefined;
+  const wasTimed = call.isCheck && isUnmade(formOf(call.request));
   if (wasTimed && returnsForStamp(turn, call)) return closeCall(turn, call);
   // Whatever the check of a retry says, an earlier attempt may still take effect.
   const failure = {

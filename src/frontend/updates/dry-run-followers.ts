@@ -2,7 +2,14 @@
 
 import { LIMITS } from '../../base/limits.js';
 import type { Answer, Query } from '../../wire/messages.js';
-import type { Chain, CheckCall, ClientUpdateEvent, WaitingFollower } from '../state.js';
+import { fieldsOf } from '../../log/update-form.js';
+import {
+  type Chain,
+  type CheckCall,
+  type ClientUpdateEvent,
+  formOf,
+  type WaitingFollower,
+} from '../state.js';
 import type { Turn } from '../turn.js';
 
 /** A check with followers joins no group, which one follower would not repay. */
@@ -31,7 +38,7 @@ export function followersForDryRun(
 export const burstOf = ({ request, followers }: CheckCall): NonNullable<Query['burst']> => ({
   stamp: request.stamp,
   followers: followers.map(({ event }) => {
-    const { n, stamp, operation, args, user, caller, made } = event.request;
+    const { n, stamp, operation, args, user, caller } = event.request;
     return {
       n,
       stamp,
@@ -39,7 +46,7 @@ export const burstOf = ({ request, followers }: CheckCall): NonNullable<Query['b
       args,
       user,
       ...(caller === undefined ? null : { caller }),
-      ...(made && { made }),
+      ...fieldsOf(formOf(event.request), 'check'),
     };
   }),
 });

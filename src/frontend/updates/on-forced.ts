@@ -4,7 +4,7 @@
  * primary.
  */
 
-import { FORCED_NEEDS, PRIMARY_LACKS_ROW } from '../../compat/wording.js';
+import { causeOf, FORCED_NEEDS } from '../../compat/wording.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { asShown } from '../../compat/stored-errors.js';
@@ -17,6 +17,7 @@ import { sendUpdate } from './send-update.js';
 import { askToHold, canServe } from '../queries/sharing.js';
 import {
   type FrontendState,
+  formOf,
   isMember,
   type LinkId,
   majorityWords,
@@ -204,15 +205,16 @@ function succeed(turn: Turn, pending: PendingForced, from: Name, message: Forced
 export function endForMiss(
   turn: Turn,
   pending: PendingForced,
-  { message }: Declined,
+  declined: Declined,
 ): MadeUpdate | null {
   const { request } = pending;
-  // A forwarding replica puts the primary's name first.
-  if (!message.endsWith(PRIMARY_LACKS_ROW) || request.trial?.isAfterRead === true) return null;
+  const form = formOf(request);
+  if (causeOf(declined) === undefined || form.kind !== 'trial' || form.terms.isAfterRead === true)
+    return null;
   conclude(turn, pending);
   // A forwarded copy may still be ordered, so later errors are those of a retry.
   const attempt = request.attempt + 1;
-  return { ...request, attempt, isProbed: true, trial: { ...request.trial, isAfterRead: true } };
+  return { ...request, attempt, form: { ...form, terms: { ...form.terms, isAfterRead: true } } };
 }
 
 export function onForcedDeclined(

@@ -4,10 +4,19 @@ import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { numberOf } from '../../log/record.js';
 import { TimestampBuilder } from '../../timestamp/vector-timestamp.js';
+import { fieldsOf } from '../../log/update-form.js';
+import type { OfferedUpdate } from '../../wire/log-fields.js';
 import { isAtBranch } from '../branch.js';
 import { mayForward } from './bursts.js';
 import { leadOf } from './copies.js';
-import type { CausalCall, CheckedUpdate, PendingForced, PendingUpdate, Replica } from '../state.js';
+import {
+  type CausalCall,
+  type CheckedUpdate,
+  formOf,
+  type PendingForced,
+  type PendingUpdate,
+  type Replica,
+} from '../state.js';
 import { closeCall, conclude, isOver, type Turn } from '../turn.js';
 
 /** Share of the time left that a replica may use, so that its answer still reaches the client. */
@@ -44,12 +53,15 @@ export function sendUpdate(
     timeoutMs: replicaTimeoutMs(Math.max(...calls.map((call) => call.deadlineMs)), turn.nowMs),
     // A forced update has no holders, because the primary distributes its body.
     holders: pending.kind === 'update' ? names : [],
-    ...(request.made === undefined ? {} : { made: request.made }),
-    ...(request.trial === undefined ? {} : { trial: request.trial }),
+    ...fieldsOf(formOf(request), 'update'),
     ...(alternative === undefined ? {} : { alternative }),
     ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
     ...(request.follows === undefined ? {} : { follows: request.follows }),
-    ...(more.length > 0 ? { more } : request.isStored === true ? { isStored: true } : {}),
+    ...(more.length > 0
+      ? { more: more.map(offerOf) }
+      : request.isStored === true
+        ? { isStored: true }
+        : {}),
     ...(asked.length > 1 && !pending.wasSent && awaitsTwoCopies(turn, pending)
       ? { isPaired: true }
       : {}),
@@ -72,6 +84,12 @@ export function sendUpdate(
       ...(detail === undefined ? {} : { detail }),
     }));
   }
+}
+
+function offerOf(request: CheckedUpdate): OfferedUpdate {
+  const { session, n, stamp, operation, args, user, follows } = request;
+  const { made } = fieldsOf(formOf(request), 'update');
+  return { session, n, stamp, operation, args, user, follows, made };
 }
 
 const awaitsTwoCopies = ({ state }: Turn, pending: PendingUpdate | PendingForced): boolean =>

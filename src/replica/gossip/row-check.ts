@@ -1,8 +1,9 @@
-import { NOW } from '../../base/operation-description.js';
+import { isProbe } from '../../compat/probes.js';
+import { formOfRequest } from '../../log/update-form.js';
 import type { Query, QueryCall } from '../../wire/messages.js';
 
-const seeksRows = ({ operation, made }: QueryCall): boolean =>
-  operation === NOW.name && made?.needs !== undefined && made.needsAt === undefined;
+const seeksRows = (call: QueryCall): boolean =>
+  isProbe(call) && formOfRequest(call).kind === 'writes';
 
 /** Whether a query only looks for the rows that updates edit (rule N9). It runs no service code, and no client sees its data. */
 export const isRowCheck = (query: Query): boolean =>

@@ -14,6 +14,7 @@ import type {
   ReplicaToReplica,
   StatusValue,
   Update,
+  Declined,
 } from '../../wire/messages.js';
 import type { BranchKind } from './identity.js';
 
@@ -111,6 +112,7 @@ export type Counterpart =
 export interface Objection {
   readonly code: ErrorCode;
   readonly message: string;
+  readonly cause?: Declined['cause'] | undefined;
 }
 
 /** An update whose arguments the service has checked, with the digest that this replica has computed. */

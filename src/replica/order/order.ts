@@ -7,6 +7,7 @@ import { trace, traceRequest } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
 import type { MembershipChange } from '../../log/membership.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
+import { loggedBodyOf } from '../../log/update-form.js';
 import { weightOf, weightOfPast } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { whyLogIsFull } from '../gossip/compaction.js';
@@ -146,10 +147,4 @@ export function mayOrderChange({ state }: OrderTurn): boolean {
     forced.executed >= forced.proposedUpTo &&
     membership.proposed === null
   );
-}
-
-function loggedBodyOf(body: UpdateBody, decision?: string): UpdateBody {
-  if ((decision ?? body.trial) === undefined) return body;
-  const { trial: _, ...logged } = body;
-  return decision === undefined ? logged : { decision, ...logged };
 }

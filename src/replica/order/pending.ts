@@ -8,7 +8,7 @@ import { keyOf, numberOf, type UpdateBody, type UpdateId } from '../../log/recor
 import type { ForcedAnswer } from '../../log/results-table.js';
 import type { ForcedAnswered } from '../../wire/messages/forced.js';
 import { isBranch } from '../gossip/branches/roles.js';
-import type { LinkId } from '../interface/events.js';
+import type { LinkId, Objection } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { sentBefore } from '../gossip/updates.js';
 import type { Asker, OrderState, OrderTurn, PendingForced } from './state.js';
@@ -96,20 +96,22 @@ export function declineAll(
   pending: PendingForced,
   code: ErrorCode,
   message: string,
+  cause?: Objection['cause'],
 ): void {
   forget(turn, pending);
-  for (const asker of pending.askers) decline(turn, asker, pending.body, code, message);
+  for (const asker of pending.askers) decline(turn, asker, pending.body, { code, message, cause });
 }
 
 export function decline(
   turn: OrderTurn,
   { link, requestId }: Asker,
   { session, n, digest }: UpdateBody,
-  code: ErrorCode,
-  message: string,
+  { code, message, cause }: Objection,
 ): void {
-  if (requestId !== null) send(turn, link, { kind: 'declined', requestId, code, message });
-  else send(turn, link, { kind: 'forwarded', session, n, digest, outcome: { code, message } });
+  const why = cause && { cause };
+  if (requestId !== null) send(turn, link, { kind: 'declined', requestId, code, message, ...why });
+  else
+    send(turn, link, { kind: 'forwarded', session, n, digest, outcome: { code, message }, ...why });
 }
 
 function forget({ state }: Pick<OrderTurn, 'state'>, pending: PendingForced): void {

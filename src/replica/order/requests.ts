@@ -52,7 +52,7 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
   }
   if (pending.size >= LIMITS.pendingForced || pending.bytes >= LIMITS.queueBytes) {
     const message = `${state.self.name} has ${pending.size} forced updates under way; try again in 1 s`;
-    return decline(turn, asker, body, 'OVERLOADED', message);
+    return decline(turn, asker, body, { code: 'OVERLOADED', message });
   }
   const { prev, alternative, answered } = request;
   const fresh: PendingForced = {
@@ -138,7 +138,7 @@ export function onForwarded(turn: OrderTurn, peer: OrderPeer, message: Forwarded
   const isObjection = outcome.code === 'TOO_LARGE' || outcome.code === 'VERSION';
   const mayStillFit = isObjection && pending.wasForwardedTwice;
   const code = isOnlyOne && !mayStillFit ? outcome.code : 'UNAVAILABLE';
-  declineAll(turn, pending, code, `${peer.name}: ${outcome.message}`);
+  declineAll(turn, pending, code, `${peer.name}: ${outcome.message}`, message.cause);
 }
 
 /**

@@ -42,7 +42,7 @@ export function onTried(turn: OrderTurn, outcomes: readonly TrialOutcome[]): voi
     forced.untried.delete(pending);
     if (forced.results.find(body) !== undefined) return void forced.ready.add(pending);
     if (typeof outcome !== 'string')
-      return declineAll(turn, pending, outcome.code, outcome.message);
+      return declineAll(turn, pending, outcome.code, outcome.message, outcome.cause);
     const { op } = forced.log;
     order(turn, pending, outcome);
     if (forced.log.op === op) return;

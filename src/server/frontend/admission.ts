@@ -5,13 +5,10 @@
 
 import { assert } from '../../base/assert.js';
 import { HearsayError, reasonOf } from '../../base/errors.js';
-import { NOW } from '../../base/operation-description.js';
-import { ROWS } from '../../base/rows/rows-query.js';
-import { SQL } from '../../base/sql-query.js';
+import { BUILT_INS } from '../../engine/built-ins.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/contract/define.js';
 import { show } from '../../base/text/phrases.js';
-import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type {
   Answered,
   ClientLookup,
@@ -24,7 +21,6 @@ import type {
 } from '../../wire/messages.js';
 import { expectOperator, type Requester } from '../shared/operator-guard.js';
 import type { MadeUpdate } from '../../frontend/state.js';
-import { FILE } from '../../base/file-reference.js';
 
 export type ClientRequest = MadeUpdate | ClientQuery | ClientLookup;
 
@@ -61,21 +57,14 @@ export class RequestCheck {
   operationOf(request: ClientRequest, sender: Sender = { visitor: null }): OperationDescription {
     const { visitor } = sender;
     expectOwnName(request, visitor);
-    if (request.kind === 'client-query' && request.operation === SQL.name) {
-      expectOperator(sender, 'SQL');
-      if (request.watch === undefined) return SQL;
-      throw new HearsayError('INVALID', 'SQL cannot be watched: add a query to the service');
-    }
     const { kind, operation, args, user } = request;
     const wanted = kind === 'client-query' ? 'query' : 'update';
-    const found = this.#operations.get(operation) ?? RESOLUTIONS.get(operation);
-    if (found === undefined && wanted === 'query' && operation === NOW.name) return NOW;
-    if (wanted === 'query' && operation === ROWS.name) return ROWS;
-    if (wanted === 'query' && operation === FILE.name) return FILE;
+    const found = this.#operations.get(operation) ?? builtInFor(request, wanted, sender);
     // `parse` throws an error that suggests similar names.
     if (found?.kind !== wanted) this.#service.parse(wanted, operation, args, user);
     assert(found?.kind === wanted, `${operation} is not among the operations, but was parsed`);
-    if (found.administrator) this.#expectAdministrator(request, sender);
+    if (found.administrator && !BUILT_INS.has(operation))
+      this.#expectAdministrator(request, sender);
     if (kind === 'client-lookup' && !found.hasLookup) {
       const message = `${operation} has no lookup: send the update itself`;
       throw new HearsayError('INVALID', message);
@@ -85,14 +74,27 @@ export class RequestCheck {
 
   /** Without tokens, the service's own operations trust the name of the user, which only prevents accidents. */
   #expectAdministrator({ operation, user }: ClientRequest, sender: Sender): void {
-    if (sender.visitor !== null || RESOLUTIONS.has(operation))
-      return expectOperator(sender, operation);
+    if (sender.visitor !== null) return expectOperator(sender, operation);
     if (user === this.#administrator) return;
     const message =
       `${operation} is for the administrator only, who is ${show(this.#administrator)} at this ` +
       `front end (set by --admin), not ${show(user)}`;
     throw new HearsayError('UNAUTHORIZED', message);
   }
+}
+
+/** Returns the built-in operation that a client may request. Throws HearsayError if this sender may not. */
+function builtInFor(
+  request: ClientRequest,
+  wanted: OperationDescription['kind'],
+  sender: Sender,
+): OperationDescription | undefined {
+  const found = BUILT_INS.get(request.operation);
+  if (found?.kind !== wanted || found.caller === 'member') return undefined;
+  if (found.caller !== 'operator') return found.description;
+  expectOperator(sender, wanted === 'query' ? 'SQL' : request.operation);
+  if (request.kind !== 'client-query' || request.watch === undefined) return found.description;
+  throw new HearsayError('INVALID', 'SQL cannot be watched: add a query to the service');
 }
 
 /** Throws HearsayError UNAUTHORIZED if a request names another user than its token does. */

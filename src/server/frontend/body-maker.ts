@@ -7,7 +7,14 @@ import type { Service } from '../../engine/contract/define.js';
 import { isUnchanged, UpdateBodies } from '../../engine/execution/update-bodies.js';
 import { callTimeOf, expectFitting, recordCall } from '../../engine/recorded/record-call.js';
 import type { Recorded, Recording } from '../../engine/recorded/recording.js';
-import type { MadeUpdate } from '../../frontend/state.js';
+import { formOf, type MadeUpdate } from '../../frontend/state.js';
+import {
+  CALL,
+  type FormAtFrontend,
+  type Rejection,
+  sentFormOf,
+  UNPARSED,
+} from '../../log/update-form.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Arguments } from '../../wire/arguments.js';
 import type { CodeLimits } from './code-limits.js';
@@ -23,7 +30,12 @@ export interface BodyMakerInit {
   readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
 
-const AS_SENT = Object.freeze({});
+/** Returns the form of a call that fails, with what has been made of it so far. */
+export const rejected = (request: MadeUpdate, reason: Rejection): FormAtFrontend => ({
+  kind: 'rejected',
+  reason,
+  soFar: sentFormOf(formOf(request)),
+});
 
 export class BodyMaker {
   readonly #init: BodyMakerInit;
@@ -34,37 +46,33 @@ export class BodyMaker {
     this.#bodies = new UpdateBodies(init.service);
   }
 
-  /** Sets `made`, `toParse` or `rejection`, unless replicas of an earlier release would ignore those. */
-  make(request: Draft): void {
+  /** A call stays unparsed while replicas of an earlier release would ignore any other form. */
+  make(request: Draft): FormAtFrontend {
     const { service, rollout } = this.#init;
     const { recording } = service;
+    const { operation, stamp } = request;
     const isAdopted = recording !== undefined && rollout.allLogMadeBodies && rollout.allStoreWrites;
-    if (request.calledAtMs !== undefined && !isAdopted) {
-      request.rejection = AWAITS_EDITION_3;
-      return;
-    }
-    if (!rollout.allLogMadeBodies) return;
-    const isRecorded = isAdopted && recording.covers(request.operation);
-    const isForced = isAdopted && service.orderingOf(request.operation) === 'forced';
-    if (isForced) request.trial = { calledAtMs: callTimeOf(request) };
+    if (request.calledAtMs !== undefined && !isAdopted) return rejected(request, AWAITS_EDITION_3);
+    if (!rollout.allLogMadeBodies) return UNPARSED;
+    const isRecorded = isAdopted && recording.covers(operation);
+    const isForced = isAdopted && service.orderingOf(operation) === 'forced';
+    const terms = isForced ? { calledAtMs: callTimeOf(request) } : undefined;
     try {
-      const args = this.#parse(request);
-      if (isRecorded) return this.#record(recording, request, args);
-      if (rollout.suitsAll(request, args)) {
-        setArguments(request, args);
-        if (isAdopted && !isForced && Object.keys(recording.layout.tables).length > 0)
-          request.made = { ...request.made, needsAt: request.stamp };
-        return;
+      const parsed = this.#parse(request);
+      if (isRecorded) return this.#record(recording, request, parsed);
+      if (rollout.suitsAll(request, parsed)) {
+        const args = changedArguments(request, parsed);
+        if (terms !== undefined) return { kind: 'trial', args, terms };
+        const mayEditRows = isAdopted && Object.keys(recording.layout.tables).length > 0;
+        return { kind: 'call', args, needsAt: mayEditRows ? stamp : undefined };
       }
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      if (isRecorded || error.code !== 'INVALID') {
-        request.rejection = rollout.explain(request, error);
-        return;
-      }
+      if (isRecorded || error.code !== 'INVALID')
+        return rejected(request, rollout.explain(request, error));
     }
     // The replicas may run another build, which accepts the call. One of them then parses for all.
-    request.toParse = { stamp: request.stamp, hasPeers: rollout.hasSeveralReplicas };
+    return { kind: 'unparsed', toParse: { stamp, hasPeers: rollout.hasSeveralReplicas }, terms };
   }
 
   #parse(request: Draft): Arguments {
@@ -75,18 +83,19 @@ export class BodyMaker {
       : limits.limit('schema', request, parse);
   }
 
-  #record(recording: Recording, request: Draft, args: Arguments): void {
+  #record(recording: Recording, request: Draft, parsed: Arguments): FormAtFrontend {
     const { rollout } = this.#init;
     rollout.expectUnderstood(request);
-    // If `apply` fails, the check still runs, and its refusal comes first.
-    setArguments(request, args);
-    const { writes, needs } = this.#writesOf(recording, request, args);
-    expectFitting(request.operation, args, writes);
-    const rejection = rollout.rejectionOfWrites(args, writes);
-    // An update that has to wait for an upgrade is not refused meanwhile.
-    const isChecked = needs.length > 0 && rejection === null;
-    request.made = { args: request.made?.args, writes, needs: isChecked ? needs : undefined };
-    if (rejection !== null) request.rejection = rejection;
+    const args = changedArguments(request, parsed);
+    // If `apply` fails or is stopped, the check still runs, and its refusal comes first.
+    request.form = args === undefined ? CALL : { kind: 'call', args };
+    const { writes, needs } = this.#writesOf(recording, request, parsed);
+    expectFitting(request.operation, parsed, writes);
+    const reason = rollout.rejectionOfWrites(parsed, writes);
+    // An update that has to wait for an upgrade is not refused for a missing row meanwhile.
+    if (reason !== null)
+      return { kind: 'rejected', reason, soFar: { kind: 'writes', args, writes } };
+    return { kind: 'writes', args, writes, needs: needs.length > 0 ? needs : undefined };
   }
 
   #writesOf(recording: Recording, request: Draft, args: Arguments): Recorded {
@@ -102,12 +111,10 @@ export class BodyMaker {
   }
 }
 
-function setArguments(request: Draft, args: Arguments): void {
-  if (!isUnchanged(args, request.args)) {
-    request.made = { args };
-    return;
-  }
+/** Returns the parsed arguments, unless they can replace those of the request. */
+function changedArguments(request: Draft, parsed: Arguments): Arguments | undefined {
+  if (!isUnchanged(parsed, request.args)) return parsed;
   // The digest ignores the order of keys, but `apply` must see the order of the schema.
-  request.args = args;
-  request.made = AS_SENT;
+  request.args = parsed;
+  return undefined;
 }

@@ -3,13 +3,12 @@
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import { ROWS } from '../../base/rows/rows-query.js';
+import { guardedOperationsOf } from '../../engine/built-ins.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/contract/define.js';
 import { selectClaims } from '../../engine/contract/permissions.js';
 import type { CallerClaims } from '../../wire/messages.js';
 import type { ClientRequest } from './admission.js';
-import { FILE } from '../../base/file-reference.js';
 
 const encoder = new TextEncoder();
 
@@ -23,8 +22,7 @@ export class RequestClaims {
   constructor(service: Service, userClaims: ReadonlyMap<string, Claims> = new Map()) {
     this.#userClaims = userClaims;
     this.#service = service;
-    const guarded = service.permissions === undefined ? [] : [...service.operations, ROWS, FILE];
-    this.#operations = new Set(guarded.map(({ name }) => name));
+    this.#operations = service.permissions === undefined ? new Set() : guardedOperationsOf(service);
   }
 
   /** Returns undefined if the operation needs no claims. Throws HearsayError TOO_LARGE. */

@@ -17,6 +17,7 @@ import { type ClientRequest, refusalOf, expectOwnName, type Sender } from './adm
 import { mayOperate } from './branch-port.js';
 import type { FrontendParts } from './parts.js';
 import { NOW } from '../../base/operation-description.js';
+import { rejected } from './body-maker.js';
 import { mayBeRetry } from './update-intake.js';
 
 const misdirected = ({ kind }: Message): HearsayError =>
@@ -184,7 +185,7 @@ function operationOf(
   } catch (error) {
     const isUnknown = error instanceof HearsayError && error.code === 'INVALID';
     if (!isUnknown || request.kind !== 'client-update' || !mayBeRetry(request)) throw error;
-    Object.assign(request, { rejection: parts.rollout.explain(request, error) });
+    Object.assign(request, { form: rejected(request, parts.rollout.explain(request, error)) });
     return NOW;
   }
 }

@@ -10,7 +10,8 @@ import {
 } from '../../compat/capabilities.js';
 import { lacksOperation, lacksSql } from '../../compat/wording.js';
 import { updatesOf } from '../../frontend/turn.js';
-import type { FrontendState, MadeUpdate, Rejection } from '../../frontend/state.js';
+import { formOf, type FrontendState, type MadeUpdate } from '../../frontend/state.js';
+import type { Rejection } from '../../log/update-form.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
 import { failureText } from '../../base/text/failure-text.js';
@@ -179,7 +180,7 @@ export class FrontendRollout {
    */
   doubts(request: MadeUpdate): boolean {
     if (request.follows !== undefined && !this.#allSupport('bursts')) return true;
-    return this.#isMixed && request.made === undefined && this.#differsAtMember(request);
+    return this.#isMixed && formOf(request).kind === 'unparsed' && this.#differsAtMember(request);
   }
 
   #differsAtMember(request: OperationUse): boolean {

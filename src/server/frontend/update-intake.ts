@@ -3,13 +3,15 @@
  * small update, so the service code of one turn runs together.
  */
 
+import { unreachable } from '../../base/assert.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
-import type { MadeUpdate } from '../../frontend/state.js';
+import { type CheckKind, formOf, type MadeUpdate } from '../../frontend/state.js';
+import { isUnmade, type FormAtFrontend, sentFormOf } from '../../log/update-form.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { LinkId } from '../../platform/runtime/links.js';
-import { RESOLUTIONS } from '../../wire/failed-updates.js';
-import { BodyMaker, type BodyMakerInit, type Draft } from './body-maker.js';
+import { BUILT_INS } from '../../engine/built-ins.js';
+import { BodyMaker, type BodyMakerInit, type Draft, rejected } from './body-maker.js';
 import { runsCodeFor } from './code-limits.js';
 import { madeBodyOf } from '../../engine/execution/update-bodies.js';
 
@@ -62,37 +64,37 @@ export class UpdateIntake {
       });
       if (overrun === null) break;
       const { request } = arrivals[next] as Arrival;
-      request.rejection = overrun;
+      request.form = rejected(request, overrun);
       problems.tellFault(request.operation, overrun.message);
     }
     for (const arrival of arrivals) this.#start(arrival);
   }
 
   #make(request: Draft): void {
-    if (request.rejection === undefined && !RESOLUTIONS.has(request.operation))
-      this.#maker.make(request);
+    if (request.form?.kind !== 'rejected' && !BUILT_INS.has(request.operation))
+      request.form = this.#maker.make(request);
   }
 
   #start({ client, request, operation: { ordering, hasCheck, checkConsistency } }: Arrival): void {
     const { rollout, loop } = this.#init;
-    const { made, toParse, rejection } = request;
+    const form = formOf(request);
     const nowMs = loop.nowMs();
-    const isUnmade = (toParse ?? rejection) !== undefined;
     // Only a quorum read is sure to find an earlier attempt.
-    const seeksAttempt = isUnmade ? mayBeRetry(request) : this.#mayBeSecondBody(request, nowMs);
-    const isDoubted = isUnmade || seeksAttempt || rollout.doubts(request);
-    const needsService =
-      made === undefined ? rejection === undefined : hasCheck || made.needsAt !== undefined;
-    const needsRows = (made?.needs ?? made?.needsAt) !== undefined;
-    if ((isDoubted || needsRows) && !needsService) request.isProbed = true;
-    const hasPrecondition = hasCheck || isDoubted || needsRows;
-    if (hasPrecondition && made && mayBeRetry(request)) request.digest = madeBodyOf(request).digest;
+    const seeksAttempt = isUnmade(form)
+      ? mayBeRetry(request)
+      : this.#mayBeSecondBody(request, nowMs);
+    const isDoubted = isUnmade(form) || seeksAttempt || rollout.doubts(request);
+    const checkKind = checkOf(form, hasCheck, isDoubted);
+    const sent = sentFormOf(form);
+    if (checkKind !== null && sent.kind !== 'unparsed' && mayBeRetry(request))
+      request.digest = madeBodyOf(request, sent).digest;
     loop.handle({
       kind: 'client-update',
       client,
       request,
       ordering: ordering ?? 'causal',
-      hasPrecondition,
+      hasPrecondition: checkKind !== null,
+      checkKind: checkKind ?? 'service',
       isDoubted,
       checkConsistency: seeksAttempt ? 'auto' : hasCheck ? checkConsistency : 'causal',
       nowMs,
@@ -105,10 +107,30 @@ export class UpdateIntake {
    */
   #mayBeSecondBody(request: MadeUpdate, nowMs: number): boolean {
     const { service, rollout } = this.#init;
-    const { attempt, follows, operation, made } = request;
-    if (!mayBeRetry(request) || follows !== undefined || made === undefined) return false;
+    const { attempt, follows, operation } = request;
+    if (!mayBeRetry(request) || follows !== undefined || formOf(request).kind === 'unparsed')
+      return false;
     if (service.orderingOf(operation) !== 'causal') return false;
     // Most updates with a stored id are no retries. The check costs a round trip, so only restarts cause it for those.
     return attempt > 1 || (runsCodeFor(service, operation) && rollout.mayBeUnderWay(nowMs));
+  }
+}
+
+/** Returns the check that precedes an update, or null (rules A9, N9). */
+function checkOf(form: FormAtFrontend, hasCheck: boolean, isDoubted: boolean): CheckKind | null {
+  const usual = hasCheck ? 'service' : isDoubted ? 'probe' : null;
+  switch (form.kind) {
+    case 'writes':
+      return usual ?? (form.needs === undefined ? null : 'probe');
+    case 'trial':
+      return usual;
+    case 'call':
+      return form.needsAt === undefined ? usual : 'service';
+    case 'unparsed':
+      return usual && 'service';
+    case 'rejected':
+      return form.soFar.kind === 'unparsed' ? 'probe' : usual;
+    default:
+      return unreachable(form);
   }
 }

@@ -10,6 +10,7 @@ import { queryMsWithin } from '../../base/service-limits.js';
 import { clusterSupports, supports } from '../../compat/capabilities.js';
 import { madeBodyOf, type UnjudgedUpdate } from '../../engine/execution/update-bodies.js';
 import type { UpdateBody } from '../../log/record.js';
+import { formOfBody, formOfRequest, withTermsOf } from '../../log/update-form.js';
 import type { Objection, Offer } from '../../replica/interface/events.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
@@ -105,8 +106,8 @@ export class Admission implements DriverPart {
       return null;
     };
     // Supervision costs more than parsing a few plain updates.
-    const isPlain = ({ operation, made }: UnjudgedUpdate): boolean =>
-      made?.writes !== undefined || service.engine.bodies.isPlain(operation);
+    const isPlain = (call: UnjudgedUpdate): boolean =>
+      formOfRequest(call).kind === 'writes' || service.engine.bodies.isPlain(call.operation);
     const arePlain = arrivals.every(({ calls }) => calls.every(isPlain));
     const overrun = arePlain ? validate() : supervisor.run(validate);
     if (overrun === null) return;
@@ -130,11 +131,12 @@ export class Admission implements DriverPart {
     try {
       this.#expectNoVerdict();
       if (RESOLUTIONS.has(call.operation)) this.#expectResolutions();
-      if (call.made?.writes !== undefined) return madeBodyOf(call);
+      const form = formOfRequest(call);
+      if (form.kind === 'writes') return madeBodyOf(call, form);
       return work.supervisor.limit(() => {
         rollout.expectKnown(call);
         const body = service.engine.judge(call, state.peers.size > 0);
-        if (call.made?.args !== undefined) this.#expectExecutable(body);
+        if (form.kind !== 'unparsed' && form.args !== undefined) this.#expectExecutable(body);
         return body;
       });
     } catch (error) {
@@ -195,7 +197,7 @@ export class Admission implements DriverPart {
   /** A retry may name an operation that this build has lost. */
   #orderingOf(body: UpdateBody): 'causal' | 'forced' {
     const { service, state } = this.#context;
-    if (body.writes !== undefined) return 'causal';
+    if (formOfBody(body).kind === 'writes') return 'causal';
     return (
       service.engine.bodies.orderingOf(body.operation) ?? knownOrderingOf(state, body) ?? 'causal'
     );
@@ -210,11 +212,9 @@ export class Admission implements DriverPart {
     const { version } = this.#context.state.membership.configuration;
     const isReadable =
       made.sent === undefined ||
-      made.writes !== undefined ||
+      formOfBody(made).kind === 'writes' ||
       clusterSupports(version, 'sentDigests');
-    const body = isReadable
-      ? made
-      : { ...bodyFrom(made, made.args), ...(made.trial && { trial: made.trial }) };
+    const body = isReadable ? made : withTermsOf(made, bodyFrom(made, made.args));
     const mayMerge = this.#context.service.mergesForcedWrites;
     return {
       body,

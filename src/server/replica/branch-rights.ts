@@ -3,10 +3,9 @@
 import { frontendName, memberOf, type Name, nameOf, type Origin } from '../../base/ids.js';
 import { ZERO_BALLOT } from '../../timestamp/ballot.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { RESOLUTIONS } from '../../wire/failed-updates.js';
+import { isBuiltInUpdate } from '../../engine/built-ins.js';
 import type { Hello, Message, MessageKind } from '../../wire/messages.js';
 import { ANONYMOUS } from '../shared/ask.js';
-import { MIGRATE } from '../../wire/forced-migration.js';
 
 /** Add a kind only if a stolen branch may send it with any content, or let `ownPartOf` remove the rest. */
 const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = {
@@ -46,11 +45,10 @@ const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = 
 };
 
 export function isAllowedFromBranch(message: Message, from: Hello['role']): boolean {
-  // A retry or discard of a failed update is an operator's request that travels as an update.
-  const isResolution = 'operation' in message && RESOLUTIONS.has(message.operation);
-  const isMigration = 'operation' in message && message.operation === MIGRATE;
+  // These requests of operators and members travel as updates.
+  if ('operation' in message && isBuiltInUpdate(message.operation)) return false;
   if (message.kind === 'stored-file' && message.action === 'offer') return false;
-  return ALLOWED_FROM[from].has(message.kind) && !isResolution && !isMigration;
+  return ALLOWED_FROM[from].has(message.kind);
 }
 
 /** Whether the sender is a branch, its front end, or a process that is to become a branch. */

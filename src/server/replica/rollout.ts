@@ -3,12 +3,13 @@
  * every member can execute it, and the replica runs no request that it would misread.
  */
 
-import { FatalError, HearsayError } from '../../base/errors.js';
+import { FatalError, HearsayError, reasonOf } from '../../base/errors.js';
 import { type Name } from '../../base/ids.js';
-import { ROWS } from '../../base/rows/rows-query.js';
+import { guardedOperationsOf } from '../../engine/built-ins.js';
 import { listed } from '../../base/text/phrases.js';
 import { bodiesIn, type ForcedEntry } from '../../log/forced-log.js';
-import { isAlias, isRecorded, type UpdateBody, updatesIn } from '../../log/record.js';
+import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
+import { formOfBody, formOfRequest, isRecorded, isUnmade } from '../../log/update-form.js';
 import { isBranch } from '../../replica/questions.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects.js';
 import type { LinkId, Objection } from '../../replica/interface/events.js';
@@ -30,11 +31,10 @@ import { PeerVersions } from './peer-versions.js';
 import type { ServiceState } from './state/service-state.js';
 import { upgradeRemedy, whyDefaultsDiffer, whyUnstorable } from '../shared/signatures/members.js';
 import { orElse } from '../../base/or-else.js';
-import { NOW } from '../../base/operation-description.js';
+import { isProbe } from '../../compat/probes.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import { mergedWritesOf } from '../../engine/recorded/decision.js';
 import { MIGRATE } from '../../wire/forced-migration.js';
-import { FILE } from '../../base/file-reference.js';
 
 export class Rollout {
   readonly peers: PeerVersions;
@@ -70,7 +70,7 @@ export class Rollout {
     this.#service = service;
     this.#state = state;
     this.#name = state.self.name;
-    this.#operations = new Set([...service.operations, ROWS, FILE].map((each) => each.name));
+    this.#operations = guardedOperationsOf(service);
   }
 
   /** Returns why a new update that this replica has validated must not enter a log yet. */
@@ -79,7 +79,8 @@ export class Rollout {
     // A forced update waits for its trial, or goes on to the primary.
     if (this.awaitedMigration !== null && body.operation !== MIGRATE && !this.needsTrial(body))
       return this.#migrationObjection;
-    if (body.writes !== undefined) return this.#objectionToWrites(body.args, body.writes);
+    const form = formOfBody(body);
+    if (form.kind === 'writes') return this.#objectionToWrites(body.args, form.writes);
     if (!peers.areMixed) return undefined;
     if (!peers.isUnsure) return this.#objectionToParsed(body);
     const message = `${this.#name} does not know yet which updates the other members can execute`;
@@ -199,7 +200,7 @@ export class Rollout {
       return [{ ...basis, kind: 'answer', requestId, outcome: { kind: 'value', value: null } }];
     const objection = this.#objectionToQuery(link, query);
     if (objection === undefined) return null;
-    const declined: Message = { kind: 'declined', requestId, ...objection };
+    const declined: Message = { kind: 'declined', requestId, ...reasonOf(objection) };
     return query.collect ? [{ ...basis, kind: 'collected', requestId }, declined] : [declined];
   }
 
@@ -207,13 +208,16 @@ export class Rollout {
     if (this.awaitedMigration !== null && this.#operations.has(query.operation))
       return this.#migrationObjection;
     const unenforced = this.permissionObjectionTo(link, query);
-    if (unenforced !== undefined || !this.peers.areMixed) return unenforced;
-    if (query.made?.writes !== undefined) return this.#objectionToRecordedCheck(link, query);
+    if (unenforced !== undefined || !this.peers.areMixed || isProbe(query)) return unenforced;
+    const form = formOfRequest(query);
+    if (form.kind === 'writes')
+      return this.#objectionToRecordedCheck(link, { ...query, args: form.args ?? query.args });
     const { own } = this.peers;
     const newer = this.#newerFor(query);
     if (query.precondition !== null) {
       const objection = this.#objection(newer ?? own, query);
-      if (objection?.code !== 'VERSION') return this.#objectionToParse(query);
+      if (objection?.code !== 'VERSION')
+        return isUnmade(form) ? this.#objectionToParse(query) : undefined;
       // An invalid update gets its own error, since no upgrade helps.
       return newer !== undefined || isValid(this.#service, 'update', query) ? objection : undefined;
     }
@@ -223,8 +227,7 @@ export class Rollout {
   }
 
   /** Leaves the parse to another replica if some member could not execute this build's result (rule A24). */
-  #objectionToParse({ operation, args, user, toParse }: QueryCall): Objection | undefined {
-    if (toParse === undefined) return undefined;
+  #objectionToParse({ operation, args, user }: QueryCall): Objection | undefined {
     const parsed = orElse(
       () => this.#service.parse('update', operation, withoutMark(args), user),
       null,
@@ -234,13 +237,8 @@ export class Rollout {
   }
 
   /** A rule must not judge arguments that its build would misread. */
-  #objectionToRecordedCheck(
-    link: LinkId,
-    { operation, args, made }: QueryCall,
-  ): Objection | undefined {
-    if (operation === NOW.name) return undefined;
+  #objectionToRecordedCheck(link: LinkId, call: OperationUse): Objection | undefined {
     const sender = this.peers.at(link);
-    const call = { operation, args: made?.args ?? args };
     const what = sender?.signature && obstacle(this.peers.own, sender.signature, call);
     if (!what) return undefined;
     const remedy = `give ${this.#name} and ${sender.name} the same build, then retry`;

@@ -69,6 +69,9 @@ export const requestedUpdate = {
 
 export const entries = list(entry, LIMITS.gossipRecords);
 
+/** Why the front end must check a declined update, and send it again. */
+export const cause = since(11, optional(oneOf(['missing-row'])));
+
 const result = fields({ of: forcedOutcome, timestamp, copies: whole(), latest: stamp });
 const refusal = fields({ code, message: longText });
 
@@ -107,6 +110,7 @@ export const FORCED_MESSAGES = {
     n: whole(1),
     digest,
     outcome: resultOrRefusal,
+    cause,
   }),
 
   /** Asks whether the receiver would vote for the sender. Changes no state. */

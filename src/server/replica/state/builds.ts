@@ -2,7 +2,8 @@
 
 import { span } from '../../../base/text/phrases.js';
 import { differencesOf, type ServiceBuild } from '../../../engine/environment/build.js';
-import { isRecorded, type UpdateBody } from '../../../log/record.js';
+import type { UpdateBody } from '../../../log/record.js';
+import { isRecorded } from '../../../log/update-form.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import type { Hello } from '../../../wire/messages.js';
 import type { ReplicaComponents } from '../components.js';

@@ -13,6 +13,7 @@ import type { FeedUpdate } from '../../../wire/history/batch.js';
 import { ExecutedTable } from '../../../log/executed-table.js';
 import { IdTable } from '../../../log/id-table.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
+import { isRecorded } from '../../../log/update-form.js';
 import { type ForcedResult, ResultsTable } from '../../../log/results-table.js';
 import { StoreTable } from '../../../log/store-table.js';
 import type { KeptState, StateDatabase } from '../../../platform/ports/database.js';
@@ -152,7 +153,7 @@ export class Replay {
     const hasFailed = engine.failures > failures;
     if (hasFailed === (error !== undefined)) return;
     // Writes fail only if the service is too old for them.
-    if (body.writes !== undefined) throw unexecutable(body, String(engine.failed.errorOf(body)));
+    if (isRecorded(body)) throw unexecutable(body, String(engine.failed.errorOf(body)));
     this.#init.onDifference(
       body,
       hasFailed
@@ -166,7 +167,7 @@ export class Replay {
     const { body, error, result: value = null } = update;
     const original: ForcedResult =
       error === undefined ? { kind: 'value', value } : { kind: 'refused', message: error };
-    if (body.decision !== undefined) {
+    if (isRecorded(body)) {
       const { failures } = this.#engine;
       this.#engine.applyForced(body);
       if (this.#engine.failures > failures)

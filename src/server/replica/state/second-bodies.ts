@@ -3,6 +3,7 @@
 import { SECOND_BODY_REMEDY, secondBodyText } from '../../../base/text/second-bodies.js';
 import { LIMITS } from '../../../base/limits.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
+import { isRecorded } from '../../../log/update-form.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { SecondBodiesReport } from '../../../wire/status.js';
 
@@ -15,8 +16,7 @@ export class SecondBodies {
   }
 
   add(body: UpdateBody): void {
-    const { operation, writes } = body;
-    const second = { id: numberOf(body), operation, isRecorded: writes !== undefined };
+    const second = { id: numberOf(body), operation: body.operation, isRecorded: isRecorded(body) };
     const { count, latest } = this.report;
     this.report = {
       count: count + 1,

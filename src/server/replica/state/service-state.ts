@@ -7,6 +7,7 @@ import { LIMITS } from '../../../base/limits.js';
 import { tableOf } from '../../../base/rows/range-names.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
+import { formOfRequest } from '../../../log/update-form.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase, WholeTableRead } from '../../../platform/ports/database.js';
 import type { AnswerBasis } from '../../../replica/interface/effects.js';
@@ -257,7 +258,8 @@ export class ServiceState {
   /** Runs a query, or the check of an update. Throws HearsayError, which fails only this request. */
   read(query: QueryCall): Outcome {
     // The check of a logged call may need a trial (rule N9).
-    if (query.made?.needsAt !== undefined) this.#stopHashing();
+    const form = formOfRequest(query);
+    if (form.kind === 'call' && form.needsAt !== undefined) this.#stopHashing();
     return this.#engine.read(query);
   }
 

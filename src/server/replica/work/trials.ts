@@ -8,7 +8,11 @@ import type { Assembly } from '../assembly.js';
 /** A trial takes no further update after this time, so that the primary stays responsive. */
 const TRIAL_MS = 50;
 
-const UNCONFIRMED = { code: 'UNAVAILABLE', message: PRIMARY_LACKS_ROW } as const;
+const UNCONFIRMED = {
+  code: 'UNAVAILABLE',
+  message: PRIMARY_LACKS_ROW,
+  cause: 'missing-row',
+} as const;
 
 export function runTrials({ state, service, loop, rollout, work }: Assembly): void {
   while (!loop.isStopped && work.supervisor.isReady && rollout.awaitedMigration === null) {

@@ -8,6 +8,7 @@ import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { storeOf } from '../../../base/session-owner.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
+import { isRecorded } from '../../../log/update-form.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
@@ -36,7 +37,7 @@ export const REPLAY_MARGIN = 8;
 const DEFERRED_UPDATES = 64;
 
 function runsServiceCode(work: Work): boolean {
-  if (work.kind === 'apply') return work.body.writes === undefined;
+  if (work.kind === 'apply') return !isRecorded(work.body);
   return work.kind === 'read' ? !isRowCheck(work.query) : work.kind !== 'send';
 }
 

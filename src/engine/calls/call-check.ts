@@ -6,8 +6,8 @@ import type { Database, SqlValue, StateDatabase } from '../../platform/ports/dat
 import { type MergedTables, TableWriter } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
 import type { Access, LentDatabase } from '../sql/statement-guard.js';
-import { missingIn, needsIn } from './needed-rows.js';
-import { StatementRecorder } from './statements.js';
+import { missingIn, needsIn } from '../recorded/needed-rows.js';
+import { StatementRecorder } from '../recorded/statements.js';
 
 export interface CheckedCall {
   readonly tables: MergedTables;
