@@ -199,14 +199,16 @@ async function showWaitingQuery(page) {
 }
 
 async function browseFilms(page) {
-  await page.selectOption('.operations select', 'top');
-  await page.click('text=Run query');
+  await page.selectOption('.operations select', 'rate');
+  await page.click('.replicas h2 button');
   await page.click('.tabs :text("Tables")');
   await page.click('.tables nav :text-is("movies")');
   await page.getByRole('searchbox').fill('story');
   await page.keyboard.press('Enter');
   await page.click('.tables th :text-is("title")');
   await sleep(2000);
+  await page.getByLabel('Fill the form').nth(2).click();
+  await sleep(1000);
 }
 
 const PICTURES = {

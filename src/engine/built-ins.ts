@@ -50,7 +50,7 @@ const TABLE: Record<string, Rights & Handler> = {
   [SQL.name]: {
     ...{ kind: 'query', caller: 'operator', description: SQL },
     answer: ({ service, database }, { args }) =>
-      answerSql(database, service.visibleStatements, args),
+      answerSql(database, service.visibleStatements, args, service.declaredTypeOf),
   },
   [RETRY.name]: {
     ...{ kind: 'update', caller: 'operator', description: RETRY },

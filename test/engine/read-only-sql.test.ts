@@ -62,6 +62,16 @@ for (const build of BUILDS) {
 
     afterEach(() => db.close());
 
+    it('explains the plan of a statement without running it', () => {
+      expect(
+        values("explain /* why */ query plan SELECT * FROM tasks WHERE id = 'a';"),
+      ).to.deep.equal(['SEARCH tasks USING PRIMARY KEY (id=?)']);
+      expect(values(`EXPLAIN QUERY PLAN ${COUNT} SELECT max(i) FROM n`)).to.include(
+        '· RECURSIVE STEP',
+      );
+      expect(() => ask('EXPLAIN SELECT 1')).to.throw('write EXPLAIN QUERY PLAN');
+    });
+
     it('lists the tables of the service', () => {
       expect(ask().rows).to.deep.equal([
         ['Items', 'list, id', 'id, list, "the name"'],
@@ -110,6 +120,7 @@ for (const build of BUILDS) {
         ...['DROP TABLE marks', 'CREATE TEMP TABLE t AS SELECT 1', 'ALTER TABLE marks ADD c'],
         ...['PRAGMA query_only = ON', 'EXPLAIN PRAGMA foreign_keys = ON', ';PRAGMA cache_size = 1'],
         ...["ATTACH ':memory:' AS other", "VACUUM INTO 'copy.db'", 'ANALYZE', 'REINDEX'],
+        ...['EXPLAIN QUERY PLAN PRAGMA foreign_keys = ON', 'EXPLAIN QUERY PLAN DELETE FROM marks'],
         ...['BEGIN', 'COMMIT', 'ROLLBACK', 'SAVEPOINT s'],
         ...['SELECT 1; DELETE FROM marks', 'SELECT 1\0; DELETE FROM marks'],
         "SELECT $a(');PRAGMA writable_schema = ON --'",

@@ -20,6 +20,7 @@ import type {
 } from './contract.js';
 import { withVersion } from './default-version.js';
 import type { TableDefinitions } from '../merged/definition.js';
+import { declaredTypeOf } from '../merged/column-types.js';
 import { movesIn } from '../merged/moved-names.js';
 import { objectColumnsOf } from '../merged/object-columns.js';
 import type { JsonOperations, Returned } from './returned-types.js';
@@ -142,6 +143,7 @@ export function defineService(fields: ServiceFields<Schemas, Schemas>): Service 
     warnings: warningsOf(checked),
     sourceFiles: noteCallers(defineService),
     objectColumns: objectColumnsOf(merged, movesIn(version, definition.migrations)),
+    declaredTypeOf: (table, column) => declaredTypeOf(merged, table, column),
     foundingFaults: () => repeated.proven(),
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) =>

@@ -81,6 +81,8 @@ export interface Service {
   readonly codeDigest?: string | undefined;
   /** Absent in a service of 0.5.0 or earlier. @internal */
   readonly objectColumns?: readonly ObjectColumn[];
+  /** Names the type of a column in `tables`. Absent in a service of 0.6.0 or earlier. @internal */
+  readonly declaredTypeOf?: (table: string, column: string) => string | undefined;
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
   /** Absent in a service of 0.2.0 or earlier, whose users share no run. */

@@ -26,6 +26,8 @@ export class Column {
   readonly name: string;
   /** The SQL type. */
   readonly type: string;
+  /** The JSON types of its values, without null. */
+  readonly kinds: readonly string[];
   readonly declaration: string;
   readonly isNullable: boolean;
   /** Whether every row must give a text, number or boolean for this column. */
@@ -56,9 +58,8 @@ export class Column {
     const shape = z.toJSONSchema(schema, { unrepresentable: 'any' });
     const kinds = kindsOf(shape);
     this.isChoice = isChoice(shape);
-    const [type, ...others] = new Set(
-      kinds.filter((kind) => kind !== 'null').map((kind) => SQL_TYPES[kind]),
-    );
+    this.kinds = [...new Set(kinds)].filter((kind) => kind !== 'null');
+    const [type, ...others] = new Set(this.kinds.map((kind) => SQL_TYPES[kind]));
     assert(
       type !== undefined && others.length === 0,
       `${this.#title} must have one type: text, number, boolean, array or object; store a date as a number`,

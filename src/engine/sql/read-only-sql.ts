@@ -1,7 +1,8 @@
 /**
  * Runs an administrator's statement on a replica's state. The statement may do what a query of edition 2 may do, and
  * read `sqlite_schema`. Two checks keep it from writing:
- * - Its first word must be SELECT, WITH or VALUES. SQLite runs some pragmas while it compiles them, even for EXPLAIN.
+ * - Its first word must be SELECT, WITH or VALUES, also after EXPLAIN QUERY PLAN. SQLite runs some pragmas while it
+ * compiles them, even for EXPLAIN.
  * - Its compiled program must not begin a write, or open anything but the service's tables.
  */
 
@@ -30,7 +31,11 @@ const READ_ONLY = 'SQL is read-only here: use SELECT, and change data with an up
 
 /** The first words of SQLite's other statements. */
 const OTHER_VERB =
-  /^(?:alter|analyze|attach|begin|commit|create|delete|detach|drop|end|explain|insert|pragma|reindex|release|replace|rollback|savepoint|update|vacuum)$/;
+  /^(?:alter|analyze|attach|begin|commit|create|delete|detach|drop|end|insert|pragma|reindex|release|replace|rollback|savepoint|update|vacuum)$/;
+
+const PLAN = 'EXPLAIN QUERY PLAN';
+
+type TypeOf = (table: string, column: string) => string | undefined;
 
 const UTF8 = new TextEncoder();
 
@@ -41,15 +46,16 @@ export function answerSql(
   db: StateDatabase,
   visibleState: readonly string[],
   args: Readonly<Record<string, unknown>>,
+  declaredTypeOf?: TypeOf,
 ): SqlAnswer {
   const { sql, ...others } = args;
   if (Object.keys(others).length > 0 || !(sql === undefined || typeof sql === 'string'))
     throw invalid(`the arguments must be {"sql": "SELECT …"}, not ${show(args)}`);
   const owners = ownersOf(db);
   const tables = [...new Set(owners.values())].filter((name) => !RESERVED_PREFIX.test(name)).sort();
-  if (sql === undefined) return listOf(db, tables);
+  if (sql === undefined) return listOf(db, tables, declaredTypeOf);
 
-  const written = soleStatementIn(sql, tables);
+  const { written, wantsPlan } = soleStatementIn(sql, tables);
   const live = new LiveRows(visibleState, tables);
   const statement = live.restrict(written);
   const program: Instruction[] = [];
@@ -63,11 +69,27 @@ export function answerSql(
       (table) =>
         `${table} may show deleted rows, because no statement of visibleState selects from it alone`,
     );
+  if (wantsPlan) return planOf(db, statement);
   return { ...withHint(() => rowsOf(db, statement), ownWording), warnings };
 }
 
-/** Returns the statement from its first word to its semicolon. */
-function soleStatementIn(sql: string, tables: readonly string[]): string {
+/** Lists SQLite's steps, each indented below its parent. The statement does not run. */
+function planOf(db: StateDatabase, statement: string): SqlAnswer {
+  const { rows, truncated } = rowsOf(db, `${PLAN} ${statement}`);
+  const depths = new Map<unknown, number>();
+  const steps = rows.map(([id, parent, , detail]) => {
+    const depth = (depths.get(parent) ?? -1) + 1;
+    depths.set(id, depth);
+    return [`${'· '.repeat(depth)}${detail as string}`];
+  });
+  return { columns: ['detail'], rows: steps, truncated, warnings: [] };
+}
+
+/** Returns the statement from its verb to its semicolon. */
+function soleStatementIn(
+  sql: string,
+  tables: readonly string[],
+): { written: string; wantsPlan: boolean } {
   const { length } = tokensOf(sql).filter((token) => !FLAT_TOKEN.test(token));
   if (length > LIMITS.sqlTokens) {
     const message = `the statement has ${length} names, keywords and operators: shorten it to ${LIMITS.sqlTokens}`;
@@ -75,9 +97,12 @@ function soleStatementIn(sql: string, tables: readonly string[]): string {
   }
   if (sql.includes('\0')) throw invalid('the statement has a NUL character: write char(0)');
   const pieces = piecesOf(sql);
-  const [first] = pieces;
+  const opening = pieces.slice(0, 3).map(({ word }) => word.toUpperCase());
+  const wantsPlan = opening.join(' ') === PLAN;
+  const first = pieces[wantsPlan ? opening.length : 0];
   if (first === undefined) throw invalid('the statement is empty: write SELECT * FROM a table');
   const verb = first.word.toUpperCase();
+  if (verb === 'EXPLAIN') throw invalid(`EXPLAIN is not allowed alone: write ${PLAN} SELECT …`);
   if (OTHER_VERB.test(first.word)) throw invalid(`${verb} is not allowed, because ${READ_ONLY}`);
   if (!READING_VERBS.includes(verb)) {
     const typed = show(sql.slice(first.start, first.end));
@@ -86,7 +111,7 @@ function soleStatementIn(sql: string, tables: readonly string[]): string {
   const end = pieces.findIndex(({ word }) => word === ';');
   if (end >= 0 && pieces.slice(end).some(({ word }) => word !== ';'))
     throw invalid('there is more than one statement: run one at a time');
-  return sql.slice(first.start, pieces[end]?.start);
+  return { written: sql.slice(first.start, pieces[end]?.start), wantsPlan };
 }
 
 const instructionOf = ([, opcode, p1, p2, p3, p4, p5]: readonly ExactValue[]): Instruction =>
@@ -195,19 +220,28 @@ function namesFor(
 const tablesText = (tables: readonly string[]): string =>
   tables.length === 0 ? 'there are no tables' : `the tables are ${tables.join(', ')}`;
 
-function listOf(db: StateDatabase, tables: readonly string[]): SqlAnswer {
+function listOf(db: StateDatabase, tables: readonly string[], declaredTypeOf?: TypeOf): SqlAnswer {
   const rows = tables.map((table) => {
     const { key, columns } = layoutOf(db, table);
     return [table, key, columns];
   });
-  return { columns: ['table', 'key', 'columns'], rows, truncated: false, warnings: [] };
+  const types = tables.map((table) =>
+    columnsOf(db, table).map(
+      ({ name, type }) => declaredTypeOf?.(table, name) ?? type.toLowerCase(),
+    ),
+  );
+  return { columns: ['table', 'key', 'columns'], rows, truncated: false, warnings: [], types };
 }
+
+const columnsOf = (
+  db: StateDatabase,
+  table: string,
+): { name: string; type: string; pk: number }[] =>
+  db.all('SELECT name, type, pk FROM pragma_table_xinfo(?)', [table]);
 
 /** Returns a table's key and all its columns, each as a list in SQL. */
 function layoutOf(db: StateDatabase, table: string): { key: string; columns: string } {
-  const all = db.all<{ name: string; pk: number }>('SELECT name, pk FROM pragma_table_xinfo(?)', [
-    table,
-  ]);
+  const all = columnsOf(db, table);
   const key = all.filter(({ pk }) => pk > 0).sort((one, other) => one.pk - other.pk);
   const listed = (columns: typeof all): string =>
     columns.map(({ name }) => (/^[a-z_]\w*$/i.test(name) ? name : quoted(name))).join(', ');

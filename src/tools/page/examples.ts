@@ -1,6 +1,8 @@
 /** Suggests the input with which the page's form starts, so that a first request works without typing. */
 
-import { orElse } from '../../base/or-else.js';
+import { jsonIn, orElse } from '../../base/or-else.js';
+import { readJson } from '../../platform/runtime/read-json.js';
+import type { Row } from './cells.js';
 import { type Field, type Input, type Part, type Schema, valueText } from './fields.js';
 
 /** The examples of the built-in services, by argument. The page asks the film service for its first film. */
@@ -29,6 +31,8 @@ const TEXTS: ReadonlyMap<string | undefined, string> = new Map([
 /** Below this depth, lists are empty and nullable fields are null. At twice the depth, every recursion ends. */
 const FULL_DEPTH = 3;
 
+export const isDemo = (service: string): boolean => Object.hasOwn(BUILT_IN, service);
+
 export function exampleOf(service: string, [name, field]: Part): Input {
   const [, known] = Object.entries(BUILT_IN[service] ?? {}).find(([key]) => key === name) ?? [];
   return known === undefined ? firstInputOf(field, 0) : inputOf(field, known);
@@ -41,7 +45,7 @@ const firstInputOf = (field: Field, depth: number): Input =>
 export function filledInputOf(field: Field, depth = 0): Input {
   const { schema } = field;
   const given = schema.examples?.[0] ?? schema.default;
-  if (given != null && field.kind !== 'variants') return inputOf(field, given);
+  if (given != null) return inputOf(field, given);
   if (field.isNullable && depth >= FULL_DEPTH) return null;
   if (depth >= 2 * FULL_DEPTH) return undefined;
   switch (field.kind) {
@@ -71,19 +75,60 @@ export function filledInputOf(field: Field, depth = 0): Input {
   }
 }
 
-function inputOf(field: Field, value: unknown): Input {
+/** Returns the input from which the form makes this value. */
+export function inputOf(field: Field, value: unknown): Input {
   if (value === undefined) return undefined;
-  if (field.kind === 'choice') return JSON.stringify(value);
-  if (value === null) return null;
-  if (field.kind === 'variants') return filledInputOf(field);
-  if (field.kind === 'list') return [value].flat().map((each) => inputOf(field.item(), each));
+  // SQLite stores a boolean as a number, and an omitted value as null.
+  if (field.schema.type === 'boolean' && (value === 0 || value === 1)) return String(value === 1);
+  if (field.kind === 'choice') return fits(field, value) ? JSON.stringify(value) : undefined;
+  if (value === null) return field.isNullable || field.kind === 'json' ? null : undefined;
+  if (field.kind === 'variants') {
+    const variants = field.parts().map(([, variant]) => variant);
+    const at = Math.max(
+      0,
+      variants.findIndex((variant) => fits(variant, value)),
+    );
+    return [String(at), inputOf(variants[at] as Field, value)];
+  }
+  // A query in SQL returns a list or an object as text.
+  const whole = typeof value === 'string' ? (jsonIn(value) ?? value) : value;
+  if (field.kind === 'list') return [whole].flat().map((each) => inputOf(field.item(), each));
   if ('parts' in field)
-    return field
-      .parts()
-      .map(([name, part]) => inputOf(part, (value as Record<string, unknown>)[name]));
-  return field.kind === 'moment'
-    ? orElse(() => new Date(valueText(value)).toISOString().slice(0, 19), '')
-    : valueText(value);
+    return field.parts().map(([name, part]) => inputOf(part, (whole as Row)[name]));
+  const text = valueText(value);
+  if (field.kind === 'moment')
+    return orElse(() => new Date(text).toISOString().replace(/(?:\.000)?Z$/, ''), '');
+  if (field.kind !== 'json' || field.schema.type === 'object') return text;
+  return orElse(() => readJson(text).kind === 'text', false) ? text : JSON.stringify(value);
+}
+
+/** Whether the field can hold the whole value. */
+function fits(field: Field, value: unknown): boolean {
+  if (value === undefined) return !field.isRequired;
+  if (field.kind === 'choice') return field.choices.includes(value);
+  if (field.kind === 'json') return true;
+  if (value === null) return field.isNullable;
+  switch (field.kind) {
+    case 'variants':
+      return field.parts().some(([, variant]) => fits(variant, value));
+    case 'list':
+      return Array.isArray(value) && value.every((each) => fits(field.item(), each));
+    case 'object':
+    case 'tuple': {
+      const parts = new Map(field.parts());
+      return (
+        typeof value === 'object' &&
+        Object.keys(value).every((name) => parts.has(name)) &&
+        [...parts].every(([name, part]) => fits(part, (value as Row)[name]))
+      );
+    }
+    case 'number':
+      return typeof value === 'number';
+    case 'checkbox':
+      return typeof value === 'boolean';
+    default:
+      return typeof value === 'string';
+  }
 }
 
 function textFor({

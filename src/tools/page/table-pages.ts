@@ -18,11 +18,9 @@ const SLICE_ROWS = 100_000;
 /** The keys of all rows up to the page's end must fit into a statement. */
 const KEYS_MAX = 400;
 
-const NO_FILTER: Filter = { column: null, test: '=', text: '' };
-
 export interface WantedPage {
   readonly table: TableLayout;
-  readonly filter: Filter;
+  readonly filters: readonly Filter[];
   readonly sorting: Sorting | null;
   readonly offset: number;
   readonly limit: number;
@@ -35,19 +33,20 @@ export async function readPage(
   wanted: WantedPage,
   sliceRows = SLICE_ROWS,
 ): Promise<SqlAnswer> {
-  const { table, filter, sorting, offset, limit } = wanted;
+  const { table, filters, sorting, offset, limit } = wanted;
   const pageWithin = (conditions: readonly string[]): Promise<SqlAnswer> =>
-    run(`${selectionOf(table, filter, sorting, conditions)} LIMIT ${limit} OFFSET ${offset}`);
+    run(`${selectionOf(table, filters, sorting, conditions)} LIMIT ${limit} OFFSET ${offset}`);
   const isByKey = sorting === null || sorting.column === table.key[0];
-  const isNarrow =
-    filter.text === '' || (filter.column === table.key[0] && filter.test !== 'contains');
+  const isNarrow = filters.every(
+    ({ column, test, text }) => text === '' || (column === table.key[0] && test !== 'contains'),
+  );
   const end = offset + limit;
   if ((isByKey && isNarrow) || table.key.length === 0 || end > KEYS_MAX) return pageWithin([]);
 
   const key = table.key.map(quoted).join(', ');
   const keysOf = async (sql: string): Promise<string[]> => (await run(sql)).rows.map(tupleOf);
   const bestWithin = (conditions: readonly string[]): Promise<string[]> =>
-    keysOf(`${selectionOf(table, filter, sorting, conditions, key)} LIMIT ${end}`);
+    keysOf(`${selectionOf(table, filters, sorting, conditions, key)} LIMIT ${end}`);
   // SQLite uses the key's index for a subquery, but not for a bare list of tuples.
   const among = (keys: readonly string[]): string[] => [
     keys.length === 0 ? '0' : `(${key}) IN (SELECT * FROM (VALUES ${keys.join(', ')}))`,
@@ -57,7 +56,7 @@ export async function readPage(
   let best: string[] = [];
   for (let rest: string[] = []; ; ) {
     const [bound] = await keysOf(
-      `${selectionOf(table, NO_FILTER, walk, rest, key)} LIMIT 1 OFFSET ${sliceRows}`,
+      `${selectionOf(table, [], walk, rest, key)} LIMIT 1 OFFSET ${sliceRows}`,
     );
     if (bound === undefined && rest.length === 0) return pageWithin([]);
     best.push(

@@ -6,6 +6,8 @@ export interface TableLayout {
   readonly name: string;
   readonly key: readonly string[];
   readonly columns: readonly string[];
+  /** In the order of `columns`. Empty if the replica is too old to report types. */
+  readonly types: readonly string[];
 }
 
 export const TESTS = ['contains', '=', '≠', '<', '>'] as const;
@@ -39,19 +41,20 @@ const namesIn = (list: string): string[] =>
   );
 
 /** Reads the answer that SQL without a statement gets. */
-export const layoutsIn = ({ rows }: SqlAnswer): TableLayout[] =>
-  (rows as readonly (readonly [string, string, string])[]).map(([name, key, columns]) => ({
+export const layoutsIn = ({ rows, types }: SqlAnswer): TableLayout[] =>
+  (rows as readonly (readonly [string, string, string])[]).map(([name, key, columns], at) => ({
     name,
     key: namesIn(key),
     columns: namesIn(columns),
+    types: types?.[at] ?? [],
   }));
 
 export const countOf = (table: string): string => `SELECT count(*) FROM ${quoted(table)}`;
 
-/** The key breaks ties, so that no row appears on two pages. */
+/** A row must pass every filter. The key breaks ties, so that no row appears on two pages. */
 export function selectionOf(
-  { name, key, columns }: TableLayout,
-  filter: Filter,
+  { name, key, columns, types }: TableLayout,
+  filters: readonly Filter[],
   sorting: Sorting | null,
   conditions: readonly string[] = [],
   selected = '*',
@@ -60,10 +63,13 @@ export function selectionOf(
   const sorted = columns.filter((column) => column === sorting?.column);
   const direction = sorting?.isDescending === true ? ' DESC' : '';
   const order = [...new Set([...sorted, ...key])].map((column) => quoted(column) + direction);
-  const searched =
-    filter.text === '' ? [] : columns.filter((column) => column === (filter.column ?? column));
-  const tests = searched.map((column) => testOf(quoted(column), filter));
-  const all = tests.length === 0 ? conditions : [...conditions, `(${tests.join(' OR ')})`];
+  const all = [...conditions];
+  for (const filter of filters.filter(({ text }) => text !== '')) {
+    const tests = columns.flatMap((column, at) =>
+      column === (filter.column ?? column) ? testsOf(quoted(column), types[at], filter) : [],
+    );
+    if (tests.length > 0) all.push(`(${tests.join(' OR ')})`);
+  }
   return [
     `SELECT ${selected} FROM ${quoted(name)}`,
     ...(all.length === 0 ? [] : [`WHERE ${all.join(' AND ')}`]),
@@ -71,13 +77,37 @@ export function selectionOf(
   ].join(' ');
 }
 
-function testOf(column: string, { test, text }: Filter): string {
+const OPERATORS = { contains: 'IS', '=': 'IS', '≠': 'IS NOT', '<': '<', '>': '>' } as const;
+
+/** Returns alternative conditions. */
+function testsOf(column: string, type: string | undefined, filter: Filter): string[] {
+  const { test, text } = filter;
+  const truth = ['false', 'true'].indexOf(text.trim().toLowerCase());
+  // A table in SQL declares its booleans as integers.
+  const takesTruth = type === 'boolean' || (filter.column !== null && type?.includes('int'));
+  if (truth >= 0 && takesTruth) return [`${column} ${OPERATORS[test]} ${truth}`];
   if (test === 'contains') {
-    const escaped = text.replace(/[\\%_]/g, '\\$&');
-    return `${column} LIKE ${literalOf(`%${escaped}%`)}${escaped === text ? '' : " ESCAPE '\\'"}`;
+    const spellings = new Set([text, text.normalize('NFC'), text.normalize('NFD')]);
+    return [...spellings].map((spelling) => `${column} ${containing(spelling)}`);
   }
   // A column without a type compares a number only with a number.
   const isBare = text === 'NULL' || (/^-?[\d.]+$/.test(text) && String(Number(text)) === text);
-  const operator = { '=': 'IS', '≠': 'IS NOT', '<': '<', '>': '>' }[test];
-  return `${column} ${operator} ${isBare ? text : literalOf(text)}`;
+  return [`${column} ${OPERATORS[test]} ${isBare ? text : literalOf(text)}`];
+}
+
+/** LIKE is faster than GLOB, but ignores the case only of ASCII letters. */
+function containing(text: string): string {
+  if (/\P{ASCII}/u.test(text))
+    return `GLOB ${literalOf(`*${text.replace(/[\p{Cased}*?[]/gu, inAnyCase)}*`)}`;
+  const escaped = text.replace(/[\\%_]/g, '\\$&');
+  return `LIKE ${literalOf(`%${escaped}%`)}${escaped === text ? '' : " ESCAPE '\\'"}`;
+}
+
+/** Letters whose forms do not follow from `toLowerCase` and `toUpperCase`. */
+const IRREGULAR_CASES = ['σςΣ', 'iıIİ', 'ßẞ'];
+
+function inAnyCase(letter: string): string {
+  const forms = new Set([letter, letter.toLowerCase(), letter.toUpperCase()]);
+  const regular = [...forms].filter(({ length }) => length === letter.length).join('');
+  return `[${IRREGULAR_CASES.find((each) => each.includes(letter)) ?? regular}]`;
 }

@@ -42,6 +42,7 @@ const MEMBERS: Readonly<
       | 'sourceFiles'
       | 'codeDigest'
       | 'objectColumns'
+      | 'declaredTypeOf'
       | 'scopes'
       | 'recording'
       | 'defaultsOf'

@@ -33,6 +33,7 @@ export default defineService({
   schema: { forced: 'CREATE TABLE seats (n INTEGER PRIMARY KEY, "<img> ""a""" TEXT) WITHOUT ROWID' },
   seed(db) { for (let n = 1; n <= 1200; n++) db.run('INSERT INTO seats VALUES (?, ?)', [n, n === 77 ? MARKUP : 'seat 100' + n]); },
   queries: {
+    guests: { ...plain, run: (db) => db.all('SELECT * FROM guests') },
     seats: { ...plain, run: (db) => db.all('SELECT * FROM seats WHERE n >= 77 ORDER BY n') },
     broken: { ...plain, run() { throw new Error('in query ' + MARKUP); } },
     typo: { ...plain, run: (db) => all(db, kysely.selectFrom('guests').select('emial')) },
@@ -124,20 +125,57 @@ describe('the console', () => {
     await press('Remove: children[0]');
     await press('Run update');
     await press('Tables');
-    await sees('.tables tr', `bob@example.com${MARKUP}2030-02-011[{"name":"Jo","age":1}]`);
+    await sees('.tables tr', `bob@example.com${MARKUP}2030-02-01true[{"name":"Jo","age":1}]`);
+  });
+
+  it('shows the declared types, and combines filters', async () => {
+    expect(await page.locator('.tables th small').allTextContents()).to.deep.equal([
+      'text',
+      'text',
+      'text',
+      'boolean',
+      'list',
+    ]);
+    await page.getByRole('searchbox').fill('EXAMPLE');
+    await press('And …');
+    await page.getByLabel('filtered column').last().selectOption('paid');
+    await page.getByRole('searchbox').last().fill('true');
+    await press('Filter');
+    await firstRow('bob@');
+    await page.getByRole('searchbox').first().fill('ann');
+    await press('Filter');
+    await sees('.tables output', 'no rows');
+    await press('Remove');
+    await firstRow('ann@');
+  });
+
+  it("fills an update's form from a row, and follows a query live", async () => {
+    await choose('guests');
+    await page.getByLabel('Fill the form').click();
+    expect(await page.inputValue('[name=email]')).to.equal('ann@example.com');
+    expect(await page.isChecked('[name=paid]')).to.equal(false);
+    await choose('guests');
+    await press('Run query');
+    await page.getByLabel('Follow live').check();
+    await sees('.answer output', 'received at');
+    await page.getByLabel('Fill the form').last().click();
+    await page.fill('[name=arrives]', '2031-03-04');
+    await press('Run update');
+    await sees('.answer tr', `bob@example.com${MARKUP}2031-03-041[{"name":"Jo","age":1}]`);
   });
 
   it('shows a list of rows as a table, or as JSON', async () => {
     await choose('seats');
     await press('Run query');
-    await sees('.results th', COLUMN);
-    await sees('.results td', MARKUP);
-    await press('Enlarge');
-    await sees('dialog[open]', '1,124 rows');
+    await sees('.answer th', COLUMN);
+    await sees('.answer td', MARKUP);
+    await sees('.answer output', '1,124 rows');
+    expect((await page.locator('.answer table').boundingBox())?.width).to.be.above(800);
+    const sides = `[...document.querySelectorAll('.answer tr:first-child > :not(.use)')].map((cell) => getComputedStyle(cell).textAlign)`;
+    expect(await page.evaluate(sides)).to.deep.equal(['right', 'left', 'right', 'left']);
     await press('JSON');
-    await sees('dialog output', '"n": 1200');
-    await press('Table');
-    await press('Close');
+    await sees('.answer .value', '"n": 1200');
+    await press('Tables');
   });
 
   it('counts, sorts and filters the rows of a table', async () => {
@@ -170,6 +208,19 @@ describe('the console', () => {
     await page.getByLabel('statement').fill('DELETE FROM seats');
     await page.keyboard.press('Control+Enter');
     await sees('.tables [role=alert]', 'read-only');
+  });
+
+  it('keeps tab, statement and the unfolded replicas through a reload', async () => {
+    expect(await page.isVisible('[data-replica]')).to.equal(false);
+    await press('Replicas');
+    await page.getByLabel('statement').fill('EXPLAIN QUERY PLAN SELECT * FROM seats -- <img>');
+    await press('Errors');
+    await page.reload();
+    await page.waitForSelector('.errors');
+    await page.waitForSelector('[data-replica]');
+    await press('Tables');
+    await press('Run SQL');
+    await firstRow('SCAN seats');
   });
 
   it('shows errors and failed updates with file and line', async () => {
@@ -217,6 +268,8 @@ describe('the console', () => {
     await press('Errors');
     await sees('.errors [role=alert]', 'role admin');
     await page.waitForSelector('[data-replica=rm-2] select:disabled');
-    expect(await page.locator('.replicas :is(button, select):enabled').count()).to.equal(0);
+    expect(await page.locator('.replicas :is(button, select):enabled:not(h2 *)').count()).to.equal(
+      0,
+    );
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { z } from 'zod';
-import { exampleOf } from '../../../src/tools/page/examples.js';
+import { exampleOf, inputOf } from '../../../src/tools/page/examples.js';
 import {
   type Definitions,
   type Field,
@@ -99,6 +99,26 @@ describe("the page's form", () => {
     expect(exampleFor(z.string().optional())).to.equal(undefined);
     expect(exampleFor(z.string().regex(/^#\d$/))).to.equal('');
     expect(exampleFor(z.string().describe('a postcode'), 'constructor', 'kv')).to.equal('');
+  });
+
+  it('returns the value of a row unchanged', () => {
+    const payment = z.union([
+      z.object({ by: z.literal('cash') }),
+      z.object({ by: z.literal('card'), digits: z.string() }),
+    ]);
+    const samples: [z.ZodType, ...unknown[]][] = [
+      [z.json(), 'word', '12', 'true', '{"a":', 12, null, { a: [1] }],
+      [z.union([z.int(), z.string()]), 7, '7'],
+      [payment.nullable(), { by: 'card', digits: '0042' }, { by: 'cash' }, null],
+      [z.iso.datetime(), '2030-01-02T03:04:05Z', '2030-01-02T03:04:05.678Z'],
+      [z.array(z.boolean().nullable()), [], [true, null]],
+    ];
+    for (const [schema, ...values] of samples) {
+      const field = fieldFor(schema);
+      expect(values.map((value) => valueOf(field, inputOf(field, value), []))).to.deep.equal(
+        values,
+      );
+    }
   });
 
   it('rejects a number that JavaScript would round', () => {

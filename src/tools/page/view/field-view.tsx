@@ -97,7 +97,9 @@ function Control({ field, path, input, onInput, hint, isWrong }: ContentProps) {
   if (field.kind === 'choice') {
     return (
       <select {...common} value={text} onInput={(event) => onInput(event.currentTarget.value)}>
-        {field.isRequired ? null : <option value="">({fallback ?? 'left out'})</option>}
+        {field.isRequired && text !== '' ? null : (
+          <option value="">({fallback ?? 'left out'})</option>
+        )}
         {field.choices.map((choice) => (
           <option value={JSON.stringify(choice)}>{valueText(choice)}</option>
         ))}

@@ -6,6 +6,7 @@ import { shopOperations } from '../../shop/model.js';
 import { Cluster } from './cluster.js';
 import { ClusterView } from './cluster-view.js';
 import { ShopView } from './shop-view.js';
+import { useStored } from './use-stored.js';
 
 /** The front end's `--page-user`. */
 const FIRST_USER = decodeURIComponent(document.body.dataset['user'] ?? '1');
@@ -31,7 +32,8 @@ function Page() {
   const [user, setUser] = useState(() => localStorage.getItem(USER) ?? FIRST_USER);
   const [cluster, setCluster] = useState<Cluster | null>(null);
   const [, redraw] = useReducer((count: number) => count + 1, 0);
-  const [showsShop, setShowsShop] = useState(true);
+  const [screen, setScreen] = useStored('screen');
+  const showsShop = screen !== 'cluster';
 
   // A link that differs only in its token does not load the page again.
   useEffect(() => addEventListener('hashchange', () => setToken(firstToken())), []);
@@ -64,10 +66,14 @@ function Page() {
         </h1>
         {isShop ? (
           <nav>
-            <button type="button" class={showsShop ? 'on' : ''} onClick={() => setShowsShop(true)}>
+            <button type="button" class={showsShop ? 'on' : ''} onClick={() => setScreen('shop')}>
               Order food
             </button>
-            <button type="button" class={showsShop ? '' : 'on'} onClick={() => setShowsShop(false)}>
+            <button
+              type="button"
+              class={showsShop ? '' : 'on'}
+              onClick={() => setScreen('cluster')}
+            >
               Watch the cluster
             </button>
           </nav>

@@ -1,70 +1,63 @@
 /** Shows a form for each operation that the front end describes. */
 
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { shortened } from '../../../base/text/phrases.js';
-import { type ArgumentIssue, HearsayError, type PageClient } from '../../../browser.js';
-import type { Arguments, Consistency, OperationDescription } from '../../../wire/messages.js';
-import { exampleOf } from '../examples.js';
+import { type ArgumentIssue, HearsayError } from '../../../browser.js';
+import type { Consistency } from '../../../wire/messages.js';
+import type { Row } from '../cells.js';
 import { type Input, type Part, valueOf, valueText } from '../fields.js';
-import { AnswerView } from './answer-view.js';
+import { filledArguments, updateFor } from '../row-inputs.js';
+import { summaryOf } from './answer-view.js';
+import { type Outcome, outcomeOf, type Result } from './calls.js';
 import type { Cluster } from './cluster.js';
 import { Frames } from './errors-view.js';
 import { FieldView } from './field-view.js';
-import { choiceOf, type FilmChoice, FilmField, findFilms, hasFilms } from './film-field.js';
+import { FilmField, hasFilms } from './film-field.js';
 import { partsOf } from './schemas.js';
+import { useFilm, useInputs } from './use-inputs.js';
 
 const RESULTS_KEPT = 20;
 const ASKED_LENGTH = 200;
 
-/** An update without a result has neither value nor error. */
-interface Outcome {
-  readonly value?: unknown;
-  readonly error?: HearsayError;
-  readonly note: string;
+let lastId = 0;
+
+interface OperationsProps {
+  readonly cluster: Cluster;
+  /** The row that fills the form. */
+  readonly row: Row | null;
+  /** Passes a result to the wide panel, and with `opens` brings that panel forward. */
+  readonly onAnswer: (result: Result, opens: boolean) => void;
 }
 
-interface Result extends Outcome {
-  readonly id: number;
-  readonly operation: string;
-  readonly asked: string;
-}
-
-/** Operations share the input of equal arguments, so that a query finds what an update has just written. */
-function inputKeyOf([name, field]: Part, definitions: unknown): string {
-  if ('choices' in field) return JSON.stringify([name, field.choices, field.isRequired]);
-  if (!('parts' in field || 'item' in field))
-    return JSON.stringify([name, field.kind, field.isNullable]);
-  const inner = 'parts' in field ? field.parts() : field.item();
-  return JSON.stringify([name, field.kind, inner, definitions]);
-}
-
-export function OperationsView({ cluster }: { cluster: Cluster }) {
+export function OperationsView({ cluster, row, onAnswer }: OperationsProps) {
   const { client } = cluster;
   const operations = client?.operations ?? [];
   const [name, setName] = useState('');
-  const [inputs, setInputs] = useState<ReadonlyMap<string, Input>>(new Map());
+  const operation = operations.find((each) => each.name === name) ?? operations[0];
+  const [readInput, writeInput] = useInputs(cluster, operation, row);
   const [issues, setIssues] = useState<readonly ArgumentIssue[]>([]);
   const [consistency, setConsistency] = useState<Consistency>('auto');
   const [chosenSite, setSite] = useState('');
   const [results, setResults] = useState<readonly Result[]>([]);
   const [running, setRunning] = useState(0);
-  const [film, setFilm] = useFilm(client);
+  const [film, setFilm] = useFilm(client, row);
   const card = useRef<HTMLElement>(null);
   // A long form would hide the rejected field, or else the answer.
-  useEffect(() => {
+  useLayoutEffect(() => {
     card.current
       ?.querySelector('.field:has(> .problem), .results li')
       ?.scrollIntoView({ block: 'nearest' });
   }, [results]);
-  const operation = operations.find((each) => each.name === name) ?? operations[0];
+  useLayoutEffect(() => {
+    if (row === null) return;
+    setName(updateFor(row, operations, operation?.name ?? ''));
+    setIssues([]);
+    card.current?.querySelector('header')?.scrollIntoView({ block: 'nearest' });
+  }, [row]);
   if (client === null || operation === undefined) return null;
   const isFilm = (key: string): boolean => key === 'movieId' && hasFilms(client);
   const parts = partsOf(cluster.api, operation);
-  const keyOf = (part: Part): string => inputKeyOf(part, cluster.api?.components.schemas);
-  const inputOf = (part: Part): Input => {
-    if (isFilm(part[0])) return film.movieId;
-    return inputs.has(keyOf(part)) ? inputs.get(keyOf(part)) : exampleOf(client.service, part);
-  };
+  const inputOf = (part: Part): Input => (isFilm(part[0]) ? film.movieId : readInput(part));
   const { branches = {}, held = {} } = cluster.disturbed ?? {};
   const sites = Object.keys(branches).filter((branch) => branch !== cluster.status?.branch?.name);
   const site = sites.includes(chosenSite) ? chosenSite : '';
@@ -73,6 +66,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
     event.preventDefault();
     const beganMs = performance.now();
     const args: Record<string, unknown> = {};
+    const call = { site, operation, args, consistency };
     let outcome: Outcome;
     setRunning((count) => count + 1);
     try {
@@ -80,7 +74,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
         const value = valueOf(part[1], inputOf(part), [part[0]]);
         if (value !== undefined) args[part[0]] = value;
       }
-      outcome = await outcomeOf(cluster, site, operation, args, consistency);
+      outcome = await outcomeOf(cluster, call);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       outcome = { error, note: error.definite ? error.code : `${error.code}: outcome unknown` };
@@ -90,10 +84,11 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
     const words = Object.entries(args).map(([key, value]) => `${key}=${valueText(value)}`);
     const asked = shortened([operation.name, ...words].join(' '), ASKED_LENGTH);
     const note = `${site === '' ? '' : `at ${site}, `}${outcome.note}, ${Math.round(performance.now() - beganMs)} ms`;
-    const result = { ...outcome, operation: operation.name, asked, note };
-    setResults((before) =>
-      [{ ...result, id: (before[0]?.id ?? 0) + 1 }, ...before].slice(0, RESULTS_KEPT),
-    );
+    const summary = summaryOf(outcome.value);
+    const result = { ...outcome, id: ++lastId, call, asked, note, summary };
+    setResults((before) => [result, ...before].slice(0, RESULTS_KEPT));
+    // A short answer leaves the diagram in view, and an update leaves a followed query in view.
+    if (operation.kind === 'query' || summary !== null) onAnswer(result, summary !== null);
   };
   return (
     <section class="card operations" aria-label="Try it" ref={card}>
@@ -138,6 +133,11 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
           </select>
         </label>
         <p class="hint">{operation.about}</p>
+        {row && (
+          <p class="hint" role="status">
+            From the row: {filledArguments(operation, row).join(', ') || 'no column fits'}.
+          </p>
+        )}
         {parts.map((part, at) =>
           isFilm(part[0]) ? (
             <FilmField key="film" client={client} choice={film} onChange={setFilm} />
@@ -150,7 +150,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
               hint={operation.arguments[at]?.type}
               issues={issues}
               onInput={(input) => {
-                setInputs((now) => new Map(now).set(keyOf(part), input));
+                writeInput(part, input);
                 setIssues(issues.filter(({ path }) => path[0] !== part[0]));
               }}
             />
@@ -180,54 +180,47 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
         </p>
       )}
       <ol class="results" aria-live="polite">
-        {results.map(({ id, asked, value, error, note, ...call }) => (
-          <li key={id} class={error ? 'wrong' : ''}>
-            <code>{asked}</code>
-            {value === undefined ? (
-              <output>{error?.message ?? 'done'}</output>
-            ) : (
-              <AnswerView asked={asked} value={value} />
-            )}
-            {error && (
-              <Frames frames={cluster.faults.framesOf(call.operation, error.message).slice(0, 1)} />
-            )}
-            <small>{note}</small>
-          </li>
+        {results.map((result) => (
+          <ResultView
+            key={result.id}
+            cluster={cluster}
+            result={result}
+            onOpen={() => onAnswer(result, true)}
+          />
         ))}
       </ol>
     </section>
   );
 }
 
-/** Holds the chosen film, which is at first the first film of the service. */
-function useFilm(client: PageClient | null): [FilmChoice, (choice: FilmChoice) => void] {
-  const [first, setFirst] = useState<FilmChoice>({ movieId: '', title: '' });
-  const [chosen, setChosen] = useState<FilmChoice | null>(null);
-  useEffect(() => {
-    if (client === null || !hasFilms(client)) return;
-    void findFilms(client, 'search', { limit: 1 }).then((found) => {
-      if (typeof found !== 'string' && found[0] !== undefined) setFirst(choiceOf(found[0]));
-    });
-  }, [client]);
-  return [chosen ?? first, setChosen];
-}
-
-async function outcomeOf(
-  cluster: Cluster,
-  site: string,
-  operation: OperationDescription,
-  args: Arguments,
-  consistency: Consistency,
-): Promise<Outcome> {
-  if (cluster.disturbed?.held[site] !== undefined)
-    throw new HearsayError('UNAVAILABLE', `${site} is closed: open it first`, { definite: true });
-  const client = site === '' ? cluster.client : await cluster.clientAt(site);
-  if (client === null)
-    throw new HearsayError('UNAVAILABLE', 'the page has no connection to a front end yet');
-  if (operation.kind === 'query') {
-    const { value, guarantee } = await client.query(operation.name, args, { consistency });
-    return { value, note: guarantee };
-  }
-  const { result, copies } = await client.update(operation.name, args);
-  return { value: result ?? undefined, note: `on ${copies} ${copies === 1 ? 'disk' : 'disks'}` };
+function ResultView({
+  cluster,
+  result,
+  onOpen,
+}: {
+  cluster: Cluster;
+  result: Result;
+  onOpen: () => void;
+}) {
+  const { call, asked, value, summary, error, note } = result;
+  const frames = error ? cluster.faults.framesOf(call.operation.name, error.message) : [];
+  return (
+    <li class={error ? 'wrong' : ''}>
+      <code>{asked}</code>
+      <output>
+        {value === undefined
+          ? (error?.message ?? 'done')
+          : (summary ?? JSON.stringify(value, null, 1))}
+      </output>
+      <Frames frames={frames.slice(0, 1)} />
+      <div class="buttons">
+        <small>{note}</small>
+        {value !== undefined && (
+          <button type="button" onClick={onOpen}>
+            Show
+          </button>
+        )}
+      </div>
+    </li>
+  );
 }

@@ -21,7 +21,14 @@ const FAULTS = [
   ['stop', 'Stop', 'shuts the process down until you start it'],
 ] as const;
 
-export function ReplicasView({ cluster }: { cluster: Cluster }) {
+interface ReplicasProps {
+  readonly cluster: Cluster;
+  readonly isOpen: boolean;
+  readonly onToggle: () => void;
+}
+
+/** The folded panel still shows the warnings, and each replica's status. */
+export function ReplicasView({ cluster, isOpen, onToggle }: ReplicasProps) {
   const { status, disturbed } = cluster;
   const warnings = status === null ? [] : warningsOf(status);
   const isDiverged = warnings.some(({ kind }) => kind === 'divergence');
@@ -30,19 +37,29 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
     <section class="card replicas" aria-label="Replicas">
       <WarningsView warnings={warnings} disturbed={disturbed} />
       <header>
-        <h2>Replicas</h2>
+        <h2>
+          <button type="button" aria-expanded={isOpen} onClick={onToggle}>
+            Replicas
+          </button>
+        </h2>
+        {!isOpen &&
+          status?.members.map((member) => (
+            <span class={`status ${member.status.value.toLowerCase()}`}>
+              {member.name} {statusOf(member)}
+            </span>
+          ))}
         <p class="hint">
           {cluster.areAlike === true && !isDiverged ? `${alike} have the same state.` : ''}
         </p>
-        <AddReplica cluster={cluster} />
-        {cluster.disturbed === null ? null : <GossipSwitch cluster={cluster} />}
+        {isOpen && <AddReplica cluster={cluster} />}
+        {isOpen && disturbed !== null && <GossipSwitch cluster={cluster} />}
       </header>
-      <div class="sites">
+      <div class="sites" hidden={!isOpen}>
         {sitesOf(cluster).map((site) => (
           <SiteView key={site.zone} cluster={cluster} site={site} />
         ))}
       </div>
-      <BranchesView cluster={cluster} />
+      {isOpen && <BranchesView cluster={cluster} />}
     </section>
   );
 }

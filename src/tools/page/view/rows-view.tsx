@@ -1,9 +1,9 @@
 /** Draws rows as a table, for tables, statements and answers. */
 
 import { useState } from 'preact/hooks';
-import type { SqlAnswer, SqlCell } from '../../../base/sql-query.js';
 import { shortened } from '../../../base/text/phrases.js';
-import { cellText, isNumeric } from '../../../client/admin/sql.js';
+import { cellText } from '../../../client/admin/sql.js';
+import { type Cell, kindsAt, type Row } from '../cells.js';
 import type { Sorting } from '../table-statements.js';
 
 /** Longer text is cut, because a cell can hold half a megabyte. */
@@ -12,22 +12,35 @@ const CELL_LENGTH = 500;
 /** Drawing thousands of rows at once would block the page. */
 const ROWS_AT_ONCE = 100;
 
-interface RowsProps extends Pick<SqlAnswer, 'columns' | 'rows'> {
+const USE = 'Fill the form from this row';
+
+interface RowsProps {
+  readonly columns: readonly string[];
+  /** The declared types. Without them, a heading names the kinds of the shown values. */
+  readonly types?: readonly string[];
+  readonly rows: readonly (readonly Cell[])[];
+  readonly onUse: (row: Row) => void;
   readonly sorting?: Sorting | null;
   readonly onSort?: (sorting: Sorting) => void;
 }
 
-export function RowsView({ columns, rows, sorting, onSort }: RowsProps) {
+export function RowsView({ columns, types, rows, onUse, sorting, onSort }: RowsProps) {
   const [limit, setLimit] = useState(ROWS_AT_ONCE);
   const directionOf = (column: string) =>
     column !== sorting?.column ? undefined : sorting.isDescending ? 'descending' : 'ascending';
+  const shown = rows.slice(0, limit);
+  const kinds = columns.map((_, at) => kindsAt(shown, at));
+  const sideAt = (at: number): string => (kinds[at] === 'number' ? 'right' : '');
+  const use = (row: readonly Cell[]): void =>
+    onUse(Object.fromEntries(columns.map((column, at) => [column, row[at]?.value])));
   return (
     <div class="rows" tabIndex={0}>
       <table>
         <thead>
           <tr>
-            {columns.map((column) => (
-              <th scope="col" aria-sort={directionOf(column)}>
+            <td class="use" />
+            {columns.map((column, at) => (
+              <th scope="col" class={sideAt(at)} aria-sort={directionOf(column)}>
                 {onSort === undefined ? (
                   cellText(column)
                 ) : (
@@ -41,15 +54,21 @@ export function RowsView({ columns, rows, sorting, onSort }: RowsProps) {
                     {cellText(column)}
                   </button>
                 )}
+                <small>{types?.[at] || kinds[at]}</small>
               </th>
             ))}
           </tr>
         </thead>
         <tbody>
-          {rows.slice(0, limit).map((row) => (
+          {shown.map((row) => (
             <tr>
-              {row.map((cell) => (
-                <td class={classOf(cell)}>{shortened(cellText(cell), CELL_LENGTH)}</td>
+              <td class="use">
+                <button type="button" title={USE} aria-label={USE} onClick={() => use(row)} />
+              </td>
+              {row.map(({ kind, text }, at) => (
+                <td class={sideAt(at)} data-kind={kind}>
+                  {shortened(text, CELL_LENGTH)}
+                </td>
               ))}
             </tr>
           ))}
@@ -62,11 +81,6 @@ export function RowsView({ columns, rows, sorting, onSort }: RowsProps) {
       )}
     </div>
   );
-}
-
-function classOf(cell: SqlCell): string {
-  if (cell === null) return 'null';
-  return isNumeric(cell) ? 'number' : '';
 }
 
 export const rowCount = (count: number): string =>

@@ -1,10 +1,11 @@
 /** Runs a read-only statement that the user has typed. */
 
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { thrownText } from '../../../base/errors.js';
 import type { SqlAnswer } from '../../../base/sql-query.js';
 import type { PageClient } from '../../../browser.js';
 import { runSql } from '../../../client/admin/sql.js';
+import { cellOfSql, type Row } from '../cells.js';
 import { rowCount, RowsView } from './rows-view.js';
 import { Problems } from './problems.js';
 
@@ -12,10 +13,12 @@ export function SqlView({
   client,
   sql,
   onInput,
+  onUse,
 }: {
   client: PageClient;
   sql: string;
   onInput: (sql: string) => void;
+  onUse: (row: Row) => void;
 }) {
   const [outcome, setOutcome] = useState<{ answer?: SqlAnswer; problem?: string; note?: string }>(
     {},
@@ -36,6 +39,10 @@ export function SqlView({
     setIsRunning(false);
   };
   const { answer, problem, note = 'SQL only reads here. Ctrl+Enter runs it.' } = outcome;
+  const rows = useMemo(
+    () => answer?.rows.map((row) => row.map((cell) => cellOfSql(cell))) ?? [],
+    [answer],
+  );
   return (
     <>
       <form class="toolbar" onSubmit={(event) => void run(event)}>
@@ -54,7 +61,7 @@ export function SqlView({
         </button>
       </form>
       <Problems texts={[problem, ...(answer?.warnings ?? [])]} />
-      {answer && <RowsView columns={answer.columns} rows={answer.rows} />}
+      {answer && <RowsView columns={answer.columns} rows={rows} onUse={onUse} />}
       <output class="hint">{isRunning ? 'Running …' : note}</output>
     </>
   );

@@ -1,6 +1,5 @@
 /** Lists the service's tables, and browses the rows of one. The front end answers only administrators. */
 
-import { useLayoutEffect, useState } from 'preact/hooks';
 import type { PageClient } from '../../../browser.js';
 import { runSql } from '../../../client/admin/sql.js';
 import {
@@ -10,50 +9,55 @@ import {
   selectionOf,
   type Sorting,
   type TableLayout,
-  TESTS,
 } from '../table-statements.js';
+import { cellOfSql, type Row } from '../cells.js';
 import { readPage } from '../table-pages.js';
 import type { Cluster } from './cluster.js';
+import { EMPTY_FILTER, FiltersView } from './filters-view.js';
 import { RowsView } from './rows-view.js';
 import { SqlView } from './sql-view.js';
 import { Problems } from './problems.js';
 import { useReading } from './use-reading.js';
+import { useStored } from './use-stored.js';
 
 const PAGE_ROWS = 25;
 
 /** What the user has chosen. It outlasts a visit to another tab. */
 export interface Browsing {
-  /** Null for the first table. */
-  readonly table: string | null;
-  readonly filter: Filter;
+  readonly filters: readonly Filter[];
   readonly sorting: Sorting | null;
   /** The offsets of the pages up to the wanted page. Pages of large rows are shorter. */
   readonly offsets: readonly number[];
-  readonly showsSql: boolean;
-  /** Null until the user types a statement. */
-  readonly sql: string | null;
   readonly refreshes: number;
 }
 
-const ALL_ROWS = {
-  filter: { column: null, test: 'contains', text: '' },
+export const ALL_ROWS: Browsing = {
+  filters: [EMPTY_FILTER],
   sorting: null,
   offsets: [0],
-  showsSql: false,
-} as const;
-
-export const FIRST_TABLE: Browsing = { ...ALL_ROWS, table: null, sql: null, refreshes: 0 };
+  refreshes: 0,
+};
 
 interface TablesProps {
   readonly cluster: Cluster;
   readonly client: PageClient;
   readonly browsing: Browsing;
   readonly onChange: (change: Partial<Browsing>) => void;
+  readonly onUse: (row: Row) => void;
 }
 
 export function TablesView(props: TablesProps) {
-  const { cluster, client, browsing, onChange } = props;
-  const { filter, sorting, showsSql, sql, refreshes } = browsing;
+  const { cluster, client, browsing, onChange, onUse } = props;
+  const { filters, sorting, refreshes } = browsing;
+  const [chosen, setChosen] = useStored('table');
+  const [mode, setMode] = useStored('table-mode');
+  const [sql, setSql] = useStored('statement');
+  const showsSql = mode === 'sql';
+  const open = (name: string): void => {
+    setChosen(name);
+    setMode('rows');
+    onChange({ ...ALL_ROWS, refreshes });
+  };
   // A migration can change the list.
   const { value: tables, problem } = useReading(
     cluster,
@@ -62,7 +66,7 @@ export function TablesView(props: TablesProps) {
   );
   const names = tables?.map(({ name }) => name) ?? [];
   const counts = useReading(cluster, () => countRows(client, names), [names, refreshes]).value;
-  const table = tables?.find(({ name }) => name === browsing.table) ?? tables?.[0];
+  const table = tables?.find(({ name }) => name === chosen) ?? tables?.[0];
   if (table === undefined) {
     return (
       <section class="tables" aria-label="Tables">
@@ -77,7 +81,7 @@ export function TablesView(props: TablesProps) {
           <button
             type="button"
             class={name === table.name && !showsSql ? 'on' : ''}
-            onClick={() => onChange({ ...ALL_ROWS, table: name })}
+            onClick={() => open(name)}
           >
             {name}
             <small title="rows">{counts?.get(name)?.toLocaleString('en')}</small>
@@ -86,7 +90,7 @@ export function TablesView(props: TablesProps) {
         <button
           type="button"
           class={showsSql ? 'sql on' : 'sql'}
-          onClick={() => onChange({ showsSql: !showsSql })}
+          onClick={() => setMode(showsSql ? 'rows' : 'sql')}
         >
           SQL
         </button>
@@ -94,8 +98,9 @@ export function TablesView(props: TablesProps) {
       {showsSql ? (
         <SqlView
           client={client}
-          sql={sql ?? `${selectionOf(table, filter, sorting)} LIMIT 100`}
-          onInput={(typed) => onChange({ sql: typed })}
+          sql={sql ?? `${selectionOf(table, filters, sorting)} LIMIT 100`}
+          onInput={setSql}
+          onUse={onUse}
         />
       ) : (
         <TableView key={table.name} {...props} table={table} />
@@ -123,29 +128,37 @@ function TableView({
   table,
   browsing,
   onChange,
+  onUse,
 }: TablesProps & { table: TableLayout }) {
-  const { filter, sorting, offsets, refreshes } = browsing;
+  const { filters, sorting, offsets, refreshes } = browsing;
   const offset = offsets.at(-1) ?? 0;
-  const wanted = { table, filter, sorting, offset, limit: PAGE_ROWS + 1 };
+  const wanted = { table, filters, sorting, offset, limit: PAGE_ROWS + 1 };
   const read = (signal: AbortSignal) =>
     readPage((sql) => {
       signal.throwIfAborted();
       return runSql(client, sql);
     }, wanted);
   const { value: answer, problem, isLoading } = useReading(cluster, read, [wanted, refreshes]);
-  const rows = answer?.rows.slice(0, PAGE_ROWS) ?? [];
+  // After a migration, the answer can have other columns than the layout.
+  const columns = answer?.columns ?? table.columns;
+  const types = columns.map((column) => table.types[table.columns.indexOf(column)] ?? '');
+  const rows = (answer?.rows ?? [])
+    .slice(0, PAGE_ROWS)
+    .map((row) => row.map((cell, at) => cellOfSql(cell, types[at])));
   const hasMore = answer !== null && (answer.truncated || answer.rows.length > PAGE_ROWS);
   return (
     <>
-      <FilterView
-        columns={table.columns}
-        filter={filter}
-        onApply={(applied) => onChange({ filter: applied, offsets: [0] })}
+      <FiltersView
+        table={table}
+        filters={filters}
+        onApply={(applied) => onChange({ filters: applied, offsets: [0] })}
       />
       <Problems texts={[problem, ...(answer?.warnings ?? [])]} />
       <RowsView
         key={offset}
-        columns={answer?.columns ?? table.columns}
+        columns={columns}
+        types={types}
+        onUse={onUse}
         rows={rows}
         sorting={sorting}
         onSort={(chosen) => onChange({ sorting: chosen, offsets: [0] })}
@@ -173,63 +186,6 @@ function TableView({
         </output>
       </div>
     </>
-  );
-}
-
-/** Applies only on request, because a filter may read the whole table. */
-function FilterView({
-  columns,
-  filter,
-  onApply,
-}: {
-  columns: readonly string[];
-  filter: Filter;
-  onApply: (filter: Filter) => void;
-}) {
-  const [typed, setTyped] = useState(filter);
-  useLayoutEffect(() => setTyped(filter), [filter]);
-  return (
-    <form
-      class="toolbar"
-      onSubmit={(event) => {
-        event.preventDefault();
-        onApply(typed);
-      }}
-    >
-      <select
-        aria-label="filtered column"
-        value={typed.column ?? ''}
-        onInput={(event) => setTyped({ ...typed, column: event.currentTarget.value || null })}
-      >
-        <option value="">any column</option>
-        {columns.map((column) => (
-          <option value={column}>{column}</option>
-        ))}
-      </select>
-      <select
-        aria-label="comparison"
-        value={typed.test}
-        onInput={(event) =>
-          setTyped({ ...typed, test: event.currentTarget.value as Filter['test'] })
-        }
-      >
-        {TESTS.map((test) => (
-          <option value={test}>{test}</option>
-        ))}
-      </select>
-      <input
-        type="search"
-        aria-label="filter"
-        placeholder={
-          typed.test === '=' || typed.test === '≠' ? 'a value, or NULL' : 'text or a number'
-        }
-        value={typed.text}
-        onInput={({ currentTarget: { value: text } }) =>
-          (text === '' ? onApply : setTyped)({ ...typed, text })
-        }
-      />
-      <button type="submit">Filter</button>
-    </form>
   );
 }
 
