@@ -301,13 +301,13 @@ export interface Client {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** A client with the extra method that the page and the terminal client share. */
+/** A client with the extra method that looks inside a replica. */
 export interface InspectingClient extends Client {
   /** Returns the timestamps, waiting requests and newest records of the replica `name`. Needs the role `admin`. */
   inspect(name: string): Promise<Inspection>;
 }
 
-/** A client with the extra methods that the page uses. */
+/** A client with the extra methods that the page and the terminal client share. */
 export interface PageClient extends InspectingClient {
   /**
    * Injects or undoes a fault; `look` changes nothing. Returns the faults in effect. Throws HearsayError INVALID
@@ -325,7 +325,7 @@ export interface ConsoleClient extends PageClient, Pick<BackupClient, 'failedUpd
 }
 
 /** A client with the extra methods that the commands use. */
-export interface BackupClient extends InspectingClient {
+export interface BackupClient extends PageClient {
   /** Which cluster and service it is connected to; null while there is no connection. */
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
   /** Whether its front end belongs to a branch. */

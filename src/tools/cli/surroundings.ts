@@ -5,7 +5,7 @@
 
 import type { Readable, Writable } from 'node:stream';
 import type { Random } from '../../base/random.js';
-import type { BackupClient, ClientOptions, InspectingClient } from '../../client/api.js';
+import type { BackupClient, ClientOptions, PageClient } from '../../client/api.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LauncherChannel } from '../cluster/launcher-channel.js';
 import type { RunningCluster } from './running-clusters.js';
@@ -60,7 +60,7 @@ export interface Surroundings {
    * Opens the full-screen client, or returns null without a terminal. Calls `onQuit` once, when the
    * user quits.
    */
-  readonly openTerminal: (client: InspectingClient, onQuit: () => void) => Promise<Terminal | null>;
+  readonly openTerminal: (client: PageClient, onQuit: () => void) => Promise<Terminal | null>;
   /** Handles the end signals. Without a listener they end the process. */
   readonly onEndSignal: (listener: (signal: EndSignal) => void) => void;
   /** Calls the listener when the reader of standard output has gone. */

@@ -85,7 +85,7 @@ export class SupervisedProcess {
   /** The obstacle that the current child reported. */
   #obstacle: Obstacle | null = null;
   #isRemoved = false;
-  /** Set while a user keeps the process paused or stopped. */
+  /** Set while the process is paused or stopped, and only a user can end that. */
   #held: 'pause' | 'stop' | null = null;
   /** Whether this start has been reported as slow. */
   #isLate = false;
@@ -283,6 +283,7 @@ export class SupervisedProcess {
     }
     this.#held = null;
     if (isRemoved || !restart || FINAL_STATUSES.includes(exitStatus)) {
+      this.#held = 'stop';
       onGivenUp({ what, exitStatus, obstacle, isRemoved });
     } else {
       this.#startLater(what);

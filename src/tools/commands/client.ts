@@ -1,6 +1,6 @@
 /** Runs the client in one of three modes: full screen, prompt, or piped lines. */
 
-import type { Client, InspectingClient } from '../../client/api.js';
+import type { Client, PageClient } from '../../client/api.js';
 import { DegradedResults } from '../lines/degraded-results.js';
 import { runLines } from '../lines/line-mode.js';
 import { argument, flag, toggle, usageError, type Values } from '../../platform/flags/options.js';
@@ -107,7 +107,7 @@ export async function serveClient(
 
 /** Runs the full-screen client. Returns 'none' if there is no terminal. A signal counts as a normal exit. */
 async function serveScreen(
-  client: InspectingClient,
+  client: PageClient,
   interrupted: Promise<'interrupted'>,
   notices: Notices,
   { openTerminal }: Surroundings,

@@ -10,6 +10,7 @@ import type { Client, QueryResult } from '../../client/api.js';
 import type { DegradedResults } from './degraded-results.js';
 import { usageOf } from './pairs.js';
 import { printable, printableJson } from '../../base/text/printable.js';
+import { withSavedAddress } from './saved-address.js';
 import { splitLine, type Word } from './split.js';
 import { statusTable } from './status-table.js';
 import { type Command, parseCommand, quoteWord } from './words.js';
@@ -169,7 +170,9 @@ async function carryOut(
         degraded?.noteAnswer(answer);
         return answerText(answer, form);
       }
-      const done = await client.update(operation.name, args);
+      const done = await client.update(operation.name, args).catch(async (error: unknown) => {
+        throw await withSavedAddress(error, client, operation.name, args);
+      });
       await degraded?.noteUpdate(done);
       const { result, ...rest } = done;
       if (form === 'words' && (result ?? null) === null) return 'OK';

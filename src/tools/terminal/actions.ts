@@ -3,6 +3,7 @@
 import type { Inspection } from '../../base/inspection.js';
 import type { ClusterStatus, PlainTimestamp } from '../../client/api.js';
 import type { Question } from '../shop/answers.js';
+import type { Choice, Offer } from '../shop/rescue.js';
 import type { Page } from './shop/shop.js';
 import type { LogLine, Outcome, Panel, SettableStatus, Size } from './state.js';
 import type { Edit } from './text-field.js';
@@ -37,6 +38,8 @@ export type KeyAction =
   | { readonly kind: 'empty-cart' | 'cancel-order' | 'refresh' }
   /** An unbound key, while the shop asks whether to cancel an order. */
   | { readonly kind: 'keep-order' }
+  /** Answers the shop's offer after the loss of a majority. */
+  | { readonly kind: 'rescue'; readonly choice: Choice }
   | { readonly kind: 'open-replicas' }
   /** Selects the status that `set-status` sends. */
   | { readonly kind: 'choose-status'; readonly by: 1 | -1 }
@@ -57,6 +60,7 @@ export type Action =
   | { readonly kind: 'started' }
   /** The shop's query has a new answer. */
   | { readonly kind: 'shop-changed'; readonly question: Question }
+  | { readonly kind: 'offered'; readonly offer: Offer | null }
   | { readonly kind: 'resized'; readonly size: Size }
   | { readonly kind: 'frontend-changed'; readonly frontend: string | null }
   /** A request is still unanswered after `seconds`. */

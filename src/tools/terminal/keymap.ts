@@ -3,6 +3,7 @@
  * a text field, an unbound character is typed.
  */
 
+import type { Choice, Offer } from '../shop/rescue.js';
 import type { KeyAction } from './actions.js';
 import { chosenRow } from './shop/shop.js';
 import type { Panel, State } from './state.js';
@@ -223,7 +224,25 @@ export const KEYMAP: readonly Section[] = [
 
 /** Returns the keys for this service. The shop's keys take precedence. */
 export const keymapOf = ({ shop }: State): readonly Section[] =>
-  shop === null ? KEYMAP : [...SHOP_KEYMAP, ...KEYMAP];
+  shop === null
+    ? KEYMAP
+    : [...(shop.offer ? [sectionOf(shop.offer)] : []), ...SHOP_KEYMAP, ...KEYMAP];
+
+/** Another key confirms the loss, so that a repeated key cannot. */
+const OFFER_KEYS: Readonly<Record<Choice, readonly [name: string, shown: string]>> = {
+  restart: ['f7', 'F7'],
+  continue: ['f8', 'F8'],
+  confirm: ['f9', 'F9'],
+  back: ['escape', 'Esc'],
+};
+
+export const sectionOf = ({ choices }: Offer): Section => ({
+  title: 'When ordering, without a majority of the replicas',
+  contexts: ['menu', 'checkout', 'tip', 'orders', 'details'],
+  bindings: choices.map(([choice, label]) =>
+    bind(...OFFER_KEYS[choice], label, { kind: 'rescue', choice }),
+  ),
+});
 
 export function contextOf({ help, inside, replicas, prompt, focus, screen, shop }: State): Context {
   if (help !== null) return 'help';

@@ -7,8 +7,9 @@
 import { HearsayError } from '../../base/errors.js';
 import { Unrepeated } from '../../platform/observe/event-filter.js';
 import type { Consistency, TraceEvent } from '../../wire/messages.js';
-import type { Client, InspectingClient } from '../../client/api.js';
+import type { Client, PageClient } from '../../client/api.js';
 import { followShop } from '../shop/follow.js';
+import { Rescue } from '../shop/rescue.js';
 import type { Action } from './actions.js';
 import { frameOf } from './frame.js';
 import { actionOf, takesText } from './keymap.js';
@@ -45,7 +46,7 @@ export function hasTerminal(): boolean {
 }
 
 /** Takes over the terminal. Throws HearsayError INVALID if there is none. */
-export function runTerminal(client: InspectingClient, { onQuit }: TerminalInit): Terminal {
+export function runTerminal(client: PageClient, { onQuit }: TerminalInit): Terminal {
   if (!hasTerminal()) {
     throw new HearsayError(
       'INVALID',
@@ -56,9 +57,10 @@ export function runTerminal(client: InspectingClient, { onQuit }: TerminalInit):
 }
 
 class TerminalClient implements Terminal {
-  readonly #client: InspectingClient;
+  readonly #client: PageClient;
   readonly #onQuit: () => void;
   readonly #tty: Tty;
+  readonly #rescue: Rescue;
   readonly #hasColours = wantsColours(process.env);
   readonly #stopListening: (() => void)[] = [];
   /** Recent events come again with every new connection. */
@@ -73,9 +75,10 @@ class TerminalClient implements Terminal {
   #inspectionTimer: NodeJS.Timeout | undefined;
   #isOpen = true;
 
-  constructor(client: InspectingClient, onQuit: () => void) {
+  constructor(client: PageClient, onQuit: () => void) {
     this.#client = client;
     this.#onQuit = onQuit;
+    this.#rescue = new Rescue(client, (offer) => this.#dispatch({ kind: 'offered', offer }));
     const { user, service, operations, frontend, timestamp } = client;
     this.#tty = new Tty({
       takesText: () => takesText(this.#state),
@@ -97,6 +100,7 @@ class TerminalClient implements Terminal {
     );
     if (this.#state.shop !== null) {
       this.#stopListening.push(
+        this.#rescue.start(),
         followShop(client, (question) => this.#dispatch({ kind: 'shop-changed', question })),
       );
     }
@@ -189,6 +193,8 @@ class TerminalClient implements Terminal {
         return this.#redraw();
       case 'call':
         return void this.#call(request.call, request.consistency);
+      case 'rescue':
+        return void this.#rescue.choose(request.choice);
       case 'get-status':
         this.#statusTimer = setTimeout(() => void this.#getStatus(request.id), request.afterMs);
         return;

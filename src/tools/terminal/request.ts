@@ -2,6 +2,7 @@
 
 import type { Arguments, Consistency, OperationDescription } from '../../wire/messages.js';
 import { type Pair, quoteWord } from '../lines/words.js';
+import type { Choice } from '../shop/rescue.js';
 import { EXCHANGES_KEPT, type SettableStatus, type State } from './state.js';
 
 export interface TerminalCall {
@@ -26,6 +27,7 @@ export type Request =
       readonly name: string;
       readonly value: SettableStatus;
     }
+  | { readonly kind: 'rescue'; readonly choice: Choice }
   | { readonly kind: 'redraw' | 'quit' };
 
 /** The next state, and the requests to perform in order. */

@@ -24,7 +24,7 @@ import {
 import { only, type Step } from './request.js';
 import { resultLines } from './results-pane.js';
 import { type Move, scrolled } from './scroll.js';
-import { ask, askAll, keepOrder, shopAnswered } from './shop/calls.js';
+import { ask, askAll, keepOrder, shopAnswered, withShop } from './shop/calls.js';
 import { isShopKey, onShopKey } from './shop/keys.js';
 import {
   draftOf,
@@ -44,7 +44,7 @@ const NEXT_LEVEL: Readonly<Record<Consistency, Consistency>> = {
 /** Actions that the user did not cause. They leave hints and questions in place. */
 const BACKGROUND_ACTIONS: readonly Action['kind'][] = [
   ...(['started', 'resized', 'frontend-changed', 'waited', 'answered', 'status-received'] as const),
-  ...(['status-set', 'inspected', 'logged', 'shop-changed'] as const),
+  ...(['status-set', 'inspected', 'logged', 'shop-changed', 'offered'] as const),
 ];
 
 export function update(before: State, action: Action): Step {
@@ -70,6 +70,8 @@ export function update(before: State, action: Action): Step {
       const operation = selectedOperation(state);
       return operation === null ? only(state) : submit(state, operation);
     }
+    case 'rescue':
+      return { state, requests: [action] };
     case 'started':
       return askAll(state);
     case 'shop-changed':
@@ -118,6 +120,7 @@ type RequestingKind =
   | 'run'
   | 'redraw'
   | 'quit'
+  | 'rescue'
   | 'started'
   | 'shop-changed'
   | 'answered'
@@ -181,6 +184,8 @@ function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): 
       return { ...state, rawResults: !state.rawResults, resultsScroll: 0 };
     case 'toggle-help':
       return { ...state, help: state.help === null ? 0 : null };
+    case 'offered':
+      return withShop(state, { offer: action.offer });
     case 'resized':
       return { ...state, size: action.size };
     case 'frontend-changed':

@@ -119,6 +119,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     askFile: () => Promise.reject(new Error('no files were expected')),
     failedUpdatesAt: () => Promise.reject(new Error('no failed updates were expected')),
     inspect: () => Promise.reject(new Error('no inspection was expected')),
+    control: () => Promise.reject(new Error('no control was expected')),
     changes: () => {
       throw new Error('no changes were expected');
     },

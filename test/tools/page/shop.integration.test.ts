@@ -6,7 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import { connect } from '../../../src/index.js';
-import { HearsayProcess } from '../cli/hearsay-process.js';
+import { HearsayProcess, until } from '../cli/hearsay-process.js';
+import { runCommand } from '../cli/run-command.js';
 import { closePages, executablePath, sharedBrowser } from './browser.js';
 
 const ORDER = '.cart [type=submit]';
@@ -128,5 +129,28 @@ describe('the shop of the page', () => {
     } finally {
       await other.close();
     }
+  });
+
+  it('offers the saved address in the form of checkout, and in the command', async () => {
+    const call = ['--frontend', cluster.urls('fe')[0] ?? '', '--user', '1'];
+    const details = ['first=Al', 'last=Li', 'phone=01865', 'postcode=OX1 1DP', 'address=1 <b> St'];
+    await runCommand('update', 'register', ...details, ...call);
+    const order = ['items=[{"item":"charred-leeks","quantity":1}]', 'delivery=express'];
+    const { stderr } = await runCommand('update', 'checkout', ...order, ...call);
+    expect(stderr).to.include("add postcode='OX1 1DP' address='1 <b> St'");
+    await page.click('text=Watch the cluster');
+    await page.selectOption('.operations select', 'checkout');
+    await until(
+      'the address',
+      async () => (await page.inputValue('[name=address]')) === '1 <b> St' || null,
+    );
+  });
+
+  it('shows a phone the way to the cart, also if the cart is empty', async () => {
+    await page.setViewportSize({ width: 375, height: 667 });
+    await page.click('[aria-label="One Charred Leeks less"]');
+    expect((await page.locator('.to-cart').boundingBox())?.y).to.be.within(0, 640);
+    await page.click('.to-cart');
+    expect((await page.locator('.cart').boundingBox())?.y).to.be.within(-1, 400);
   });
 });

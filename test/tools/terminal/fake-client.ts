@@ -11,7 +11,7 @@ import { RealScheduler } from '../../../src/platform/runtime/system.js';
 import type {
   Client,
   ClusterStatus,
-  InspectingClient,
+  PageClient,
   MemberStatus,
   PlainTimestamp,
 } from '../../../src/client/api.js';
@@ -135,7 +135,7 @@ export const INSPECTION: Inspection = {
   },
 };
 
-export class FakeClient implements InspectingClient {
+export class FakeClient implements PageClient {
   readonly user = '42';
   readonly service = 'movies';
   readonly operations = OPERATIONS;
@@ -215,7 +215,9 @@ export class FakeClient implements InspectingClient {
       );
     });
 
-  inspect: InspectingClient['inspect'] = (name) => Promise.resolve({ ...INSPECTION, name });
+  inspect: PageClient['inspect'] = (name) => Promise.resolve({ ...INSPECTION, name });
+
+  control: PageClient['control'] = () => Promise.reject(new HearsayError('INVALID', 'no launcher'));
 
   retire: Client['retire'] = () => Promise.resolve({ epoch: 2, message: 'it is retired' });
 

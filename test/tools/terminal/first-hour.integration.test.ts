@@ -115,7 +115,7 @@ describe('the packed command in a terminal', () => {
     await run('average', { movieId: '1' }, /mean +3\.966[\s\S]*count +105/);
   });
 
-  it('orders food with each delivery and a tip, also after the primary is killed', async () => {
+  it('orders food with each delivery and a tip, down to the last replica', async () => {
     const asked: string[] = [];
     const postcodes = createServer(({ url = '' }, response) => {
       asked.push(url);
@@ -176,6 +176,18 @@ describe('the packed command in a terminal', () => {
     await press('n', /You keep order 1/);
     await press('x', /Cancel order 1/);
     await press('x', /3 +placed.*\n.* 2 +placed.*\n.* 1 +cancelled/);
+
+    kill('backup');
+    await terminal.see(/F7: Restart rm-\d and rm-\d/);
+    await press('F8', /will be lost for good/);
+    await press('F9', /Just Hungry is open/);
+    await press('Home', /order 3, placed/);
+    await press('x', /Cancel order 3/);
+    await press('x', /3 +cancelled/);
+
+    await press('a', /Enter open/);
+    await press('/', /Enter keep/);
+    await type('checkout', /postcode +EH1 1YZ.*\n.*address +10 High St/);
     postcodes.close();
   });
 });

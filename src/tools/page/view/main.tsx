@@ -5,6 +5,7 @@ import { useEffect, useReducer, useState } from 'preact/hooks';
 import { shopOperations } from '../../shop/model.js';
 import { Cluster } from './cluster.js';
 import { ClusterView } from './cluster-view.js';
+import { RescueView } from './rescue-view.js';
 import { ShopView } from './shop-view.js';
 import { useStored } from './use-stored.js';
 
@@ -122,6 +123,7 @@ function Page() {
           {problem}
         </p>
       )}
+      {isShop && <RescueView client={client} />}
       {isOrdering ? <ShopView client={client} /> : <ClusterView cluster={cluster} />}
     </>
   );

@@ -133,7 +133,7 @@ export function OperationsView({ cluster, row, onAnswer }: OperationsProps) {
           </select>
         </label>
         <p class="hint">{operation.about}</p>
-        {row && (
+        {row && parts.length > 0 && (
           <p class="hint" role="status">
             From the row: {filledArguments(operation, row).join(', ') || 'no column fits'}.
           </p>

@@ -58,6 +58,7 @@ function MenuView({ driver }: { driver: ShopDriver }) {
   const menu = answers.menu ?? [];
   const courses = [...new Set(menu.map(({ course }) => course))];
   const bill = billOf(shop);
+  const total = bill === null ? '' : `, ${pounds(bill.total)}`;
   return (
     <section class="card menu" aria-label="Menu">
       <header>
@@ -91,12 +92,11 @@ function MenuView({ driver }: { driver: ShopDriver }) {
           </ul>
         </div>
       ))}
-      {cart.size === 0 ? null : (
-        <a class="to-cart" href="#order">
-          {dishCount(cart.values())}
-          {bill === null ? '' : `, ${pounds(bill.total)}`}: go to the cart
-        </a>
-      )}
+      <a class="to-cart" href="#order">
+        {cart.size === 0
+          ? 'Go to the cart and your orders'
+          : `${dishCount(cart.values())}${total}: go to the cart`}
+      </a>
     </section>
   );
 }

@@ -157,8 +157,10 @@ export function shopAnswered(state: State, shop: Shop, id: number, reply: Reply)
   if (wasNotSent(reply)) return askOne(state, question);
   const change = finishQuery(shop, question, reply, INSTRUCTIONS);
   const next = withShop(state, change);
-  if (question === 'details')
-    return only(withKnownDetails(next, shop, change.answers?.details ?? null));
+  if (question === 'details') {
+    const details = change.answers?.details ?? null;
+    return only(withSavedAddress(withKnownDetails(next, shop, details), shop, details));
+  }
   // The price needs a delivery option.
   const lacksBill =
     shop.page === 'checkout' && shop.answers.cost === undefined && shop.asked.cost === undefined;
@@ -180,6 +182,20 @@ function withKnownDetails(state: State, shop: Shop, details: Details | null): St
   });
   const drafts = new Map(state.drafts).set(operation.name, { ...draft, fields });
   return withShop({ ...state, drafts }, { uneditedDetails: fields.map(textOf) });
+}
+
+/** Offers the saved address in the form of `checkout`, among all operations. A field that the user has changed stays. */
+function withSavedAddress(state: State, before: Shop, details: Details | null): State {
+  if (details === null) return state;
+  const operation = before.operations.order;
+  const draft = draftOf(state, operation);
+  const fields = draft.fields.map((field, index) => {
+    const name = operation.arguments[index]?.name;
+    if (name !== 'postcode' && name !== 'address') return field;
+    const isEdited = textOf(field) !== (before.answers.details?.[name] ?? '');
+    return isEdited ? field : { ...EMPTY_FIELD, before: details[name] };
+  });
+  return { ...state, drafts: new Map(state.drafts).set(operation.name, { ...draft, fields }) };
 }
 
 /** Moves on to the next page after a success, unless the user has already left the page of the update. */

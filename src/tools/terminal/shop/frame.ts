@@ -2,6 +2,8 @@
 
 import { cartValue, dishCount, noticeOf } from '../../shop/model.js';
 import { pounds } from '../../shop/money.js';
+import type { Offer } from '../../shop/rescue.js';
+import { sectionOf } from '../keymap.js';
 import { beside, box } from '../layout.js';
 import { between, fit, type Line, lineWidth, span, wrapWithin } from '../line.js';
 import { clamp } from '../scroll.js';
@@ -15,10 +17,14 @@ const FIXED_ROWS = 3;
 /** The message of the day and the notice may each use one row in this many. */
 const ROWS_FOR_EACH = 8;
 
+/** The warning of a loss fits into these rows in the smallest window. */
+const OFFER_ROWS = 4;
+
 /** The panel at the right gets this part of the width. */
 const RIGHT_SHARE = 0.4;
 
 export interface ShopLayout {
+  /** The message of the day, or the offer after the loss of a majority. */
   readonly motd: readonly Line[];
   readonly notice: readonly Line[];
   /** Rows of both panels, border included. */
@@ -30,7 +36,11 @@ export interface ShopLayout {
 
 export function shopLayout({ size: { columns, rows } }: State, shop: Shop): ShopLayout {
   const most = Math.floor(rows / ROWS_FOR_EACH);
-  const motd = indented(wrapWithin(shop.answers.motd ?? '', columns - 2, most, 'strong'));
+  const motd = indented(
+    shop.offer === null
+      ? wrapWithin(shop.answers.motd ?? '', columns - 2, most, 'strong')
+      : offerLines(shop.offer, columns - 2),
+  );
   const { text, role } = noticeOf(shop) ?? { text: '', role: 'good' };
   const notice = indented(wrapWithin(text, columns - 2, most, role));
   const right = clamp(Math.round(columns * RIGHT_SHARE), 22, 48);
@@ -41,6 +51,14 @@ export function shopLayout({ size: { columns, rows } }: State, shop: Shop): Shop
     left: columns - right,
     right,
   };
+}
+
+function offerLines(offer: Offer, columns: number): Line[] {
+  const keys = sectionOf(offer).bindings.map(({ shown, about }) => `${shown}: ${about}`);
+  return [
+    ...wrapWithin(offer.text, columns, OFFER_ROWS, 'warning'),
+    ...keys.flatMap((key) => wrapWithin(key, columns, 1, 'strong')),
+  ];
 }
 
 const indented = (lines: readonly Line[]): Line[] => lines.map((line) => [span(' '), ...line]);

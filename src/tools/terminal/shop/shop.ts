@@ -11,6 +11,7 @@ import {
   type ShopOperations,
   shopOperations,
 } from '../../shop/model.js';
+import type { Offer } from '../../shop/rescue.js';
 import { EMPTY_FIELD, type TextField } from '../text-field.js';
 
 /** In the order of their numbers, 1 to 4. */
@@ -36,6 +37,8 @@ export interface Shop extends ShopModel {
   readonly orderId: number | null;
   /** The order that a second press of the key cancels. */
   readonly cancelling: number | null;
+  /** Null unless a majority of the replicas is dead. */
+  readonly offer: Offer | null;
 }
 
 /** Returns null if the service is not a shop. */
@@ -52,6 +55,7 @@ export function initialShop(descriptions: readonly OperationDescription[]): Shop
     uneditedDetails: [],
     orderId: null,
     cancelling: null,
+    offer: null,
   };
 }
 
