@@ -130,6 +130,11 @@ export interface UpdateResult<Result = unknown> {
    * nothing that depends on one replica's state.
    */
   readonly result: Result;
+  /**
+   * The `id` that `apply` got, which is often the key of a new row. hearsay's client always sets it. It is not
+   * enumerable, so that programs which compare or print whole results keep working.
+   */
+  readonly id?: string;
   /** Members known to hold the update durably. */
   readonly copies: number;
   readonly timestamp: PlainTimestamp;

@@ -228,7 +228,13 @@ export class SessionDriver {
       case 'updated': {
         const { result, copies, timestamp, repeated } = effect.message;
         const done = { result, copies, timestamp: timestamp.toJSON() };
-        return void this.#calls.end(effect.call, repeated === true ? { ...done, repeated } : done);
+        const reply = repeated === true ? { ...done, repeated } : done;
+        Object.defineProperty(reply, 'id', {
+          value: effect.id,
+          writable: true,
+          configurable: true,
+        });
+        return void this.#calls.end(effect.call, reply);
       }
       case 'answered': {
         const { value, guarantee, timestamp, digest, difference } = effect.message;

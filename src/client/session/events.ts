@@ -105,7 +105,12 @@ export interface SessionError extends Reason {
 
 export type SessionEffect =
   | { readonly kind: 'send'; readonly message: ClientUpdate | ClientQuery | ClientLookup }
-  | { readonly kind: 'updated'; readonly call: number; readonly message: Updated }
+  | {
+      readonly kind: 'updated';
+      readonly call: number;
+      readonly id: string;
+      readonly message: Updated;
+    }
   | { readonly kind: 'answered'; readonly call: number; readonly message: Answered }
   | { readonly kind: 'failed'; readonly call: number; readonly error: SessionError }
   /** Ends the connection and connects again. Without `why` the front end is only silent, and is kept unless another answers. */

@@ -166,6 +166,9 @@ function onDisconnected(turn: Turn): void {
   }
 }
 
+const updateIdOf = ({ session }: SessionState, { call, identity }: OpenRequest): string =>
+  `${storedOf(call)?.session ?? session}:${identity?.n}`;
+
 function onMessage(turn: Turn, message: SessionMessage): void {
   const { state } = turn;
   state.lastHeardMs = turn.nowMs;
@@ -185,7 +188,7 @@ function onMessage(turn: Turn, message: SessionMessage): void {
       return onLookedUp(turn, open, message);
     case 'updated':
       learnFrom(state, message, open.unknownAttempts > 0 || storedOf(open.call) ? null : open);
-      outcome = { kind: 'updated', call, message };
+      outcome = { kind: 'updated', call, id: updateIdOf(state, open), message };
       break;
     case 'answered':
       learnFrom(state, message, open);

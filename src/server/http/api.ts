@@ -42,7 +42,7 @@ const QUERY_OPTIONS = ['user', 'consistency', 'timeoutMs', 'copies'] as const;
 /** All routes under `/v1/`. The name of an operation follows a closing slash. */
 export const ROUTES = {
   'query/': route('POST', QUERY_OPTIONS),
-  'update/': route('POST', ['user', 'minCopies', 'timeoutMs', 'minZones', 'copies']),
+  'update/': route('POST', ['user', 'minCopies', 'timeoutMs', 'minZones', 'copies', 'withId']),
   'lookup/': route('POST', ['user', 'timeoutMs']),
   'watch/': route('GET', ['args', 'lastEventId', 'user', 'consistency']),
   key: route('GET', ['user']),

@@ -5,6 +5,7 @@
 
 import { assert } from '../../base/assert.js';
 import { HearsayError, type Reason } from '../../base/errors.js';
+import { numberOf } from '../../log/record.js';
 import { NOW, type OperationDescription } from '../../base/operation-description.js';
 import { expectOwnSession } from '../../base/session-owner.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
@@ -199,7 +200,10 @@ export class Calls {
     seen.stamp = laterStamp(seen.stamp, laterStamp(answer.latest, stamp));
     const { result, copies, repeated } = answer;
     const done = { result: result ?? null, copies, ...(repeated === true ? { repeated } : {}) };
-    return jsonAnswer(done, this.#headersFor(seen));
+    return jsonAnswer(
+      options.withId ? { id: numberOf(body), ...done } : done,
+      this.#headersFor(seen),
+    );
   }
 
   /** Removes closed origins by a query. If that fails, the update reports the cause. */

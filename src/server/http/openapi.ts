@@ -60,6 +60,10 @@ const PARAMETERS = {
     maximum: 2,
     default: 2,
   }),
+  withId: query('withId', "Adds the update's id to the answer.", {
+    type: 'boolean',
+    default: false,
+  }),
   timestamp: header('Hearsay-Timestamp', TIMESTAMP),
   key: header(
     'Idempotency-Key',
@@ -79,6 +83,7 @@ const SCHEMAS = {
     properties: {
       result: { description: 'The result of a forced update; null for all others.' },
       copies: { type: 'integer', description: 'Replicas known to have the update on disk.' },
+      id: { type: 'string', description: 'With withId: the id that apply got.' },
       repeated: {
         type: 'boolean',
         description: 'The update was answered earlier, and its result is no longer stored.',
@@ -227,6 +232,7 @@ export function openApiOf(service: Service): Json {
                 'timeoutMs',
                 'timestamp',
                 'key',
+                'withId',
               ),
               responses: answered('The update is acknowledged.', ref('schemas', 'Done')),
             },

@@ -24,6 +24,8 @@ export interface HttpOptions {
   /** A cursor of the change feed. */
   readonly after: string | null;
   readonly follow: boolean;
+  /** Adds an update's id to its answer. */
+  readonly withId: boolean;
 }
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
@@ -42,8 +44,6 @@ export function readOptions(query: string, allowed: readonly (keyof HttpOptions)
     const message = `consistency must be auto, causal or fresh, not ${show(consistency)}`;
     throw new HearsayError('INVALID', message);
   }
-  if (given.follow !== undefined && given.follow !== 'true' && given.follow !== 'false')
-    throw new HearsayError('INVALID', `follow must be true or false, not ${show(given.follow)}`);
   return {
     user,
     consistency: consistency as Consistency,
@@ -54,7 +54,8 @@ export function readOptions(query: string, allowed: readonly (keyof HttpOptions)
     args: given.args ?? '',
     lastEventId: given.lastEventId ?? '',
     after: given.after ?? null,
-    follow: given.follow === 'true',
+    follow: isTrue('follow', given.follow),
+    withId: isTrue('withId', given.withId),
   };
 }
 
@@ -87,6 +88,11 @@ function decoded(name: string, text: string): string {
     const message = `${name} must be UTF-8 in percent-encoding (% is %25), not ${show(text)}`;
     throw new HearsayError('INVALID', message);
   }
+}
+
+function isTrue(name: string, text = 'false'): boolean {
+  if (text === 'true' || text === 'false') return text === 'true';
+  throw new HearsayError('INVALID', `${name} must be true or false, not ${show(text)}`);
 }
 
 function whole(name: string, text: string | undefined, most: number): number | null {

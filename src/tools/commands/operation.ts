@@ -7,6 +7,7 @@ import { argument, flag, rest, toggle } from '../../platform/flags/options.js';
 import { oneOf, text, wholeNumber } from '../../platform/flags/values.js';
 import { named } from '../lines/arguments.js';
 import { alternatives, show } from '../../base/text/phrases.js';
+import { printableJson } from '../../base/text/printable.js';
 import { services } from '../../services/registry.js';
 import { command, type Command } from '../cli/command.js';
 import { CLUSTER, printAnswer } from '../cli/reach.js';
@@ -52,10 +53,14 @@ function operationCommand(kind: Kind): Command {
         wholeNumber(1, LIMITS.timeoutMs),
       ),
       json: toggle('--json', 'print the result with its timestamp, or the error, as a JSON object'),
+      printId: toggle(
+        '--print-id',
+        "print an update's id instead of its result, or add it to --json",
+      ),
       cluster: CLUSTER,
     },
 
-    run({ operation, words, cluster, json, timeoutMs, ...clientOptions }, surroundings) {
+    run({ operation, words, cluster, json, printId, timeoutMs, ...clientOptions }, surroundings) {
       const options = { ...clientOptions, timeoutMs: timeoutMs ?? DEFAULT_TIMEOUT_MS };
       // An explicit --timeout also applies to the wait for a front end to listen.
       return printAnswer(
@@ -65,7 +70,7 @@ function operationCommand(kind: Kind): Command {
           expectKind(client, kind, operation);
           const warn = (line: string): void => void surroundings.stderr.write(`${line}\n`);
           const degraded = new DegradedResults(client, warn, options.consistency, options.copies);
-          return answer(client, operation, words, json, degraded);
+          return answer(client, operation, words, { json, printId }, degraded);
         },
       );
     },
@@ -76,13 +81,15 @@ async function answer(
   client: Client,
   operation: string,
   words: readonly string[],
-  json: boolean,
+  { json, printId }: { json: boolean; printId: boolean },
   degraded: DegradedResults,
 ): Promise<string> {
   const line = await answerWords(client, [operation, ...words], json, degraded);
   if (line === 'quit') throw new HearsayError('INVALID', 'quit is not an operation');
   if (line.error !== null) throw withShellHint(line.error, words);
-  return line.text;
+  const { done } = line;
+  if (!printId || done?.id === undefined) return line.text;
+  return json ? printableJson({ id: done.id, ...done }) : done.id;
 }
 
 /** Adds a hint if the shell seems to have removed JSON's quotes or expanded its braces. */

@@ -6,7 +6,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { readArguments } from './arguments.js';
 import type { OperationDescription } from '../../wire/messages.js';
-import type { Client, QueryResult } from '../../client/api.js';
+import type { Client, QueryResult, UpdateResult } from '../../client/api.js';
 import type { DegradedResults } from './degraded-results.js';
 import { usageOf } from './pairs.js';
 import { printable, printableJson } from '../../base/text/printable.js';
@@ -21,6 +21,8 @@ export interface Answer {
   readonly text: string;
   /** Why there is no value; null when there is one. */
   readonly error: HearsayError | null;
+  /** The result of an update. */
+  readonly done?: UpdateResult;
   /** The further answers of a watched query. The caller must end the iterator. */
   readonly changes?: AsyncIterableIterator<QueryResult>;
 }
@@ -120,6 +122,8 @@ async function answerLine(
     const command = parseCommand(readWords(), client.operations);
     if (command.kind === 'quit') return 'quit';
     if (command.kind === 'watch') return await beginWatch(client, command, form, degraded);
+    if (command.kind === 'operation' && command.operation.kind === 'update')
+      return await runUpdate(client, command, form, degraded);
     return { text: await carryOut(client, command, form, degraded), error: null };
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
@@ -165,20 +169,27 @@ async function carryOut(
     case 'operation': {
       const { operation, pairs } = command;
       const args = readArguments(operation, pairs, quoteWord);
-      if (operation.kind === 'query') {
-        const answer = await client.query(operation.name, args);
-        degraded?.noteAnswer(answer);
-        return answerText(answer, form);
-      }
-      const done = await client.update(operation.name, args).catch(async (error: unknown) => {
-        throw await withSavedAddress(error, client, operation.name, args);
-      });
-      await degraded?.noteUpdate(done);
-      const { result, ...rest } = done;
-      if (form === 'words' && (result ?? null) === null) return 'OK';
-      return printableJson(json ? { result: result ?? null, ...rest } : result);
+      const answer = await client.query(operation.name, args);
+      degraded?.noteAnswer(answer);
+      return answerText(answer, form);
     }
   }
+}
+
+async function runUpdate(
+  client: Client,
+  { operation, pairs }: Extract<Command, { kind: 'operation' }>,
+  form: Form,
+  degraded: DegradedResults | undefined,
+): Promise<Answer> {
+  const args = readArguments(operation, pairs, quoteWord);
+  const done = await client.update(operation.name, args).catch(async (error: unknown) => {
+    throw await withSavedAddress(error, client, operation.name, args);
+  });
+  await degraded?.noteUpdate(done);
+  const { result = null, ...rest } = done;
+  const text = printableJson(form === 'json' ? { result, ...rest } : result);
+  return { text: form === 'words' && result === null ? 'OK' : text, error: null, done };
 }
 
 function errorLine({ code, message, definite }: HearsayError, json: boolean): string {
