@@ -9,7 +9,7 @@ const INTERFACES = {
   Client: ['Client'],
   startCluster: ['ClusterOptions', 'Cluster'],
   Service: ['ServiceFields'],
-  Source: ['Source'],
+  Source: ['Source', 'SeedSource'],
   Operations: [
     'OperationBase',
     'QueryFields',

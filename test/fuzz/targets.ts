@@ -14,7 +14,7 @@ import { recoverReplica } from '../../src/server/replica/disk/recovery.js';
 import { encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import type { Source } from '../../src/platform/ports/source.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
-import { csvLine } from '../../src/services/csv/text.js';
+import { csvLine } from '../../src/engine/csv/text.js';
 import { exportsOf } from '../../src/services/csv/exports.js';
 import { serviceByName } from '../../src/services/registry.js';
 import { MemoryDisk, MemoryJournal } from '../../src/platform/journal/memory-journal.js';

@@ -3,8 +3,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Source } from '../../src/platform/ports/source.js';
-import { CsvTable } from '../../src/services/csv/table.js';
-import { csvLine } from '../../src/services/csv/text.js';
+import { CsvTable } from '../../src/engine/csv/table.js';
+import { csvLine } from '../../src/engine/csv/text.js';
 import { tableRows } from '../../src/server/storage/import/table-rows.js';
 
 /** Signs that mean something to spreadsheets, to readers of tables, or to those who mend encodings. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { withoutMisreading } from '../../src/services/csv/text.js';
+import { withoutMisreading } from '../../src/engine/csv/text.js';
 
 describe('text that was read in the wrong code page', () => {
   it('becomes what it was', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { doubtAbout, lossIn, numbersIn } from '../../src/services/csv/numbers.js';
+import { doubtAbout, lossIn, numbersIn } from '../../src/engine/csv/numbers.js';
 
 describe('numbers in text', () => {
   const meanings: [text: string, ...numbers: number[]][] = [

@@ -16,6 +16,7 @@ import type { QueryLimits, ServiceLimits } from '../../base/service-limits.js';
 import type { Refusal } from '../../base/refusal.js';
 import type { Database, Edition } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
+import type { SeedSource } from '../csv/records.js';
 import type { DatabaseWith, TableDefinitions } from '../merged/definition.js';
 import type { Json, JsonQuery, JsonUpdate, Returned } from './returned-types.js';
 
@@ -399,6 +400,12 @@ export interface ServiceInput<
   By extends string = string,
 > extends ServiceFields<Queries, Updates, Tables, ClaimsSchema, Value, MoreOfAttempt, Scopes, By> {
   readonly version: number;
+  /** A program that calls `seed` itself may pass a source without `records`. */
+  seed?(
+    db: DatabaseWith<Tables>,
+    source: Source & Partial<SeedSource>,
+    progress: (done: number) => void,
+  ): void;
   readonly queries: {
     readonly [Name in keyof Queries]: Query<Queries[Name], Value, z.output<ClaimsSchema>>;
   };
@@ -496,7 +503,7 @@ export interface ServiceFields<
   /** Settings for the service's lookups, by name. @default none */
   readonly settings?: Readonly<Record<string, Setting>>;
   /** Fills the tables before the first update. Call `progress` with the completed fraction, 0 to 1. */
-  seed?(db: DatabaseWith<Tables>, source: Source, progress: (done: number) => void): void;
+  seed?(db: DatabaseWith<Tables>, source: SeedSource, progress: (done: number) => void): void;
   /**
    * Deletes tombstones whose stamp is less than `before`, since no older update can still arrive. It must not
    * change the visible state. Only the tables of `schema.causal` need it.

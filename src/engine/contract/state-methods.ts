@@ -14,6 +14,7 @@ import { failedMigration } from '../sql/migrations/migrations.js';
 import { quotedTextInSchema } from '../sql/mistakes.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { applyContextOf } from './apply-context.js';
+import { withRecords } from '../csv/records.js';
 import type { Service } from './service.js';
 import type { CheckedDefinition } from './checked-definition.js';
 
@@ -116,7 +117,8 @@ export function tableMethods(
 
     seed(db, source, progress) {
       db.begin();
-      const fill = (guarded: Database): unknown => definition.seed?.(guarded, source, progress);
+      const fill = (guarded: Database): unknown =>
+        definition.seed?.(guarded, withRecords(source), progress);
       const returned = guard.lend(db, 'seed', 'seed', fill, new ImmediateWrites(''));
       db.commit();
       progress(1);

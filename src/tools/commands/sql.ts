@@ -5,7 +5,7 @@ import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
 import { sqlTable } from '../lines/sql-table.js';
 import { runSql } from '../../client/admin/sql.js';
 import { argument, toggle, usageError } from '../../platform/flags/options.js';
-import { csvLine } from '../../services/csv/text.js';
+import { csvLine } from '../../engine/csv/text.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { errorText, exitStatusOf } from '../cli/errors.js';
 import { CLUSTER, type ClusterChoice, printAnswer } from '../cli/reach.js';

@@ -5,7 +5,7 @@
 
 import { show } from '../../../base/text/phrases.js';
 import type { IsHeader, RowOptions, SourceRow } from '../../../platform/ports/source.js';
-import { exportedText } from '../../../services/csv/text.js';
+import { exportedText } from '../../../engine/csv/text.js';
 import { findLayout, isBlank, reportTitle, withColumnOfNames } from './layout.js';
 import { RowSplitter, UNCLOSED_QUOTE } from './quotes.js';
 import { lineCountOf, type TableName, TablePlace, tableText } from './table-text.js';

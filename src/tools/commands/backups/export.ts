@@ -9,7 +9,7 @@ import { oneOf } from '../../../platform/flags/values.js';
 import { cursorOfSnapshot } from '../../../wire/history/cursor.js';
 import { decodeSnapshot } from '../../../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
-import { csvLine } from '../../../services/csv/text.js';
+import { csvLine } from '../../../engine/csv/text.js';
 import { exportsOf, isImportable } from '../../../services/csv/exports.js';
 import { RECENT_WRITES } from '../../../engine/merged/recent-writes.js';
 import { makeDirectory, writeFileAtomically } from '../../../platform/files/atomic-file.js';

@@ -19,37 +19,49 @@ export class CsvTable {
   readonly rows: Iterable<SourceRow>;
   /** Null if the source reports its own progress. */
   readonly rowCount: number | null;
+  /** The optional columns that the file lacks. */
+  readonly absent: readonly string[];
   readonly #label: string;
   readonly #file: string;
   readonly #columns: readonly string[];
   readonly #notice: Source['notice'];
   #hasMisreading = false;
 
-  /** A missing `optional` column reads as empty. */
+  /** A missing `optional` column reads as empty. Only with `allowsOthers` may a single required column have neighbours. */
   constructor(
     source: Source,
     file: string,
     columns: readonly string[],
     optional: readonly string[] = [],
+    allowsOthers = false,
   ) {
     this.#label = source.label;
     this.#file = file;
     this.#columns = columns;
     this.#notice = source.notice;
     const required = columns.filter((column) => !optional.includes(column));
+    const countIn = (names: readonly string[]): number =>
+      missing(required, names).length > 0 ? 0 : columns.length - missing(columns, names).length;
     // A single column name could occur in any line, so it must be the line's only field.
     const isHeader = (names: readonly string[]): boolean =>
-      missing(required, names).length === 0 &&
-      (required.length > 1 || names.filter((name) => !isBlank(name)).length === 1);
+      countIn(names) > (names.filter((name) => !isBlank(name)).length === 1 ? 0 : 1);
     const isLong = source.shareRead !== undefined;
     const read = (): Iterable<SourceRow> =>
       source.rows(file, isHeader, { skipEmpty: false, keepFormulas: true });
     const rows = isLong ? read() : [...read()];
     const [header] = rows;
-    if (!isHeader(header?.fields ?? [])) throw this.#wrongHeader(header, required);
+    const names = header?.fields ?? [];
+    if (!(allowsOthers ? countIn(names) > 0 : isHeader(names)))
+      throw this.#wrongHeader(header, required);
+    this.absent = missing(optional, names);
     const places = this.#placesIn(header);
     this.rows = { [Symbol.iterator]: () => valuesOf(isLong ? read() : rows, places) };
     this.rowCount = Array.isArray(rows) ? rows.length - 1 : null;
+  }
+
+  /** Returns a field without its outer spaces. */
+  text(row: SourceRow, column: number): string {
+    return this.#textOf(row.fields[column] ?? '').trim();
   }
 
   /** A text that, once `tidy`, satisfies `isRight`; `allowed` completes "COLUMN must be …". */

@@ -1,0 +1,93 @@
+/** Lists what a number or a date in a CSV file can mean. Each meaning names the notation that it assumes. */
+
+import { numbersIn } from './numbers.js';
+
+export type Notation = '.' | ',' | 'day-first' | 'month-first';
+
+export interface Meaning<Value = unknown> {
+  readonly value: Value;
+  /** The decimal sign, or the order of day and month. Absent if every notation gives this value. */
+  readonly notation?: Notation;
+}
+
+export function numberMeanings(text: string): Meaning<number>[] {
+  const digits = text.normalize('NFKC').replace(/^[-−+]\s*/, '');
+  const sign = /^[-−]/.test(text.normalize('NFKC')) ? -1 : 1;
+  const marks = digits.match(/[.,]/g) ?? [];
+  const last = marks.at(-1) as '.' | ',' | undefined;
+  return numbersIn(digits).map((magnitude, at) => {
+    // Adding 0 turns -0 into 0.
+    const value = sign * magnitude + 0;
+    if (last === undefined) return { value };
+    // Of two meanings, the second has groups of thousands. A decimal sign never repeats.
+    const isGrouping = at > 0 || marks.at(-2) === last;
+    return { value, notation: isGrouping === (last === '.') ? ',' : '.' };
+  });
+}
+
+const MONTHS =
+  'january february march april may june july august september october november december'.split(
+    ' ',
+  );
+
+const YEAR_FIRST = /^(\d{4})[-/.](\d\d?)[-/.](\d\d?)$/;
+const YEAR_LAST = /^(\d\d?)[-/.] ?(\d\d?)[-/.] ?(\d{4})$/;
+const NAMED_MONTHS = [
+  /^(?<day>\d\d?)(?:st|nd|rd|th)?[-. ]+(?<month>[a-z]{3,})[-., ]+(?<year>\d{4})$/,
+  /^(?<month>[a-z]{3,})[. ]+(?<day>\d\d?)(?:st|nd|rd|th)?[, ]+(?<year>\d{4})$/,
+];
+const TIME =
+  /(?:T|,? )(\d\d?):(\d\d)(?::(\d\d)([.,]\d+)?)?\s?([AP]M)?\s?(Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?$/i;
+
+/** Spreadsheets and pandas append this time to a date. */
+const MIDNIGHT = /[T ]0?0:00(?::00(?:\.0+)?)?Z?$/;
+
+const twoDigits = (number: string | number): string => String(number).padStart(2, '0');
+
+/** Returns nothing if the calendar has no such day. */
+function dayOf(
+  year: string,
+  month: string | number,
+  day: string,
+  notation?: Notation,
+): Meaning<string>[] {
+  const value = `${year}-${twoDigits(month)}-${twoDigits(day)}`;
+  return new Date(value).getUTCDate() === Number(day)
+    ? [{ value, ...(notation && { notation }) }]
+    : [];
+}
+
+/** The values have the form `2024-12-31`. A year of two digits has no meaning, because its century is unknown. */
+export function dateMeanings(written: string): Meaning<string>[] {
+  const text = written.replace(MIDNIGHT, '').toLowerCase();
+  const iso = YEAR_FIRST.exec(text);
+  if (iso !== null) return dayOf(iso[1] ?? '', iso[2] ?? '', iso[3] ?? '');
+  for (const form of NAMED_MONTHS) {
+    const { year = '', month, day = '' } = form.exec(text)?.groups ?? {};
+    if (month !== undefined)
+      return dayOf(year, MONTHS.findIndex((name) => name.startsWith(month)) + 1, day);
+  }
+  const [, first = '', second = '', year] = YEAR_LAST.exec(text) ?? [];
+  if (year === undefined) return [];
+  if (Number(first) === Number(second)) return dayOf(year, first, second);
+  return [...dayOf(year, second, first, 'day-first'), ...dayOf(year, first, second, 'month-first')];
+}
+
+/** The values have the form `2024-12-31T18:30:00Z`, without the `Z` if the text names no zone. */
+export function momentMeanings(text: string): Meaning<string>[] {
+  const match = TIME.exec(text.toUpperCase());
+  if (match === null) return [];
+  const [, hours, minutes, seconds = '00', fraction = '', half, zone] = match;
+  if (half !== undefined && Number(hours) > 12) return [];
+  const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (half === 'PM' ? 12 : 0);
+  const offset =
+    zone !== undefined && /\d/.test(zone)
+      ? `${zone.slice(0, 3)}:${zone.slice(3).replace(':', '') || '00'}`
+      : 'Z';
+  return dateMeanings(text.slice(0, match.index).trim()).flatMap((date) => {
+    const time = new Date(`${date.value}T${twoDigits(hour)}:${minutes}:${seconds}${offset}`);
+    if (Number.isNaN(time.getTime())) return [];
+    const ending = `${fraction.replace(',', '.')}${zone === undefined ? '' : 'Z'}`;
+    return { ...date, value: time.toISOString().slice(0, 19) + ending };
+  });
+}
