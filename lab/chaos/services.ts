@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import type { Outside } from '../../src/engine/contract/contract.js';
+import type { Edition } from '../../src/platform/ports/database.js';
 import { hungryOutside, hungrySource } from '../sim/workloads/hungry.js';
 import { movieSource } from '../sim/workloads/movies.js';
 import type { ServiceName, Step } from '../sim/workloads/workload.js';
@@ -10,6 +11,7 @@ import type { InitialData } from './initial-data.js';
 export interface ChaosService {
   /** The module of a service that is not built in. */
   readonly file?: string;
+  readonly edition: Edition;
   /** What it begins with; null: the shipped data. */
   readonly initial: InitialData | null;
   /** What its lookups find; null: it has none. */
@@ -30,6 +32,7 @@ export interface ChaosService {
 
 export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
   kv: {
+    edition: 1,
     initial: null,
     outside: null,
     requestsPerSecond: 90,
@@ -45,6 +48,7 @@ export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
     hasKeys: true,
   },
   movies: {
+    edition: 1,
     // The shipped films have ratings of everybody.
     initial: {
       source: movieSource,
@@ -62,6 +66,7 @@ export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
     hasKeys: false,
   },
   hungry: {
+    edition: 1,
     initial: { source: hungrySource, files: ['menu.csv', 'motd.csv'] },
     outside: hungryOutside,
     requestsPerSecond: 25,
@@ -79,6 +84,7 @@ export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
     hasKeys: false,
   },
   boards: {
+    edition: 3,
     file: fileURLToPath(new URL('../sim/workloads/boards-service.js', import.meta.url)),
     initial: null,
     outside: null,

@@ -1,7 +1,7 @@
 /** What the simulator is given from outside: SQLite, and a turn of the event loop. */
 
 import type { Source } from '../../src/platform/ports/source.js';
-import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/contract/define.js';
 import { hungry } from '../../src/services/hungry/hungry.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';
@@ -11,7 +11,9 @@ import { withMarks } from './marks.js';
 import type { PlayComponents, SimulatedService } from './play.js';
 import { withRooms } from './rows/rooms-service.js';
 import { withTenants } from './tenants.js';
-import { service as boards } from './workloads/boards-service.js';
+import { withTickets } from './tickets/tickets-service.js';
+import { boardsIn } from './workloads/boards-service.js';
+import { inEdition2, recordedKv, withLoggedCalls } from './workloads/editions.js';
 import { hungryOutside, hungrySource } from './workloads/hungry.js';
 import { movieSource } from './workloads/movies.js';
 import type { WorldComponents } from './world.js';
@@ -28,18 +30,30 @@ export async function makeComponents(): Promise<PlayComponents> {
     services: {
       kv: await simulated(kv, NO_SOURCE),
       movies: await simulated(movies, movieSource),
-      hungry: { ...(await simulated(hungry, hungrySource)), outside: hungryOutside },
-      boards: await simulated(withRooms(boards), NO_SOURCE, withRooms(boards, true)),
+      hungry: await simulatedHungry(hungry),
+      boards: await simulatedBoards(boardsIn(2)),
     },
-    variantsOfEdition2: {
-      kv: await simulated(inEdition2(kv), NO_SOURCE),
-      hungry: { ...(await simulated(inEdition2(hungry), hungrySource)), outside: hungryOutside },
+    laterEditions: {
+      2: {
+        kv: await simulated(inEdition2(kv), NO_SOURCE),
+        hungry: await simulatedHungry(inEdition2(hungry)),
+      },
+      3: {
+        kv: await simulated(withTickets(recordedKv()), NO_SOURCE),
+        hungry: await simulatedHungry(withTickets(withLoggedCalls(hungry))),
+        boards: await simulatedBoards(withTickets(boardsIn(3))),
+      },
     },
   };
 }
 
-const inEdition2 = (service: Service): Service =>
-  defineService({ ...inputOfService(service), edition: 2 });
+const simulatedHungry = async (plain: Service): Promise<SimulatedService> => ({
+  ...(await simulated(plain, hungrySource)),
+  outside: hungryOutside,
+});
+
+const simulatedBoards = (plain: Service): Promise<SimulatedService> =>
+  simulated(withRooms(plain), NO_SOURCE, withRooms(plain, true));
 
 /** Nothing to begin with. */
 const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };

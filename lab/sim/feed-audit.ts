@@ -31,7 +31,8 @@ export class FeedAudit {
       return { client: host.client, crash: () => host.vanish() };
     };
     const pause = (ms: number): Promise<void> => world.pause(ms);
-    this.#consumer = new FeedConsumer({ random, pause, start, lifeMs: LIFE_MS });
+    const { edition } = world.service;
+    this.#consumer = new FeedConsumer({ edition, random, pause, start, lifeMs: LIFE_MS });
   }
 
   follow(isOver: () => boolean): Promise<void> {

@@ -3,10 +3,10 @@
 import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
+import type { Edition } from '../../src/platform/ports/database.js';
 import type { Change } from '../../src/wire/history/change.js';
-import { keysOfWrites, type TableWrite } from '../check/boards-model.js';
 import { identityOf } from '../check/meaning.js';
-import { keysInRooms } from './rows/rooms-service.js';
+import { keysWrittenBy } from './written-keys.js';
 
 export interface ConsumerProcess {
   readonly client: Pick<Client, 'changes'>;
@@ -14,6 +14,7 @@ export interface ConsumerProcess {
 }
 
 export interface FeedConsumerInit {
+  readonly edition: Edition;
   readonly random: Random;
   readonly pause: (ms: number) => Promise<void>;
   /** Starts a process that prefers some front end. May reject with HearsayError. */
@@ -76,7 +77,7 @@ export class FeedConsumer {
       for await (const change of client.changes({ after: this.cursor, follow })) {
         if (!isAlive) return;
         this.ids.push(change.id);
-        if (!hasOwnKeys(change)) this.#withWrongKeys.push(change.id);
+        if (!hasOwnKeys(change, this.#init.edition)) this.#withWrongKeys.push(change.id);
         this.cursor = change.cursor;
         if (--left === 0) return;
       }
@@ -94,14 +95,9 @@ export class FeedConsumer {
   }
 }
 
-/** Only the edits of the service `boards` write merged tables, and their arguments list the writes. */
-function hasOwnKeys({ operation, args, error, keys }: Change): boolean {
-  const { board, writes = [] } = args;
-  const own = [
-    ...keysOfWrites(Number(board), writes as TableWrite[]),
-    ...keysInRooms(operation, args),
-  ];
-  const written = error === undefined ? own : [];
+function hasOwnKeys(change: Change, edition: Edition): boolean {
+  const { error, keys } = change;
+  const written = error === undefined ? keysWrittenBy(change, edition) : [];
   const sorted = (texts: Iterable<string>): string => [...texts].sort().join();
   return sorted(keys.map(identityOf)) === sorted(new Set(written.map(identityOf)));
 }

@@ -7,6 +7,7 @@ import type { Visitor } from '../../src/platform/ports/visitor.js';
 import { FrontendDriver } from '../../src/server/frontend/driver.js';
 import type { FrontendInit } from '../../src/server/frontend/parts.js';
 import { Host, type Surroundings } from './host.js';
+import { SimulatedWatchdog } from './simulated-watchdog.js';
 
 export class FrontendHost extends Host {
   readonly address: string;
@@ -67,12 +68,13 @@ function visitorFrom({ tokens }: Surroundings, machine: string): Visitor | null 
 /** Builds the front end of a process. The last three arguments are those of `serve`. */
 export function newFrontend(
   surroundings: Surroundings,
-  { name: machine, service }: Host,
+  host: Host,
   scheduler: Scheduler,
   wrap?: WrapTransport,
   ownReplica?: FrontendInit['ownReplica'],
   branch = false,
 ): FrontendDriver {
+  const { name: machine, service } = host;
   const { random, outside, members, discoveryOf, trace, minZones } = surroundings;
   const name = ownReplica === undefined ? machine : (frontendName(ownReplica.name) as Name);
   const transport = surroundings.transportOf(machine, wrap, name);
@@ -84,6 +86,7 @@ export function newFrontend(
       keepConnected: surroundings.keepConnected(name, transport, scheduler),
       discovery: discoveryOf(name, scheduler),
       sink: surroundings.sinkOf(name),
+      watchdog: new SimulatedWatchdog(host),
       visitorAt: ({ remote }) => visitorFrom(surroundings, remote.split(':')[0] ?? ''),
     },
     {

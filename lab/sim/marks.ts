@@ -1,14 +1,16 @@
 /**
  * Adds marks to a service: operations that take as long as their arguments say, and a next version. That version
- * counts in tens, so a missing or repeated migration shows.
+ * counts in tens, so a missing or repeated migration shows. In edition 3, the causal marks are a merged table.
  */
 
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
-import type { Database } from '../../src/platform/ports/database.js';
+import type { Database, Edition } from '../../src/platform/ports/database.js';
 import { type Refusal, refuse } from '../../src/base/refusal.js';
 import { defineUpdate, type Ordering } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
+import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
+import type { WrittenKey } from '../../src/wire/history/change.js';
 import { withTraps } from './faults/failing-apply.js';
 import { spend } from './simulated-watchdog.js';
 import type { World } from './world.js';
@@ -31,16 +33,47 @@ export type MarksAnswer = { marks: Record<string, number>; padding: string };
 
 const ORDERINGS = ['causal', 'forced'] as const;
 
+/** What one mark adds to each table. */
+type Units = Readonly<Record<Ordering, number>>;
+
+/** The tables that the next version converts to tens. In edition 3, a primary with the old build would add ones to them. */
+const convertedIn = (edition: Edition): readonly Ordering[] => (edition < 3 ? ORDERINGS : []);
+
+function unitsOf(edition: Edition, isNext: boolean): Units {
+  const unitOf = (ordering: Ordering): number =>
+    isNext && convertedIn(edition).includes(ordering) ? 10 : 1;
+  return { causal: unitOf('causal'), forced: unitOf('forced') };
+}
+
+const unitsAt = ({ edition, next }: MarkedService): Units => unitsOf(edition, next === undefined);
+
+const mergedTables = (isNext: boolean) =>
+  ({
+    causal_marks: {
+      key: { key: z.string() },
+      columns: isNext ? { note: z.string().default('') } : {},
+      counters: ['n'],
+      indexes: [['n']],
+    },
+  }) as const;
+
+const CAUSAL_MARKS = ['mark', 'checkedMark', 'guardedMark', 'lookedUpMark', 'newMark'];
+
+/** Returns the keys that the change feed must list for a mark of edition 3. */
+export const keysInMarks = (operation: string, key: string): WrittenKey[] =>
+  CAUSAL_MARKS.includes(operation) ? [{ table: 'causal_marks', key: { key } }] : [];
+
 function work(_: Database, { ms, at }: Mark): undefined {
   spend((machine) => ((at ?? machine) === machine ? (ms ?? Number.POSITIVE_INFINITY) : 0));
 }
 
-function marksIn(db: Database, prefix: string, once: number): MarksAnswer['marks'] {
-  const rows = db.all<{ key: string; n: number }>(
-    'SELECT key, n FROM (SELECT key, n FROM causal_marks UNION ALL SELECT key, n FROM forced_marks) WHERE key GLOB ? ORDER BY key',
-    [`${prefix}*`],
+function marksIn(db: Database, prefix: string, units: Units): MarksAnswer['marks'] {
+  const rows = db.all<{ key: string; n: number; unit: number }>(
+    `SELECT * FROM (SELECT key, n, ? AS unit FROM causal_marks UNION ALL SELECT key, n, ? FROM forced_marks)
+     WHERE key GLOB ? ORDER BY key`,
+    [units.causal, units.forced, `${prefix}*`],
   );
-  return Object.fromEntries(rows.map(({ key, n }) => [key, n / once]));
+  return Object.fromEntries(rows.map(({ key, n, unit }) => [key, n / unit]));
 }
 
 function guard(db: Database, ordering: Ordering, { unless }: Guarded): Refusal | undefined {
@@ -57,19 +90,27 @@ export const withMarks = (plain: Service, changed = plain): MarkedService => ({
 function versionOf(plain: Service, isNext: boolean): Service {
   const base = inputOfService(plain);
   const version = base.version + Number(isNext);
+  const isRecorded = plain.edition >= 3;
   const column = 'note TEXT';
   const schemaOf = (ordering: Ordering): string =>
     `${base.schema?.[ordering] ?? ''};
      CREATE TABLE ${ordering}_marks (key TEXT PRIMARY KEY, n INTEGER${isNext ? `, ${column}` : ''}) WITHOUT ROWID`;
-  const migration = ORDERINGS.map(
-    (each) => `ALTER TABLE ${each}_marks ADD COLUMN ${column}; UPDATE ${each}_marks SET n = 10 * n`,
-  );
+  const migration = [
+    ...(isRecorded ? ['forced'] : ORDERINGS).map((each) => `ALTER TABLE ${each}_marks ADD COLUMN ${column}`),
+    ...convertedIn(plain.edition).map((each) => `UPDATE ${each}_marks SET n = 10 * n`),
+  ];
   const visible = ORDERINGS.map((each) => `SELECT * FROM ${each}_marks ORDER BY key`);
-  const once = isNext ? 10 : 1;
+  const units = unitsOf(plain.edition, isNext);
   const count = (db: Database, ordering: Ordering, key: string): null => {
+    if (isRecorded && ordering === 'causal') {
+      const merged = db as MergedDatabase<ReturnType<typeof mergedTables>>;
+      merged.ensure('causal_marks', { key });
+      merged.add('causal_marks', { key }, { n: units.causal });
+      return null;
+    }
     db.run(
       `INSERT INTO ${ordering}_marks (key, n) VALUES (?, ?) ON CONFLICT DO UPDATE SET n = n + excluded.n`,
-      [key, once],
+      [key, units[ordering]],
     );
     return null;
   };
@@ -81,11 +122,21 @@ function versionOf(plain: Service, isNext: boolean): Service {
       return null;
     },
   });
+  const newMark = {
+    ...mark('causal'),
+    apply(db: Database, { key }: Mark) {
+      count(db, 'causal', key);
+      // The earlier version cannot store this write (rule N4).
+      if (isRecorded) (db as MergedDatabase<TableDefinitions>).patch('causal_marks', { key }, { note: 'new' });
+    },
+  };
   const guarded = { about: 'Counts a key, unless another key is marked', args: guardedArgs };
   const service = defineService({
     ...{ ...base, version },
+    ...(isRecorded && { tables: { ...base.tables, ...mergedTables(isNext) } }),
     schema: {
-      causal: `${schemaOf('causal')}; CREATE INDEX marks_by_count ON causal_marks (n)`,
+      ...base.schema,
+      ...(!isRecorded && { causal: `${schemaOf('causal')}; CREATE INDEX marks_by_count ON causal_marks (n)` }),
       forced: schemaOf('forced'),
     },
     migrations: { ...base.migrations, ...(isNext ? { [version]: migration.join(';') } : {}) },
@@ -101,14 +152,14 @@ function versionOf(plain: Service, isNext: boolean): Service {
           db.all(
             `SELECT key, forced.n / ? AS forced FROM causal_marks AS causal LEFT JOIN forced_marks AS forced USING (key)
              WHERE ${times % 2 === 0 ? 'causal.n = ?2' : 'causal.n BETWEEN ?2 AND ?2'} ORDER BY key`,
-            [once, times * once],
+            [units.forced, times * units.causal],
           ),
       },
       marks: {
         about: 'Counts the marks with a prefix',
         args: z.object({ prefix: z.string(), padding: z.int() }),
         run(db, { prefix, padding }): MarksAnswer {
-          const marks = marksIn(db, prefix, once);
+          const marks = marksIn(db, prefix, units);
           // The text changes with the marks. Otherwise differences would keep a device's log too short for a summary.
           return { marks, padding: String(Object.keys(marks).length % 10).repeat(padding) };
         },
@@ -117,7 +168,7 @@ function versionOf(plain: Service, isNext: boolean): Service {
     updates: {
       ...base.updates,
       ...{ mark: mark('causal'), forcedMark: mark('forced') },
-      checkedMark: { ...mark('causal', false), check: work },
+      checkedMark: { ...mark('causal', false), check: work, ...(isRecorded && { logs: 'call' as const }) },
       guardedMark: defineUpdate({
         ...guarded,
         ordering: 'causal',
@@ -142,7 +193,7 @@ function versionOf(plain: Service, isNext: boolean): Service {
         },
         apply: (db, { found }) => void count(db, 'causal', found),
       }),
-      ...(isNext ? { newMark: mark('causal'), newForcedMark: mark('forced') } : {}),
+      ...(isNext ? { newMark, newForcedMark: mark('forced') } : {}),
     },
   });
   return withTraps(service);
@@ -151,18 +202,14 @@ function versionOf(plain: Service, isNext: boolean): Service {
 /** Returns the marks at the first replica. The final comparison of hashes covers the other replicas. */
 export function marksAt({ replicas: [first] }: World, prefix: string): MarksAnswer['marks'] {
   if (first?.database == null) return {};
-  return marksIn(first.database, prefix, 'next' in first.service ? 1 : 10);
+  return marksIn(first.database, prefix, unitsAt(first.service));
 }
 
 /** At rest, a mark counts once wherever it exists. A mark that certainly failed exists nowhere. */
 export function markProblems({ sites }: World, key: string, hasFailed: boolean): string[] {
   return sites.flatMap(({ name, database, service }) => {
-    const once = 'next' in service ? 1 : 10;
-    const row = database?.get<{ n: number }>(
-      'SELECT n FROM (SELECT key, n FROM causal_marks UNION ALL SELECT key, n FROM forced_marks) WHERE key = ?',
-      [key],
-    );
-    if (row === undefined || (row.n === once && !hasFailed)) return [];
-    return [`${name} counts ${row.n} for the mark ${key}, not ${hasFailed ? 0 : once}`];
+    const count = database === null ? undefined : marksIn(database, key, unitsAt(service))[key];
+    if (count === undefined || (count === 1 && !hasFailed)) return [];
+    return [`${name} counts ${count} for the mark ${key}, not ${hasFailed ? 0 : 1}`];
   });
 }

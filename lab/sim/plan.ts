@@ -4,6 +4,8 @@
  */
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
+import { RELEASES } from '../../src/compat/capabilities.js';
+import type { Edition } from '../../src/platform/ports/database.js';
 import type { MemoryNetworkInit } from '../network/memory-transport.js';
 import { FAULT_KINDS, type FaultKind } from './faults.js';
 import { BRANCH_FAULTS } from './faults/branches.js';
@@ -15,7 +17,7 @@ import type { ServiceName, Workload } from './workloads/workload.js';
 export interface Plan {
   readonly seed: number;
   readonly service: ServiceName;
-  readonly edition: 1 | 2;
+  readonly edition: Edition;
   readonly members: 'founded' | 'listed';
   /** Keeps a listed cluster in epoch 1, so that faults also strike while it forms; null: as in production. */
   readonly formingMs: number | null;
@@ -44,7 +46,7 @@ export interface Plan {
   readonly gossipIntervalMs: number;
   /** A run reads all the time. With a short value, replicas are lazy anyway (rule A48), which must be safe too. */
   readonly readForMs: number;
-  /** These servers speak only the protocol of release 0.4.0. */
+  /** These servers speak only `olderProtocolOf` the plan. */
   readonly olderHosts: readonly string[];
   readonly snapshotEvery: number;
   /** Records that a log keeps for a member that lacks them; null: as in production. */
@@ -61,6 +63,8 @@ export interface Plan {
   readonly hasConsumer: boolean;
   /** The service has claims and a rule, and some callers of one user differ in their claims. */
   readonly hasTenants: boolean;
+  /** In edition 3, a further client edits rows that may be missing. */
+  readonly hasTickets: boolean;
   /** Devices with an offline store. If there is one, two clients also send prepared updates. */
   readonly devices: number;
   /** A further device holds the rows of a scope. Only the boards have one. */
@@ -160,6 +164,7 @@ export function drawPlan(seed: number): Plan {
     hasConsumer: random.child('changes-16').chance(1, 4),
     // No seed that a test names draws tenants from this stream.
     hasTenants: random.child('tenants-3').chance(1, 6),
+    hasTickets: random.child('tickets').chance(1, 2),
     devices,
     hasRows: service === 'boards' && random.child('rows').chance(2, 3),
     awayDays:
@@ -177,10 +182,15 @@ function drawOlderHosts(random: Random): string[] {
   return random.chance(1, 6) ? someOf(random, ['rm-1', 'rm-2', 'rm-3', 'fe-1'], 2) : [];
 }
 
-/** Prefers edition 2, which new services use. The tables of movies have row ids, which only edition 1 allows. */
-function drawEdition(random: Random, service: ServiceName): Plan['edition'] {
+/** No release before 0.6.0 runs edition 3. */
+export const olderProtocolOf = ({ edition }: Plan): number =>
+  RELEASES[edition < 3 ? '0.4.0' : '0.6.0'].protocol;
+
+/** Prefers edition 3, which new services use. The tables of movies have row ids, which only edition 1 allows. */
+function drawEdition(random: Random, service: ServiceName): Edition {
   if (service === 'movies') return 1;
-  return service !== 'boards' && random.chance(1, 10) ? 1 : 2;
+  if (service !== 'boards' && random.chance(1, 10)) return 1;
+  return random.chance(1, 5) ? 2 : 3;
 }
 
 /** Whether replicas of two zones run whenever the run requires an update to succeed. */
@@ -222,12 +232,13 @@ export function describePlan(plan: Plan): string {
     plan.devices === 0
       ? ''
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
-  const older = plan.olderHosts.map((name) => `, ${name} with protocol 8`).join('');
+  const tickets = plan.hasTickets && plan.edition >= 3 ? ', tickets' : '';
+  const older = plan.olderHosts.map((name) => `, ${name} with protocol ${olderProtocolOf(plan)}`).join('');
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${older}`;
   return (
-    `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +
+    `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service} in edition ${plan.edition}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
-    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
+    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${tickets}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

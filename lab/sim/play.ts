@@ -5,7 +5,6 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
-import { RELEASES } from '../../src/compat/capabilities.js';
 import type { Exemption } from '../check/exemptions.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { notingDifferences } from './audit/difference-features.js';
@@ -19,7 +18,7 @@ import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from 
 import { withLosses } from './losses.js';
 import { Ledger } from './offline/ledger.js';
 import { OfflineClients } from './offline/offline-clients.js';
-import { drawPlan, type Plan } from './plan.js';
+import { drawPlan, olderProtocolOf, type Plan } from './plan.js';
 import { SimulatedPlayer } from './players.js';
 import { RangeWatches } from './range-watches.js';
 import { HistoryRecorder } from './recorder.js';
@@ -30,6 +29,7 @@ import { distanceMs, zoneOf } from './sites.js';
 import { RowHolders } from './rows/row-holders.js';
 import { speakingProtocol } from './tapped-transport.js';
 import { Tenants } from './tenants.js';
+import { Inspector } from './tickets/inspector.js';
 import { LAST_STEPS, Watches, watchUser } from './watches.js';
 import { BURSTS } from './workloads/bursts.js';
 import { userOf } from './workloads/movies.js';
@@ -52,9 +52,9 @@ export interface SimulatedService {
 
 export interface PlayComponents extends WorldComponents {
   readonly deviceSqlite: SqlJs;
+  /** Each service in its oldest edition. */
   readonly services: Readonly<Record<Plan['service'], SimulatedService>>;
-  /** The built-in services ship in edition 1, for their released data. */
-  readonly variantsOfEdition2: Readonly<Partial<PlayComponents['services']>>;
+  readonly laterEditions: Readonly<Partial<Record<Plan['edition'], Partial<PlayComponents['services']>>>>;
 }
 
 export interface PlayOptions {
@@ -80,8 +80,6 @@ const MIDNIGHT_MS = 1_699_920_000_000;
 
 /** For each request when nothing is wrong any more, ms. */
 const FINAL_TIMEOUT_MS = 10_000;
-
-const OLDER_PROTOCOL = RELEASES['0.4.0'].protocol;
 
 /** Steps that must succeed while all but one replica run. */
 const STEPS_WITHOUT_ONE = 6;
@@ -109,6 +107,7 @@ class Run {
   readonly #deviceSqlite: SqlJs;
   #rowHolders: RowHolders | null = null;
   #tenants: Tenants | null = null;
+  #inspector: Inspector | null = null;
   #rangeWatches: RangeWatches | null = null;
   #offlineExemptions: readonly Exemption[] = [];
   readonly #problems: string[] = [];
@@ -119,7 +118,7 @@ class Run {
   #endMs = 0;
 
   constructor(plan: Plan, components: PlayComponents, { trace, hasKey = false }: PlayOptions) {
-    const variant = plan.edition === 2 ? components.variantsOfEdition2[plan.service] : undefined;
+    const variant = components.laterEditions[plan.edition]?.[plan.service];
     const { initialState, outside, ...variants } = variant ?? components.services[plan.service];
     const hasRule = plan.hasTenants || (plan.hasRows && plan.service === 'boards');
     const plain = hasRule ? variants.serviceWithTenants : variants.service;
@@ -136,6 +135,7 @@ class Run {
       ...(logLimit === null ? {} : { logLimit }),
       ...(plan.hasLargeValues ? { logBytesLimit: LOG_BYTES_LIMIT } : {}),
     };
+    const olderProtocol = olderProtocolOf(plan);
     this.#plan = plan;
     this.#deviceSqlite = components.deviceSqlite;
     const storage = new SeededRandom(seed).child('storage');
@@ -148,7 +148,7 @@ class Run {
         frontendTurnMs: plan.frontendTurnMs,
         ...{ network, snapshotEvery, tuning, trace, wallStartMs: MIDNIGHT_MS },
         wrapTransport: (host, transport) =>
-          plan.olderHosts.includes(host) ? speakingProtocol(OLDER_PROTOCOL, transport) : transport,
+          plan.olderHosts.includes(host) ? speakingProtocol(olderProtocol, transport) : transport,
         hasKey: hasKey || plan.branches > 0,
         ...(outside === undefined ? {} : { outside }),
         ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host), minZones }),
@@ -158,7 +158,7 @@ class Run {
     this.#world.features.add(`edition ${service.edition}`);
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
     if (sites !== null) this.#world.features.add('sites');
-    if (plan.olderHosts.length > 0) this.#world.features.add('protocol 8');
+    if (plan.olderHosts.length > 0) this.#world.features.add(`protocol ${olderProtocol}`);
     if (minZones === 2) this.#world.features.add('--min-zones');
     if (plan.service === 'boards') this.#world.features.add('merged tables');
     this.#random = new SeededRandom(seed).child('play');
@@ -188,6 +188,7 @@ class Run {
       await this.#finishWatches(watches);
       await this.#finishRangeWatches();
       await this.#finishTenants();
+      await this.#finishTickets();
       await this.#finishFeed();
       if (this.#problems.length === 0) await this.#rowHolders?.leave();
       await this.#finishOffline();
@@ -297,6 +298,18 @@ class Run {
     this.#problems.push(...(await this.#world.until(this.#tenants.finish())));
   }
 
+  async #playTickets(): Promise<void> {
+    if (!this.#plan.hasTickets || this.#world.service.edition < 3) return;
+    this.#inspector = new Inspector(this.#world, this.#random.child('tickets'));
+    await this.#inspector.play(() => this.#isOvertime());
+  }
+
+  async #finishTickets(): Promise<void> {
+    if (this.#inspector === null || this.#problems.length > 0) return;
+    this.#problems.push(...(await this.#world.until(this.#inspector.finish())));
+    await this.#world.until(this.#reachesRest());
+  }
+
   async #finishFeed(): Promise<void> {
     if (this.#feed === null || this.#scene === null || this.#problems.length > 0) return;
     this.#problems.push(...(await this.#world.until(this.#feed.finish(this.#scene.lostDisks))));
@@ -353,6 +366,7 @@ class Run {
       this.#playOffline(),
       this.#playRows(),
       this.#playTenants(),
+      this.#playTickets(),
       this.#playRangeWatches(),
     ];
     if (this.#feed !== null) load.push(this.#feed.follow(() => this.#isOver()));

@@ -406,7 +406,10 @@ export class ReplicaHost extends Host {
 
   stateHash(): string | null {
     const { database } = this;
-    return database === null ? null : this.service.stateHash(database);
+    if (database === null) return null;
+    // The service's statements do not fit the tables yet (rule N7).
+    if (this.service.recording?.pendingMigration(database)) return 'awaiting its migration';
+    return this.service.stateHash(database);
   }
 
   #cluster(scheduler: Scheduler): WantedCluster {

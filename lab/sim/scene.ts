@@ -217,7 +217,7 @@ export class SimulatedScene implements Scene {
   async mendAll(except: ReplicaHost | null): Promise<void> {
     const { world } = this;
     const clients = this.players.map(({ host }) => host);
-    for (const host of world.machines.values()) host.codeTakesTime = false;
+    for (const host of [...world.machines.values(), ...world.frontends]) host.codeTakesTime = false;
     while (world.sites.some(({ isBlocked }) => isBlocked)) await this.pause(START_AGAIN_MS);
     world.network.mendAll();
     world.dns.isAway = false;

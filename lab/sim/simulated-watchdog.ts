@@ -1,12 +1,20 @@
-/** The watchdog of a simulated replica. Service code states its cost with `spend`, so that runs are repeatable. */
+/** The watchdog of a simulated process. Service code states its cost with `spend`, so that runs are repeatable. */
 
-import { FatalError } from '../../src/base/errors.js';
 import type { Allowance, Excess, Watchdog } from '../../src/platform/ports/watchdog.js';
 import type { Host } from './host.js';
 
-/** A FatalError passes every handler of service errors, as a real interruption does. */
-const STOPPED = new FatalError('stopped by the watchdog');
-const HEAP_FILLED = new FatalError('stopped by the watchdog at a full heap');
+/** Returns a value that passes every handler of errors, as a real interruption does: `instanceof` throws it again. */
+function newInterruption(): Error {
+  const interruption: Error = new Proxy(new Error('stopped by the watchdog'), {
+    getPrototypeOf() {
+      throw interruption;
+    },
+  });
+  return interruption;
+}
+
+const STOPPED = newInterruption();
+const HEAP_FILLED = newInterruption();
 
 let running: { readonly host: Host; readonly allowance: Allowance } | null = null;
 

@@ -1,9 +1,10 @@
 /** Checks that every replica executes a session's bursts in call order, once, and with ascending stamps (rule A27). */
 
-import type { Database, StatementDatabase } from '../../../src/platform/ports/database.js';
+import type { Database } from '../../../src/platform/ports/database.js';
 import type { History, HistoryOperation } from '../../check/history.js';
 import type { MarkedService } from '../marks.js';
 import { BURST_PREFIX } from '../workloads/bursts.js';
+import { observeExecutions } from './executions.js';
 
 const isOfBurst = ({ key }: Readonly<Record<string, unknown>>): boolean =>
   String(key).startsWith(BURST_PREFIX);
@@ -17,17 +18,11 @@ export class BurstAudit {
   readonly #stamps = new Map<string, string>();
   readonly #problems = new Set<string>();
 
-  /** Returns the service with an `apply` that reports to this audit. */
+  /** Returns a service that reports to this audit. */
   observe(service: MarkedService): MarkedService {
-    return {
-      ...service,
-      ...(service.next && { next: this.observe(service.next) }),
-      apply: (db, operation, args, context) => {
-        service.apply(db, operation, args, context);
-        if (isOfBurst(args) && (db as StatementDatabase).isInTrial !== true)
-          this.#note(db, valueOf(args), context.stamp);
-      },
-    };
+    return observeExecutions(service, ({ db, args, stamp }) => {
+      if (isOfBurst(args)) this.#note(db, valueOf(args), stamp);
+    });
   }
 
   #note(db: Database, value: string, stamp: string): void {
@@ -44,6 +39,8 @@ export class BurstAudit {
       if (kind !== 'update' || !isOfBurst(args)) continue;
       if (outcome.kind === 'updated' && mayBeLost === undefined)
         acknowledged.set(valueOf(args), update);
+      if (acknowledged.has(valueOf(args)) && !this.#stamps.has(valueOf(args)))
+        this.#problems.add(`bursts: the update ${valueOf(args)} was done, but never executed`);
       if (outcome.kind === 'failed' && this.#stamps.has(valueOf(args)))
         this.#problems.add(
           `bursts: the update ${valueOf(args)} failed definitely, but was executed`,

@@ -10,6 +10,7 @@ import { FailedUpdates } from '../../../src/engine/execution/failed-updates.js';
 import type { Database, StateDatabase } from '../../../src/platform/ports/database.js';
 import type { Arguments, Ordering } from '../../../src/engine/contract/contract.js';
 import type { Service } from '../../../src/engine/contract/define.js';
+import type { Recording } from '../../../src/engine/recorded/recording.js';
 import { RETRY } from '../../../src/wire/failed-updates.js';
 import type { SimulatedScene } from '../scene.js';
 import type { World } from '../world.js';
@@ -35,6 +36,17 @@ function runTrap(db: Database, operation: string, args: Arguments): null {
   throw new Error('the trap is armed');
 }
 
+/** In edition 3, a causal trap logs its call and needs no row. A forced trap fails in its trial. */
+const recordingWithTraps = (recording: Recording): Recording => ({
+  ...recording,
+  missingForCall: (db, operation, ...rest) =>
+    ORDERINGS.has(operation) ? null : recording.missingForCall(db, operation, ...rest),
+  decide(db, operation, args, ...rest) {
+    if (ORDERINGS.has(operation)) runTrap(db, operation, args);
+    return recording.decide(db, operation, args, ...rest);
+  },
+});
+
 /** Adds the updates that {@link failingApply} sends. */
 export function withTraps(service: Service): Service {
   const traps = [...ORDERINGS].map(
@@ -48,6 +60,7 @@ export function withTraps(service: Service): Service {
   );
   return {
     ...service,
+    ...(service.recording && { recording: recordingWithTraps(service.recording) }),
     operations: [...service.operations, ...traps],
     orderingOf: (operation) => ORDERINGS.get(operation) ?? service.orderingOf(operation),
     parse(kind, operation, args, user) {

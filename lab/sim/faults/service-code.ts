@@ -2,6 +2,7 @@
 
 import type { HearsayError } from '../../../src/base/errors.js';
 import { LIMITS } from '../../../src/base/limits.js';
+import type { Edition } from '../../../src/platform/ports/database.js';
 import { drawMs } from '../../faults/scene.js';
 import { type Mark, type MarkedService, markProblems } from '../marks.js';
 import type { SimulatedScene } from '../scene.js';
@@ -23,22 +24,25 @@ async function send(
   return error;
 }
 
-/** The code stays within `limitMs`, exceeds it on one machine, or never ends. */
-const slowCode = (name: string, operations: readonly string[], limitMs: number): FaultKind => ({
+/** The code stays within its limit, exceeds it on one machine, or never ends. */
+const slowCode = (name: string, operations: readonly string[], limitMsIn: (edition: Edition) => number): FaultKind => ({
   name,
   inOneSeedOf: 8,
   replicasAtLeast: 1,
   async strike(scene) {
     const { world, random } = scene;
     const operation = random.pick(operations);
-    const { name: at } = random.pick(world.sites);
+    const { edition } = world.service;
+    const limitMs = limitMsIn(edition);
+    const hosts = edition < 3 ? world.sites : [...world.sites, ...world.frontends];
+    const { name: at } = random.pick(hosts);
     const cost = random.pick<Omit<Mark, 'key'>>([
       { ms: drawMs(random, LIMITS.slowMs, limitMs / 4) },
       { ms: drawMs(random, limitMs / 2, limitMs), at },
       { ms: 1.25 * limitMs, at },
       { ms: null },
     ]);
-    for (const host of world.sites) host.codeTakesTime = true;
+    for (const host of hosts) host.codeTakesTime = true;
     const error = await send(scene, operation, cost);
     if (cost.ms === null && error === null)
       throw new Error(`${operation} never ends, and its client saw success`);
@@ -67,9 +71,12 @@ const serviceUpgrade: FaultKind = {
     const founders = new Map(world.replicas.map((host) => [host, host.memberId]));
     while (left.length > 0) {
       await send(scene, random.pick(['mark', 'forcedMark']), { ms: 0 });
-      const error = await send(scene, random.pick(NEW_UPDATES), { ms: 0 });
+      const operation = random.pick(NEW_UPDATES);
+      const isDone = (await send(scene, operation, { ms: 0 })) === null;
+      // Any build can execute a decision (rule N6).
+      const needsUpgrade = next.edition < 3 || operation === 'newMark';
       for (const [{ name, service }, id] of founders) {
-        if (error === null && service !== next && id !== null && world.isMember(id))
+        if (isDone && needsUpgrade && service !== next && id !== null && world.isMember(id))
           throw new Error(`a new update succeeded while the member ${name} could not execute it`);
       }
       const host = random.pick(left);
@@ -90,7 +97,7 @@ const serviceUpgrade: FaultKind = {
 };
 
 export const serviceFaults: readonly FaultKind[] = [
-  slowCode('overrunning apply', ['mark', 'forcedMark'], LIMITS.applyMs),
-  slowCode('slow query or check', ['work', 'checkedMark'], LIMITS.queryMs),
+  slowCode('overrunning apply', ['mark', 'forcedMark'], (edition) => edition < 3 ? LIMITS.applyMs : LIMITS.recordingMs),
+  slowCode('slow query or check', ['work', 'checkedMark'], () => LIMITS.queryMs),
   serviceUpgrade,
 ];

@@ -6,9 +6,10 @@
 import { HearsayError } from '../../../src/base/errors.js';
 import { isLackOfRoom } from '../../../src/compat/wording.js';
 import type { Failure, Outcome } from '../../../src/offline/api.js';
-import type { Database, StatementDatabase } from '../../../src/platform/ports/database.js';
+import type { Database } from '../../../src/platform/ports/database.js';
 import { compareStamps, type Stamp } from '../../../src/timestamp/stamp.js';
 import type { ClientUpdate, Message } from '../../../src/wire/messages.js';
+import { type Execution, observeExecutions } from '../audit/executions.js';
 import type { MarkedService } from '../marks.js';
 import type { Tap } from '../tapped-transport.js';
 
@@ -138,24 +139,17 @@ export class Ledger {
 
   /** Returns the service with functions that report to this ledger. */
   observe(service: MarkedService): MarkedService {
+    return observeExecutions(this.#withHooks(service), (execution) => this.#noteExecuted(execution));
+  }
+
+  #withHooks(service: MarkedService): MarkedService {
     return {
       ...service,
-      ...(service.next && { next: this.observe(service.next) }),
+      ...(service.next && { next: this.#withHooks(service.next) }),
       lookUp: async (operation, args, ...rest) => {
         if (this.find(args as ClientUpdate['args'])?.isBlocked === true)
           throw new HearsayError('UNAVAILABLE', 'the outside service is down');
         return service.lookUp(operation, args, ...rest);
-      },
-      apply: (db, operation, args, context) => {
-        service.apply(db, operation, args, context);
-        this.#noteExecuted(db, this.find(args), context.stamp);
-      },
-      applyForced: (db, operation, args, context) => {
-        const decision = service.applyForced(db, operation, args, context);
-        const update = this.find(args);
-        if (decision.kind === 'value') this.#noteExecuted(db, update, context.stamp);
-        else if (update !== undefined) update.wasRefusedInOrder = true;
-        return decision;
       },
       forget: (db, before) => {
         service.forget(db, before);
@@ -213,9 +207,11 @@ export class Ledger {
     doubts.add(message);
   }
 
-  #noteExecuted(db: StatementDatabase, update: MarkUpdate | undefined, stamp: string): void {
-    // At the quota, a replica tries an update and rolls it back (rule A18).
-    if (update === undefined || db.isInTrial === true) return;
+  #noteExecuted({ db, args, stamp, isRefused }: Execution): void {
+    const update = this.find(args);
+    if (update === undefined) return;
+    update.wasRefusedInOrder ||= isRefused;
+    if (isRefused) return;
     update.writeTime = stamp;
     this.executions.set(db, (this.executions.get(db) ?? new Set<MarkUpdate>()).add(update));
   }

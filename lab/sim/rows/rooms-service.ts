@@ -18,7 +18,7 @@ import {
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { WrittenKey } from '../../../src/wire/history/change.js';
-import { notePayment } from '../workloads/boards-service.js';
+import { NO_BOARD, notePayment } from '../workloads/boards-service.js';
 
 export const HOLDER = 'holder';
 /** The holder may never have the rows of this room. */
@@ -93,7 +93,7 @@ function act(given: Database, args: Act, { id, stamp }: ApplyContext): null {
   db.add('deeds', { room, tag }, { runs: 1 });
   if (method === 'put' || method === 'ensure') db[method]('items', { ...key, ...values });
   else if (method === 'patch') db.patch('items', key, values);
-  else if (method === 'add') db.add('items', key, { likes: 1 });
+  else if (method === 'add') db.add('items', key, { likes: 1 }, { ifMissing: 'skip' });
   else if (method === 'remove') db.remove('items', key);
   else if (method === 'removeAll') db.removeAll('items', { room });
   return null;
@@ -124,8 +124,6 @@ export function keysInRooms(operation: string, args: object): WrittenKey[] {
   if (method === 'none') return [deed];
   return [deed, { table: 'items', key: method === 'removeAll' ? { room } : { room, item } }];
 }
-
-const NO_BOARD = -1;
 
 const forcedAct: typeof act = (db, args, context) => {
   notePayment(db, NO_BOARD, args.tag, context);

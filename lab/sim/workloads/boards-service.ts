@@ -1,5 +1,5 @@
 /**
- * A service with merged tables, for the simulator and for chaos. Each edit also enters a hand-written table, so an
+ * A service with merged tables, for the simulator and for chaos. Each edit also enters the table `edits`, so an
  * answer can list the edits that it includes. A `pay` is a forced edit.
  */
 
@@ -7,7 +7,7 @@ import { z } from 'zod';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { Json } from '../../../src/engine/contract/contract.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/contract/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import { INITIAL_WRITES, SEEDED_BOARDS, type TableWrite } from '../../check/boards-model.js';
 
@@ -20,7 +20,9 @@ const WRITE = z.object({
   values: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
 });
 
-const EDIT = BOARD.extend({ tag: z.string(), writes: z.array(WRITE) });
+const EDIT = BOARD.extend({ tag: z.string(), writes: z.array(WRITE),
+/** Only edition 3 refuses the edit of a missing row. */
+ifMissing: z.enum(['refuse', 'skip']).optional() });
 
 const notes = {
   key: { board: z.int(), list: z.string(), id: z.string() },
@@ -36,17 +38,32 @@ const notes = {
 
 const tables = { notes, cards: { ...notes, counters: ['likes', 'views'], indexes: [['done']] } };
 
+/** A recorded update has no SQL, so edition 3 merges `edits` too. */
+const recordedTables = {
+  ...tables,
+  edits: {
+    key: { board: z.int(), tag: z.string() },
+    columns: { stamp: z.string(), timeMs: z.int() },
+    counters: ['runs'],
+  },
+};
+
+const listOf = (name: string): string => `CREATE TABLE ${name} (
+  board INTEGER, tag TEXT, stamp TEXT, timeMs INTEGER, runs INTEGER, PRIMARY KEY (board, tag)
+) WITHOUT ROWID`;
+
 function run(
   db: MergedDatabase<typeof tables>,
   board: number,
   writes: readonly TableWrite[],
+  ifMissing: 'refuse' | 'skip' = 'skip',
 ): void {
   for (const { method, table, id, values } of writes) {
     const key = { board, list: id.charAt(0), id };
     if (method === 'removeAll') db.removeAll(table, id === '' ? { board } : { board, list: id });
     else if (method === 'remove') db.remove(table, key);
-    else if (method === 'patch') db.patch(table, key, values);
-    else if (method === 'add') db.add('cards', key, values as Record<string, number>);
+    else if (method === 'patch') db.patch(table, key, values, { ifMissing });
+    else if (method === 'add') db.add('cards', key, values as Record<string, number>, { ifMissing });
     else db[method](table, { ...key, title: '', ...values });
   }
 }
@@ -58,6 +75,9 @@ function writeTimeOf(db: Database, stamp: string): string {
   ) as [{ last: string; count: number }];
   return stamp > last ? stamp : `${last.split('+')[0]}+${String(count).padStart(9, '0')}`;
 }
+
+/** The board of the payments that no answer lists. */
+export const NO_BOARD = -1;
 
 /** Every forced update that writes a merged table must call this, because later payments follow its write time. */
 export function notePayment(
@@ -83,19 +103,12 @@ const rowsOf = (db: Database, board: number): Record<string, Json> =>
     ),
   );
 
-export const service = defineService({
+export const boardsIn = (edition: 2 | 3): Service => defineService({
   name: 'boards',
   version: 1,
-  edition: 2,
-  tables,
-  schema: {
-    causal: `CREATE TABLE edits (
-      board INTEGER, tag TEXT, stamp TEXT, timeMs INTEGER, runs INTEGER, PRIMARY KEY (board, tag)
-    ) WITHOUT ROWID`,
-    forced: `CREATE TABLE payments (
-      board INTEGER, tag TEXT, stamp TEXT, timeMs INTEGER, runs INTEGER, PRIMARY KEY (board, tag)
-    ) WITHOUT ROWID`,
-  },
+  edition,
+  tables: edition === 2 ? tables : recordedTables,
+  schema: { ...(edition === 2 && { causal: listOf('edits') }), forced: listOf('payments') },
   seed(db) {
     for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
   },
@@ -123,23 +136,32 @@ export const service = defineService({
       about: 'Writes rows of a board',
       ordering: 'causal',
       args: EDIT,
-      apply(db, { board, tag, writes }, { stamp, timeMs }) {
+      apply(db, { board, tag, writes, ifMissing }, { stamp, timeMs }) {
+        if (edition === 2) {
         db.run(
           'INSERT INTO edits VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1',
           [board, tag, stamp, timeMs],
         );
-        run(db, board, writes);
+        } else {
+          const recorded = db as MergedDatabase<typeof recordedTables>;
+          recorded.ensure('edits', { board, tag, stamp, timeMs });
+          recorded.add('edits', { board, tag }, { runs: 1 });
+        }
+        run(db, board, writes, ifMissing);
       },
     },
     pay: {
       about: 'Writes rows of a board in the total order, and may then refuse',
       ordering: 'forced',
       args: EDIT.extend({ isDeclined: z.boolean() }),
-      apply(db, { board, tag, writes, isDeclined }, { stamp, timeMs }) {
+      apply(db, { board, tag, writes, ifMissing, isDeclined }, { stamp, timeMs }) {
         notePayment(db, board, tag, { stamp, timeMs });
-        run(db, board, writes);
+        run(db, board, writes, ifMissing);
         return isDeclined ? refuse('declined') : null;
       },
     },
   },
 });
+
+/** The processes of chaos load this export. */
+export const service = boardsIn(3);

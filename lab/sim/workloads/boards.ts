@@ -36,7 +36,7 @@ function playOnBoards(hasPayments: boolean): Play {
     const [board, tag] = [newest(), player.newValue()];
     const writes = Array.from({ length: 1 + random.below(3) }, () => drawWrite(random, tag));
     edits++;
-    const args = { board, tag, writes };
+    const args = { board, tag, writes, ifMissing: edits % 3 === 0 ? 'refuse' : 'skip' };
     if (hasPayments && random.chance(1, 2))
       await caller.update(
         'pay',

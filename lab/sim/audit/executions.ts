@@ -1,0 +1,60 @@
+/** The one place at which audits see a replica execute an update, whether the log holds its call or its writes. */
+
+import type { Arguments } from '../../../src/engine/contract/contract.js';
+import type { Recording } from '../../../src/engine/recorded/recording.js';
+import type { UpdateBody } from '../../../src/log/record.js';
+import type { StatementDatabase } from '../../../src/platform/ports/database.js';
+import { stampText } from '../../../src/timestamp/stamp.js';
+import type { MarkedService } from '../marks.js';
+
+export interface Execution {
+  /** Identifies the replica's state. */
+  readonly db: StatementDatabase;
+  /** The version of the replica's service. */
+  readonly version: number;
+  readonly args: Arguments;
+  /** Sorts as the write time does. Two recorded bodies of one call have the same text (rule N3). */
+  readonly stamp: string;
+  /** Only a forced update executes as a refusal. */
+  readonly isRefused: boolean;
+}
+
+const stampOf = ({ stamp, session, digest }: UpdateBody): string =>
+  stampText(stamp, session, '0'.repeat(digest.length));
+
+/** Returns a service whose versions all report their executions. Trials are undone, so they do not count. */
+export function observeExecutions(
+  service: MarkedService,
+  onExecuted: (execution: Execution) => void,
+): MarkedService {
+  function report(db: StatementDatabase, args: Arguments, stamp: string, isRefused = false): void {
+    if (db.isInTrial !== true) onExecuted({ db, version: service.version, args, stamp, isRefused });
+  }
+
+  const observed = (recording: Recording): Recording => ({
+    ...recording,
+    replay(db, body, ...rest) {
+      recording.replay(db, body, ...rest);
+      report(db, body.args, stampOf(body));
+    },
+    replayDecision(db, body, decision) {
+      recording.replayDecision(db, body, decision);
+      report(db, body.args, stampOf(body), decision[0].kind === 'refused');
+    },
+  });
+
+  return {
+    ...service,
+    ...(service.next && { next: observeExecutions(service.next, onExecuted) }),
+    ...(service.recording && { recording: observed(service.recording) }),
+    apply(db, operation, args, context) {
+      service.apply(db, operation, args, context);
+      report(db, args, context.stamp);
+    },
+    applyForced(db, operation, args, context) {
+      const decision = service.applyForced(db, operation, args, context);
+      report(db, args, context.stamp, decision.kind === 'refused');
+      return decision;
+    },
+  };
+}

@@ -1,0 +1,24 @@
+/** Derives from an update's arguments which rows of merged tables it writes. The change feed must list those keys. */
+
+import type { Edition } from '../../src/platform/ports/database.js';
+import type { Change } from '../../src/wire/history/change.js';
+import { keysOfWrites, type TableWrite } from '../check/boards-model.js';
+import { keysInMarks } from './marks.js';
+import { keysInRooms } from './rows/rooms-service.js';
+import { keysInKv } from './workloads/editions.js';
+
+export function keysWrittenBy({ operation, args }: Change, edition: Edition): unknown[] {
+  const { board, tag, key, ticket, writes = [] } = args;
+  const ofAllEditions = [
+    ...keysOfWrites(Number(board), writes as TableWrite[]),
+    ...keysInRooms(operation, args),
+  ];
+  if (edition < 3) return ofAllEditions;
+  return [
+    ...ofAllEditions,
+    ...keysInKv(operation, String(key)),
+    ...keysInMarks(operation, String(key)),
+    ...(operation === 'edit' ? [{ table: 'edits', key: { board, tag } }] : []),
+    ...(ticket === undefined ? [] : [{ table: 'tickets', key: { ticket } }]),
+  ];
+}
