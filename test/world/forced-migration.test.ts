@@ -18,6 +18,11 @@ const club = (forced: string, more: object = {}): Service =>
       all: { about: '', args: z.object({}), run: (db) => db.all('SELECT * FROM people') },
     },
     updates: {
+      leave: {
+        ordering: 'forced',
+        args: z.object({ name: z.string() }),
+        apply: (db, { name }) => db.run('DELETE FROM people WHERE name = ?', [name]),
+      },
       join: {
         ...{
           about: '',
@@ -30,6 +35,8 @@ const club = (forced: string, more: object = {}): Service =>
     },
     ...more,
   });
+
+const LOG_LIMIT = 16;
 
 const first = club(people());
 const second = club(`${people(', host TEXT')}; ${UNIQUE}`, {
@@ -45,7 +52,14 @@ describe('a migration of forced tables', function () {
   this.timeout(60_000);
   let world: World;
   beforeEach(async () => {
-    world = new World({ seed: 1, service: first, replicas: 3, frontends: 1, trace: false });
+    world = new World({
+      seed: 1,
+      service: first,
+      replicas: 3,
+      frontends: 1,
+      trace: false,
+      tuning: { logLimit: LOG_LIMIT },
+    });
     await world.start();
     await join('ann', 'ann@a');
   });
@@ -82,6 +96,29 @@ describe('a migration of forced tables', function () {
     for (const name of ['rm-1', 'rm-3']) await world.until(world.replica(name).start());
     await world.run(8000);
     expect(await join('annie', 'ann@a')).to.equal('done');
+  });
+
+  async function returnFarBehind(): Promise<void> {
+    await world.until(world.replica('rm-3').shutDown());
+    for (let count = 0; count < 4 * LOG_LIMIT; count++)
+      expect(await join(`guest ${count}`, `${count}@g`)).to.equal('done');
+    await restart('rm-3', second);
+  }
+
+  it('reaches a member that lacks more updates than its log holds', async () => {
+    await returnFarBehind();
+    expect(world.replica('rm-3').driver?.waitsFor).to.equal(null);
+    for (const name of ['rm-1', 'rm-2']) await restart(name, second);
+    await expectRest(world, 20_000);
+  });
+
+  it('starts such a member again after a refusal and a correction', async () => {
+    await join('annie', 'ann@a');
+    await returnFarBehind();
+    expect(world.halted.splice(0).join()).to.match(/^rm-3: .*UNIQUE.*start that version again/);
+    await world.until((await connect()).update('leave', { name: 'annie' }));
+    for (const name of ['rm-3', 'rm-1', 'rm-2']) await restart(name, second);
+    await expectRest(world, 20_000);
   });
 
   it('binds the earlier builds too, which restart on the new tables', async () => {

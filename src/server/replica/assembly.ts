@@ -221,7 +221,7 @@ function executionParts(
     backlog,
     () => comparison.isHashing,
     feed.history,
-    () => !migrator.isPending,
+    () => migrator.permitSnapshot(),
   );
   const { comparison, notices, wholeTables } = stateObservers(components, context, builds);
   const sweeper = new TombstoneSweeper(context);

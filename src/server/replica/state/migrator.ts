@@ -8,7 +8,7 @@ import { newSessionId } from '../../../base/session-owner.js';
 import { listed } from '../../../base/text/phrases.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
-import { isMember, stampToExceed, trustedTime } from '../../../replica/questions.js';
+import { awaitsRoom, isMember, stampToExceed, trustedTime } from '../../../replica/questions.js';
 import { nextStamp } from '../../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { checkArguments } from '../../../wire/arguments.js';
@@ -36,6 +36,7 @@ export class Migrator implements DriverPart {
   #pending: ForcedMigration | null = null;
   #submitted: { readonly body: UpdateBody; readonly atMs: number } | null = null;
   readonly #ownIds = new Set<string>();
+  #mayHaveSaved = false;
 
   constructor(context: ReplicaContext, init: MigratorInit) {
     this.#context = context;
@@ -45,6 +46,13 @@ export class Migrator implements DriverPart {
 
   get isPending(): boolean {
     return this.#pending !== null;
+  }
+
+  /** Returns whether a due snapshot may be saved. A member that is far behind reaches the entry only if snapshots make room in its log. */
+  permitSnapshot(): boolean {
+    if (!this.isPending) return true;
+    this.#mayHaveSaved ||= awaitsRoom(this.#context.state);
+    return this.#mayHaveSaved;
   }
 
   eachSecond(): void {
@@ -71,8 +79,10 @@ export class Migrator implements DriverPart {
     const { loop, onWriteFailure } = this.#context;
     if (result?.kind === 'refused' && this.#ownIds.has(numberOf(body))) {
       const { name, version } = this.#init.service;
-      const remedy = 'start the earlier version, and correct the rows or the migration';
-      const message = `the migration of ${name} to version ${version} failed: ${result.message}; the data are unchanged: ${remedy}`;
+      const remedy = this.#mayHaveSaved
+        ? 'this replica has caught up under the new version: correct the rows or the migration, and start that version again'
+        : 'the data are unchanged: start the earlier version, and correct the rows or the migration';
+      const message = `the migration of ${name} to version ${version} failed: ${result.message}; ${remedy}`;
       return loop.fail(new FatalError(message));
     }
     this.#review();
