@@ -187,8 +187,6 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     const earlier = writes.length;
     this.#earlierWrites = earlier;
     this.#isAtomic = true;
-    // A trial that was stopped has skipped its `finally`.
-    this.isInTrial = this.isMeasuring = false;
     try {
       const result = work();
       this.#expectSound();
@@ -221,7 +219,8 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     const isUnfinished = this.#isAtomic || this.#hasFailedInUpdate;
     const writes = this.#redo?.writes.slice(0, isUnfinished ? this.#earlierWrites : undefined);
     this.#fault = null;
-    this.#isAtomic = false;
+    // A trial that was stopped has skipped its `finally`.
+    this.#isAtomic = this.isInTrial = this.isMeasuring = false;
     this.#hasFailedInUpdate = false;
     this.#forgetConnection();
     this.tracking.onInterrupted();

@@ -145,6 +145,13 @@ describe('the watchdog', () => {
         expectRecovery();
       });
 
+      it('leaves a trial that is stopped, so that the next check may begin its own', () => {
+        const endless = () => db.growthBy(() => (insert(3), spin()));
+        expect(limited({ ...BRIEF, ms: 200 }, endless)).to.equal('time');
+        db.recovery?.recover();
+        expect([db.isInTrial, db.isMeasuring, ids()]).to.deep.equal([false, false, [1, 2]]);
+      });
+
       it('keeps the open transaction after queries that only mention a write', () => {
         db.get("WITH one AS (SELECT replace('a', 'a', 'b')) SELECT * FROM one");
         db.get('-- delete these\nSELECT 1 /* update */ AS "insert", :delete AS [update]', [0]);
