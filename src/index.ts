@@ -48,6 +48,7 @@ export type {
   Update,
   UpdateContext,
   ApplyContext,
+  WriteTime,
 } from './engine/contract/contract.js';
 export { defineService } from './engine/contract/define.js';
 export type {
@@ -64,7 +65,7 @@ export type { FileOptions } from './engine/merged/file.js';
 export type { TransferOptions } from './files/api.js';
 export { describeFile, downloadFile, uploadFile } from './files/transfer.js';
 export { defineTable } from './engine/merged/definition.js';
-export type { MergedDatabase, TableDefinition } from './engine/merged/definition.js';
+export type { EditOptions, MergedDatabase, TableDefinition } from './engine/merged/definition.js';
 export type { OrderLine, Shortage } from './services/hungry/cart.js';
 export type { Delivery } from './services/hungry/cart.js';
 export { hungry } from './services/hungry/hungry.js';

@@ -90,7 +90,7 @@ describe('npm', () => {
 /** What people write who know their service, and what those have always written who do not say it. */
 const USE = `
 import { connect, defineQuery, defineService, defineUpdate, hungry, kv, movies, refuse } from 'hearsay';
-import type { Client, Service } from 'hearsay';
+import type { Client, MergedDatabase, Service, Update } from 'hearsay';
 import { checkConvergence, simulate } from 'hearsay/testing';
 import type { Workload } from 'hearsay/testing';
 import { z } from 'zod';
@@ -101,6 +101,9 @@ export const look = defineUpdate({
   about: '', ordering: 'forced', args, lookup: { found: z.object({ hall: z.string() }), look: async () => ({ hall: '' }) },
   apply: (db, { show, hall }) => ({ changed: db.run(show + hall) }),
 });
+export const closed = { ...look, check: () => refuse('closed') };
+export const timed = { about: '', ordering: 'forced', args, apply: (_db, _args, { timeMs }) => timeMs } satisfies Update<typeof args>;
+export const patchOf = (db: MergedDatabase<{}>) => db.patch;
 export const tickets = defineService({
   name: 'tickets', version: 1, schema: {}, visibleState: [],
   queries: { left, all: { about: '', args: z.object({}), run: () => ['Lear'] } },
