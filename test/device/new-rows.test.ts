@@ -109,6 +109,17 @@ const reportsOf = (version: number, hasUrgent = version > 1): Service =>
           else db.add('cards', card, { points: 1 });
         },
       },
+      ensureDay: {
+        ...{ about, ordering, args: z.object({ ws: text, link: text, sells: z.boolean() }) },
+        apply(db, { ws, link, sells }, context) {
+          db.ensure('photos', {
+            ws,
+            id: KEYS['day']?.(context) ?? '',
+            link: KEYS[link]?.(context) ?? link,
+          });
+          if (sells) db.put('reports', { ws, id: context.id, notes: 'sold' });
+        },
+      },
       drop: {
         ...{ about, ordering, args: z.object(key) },
         apply: (db, row) => db.remove('reports', row),
@@ -614,6 +625,22 @@ describe('rows whose keys come from the time', () => {
       await send(page);
       expect([failedOf(page.store), await storedNotes(page)]).to.deep.equal([[], ['Tuesday']]);
     }));
+
+  for (const [what, links, sells, failed] of [
+    ["hold back no sale that ensures its day's row", ['open', 'open'], true, []],
+    ["hold back no sale whose day's row has the time", ['time', 'time'], true, []],
+    ['list an `ensure` that would lose a value', ['one', 'two'], true, ['ensureDay']],
+    ['list an `ensure` that is the whole update', ['open', 'open'], false, ['ensureDay']],
+  ] as const) {
+    it(what, () => {
+      const ensure = (link: string) => async (page: Page) =>
+        void (await page.call('ensureDay', { link, sells }));
+      return play({}, ensure(links[0]), DAY_MS, ensure(links[1]), send, async (page) => {
+        expect(failedOf(page.store)).to.deep.equal(failed);
+        expect(await storedNotes(page)).to.have.length(sells ? 2 - failed.length : 0);
+      });
+    });
+  }
 
   it("hold back no sale if they are only a day's totals", () => {
     const sell = async (page: Page) => void (await page.call('sell', { id: 'day' }));

@@ -2,7 +2,6 @@
 
 import { isSame } from '../../../base/json/same-values.js';
 import { creates, type Prediction, shownIn, type Write } from '../../prediction/prediction.js';
-import type { RowKey } from '../../../engine/merged/table.js';
 import type { Reason, StoreState } from '../../../offline/log/state.js';
 import type { Sent } from '../../../offline/sending/update-judge.js';
 import { DoneUpdates } from './indexed-updates.js';
@@ -14,6 +13,12 @@ export const MERGES: Reason = {
   message:
     "the update was not sent, because its row's key comes from the time of sending, and another row has got that key: a retry overwrites that row, unless the time then gives another key",
 };
+
+/** A write that creates a row, as the cluster will run it, and as the device has shown it. */
+interface Creation {
+  readonly final: Write;
+  readonly shown: Write | undefined;
+}
 
 export class MergingRows {
   readonly #service: PageService;
@@ -32,32 +37,46 @@ export class MergingRows {
     const isTally = (write: Write): boolean =>
       write.method === 'ensure' &&
       writes.some((each) => each.method === 'add' && isOn(each, write));
+    const earlierOf = (row: Row): Creation | undefined =>
+      this.#latestCreationOf(row, this.#done.latestFirst(state, batch, row, settled));
+    const hasOwnRow = (): boolean =>
+      writes.some((write) => creates(write) && earlierOf(write) === undefined);
     return writes.some((write, at) => {
       if (!creates(write) || isTally(write) || !this.#service.heldTables.includes(write.table))
         return false;
-      const earlier = this.#done.latestFirst(state, batch, write, settled);
-      const [own, other] = [this.#shownKeyOf(sent, at), this.#earlierKeyOf(write, earlier)];
-      return own !== undefined && other !== undefined && !isSame(own, other);
+      const [own, other] = [this.#creationAt(sent, at), earlierOf(write)];
+      if (!own.shown || !other?.shown || isSame(own.shown.key, other.shown.key)) return false;
+      // A sale that ensures its day's row lives on in its own row.
+      return !(write.method === 'ensure' && losesNoValue(own, other) && hasOwnRow());
     });
   }
 
-  /** Returns the key under which the latest update that creates a row has shown it. */
-  #earlierKeyOf(row: Row, latestFirst: Iterable<Sent>): RowKey | undefined {
+  #latestCreationOf(row: Row, latestFirst: Iterable<Sent>): Creation | undefined {
     for (const earlier of latestFirst) {
       const writes = this.#finalWritesOf(earlier);
       const last = lastCreationOrRemoval(writes, row);
       if (last !== undefined)
-        return creates(last) ? this.#shownKeyOf(earlier, writes.indexOf(last)) : undefined;
+        return creates(last) ? this.#creationAt(earlier, writes.indexOf(last)) : undefined;
     }
     return undefined;
   }
 
-  #shownKeyOf(sent: Sent, at: number): RowKey | undefined {
+  #creationAt(sent: Sent, at: number): Creation {
+    const writes = this.#finalWritesOf(sent);
     const shown = shownIn(this.#service.predict(sent.update, this.#user, { args: sent.args }));
-    return shown.length === this.#finalWritesOf(sent).length ? shown[at]?.key : undefined;
+    return {
+      final: writes[at] as Write,
+      shown: shown.length === writes.length ? shown[at] : undefined,
+    };
   }
 
   #finalWritesOf(sent: Sent): Prediction {
     return this.#service.predict(sent.update, this.#user, sent).writes;
   }
 }
+
+/** Whether the earlier row has all values of an `ensure`, apart from those that come from the time of sending. */
+const losesNoValue = ({ final, shown }: Creation, earlier: Creation): boolean =>
+  Object.entries(final.values).every(
+    ([name, value]) => value === earlier.final.values[name] || value !== shown?.values[name],
+  );
