@@ -1,7 +1,7 @@
 /** A rule's verdict counts only once the undeclared plugins of its statements have left their rows unchanged. */
 
 import { expect } from 'chai';
-import type { KyselyPlugin } from 'kysely';
+import type { KyselyPlugin, UnknownRow } from 'kysely';
 import { z } from 'zod';
 import type { HearsayError } from '../../src/base/errors.js';
 import { refuse } from '../../src/base/refusal.js';
@@ -126,6 +126,52 @@ describe('an undeclared plugin in a rule or check', function () {
         user: random.below(2) === 0 ? 'al' : 'ann',
       }),
     }));
+});
+
+describe('an undeclared plugin that has not touched its rows', function () {
+  this.timeout(30_000);
+
+  for (const [what, change, end] of [
+    ['counts', (rows: UnknownRow[]) => rows, 'ok'],
+    ['reorders', (rows: UnknownRow[]) => rows.toReversed(), 'INVALID'],
+  ] as const) {
+    it(`lets a check read one row, until it ${what} the rows`, async () => {
+      let isAwake = false;
+      let wholeReads = 0;
+      const sleeper: KyselyPlugin = {
+        transformQuery: ({ node }) => node,
+        async transformResult({ result }) {
+          await Promise.resolve();
+          if (isAwake) Object.assign(result, { rows: change(result.rows) });
+          return result;
+        },
+      };
+      function check(db: Database): undefined {
+        const all: Database['all'] = (...statement) => (wholeReads++, db.all(...statement));
+        const counting = { all, get: db.get.bind(db), run: db.run.bind(db) };
+        get(counting, kysely.withPlugin(sleeper).selectFrom('notes').select('id').orderBy('id'));
+      }
+      const notes = defineService({
+        ...{ name: 'notes', version: 1, edition: 2, tables, queries: {} },
+        updates: {
+          note: {
+            ordering: 'causal',
+            args: z.object({ id }),
+            check,
+            apply: (db, row) => db.put('notes', row),
+          },
+        },
+      });
+      const world = await startWorld({ service: notes, replicas: 1, frontends: 1 });
+      const ann = await world.client([], { user: 'ann' });
+      for (const name of 'abc') await world.until(ann.update('note', { id: name }));
+      expect(wholeReads).to.equal(1);
+      isAwake = true;
+      expect(await world.until(endOf(ann.update('note', { id: 'd' })))).to.equal(end);
+      expect(wholeReads).to.equal(2);
+      await world.close();
+    });
+  }
 });
 
 describe('typed statements in edition 3', function () {

@@ -14,7 +14,7 @@ import {
   UNDECLARED_PLUGIN,
 } from './plugins.js';
 import { type Decoder, type Guarded, TYPED, warn } from './typed-rows.js';
-import { tryPluginsLater } from './compat/plugin-trials.js';
+import { mayNeedAllRows, tryPluginsLater } from './compat/plugin-trials.js';
 import { AS_RELEASED } from './compat/released-writers.js';
 
 const isOfEarlierEdition = ({ db }: Partial<Caller>): boolean => (db?.edition ?? 1) <= 2;
@@ -51,10 +51,10 @@ export function readRows(
   if (plugins.known.length > 0) warn(db, compiled, [SKIPPED_PLUGIN]);
   if (hasUnknown) warn(db, compiled, [UNDECLARED_PLUGIN]);
   if (decider === undefined) return read(wanted === 'all');
-  // An unknown plugin may put another row first.
-  const rows = read(wanted === 'all' || hasUnknown);
+  const areWhole = wanted === 'all' || mayNeedAllRows(plugins);
+  const rows = read(areWhole);
   assert(!knownPluginsChange(plugins, rows), SKIPPED_PLUGIN);
-  if (hasUnknown) tryPluginsLater(plugins, rows, wanted === 'all' ? Infinity : 1);
+  if (hasUnknown) tryPluginsLater(plugins, rows, wanted === 'all' ? Infinity : 1, areWhole);
   return rows;
 }
 

@@ -97,6 +97,8 @@ export class HeldAnswers {
       await Promise.race([runAs(call, condition), timeout]);
       return null;
     } catch (error) {
+      // The client retries, and the rule then runs again.
+      if (error instanceof HearsayError && error.code === 'OVERLOADED') return error;
       report(error);
       return serviceBug(service.engine.service.name, operation, error);
     } finally {
