@@ -205,6 +205,24 @@ describe('the body of an update', () => {
     expect(new UpdateBodies(service).bodyOf(forward)).to.deep.equal(body);
   });
 
+  it('has one conversion by a preprocess that changes its input, wherever that schema runs', async () => {
+    const inCents = (line: { price: number }) => Object.assign(line, { price: line.price * 100 });
+    const line = (most: number) => z.preprocess(inCents, z.object({ price: z.int().max(most) }));
+    const lookup = { found: z.object({ shop: z.string() }), look: async () => ({ shop: 'a' }) };
+    for (const service of [
+      withValue(line(1e9)),
+      withValue(line(1000)),
+      serviceOf(z.object({ value: line(1e9), count: z.int().default(1) })),
+      serviceOf(z.object({ value: z.union([line(1e9), z.null()]), id: ID })),
+      serviceOf(z.object({ value: line(1e9) }), { lookup }),
+    ]) {
+      const args = await completed(service, { value: { price: 2.5 } });
+      const body = bodyOf(service, args);
+      new UpdateBodies(service).objectionTo(body, 'causal', true);
+      expect([args['value'], body.args['value']]).to.deep.equal([{ price: 2.5 }, { price: 250 }]);
+    }
+  });
+
   it('omits a value that the schema turns into undefined', () => {
     const blank = z.preprocess((text) => (text === '' ? undefined : text), z.string().optional());
     expect(bodyOf(withValue(blank), { value: '' }).args).to.deep.equal({});

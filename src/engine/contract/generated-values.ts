@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { isPromise } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
 import { differingArgument, isContainer, isSame } from '../../base/json/same-values.js';
+import { copyArguments } from '../../wire/arguments.js';
 import type { Arguments } from './contract.js';
 import { IdPatterns } from '../compat/id-patterns.js';
 import {
@@ -117,7 +118,7 @@ export class GeneratedValues {
   /** The schema was seen to generate values. */
   readonly areExpected: boolean;
   readonly #schema: AnySchema;
-  readonly #parse: (raw: unknown) => Arguments;
+  readonly #parse: (raw: Arguments) => Arguments;
   readonly #defaults: ReadonlySet<AnySchema>;
   readonly #mayGenerate: boolean;
   #idPatterns: IdPatterns | null = null;
@@ -126,7 +127,8 @@ export class GeneratedValues {
   constructor(schema: AnySchema, parse: (raw: unknown) => Arguments) {
     const schemas = [...schemasIn(schema).keys()];
     this.#schema = schema;
-    this.#parse = parse;
+    // A `preprocess` may change its input.
+    this.#parse = (raw) => parse(copyArguments(raw));
     this.#defaults = new Set(schemas.filter(hasGeneratedDefault));
     this.areExpected = this.#defaults.size > 0 || schemas.some(generatesValues);
     this.#mayGenerate = this.areExpected || schemas.some(eludesTrials);
@@ -215,7 +217,7 @@ export class GeneratedValues {
 /** A discriminated union never runs the other options, whose code may throw on this value. */
 export function accepts(schema: AnySchema, value: unknown): boolean {
   try {
-    return z.safeParse(schema, value).success;
+    return z.safeParse(schema, copyArguments({ value })['value']).success;
   } catch {
     return false;
   }

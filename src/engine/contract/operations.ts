@@ -16,6 +16,7 @@ import { GeneratedValues } from './generated-values.js';
 import { rejectedResult, runLook } from './look.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { definitionOf, hasDefault, isPlain, schemasIn } from './schema-parts.js';
+import { copyArguments } from '../../wire/arguments.js';
 import { ArgumentDefaults } from './argument-defaults.js';
 
 export type OperationKind = OperationDescription['kind'];
@@ -211,14 +212,15 @@ export async function completeArguments(
 ): Promise<Arguments> {
   assert(generated !== null, `${description.name} is an update`);
   const raw = generated.given.complete(rawArgs as Arguments);
-  const args = given.parse(raw);
+  // A `preprocess` may change its input.
+  const args = given.parse(copyArguments(raw));
   if (definition.lookup === undefined)
     return generated.given.areExpected ? raw : stable(given, raw, args);
   const found = await runLook(description.name, definition.lookup, args, outside);
   const own = stable(given, raw, args);
   try {
     const all = generated.complete.complete({ ...own, ...found });
-    return stable(complete, all, complete.parse(all));
+    return stable(complete, all, complete.parse(copyArguments(all)));
   } catch (error) {
     throw error instanceof HearsayError ? rejectedResult(description.name, error) : error;
   }
@@ -228,7 +230,7 @@ export async function completeArguments(
 function stable(check: ArgumentCheck, raw: Arguments, parsed: Arguments): Arguments {
   let again: Arguments;
   try {
-    again = check.parse(parsed);
+    again = check.parse(copyArguments(parsed));
   } catch (error) {
     if (error instanceof HearsayError) return raw;
     throw error;

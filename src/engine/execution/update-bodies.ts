@@ -76,7 +76,12 @@ export class UpdateBodies {
     const form = formOfRequest(call);
     const parse = (): Arguments =>
       atPresent(numberOf(id), () =>
-        this.#service.parse('update', operation, argumentsForSchema(this.#service, call), user),
+        this.#service.parse(
+          'update',
+          operation,
+          this.#inputOf(call, argumentsForSchema(this.#service, call)),
+          user,
+        ),
       );
     if (form.kind === 'unparsed') return parse();
     if (form.kind !== 'writes') parse();
@@ -88,13 +93,25 @@ export class UpdateBodies {
   argumentsOf(call: UnjudgedUpdate, hasPeers: boolean): Arguments {
     const args = argumentsForSchema(this.#service, call);
     if (args !== call.args) return withMark(this.argumentsOf({ ...call, args }, hasPeers));
-    const parsed = this.#parse(call, call.args);
-    if (isUnchanged(parsed, call.args)) return parsed;
+    const input = this.#inputOf(call, args);
+    const parsed = this.#parseInPlace(call, input);
+    if (isUnchanged(parsed, args)) return parsed;
+    // No release has required a schema that converts its input in place to accept its own result.
+    if (isUnchanged(parsed, input)) return this.#portable(call, parsed, false);
     if (hasPeers) this.#expectRepeatable(call);
     return this.#portable(call, parsed, hasPeers);
   }
 
+  /** A `preprocess` may change its input, which is parsed again, logged or sent on. */
+  #inputOf({ operation }: Pick<UpdateBody, 'operation'>, args: Arguments): Arguments {
+    return this.isPlain(operation) ? args : copyArguments(args);
+  }
+
   #parse(call: UnjudgedUpdate, args: Arguments): Arguments {
+    return this.#parseInPlace(call, this.#inputOf(call, args));
+  }
+
+  #parseInPlace(call: UnjudgedUpdate, args: Arguments): Arguments {
     const { operation, user } = call;
     if (this.isPlain(operation)) return this.#service.parse('update', operation, args, user);
     if (!RESOLUTIONS.has(operation))

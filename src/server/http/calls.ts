@@ -21,6 +21,7 @@ import type { Service } from '../../engine/contract/define.js';
 import { atTime } from '../../engine/environment/update-time.js';
 import { learn, needsTrimming } from '../../timestamp/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
+import { copyArguments } from '../../wire/arguments.js';
 import { durabilityOf, learnFrom, updateMessage } from '../../wire/client-update.js';
 import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
 import type { Answered, Arguments, ClientQuery, Failed } from '../../wire/messages.js';
@@ -254,7 +255,7 @@ export class Calls {
   }: HttpCall): Omit<Reason, 'code'> | null {
     const { service } = this.#init;
     try {
-      service.parse('update', name, args, user);
+      service.parse('update', name, copyArguments(args), user);
     } catch (error) {
       if (!(error instanceof HearsayError) || onlyGenerates === true) throw error;
       return error;

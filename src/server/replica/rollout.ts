@@ -32,6 +32,7 @@ import type { ServiceState } from './state/service-state.js';
 import { upgradeRemedy, whyDefaultsDiffer, whyUnstorable } from '../shared/signatures/members.js';
 import { orElse } from '../../base/or-else.js';
 import { isProbe } from '../../compat/probes.js';
+import { copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import { mergedWritesOf } from '../../engine/recorded/decision.js';
 import { MIGRATE } from '../../wire/forced-migration.js';
@@ -229,7 +230,7 @@ export class Rollout {
   /** Leaves the parse to another replica if some member could not execute this build's result (rule A24). */
   #objectionToParse({ operation, args, user }: QueryCall): Objection | undefined {
     const parsed = orElse(
-      () => this.#service.parse('update', operation, withoutMark(args), user),
+      () => this.#service.parse('update', operation, copyArguments(withoutMark(args)), user),
       null,
     );
     const objection = parsed && this.#objectionToParsed({ operation, args: parsed });

@@ -19,7 +19,7 @@ import { type ArgumentPath, lacksArgument } from '../../../engine/contract/argum
 import { unstorableIn, WRITE_LAYOUT, type WriteLayout } from '../../../engine/recorded/layout.js';
 import { decodeWrites, recordingVersionIn } from '../../../engine/recorded/format.js';
 import { orElse } from '../../../base/or-else.js';
-import type { Arguments } from '../../../wire/arguments.js';
+import { type Arguments, copyArguments } from '../../../wire/arguments.js';
 
 const CONTENT = z.object({
   version: z.int(),
@@ -264,7 +264,7 @@ export function isValid(
   { operation, args, user }: OperationUse & { readonly user: string },
 ): boolean {
   try {
-    service.parse(kind, operation, args, user);
+    service.parse(kind, operation, copyArguments(args), user);
     return true;
   } catch (error) {
     if (error instanceof HearsayError) return false;
