@@ -96,7 +96,9 @@ function versionOf(plain: Service, isNext: boolean): Service {
     `${base.schema?.[ordering] ?? ''};
      CREATE TABLE ${ordering}_marks (key TEXT PRIMARY KEY, n INTEGER${isNext ? `, ${column}` : ''}) WITHOUT ROWID`;
   const migration = [
-    ...(isRecorded ? ['forced'] : ORDERINGS).map((each) => `ALTER TABLE ${each}_marks ADD COLUMN ${column}`),
+    ...(isRecorded ? ['forced'] : ORDERINGS).map(
+      (each) => `ALTER TABLE ${each}_marks ADD COLUMN ${column}`,
+    ),
     ...convertedIn(plain.edition).map((each) => `UPDATE ${each}_marks SET n = 10 * n`),
   ];
   const visible = ORDERINGS.map((each) => `SELECT * FROM ${each}_marks ORDER BY key`);
@@ -127,7 +129,8 @@ function versionOf(plain: Service, isNext: boolean): Service {
     apply(db: Database, { key }: Mark) {
       count(db, 'causal', key);
       // The earlier version cannot store this write (rule N4).
-      if (isRecorded) (db as MergedDatabase<TableDefinitions>).patch('causal_marks', { key }, { note: 'new' });
+      if (isRecorded)
+        (db as MergedDatabase<TableDefinitions>).patch('causal_marks', { key }, { note: 'new' });
     },
   };
   const guarded = { about: 'Counts a key, unless another key is marked', args: guardedArgs };
@@ -136,7 +139,9 @@ function versionOf(plain: Service, isNext: boolean): Service {
     ...(isRecorded && { tables: { ...base.tables, ...mergedTables(isNext) } }),
     schema: {
       ...base.schema,
-      ...(!isRecorded && { causal: `${schemaOf('causal')}; CREATE INDEX marks_by_count ON causal_marks (n)` }),
+      ...(!isRecorded && {
+        causal: `${schemaOf('causal')}; CREATE INDEX marks_by_count ON causal_marks (n)`,
+      }),
       forced: schemaOf('forced'),
     },
     migrations: { ...base.migrations, ...(isNext ? { [version]: migration.join(';') } : {}) },
@@ -168,7 +173,11 @@ function versionOf(plain: Service, isNext: boolean): Service {
     updates: {
       ...base.updates,
       ...{ mark: mark('causal'), forcedMark: mark('forced') },
-      checkedMark: { ...mark('causal', false), check: work, ...(isRecorded && { logs: 'call' as const }) },
+      checkedMark: {
+        ...mark('causal', false),
+        check: work,
+        ...(isRecorded && { logs: 'call' as const }),
+      },
       guardedMark: defineUpdate({
         ...guarded,
         ordering: 'causal',

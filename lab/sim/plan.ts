@@ -233,7 +233,9 @@ export function describePlan(plan: Plan): string {
       ? ''
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
   const tickets = plan.hasTickets && plan.edition >= 3 ? ', tickets' : '';
-  const older = plan.olderHosts.map((name) => `, ${name} with protocol ${olderProtocolOf(plan)}`).join('');
+  const older = plan.olderHosts
+    .map((name) => `, ${name} with protocol ${olderProtocolOf(plan)}`)
+    .join('');
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${older}`;
   return (
     `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service} in edition ${plan.edition}${values}: ` +

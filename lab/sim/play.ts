@@ -54,8 +54,15 @@ export interface PlayComponents extends WorldComponents {
   readonly deviceSqlite: SqlJs;
   /** Each service in its oldest edition. */
   readonly services: Readonly<Record<Plan['service'], SimulatedService>>;
-  readonly laterEditions: Readonly<Partial<Record<Plan['edition'], Partial<PlayComponents['services']>>>>;
+  readonly laterEditions: Readonly<
+    Partial<Record<Plan['edition'], Partial<PlayComponents['services']>>>
+  >;
 }
+
+export const simulatedServiceOf = (
+  { service, edition }: Pick<Plan, 'service' | 'edition'>,
+  { services, laterEditions }: PlayComponents,
+): SimulatedService => laterEditions[edition]?.[service] ?? services[service];
 
 export interface PlayOptions {
   /** Keep what all processes trace: the story. */
@@ -118,8 +125,7 @@ class Run {
   #endMs = 0;
 
   constructor(plan: Plan, components: PlayComponents, { trace, hasKey = false }: PlayOptions) {
-    const variant = components.laterEditions[plan.edition]?.[plan.service];
-    const { initialState, outside, ...variants } = variant ?? components.services[plan.service];
+    const { initialState, outside, ...variants } = simulatedServiceOf(plan, components);
     const hasRule = plan.hasTenants || (plan.hasRows && plan.service === 'boards');
     const plain = hasRule ? variants.serviceWithTenants : variants.service;
     this.#bursts = plan.hasBursts && plan.service === 'kv' ? new BurstAudit() : null;

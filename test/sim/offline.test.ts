@@ -13,7 +13,7 @@ const PLAN: Partial<Plan> = {
   ...{ service: 'kv', workloads: [freshKeys], hasBursts: false, hasWatches: false, sites: null },
   ...{ members: 'founded', replicas: 2, frontends: 2, serves: false, hasPages: false, minZones: 1 },
   ...{ clients: 1, thinkMs: 100, loadMs: 4000, healsInTwoSteps: false, hasLargeValues: false },
-  ...{ devices: 4, awayDays: 21, hasRestore: true },
+  ...{ edition: 2, devices: 4, awayDays: 21, hasRestore: true },
   faults: FAULT_KINDS.filter(({ name }) => /^(lost frames|slow network)$/.test(name)),
 };
 
@@ -73,13 +73,19 @@ describe('simulated devices', function () {
   });
 
   it('open with the last stored answer, if a failed read has kept a later answer from the storage', async () => {
-    const report = await playSeed(1151, await makeComponents(), { trace: false });
+    const report = await playSeed(1151, await makeComponents(), {
+      trace: false,
+      plan: { edition: 2 },
+    });
     expect(report.problems).to.deep.equal([]);
     expect(resultOf(report).features).to.include('offline stores');
   });
 
   it("ignore a frozen tab's answer from before an origin was dropped", async () => {
-    const report = await playSeed(723, await makeComponents(), { trace: false });
+    const report = await playSeed(723, await makeComponents(), {
+      trace: false,
+      plan: { edition: 2 },
+    });
     expect(report.problems).to.deep.equal([]);
     expect(resultOf(report).features).to.include('offline stores');
   });

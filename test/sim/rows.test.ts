@@ -34,13 +34,14 @@ describe('a simulated device with rows', function () {
     ]);
   });
 
-  it('shows the same rows in both builds, through a release', async () => {
-    const faults = serviceFaults.filter(({ name }) => name === 'service upgrade');
-    const report = await playSeed(1, await makeComponents(), {
-      trace: false,
-      plan: { ...PLAN, faults },
+  for (const edition of [2, 3] as const)
+    it(`shows the same rows in both builds, through a release in edition ${edition}`, async () => {
+      const faults = serviceFaults.filter(({ name }) => name === 'service upgrade');
+      const report = await playSeed(1, await makeComponents(), {
+        trace: false,
+        plan: { ...PLAN, faults, edition },
+      });
+      expect(report.problems).to.deep.equal([]);
+      expect([...report.features]).to.include('rows after a release');
     });
-    expect(report.problems).to.deep.equal([]);
-    expect([...report.features]).to.include('rows after a release');
-  });
 });

@@ -10,8 +10,8 @@ import { type PlayComponents, type PlayOptions, playSeed } from '../../lab/sim/p
 import { resultOf, Summary } from '../../lab/sim/summary.js';
 import { WORKLOADS } from '../../lab/sim/workloads/all.js';
 
-/** The seeds that once failed, and what each shows. */
-const REGRESSIONS = new Map([
+/** The seeds that once failed in editions 1 and 2, and what each shows. */
+const EARLIER_REGRESSIONS = new Map([
   [102, 'renews the token of a client that has just moved to another front end'],
   [1496, 'relays entries to a branch that has fetched earlier entries, which are compacted'],
   [1815, 'lets an answer show a refusal that a restore then undoes'],
@@ -34,6 +34,16 @@ const REGRESSIONS = new Map([
   [7488, 'does the same while only one branch lacks that update'],
 ]);
 
+const REGRESSIONS = new Map([
+  ...EARLIER_REGRESSIONS,
+  [25, 'lets an upgraded member catch up, although its log is full before the migration'],
+]);
+
+function planOf(seed: number): Plan {
+  const plan = drawPlan(seed);
+  return EARLIER_REGRESSIONS.has(seed) && plan.edition > 2 ? { ...plan, edition: 2 } : plan;
+}
+
 const drawn = Array.from({ length: 1000 }, (_, index) => drawPlan(index + 1));
 
 const sizeOf = ({ replicas, branches, clients }: Plan): number => (replicas + branches) * clients;
@@ -43,7 +53,7 @@ type Outcomes = Record<'acknowledged' | 'answered' | 'failed' | 'unknown', numbe
 const failedShareOf = ({ acknowledged, answered, failed, unknown }: Outcomes): number =>
   (failed + unknown) / (acknowledged + answered + failed + unknown);
 
-const plans = [...REGRESSIONS.keys()].map(drawPlan);
+const plans = [...REGRESSIONS.keys()].map(planOf);
 const SEEDS = plans.length;
 
 describe('the simulator', function () {
@@ -57,7 +67,7 @@ describe('the simulator', function () {
 
   for (const [seed, title] of REGRESSIONS) {
     it(`seed ${seed} ${title}`, async () => {
-      const report = await playSeed(seed, components, { trace: false });
+      const report = await playSeed(seed, components, { trace: false, plan: planOf(seed) });
       summary.add(resultOf(report));
       failedShares.push(failedShareOf(report.figures));
       expect(report.problems, `hearsay sim --seed ${seed}`).to.deep.equal([]);
@@ -102,13 +112,11 @@ describe('the simulator', function () {
     );
   });
 
-  it('draws edition 2 for most seeds, and plays both editions', () => {
-    expect(drawn.filter(({ edition }) => edition === 2).length).to.be.above(0.75 * drawn.length);
-    const ofEdition1 = plans.filter(({ edition }) => edition === 1).length;
-    expect(summary.features).to.include({
-      'edition 1': ofEdition1,
-      'edition 2': SEEDS - ofEdition1,
-    });
+  it('plays the edition of each plan', () => {
+    for (const edition of [1, 2, 3]) {
+      const { length } = plans.filter((plan) => plan.edition === edition);
+      expect(summary.features).to.include({ [`edition ${edition}`]: length });
+    }
   });
 
   it('compared states under load', () => {

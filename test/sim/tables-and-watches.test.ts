@@ -3,12 +3,13 @@
 import { expect } from 'chai';
 import type { TableWrite } from '../../lab/check/boards-model.js';
 import { isolatedReplica } from '../../lab/faults/partitions.js';
+import { observeExecutions } from '../../lab/sim/audit/executions.js';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
 import { serviceFaults } from '../../lab/sim/faults/service-code.js';
 import type { MarkedService } from '../../lab/sim/marks.js';
 import type { Plan } from '../../lab/sim/plan.js';
-import { playSeed } from '../../lab/sim/play.js';
+import { playSeed, simulatedServiceOf } from '../../lab/sim/play.js';
 import { mergedRows, paidRows } from '../../lab/sim/workloads/boards.js';
 import { hotKeys } from '../../lab/sim/workloads/kv.js';
 
@@ -17,7 +18,12 @@ const BUSY: Partial<Plan> = {
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false },
   ...{ clients: 20, thinkMs: 20, loadMs: 1500, network: { minDelayMs: 1, maxDelayMs: 30 } },
   ...{ faults: [isolatedReplica], healsInTwoSteps: false, hasLargeValues: false, minZones: 1 },
-  ...{ frontendTurnMs: 0, hasBursts: false },
+  ...{ frontendTurnMs: 0, hasBursts: false, edition: 3, hasTickets: false },
+};
+
+const TICKETS: Partial<Plan> = {
+  ...{ service: 'kv', workloads: [hotKeys], hasTickets: true, hasWatches: false, sites: null },
+  ...{ clients: 2, thinkMs: 200, loadMs: 8000, devices: 0 },
 };
 
 async function expectRun(seed: number, plan: Partial<Plan>, feature: string): Promise<void> {
@@ -53,16 +59,10 @@ function withRemovalEvents(first: MarkedService, events: Set<string>): MarkedSer
     if (later.some((other) => covers(write, other))) events.add(`late removal${when}`);
   }
 
-  const observed = (service: MarkedService): MarkedService => ({
-    ...service,
-    ...(service.next && { next: observed(service.next) }),
-    apply(db, operation, args, context) {
-      for (const write of (args['writes'] ?? []) as TableWrite[])
-        note(db, { ...write, board: args['board'], stamp: context.stamp }, service.version);
-      service.apply(db, operation, args, context);
-    },
+  return observeExecutions(first, ({ db, args, stamp, version }) => {
+    for (const write of (args['writes'] ?? []) as TableWrite[])
+      note(db, { ...write, board: args['board'], stamp }, version);
   });
-  return observed(first);
 }
 
 describe('a simulated cluster', function () {
@@ -71,9 +71,9 @@ describe('a simulated cluster', function () {
   it('removes rows by prefix as the model does, against late writes and during an upgrade', async () => {
     const events = new Set<string>();
     const components = await makeComponents();
-    const { boards } = components.services;
+    const boards = simulatedServiceOf({ service: 'boards', edition: 3 }, components);
     const service = withRemovalEvents(boards.service, events);
-    const services = { ...components.services, boards: { ...boards, service } };
+    const laterEditions = { 3: { boards: { ...boards, service } } };
     const plan: Partial<Plan> = {
       ...BUSY,
       ...{ service: 'boards', workloads: [mergedRows], hasWatches: false, sites: null },
@@ -84,7 +84,7 @@ describe('a simulated cluster', function () {
     for (let seed = 1; seed <= 3 || (seed <= 6 && events.size < 4); seed++) {
       const { problems } = await playSeed(
         seed,
-        { ...components, services },
+        { ...components, laterEditions },
         { trace: false, plan },
       );
       expect(problems, `seed ${seed}`).to.deep.equal([]);
@@ -109,6 +109,16 @@ describe('a simulated cluster', function () {
       3,
       { service: 'boards', workloads: [paidRows], hasWatches: true, sites: null },
       'watches',
+    ));
+
+  it('refuses exactly the edits whose rows are missing', () =>
+    expectRun(3, { ...TICKETS, faults: [isolatedReplica] }, 'missing rows'));
+
+  it('serves all other requests after service code was stopped', () =>
+    expectRun(
+      3,
+      { ...TICKETS, faults: serviceFaults.filter(({ name }) => name !== 'service upgrade') },
+      'slow code',
     ));
 
   it('keeps callers with different claims apart, in queries, watches and updates', () =>

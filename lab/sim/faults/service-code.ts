@@ -25,7 +25,11 @@ async function send(
 }
 
 /** The code stays within its limit, exceeds it on one machine, or never ends. */
-const slowCode = (name: string, operations: readonly string[], limitMsIn: (edition: Edition) => number): FaultKind => ({
+const slowCode = (
+  name: string,
+  operations: readonly string[],
+  limitMsIn: (edition: Edition) => number,
+): FaultKind => ({
   name,
   inOneSeedOf: 8,
   replicasAtLeast: 1,
@@ -97,7 +101,9 @@ const serviceUpgrade: FaultKind = {
 };
 
 export const serviceFaults: readonly FaultKind[] = [
-  slowCode('overrunning apply', ['mark', 'forcedMark'], (edition) => edition < 3 ? LIMITS.applyMs : LIMITS.recordingMs),
+  slowCode('overrunning apply', ['mark', 'forcedMark'], (edition) =>
+    edition < 3 ? LIMITS.applyMs : LIMITS.recordingMs,
+  ),
   slowCode('slow query or check', ['work', 'checkedMark'], () => LIMITS.queryMs),
   serviceUpgrade,
 ];

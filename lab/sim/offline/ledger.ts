@@ -139,7 +139,9 @@ export class Ledger {
 
   /** Returns the service with functions that report to this ledger. */
   observe(service: MarkedService): MarkedService {
-    return observeExecutions(this.#withHooks(service), (execution) => this.#noteExecuted(execution));
+    return observeExecutions(this.#withHooks(service), (execution) =>
+      this.#noteExecuted(execution),
+    );
   }
 
   #withHooks(service: MarkedService): MarkedService {

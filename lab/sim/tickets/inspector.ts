@@ -116,7 +116,9 @@ export class Inspector {
   }
 
   #report({ operation, state, ticket, ifMissing }: Round, what: string): void {
-    this.#problems.push(`missing rows: ${operation} (${ifMissing}) of the ${state} ${ticket} ${what}`);
+    this.#problems.push(
+      `missing rows: ${operation} (${ifMissing}) of the ${state} ${ticket} ${what}`,
+    );
   }
 }
 

@@ -1,7 +1,11 @@
 /** Adds tickets to a service of edition 3. A punch edits a ticket's row, on each of the paths of rule N9. */
 
 import { z } from 'zod';
-import { defineService, inputOfService, type Service } from '../../../src/engine/contract/define.js';
+import {
+  defineService,
+  inputOfService,
+  type Service,
+} from '../../../src/engine/contract/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { NO_BOARD, notePayment } from '../workloads/boards-service.js';
@@ -35,7 +39,11 @@ export function withTickets(plain: Service): Service {
     updates: {
       ...base.updates,
       issueTicket: { ordering: 'causal', args: TICKET, apply: (db, key) => db.put('tickets', key) },
-      voidTicket: { ordering: 'causal', args: TICKET, apply: (db, key) => db.remove('tickets', key) },
+      voidTicket: {
+        ordering: 'causal',
+        args: TICKET,
+        apply: (db, key) => db.remove('tickets', key),
+      },
       punch: { ordering: 'causal', args: PUNCH, apply: punch },
       checkedPunch: { ordering: 'causal', args: PUNCH, check: () => undefined, apply: punch },
       loggedPunch: { ordering: 'causal', logs: 'call', args: PUNCH, apply: punch },

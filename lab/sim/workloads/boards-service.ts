@@ -20,9 +20,12 @@ const WRITE = z.object({
   values: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
 });
 
-const EDIT = BOARD.extend({ tag: z.string(), writes: z.array(WRITE),
-/** Only edition 3 refuses the edit of a missing row. */
-ifMissing: z.enum(['refuse', 'skip']).optional() });
+const EDIT = BOARD.extend({
+  tag: z.string(),
+  writes: z.array(WRITE),
+  /** Only edition 3 refuses the edit of a missing row. */
+  ifMissing: z.enum(['refuse', 'skip']).optional(),
+});
 
 const notes = {
   key: { board: z.int(), list: z.string(), id: z.string() },
@@ -63,7 +66,8 @@ function run(
     if (method === 'removeAll') db.removeAll(table, id === '' ? { board } : { board, list: id });
     else if (method === 'remove') db.remove(table, key);
     else if (method === 'patch') db.patch(table, key, values, { ifMissing });
-    else if (method === 'add') db.add('cards', key, values as Record<string, number>, { ifMissing });
+    else if (method === 'add')
+      db.add('cards', key, values as Record<string, number>, { ifMissing });
     else db[method](table, { ...key, title: '', ...values });
   }
 }
@@ -103,65 +107,66 @@ const rowsOf = (db: Database, board: number): Record<string, Json> =>
     ),
   );
 
-export const boardsIn = (edition: 2 | 3): Service => defineService({
-  name: 'boards',
-  version: 1,
-  edition,
-  tables: edition === 2 ? tables : recordedTables,
-  schema: { ...(edition === 2 && { causal: listOf('edits') }), forced: listOf('payments') },
-  seed(db) {
-    for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
-  },
-  queries: {
-    board: {
-      about: 'The rows of a board, and the edits that made them',
-      args: BOARD,
-      run: (db, { board }) => ({
-        rows: rowsOf(db, board),
-        edits: db.all(
-          `SELECT tag, stamp, timeMs, runs FROM (SELECT * FROM edits UNION ALL SELECT * FROM payments)
+export const boardsIn = (edition: 2 | 3): Service =>
+  defineService({
+    name: 'boards',
+    version: 1,
+    edition,
+    tables: edition === 2 ? tables : recordedTables,
+    schema: { ...(edition === 2 && { causal: listOf('edits') }), forced: listOf('payments') },
+    seed(db) {
+      for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
+    },
+    queries: {
+      board: {
+        about: 'The rows of a board, and the edits that made them',
+        args: BOARD,
+        run: (db, { board }) => ({
+          rows: rowsOf(db, board),
+          edits: db.all(
+            `SELECT tag, stamp, timeMs, runs FROM (SELECT * FROM edits UNION ALL SELECT * FROM payments)
            WHERE board = ? ORDER BY tag`,
-          [board],
-        ),
-      }),
-    },
-    rows: {
-      about: 'The rows of a board; only merged tables can wake a watch of this query',
-      args: BOARD,
-      run: (db, { board }) => ({ rows: rowsOf(db, board) }),
-    },
-  },
-  updates: {
-    edit: {
-      about: 'Writes rows of a board',
-      ordering: 'causal',
-      args: EDIT,
-      apply(db, { board, tag, writes, ifMissing }, { stamp, timeMs }) {
-        if (edition === 2) {
-        db.run(
-          'INSERT INTO edits VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1',
-          [board, tag, stamp, timeMs],
-        );
-        } else {
-          const recorded = db as MergedDatabase<typeof recordedTables>;
-          recorded.ensure('edits', { board, tag, stamp, timeMs });
-          recorded.add('edits', { board, tag }, { runs: 1 });
-        }
-        run(db, board, writes, ifMissing);
+            [board],
+          ),
+        }),
+      },
+      rows: {
+        about: 'The rows of a board; only merged tables can wake a watch of this query',
+        args: BOARD,
+        run: (db, { board }) => ({ rows: rowsOf(db, board) }),
       },
     },
-    pay: {
-      about: 'Writes rows of a board in the total order, and may then refuse',
-      ordering: 'forced',
-      args: EDIT.extend({ isDeclined: z.boolean() }),
-      apply(db, { board, tag, writes, ifMissing, isDeclined }, { stamp, timeMs }) {
-        notePayment(db, board, tag, { stamp, timeMs });
-        run(db, board, writes, ifMissing);
-        return isDeclined ? refuse('declined') : null;
+    updates: {
+      edit: {
+        about: 'Writes rows of a board',
+        ordering: 'causal',
+        args: EDIT,
+        apply(db, { board, tag, writes, ifMissing }, { stamp, timeMs }) {
+          if (edition === 2) {
+            db.run(
+              'INSERT INTO edits VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1',
+              [board, tag, stamp, timeMs],
+            );
+          } else {
+            const recorded = db as MergedDatabase<typeof recordedTables>;
+            recorded.ensure('edits', { board, tag, stamp, timeMs });
+            recorded.add('edits', { board, tag }, { runs: 1 });
+          }
+          run(db, board, writes, ifMissing);
+        },
+      },
+      pay: {
+        about: 'Writes rows of a board in the total order, and may then refuse',
+        ordering: 'forced',
+        args: EDIT.extend({ isDeclined: z.boolean() }),
+        apply(db, { board, tag, writes, ifMissing, isDeclined }, { stamp, timeMs }) {
+          notePayment(db, board, tag, { stamp, timeMs });
+          run(db, board, writes, ifMissing);
+          return isDeclined ? refuse('declined') : null;
+        },
       },
     },
-  },
-});
+  });
 
 /** The processes of chaos load this export. */
 export const service = boardsIn(3);

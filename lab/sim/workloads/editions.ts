@@ -1,7 +1,11 @@
 /** The built-in services ship in edition 1, for their released data. The simulator also runs them in later editions. */
 
 import { z } from 'zod';
-import { defineService, inputOfService, type Service } from '../../../src/engine/contract/define.js';
+import {
+  defineService,
+  inputOfService,
+  type Service,
+} from '../../../src/engine/contract/define.js';
 import { add, remove, set } from '../../../src/services/kv/causal.js';
 import { FORCED_SCHEMA } from '../../../src/services/kv/forced.js';
 import { jsonOf } from '../../../src/services/kv/forms.js';
@@ -36,7 +40,10 @@ export function recordedKv(): Service {
     },
     updates: {
       ...base.updates,
-      set: { ...set, apply: (db, { key, value }) => db.put('entries', { key, value: jsonOf(value) }) },
+      set: {
+        ...set,
+        apply: (db, { key, value }) => db.put('entries', { key, value: jsonOf(value) }),
+      },
       delete: { ...remove, apply: (db, { key }) => db.remove('entries', { key }) },
       add: {
         ...add,
