@@ -9,7 +9,7 @@ import type { Database, Edition } from '../../src/platform/ports/database.js';
 import { type Refusal, refuse } from '../../src/base/refusal.js';
 import { defineUpdate, type Ordering } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
-import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../src/engine/merged/definition.js';
 import type { WrittenKey } from '../../src/wire/history/change.js';
 import { withTraps } from './faults/failing-apply.js';
 import { spend } from './simulated-watchdog.js';
@@ -47,15 +47,9 @@ function unitsOf(edition: Edition, isNext: boolean): Units {
 
 const unitsAt = ({ edition, next }: MarkedService): Units => unitsOf(edition, next === undefined);
 
-const mergedTables = (isNext: boolean) =>
-  ({
-    causal_marks: {
-      key: { key: z.string() },
-      columns: isNext ? { note: z.string().default('') } : {},
-      counters: ['n'],
-      indexes: [['n']],
-    },
-  }) as const;
+const MERGED = { key: { key: z.string() }, counters: ['n'], indexes: [['n']] } as const;
+const NEXT_MERGED = { ...MERGED, columns: { note: z.string().default('') } };
+type MergedMarks = MergedDatabase<{ causal_marks: typeof NEXT_MERGED }>;
 
 const CAUSAL_MARKS = ['mark', 'checkedMark', 'guardedMark', 'lookedUpMark', 'newMark'];
 
@@ -105,7 +99,7 @@ function versionOf(plain: Service, isNext: boolean): Service {
   const units = unitsOf(plain.edition, isNext);
   const count = (db: Database, ordering: Ordering, key: string): null => {
     if (isRecorded && ordering === 'causal') {
-      const merged = db as MergedDatabase<ReturnType<typeof mergedTables>>;
+      const merged = db as MergedMarks;
       merged.ensure('causal_marks', { key });
       merged.add('causal_marks', { key }, { n: units.causal });
       return null;
@@ -129,14 +123,13 @@ function versionOf(plain: Service, isNext: boolean): Service {
     apply(db: Database, { key }: Mark) {
       count(db, 'causal', key);
       // The earlier version cannot store this write (rule N4).
-      if (isRecorded)
-        (db as MergedDatabase<TableDefinitions>).patch('causal_marks', { key }, { note: 'new' });
+      if (isRecorded) (db as MergedMarks).patch('causal_marks', { key }, { note: 'new' });
     },
   };
   const guarded = { about: 'Counts a key, unless another key is marked', args: guardedArgs };
   const service = defineService({
     ...{ ...base, version },
-    ...(isRecorded && { tables: { ...base.tables, ...mergedTables(isNext) } }),
+    ...(isRecorded && { tables: { ...base.tables, causal_marks: isNext ? NEXT_MERGED : MERGED } }),
     schema: {
       ...base.schema,
       ...(!isRecorded && {

@@ -264,7 +264,7 @@ export function isValid(
   { operation, args, user }: OperationUse & { readonly user: string },
 ): boolean {
   try {
-    service.parse(kind, operation, copyArguments(args), user);
+    service.parse(kind, operation, copyArguments(args as Arguments), user);
     return true;
   } catch (error) {
     if (error instanceof HearsayError) return false;
