@@ -5,7 +5,13 @@ import { asSent, doneAfter, serialOf } from '../offline/log/done.js';
 import type { CachedAnswer, StoreState } from '../offline/log/state.js';
 import type { Sent } from '../offline/sending/update-judge.js';
 import type { Group } from './group.js';
-import { isSamePrediction, type Prediction, shownIn, writesIn } from './prediction/prediction.js';
+import {
+  isRerun,
+  isSamePrediction,
+  type Shown,
+  allShownIn,
+  writesIn,
+} from './prediction/prediction.js';
 import type { TabContext } from '../offline/context.js';
 import type { LocalService } from './local-service.js';
 import type { QueuedWrites } from './prediction/queued-writes.js';
@@ -21,8 +27,8 @@ interface Device {
 /** The predictions that `Basis` has returned, up to the update or draft with the number `last`. */
 interface Listed {
   readonly generation: number;
-  readonly all: Prediction[];
-  readonly byNumber: Map<number, Prediction>;
+  readonly all: Shown[];
+  readonly byNumber: Map<number, Shown>;
   readonly order: StampOrder;
   last: number;
 }
@@ -34,7 +40,7 @@ export class Basis {
   readonly #group: Group;
   readonly #ahead: ReadonlySet<number>;
   /** The acknowledged updates that write the group, and that the answer lacks. The store's list of them is bounded. */
-  readonly #done: Prediction[] = [];
+  readonly #done: Shown[] = [];
   readonly #latest: Stamp;
   #doneUpTo: number;
   #listed: Listed | null = null;
@@ -69,13 +75,15 @@ export class Basis {
   }
 
   /** Appends to the list of the last call, unless an earlier prediction has changed. Call `follow` first. */
-  predictions(): readonly Prediction[] {
+  predictions(): readonly Shown[] {
     const { queued } = this.#device;
     queued.follow(this.#listed?.generation !== queued.generation);
     const { generation, last } = queued;
     if (this.#listed?.generation !== generation) {
       const order = new StampOrder(this.#latest);
-      const all = this.#done.map((prediction) => order.next(prediction));
+      const all = this.#done.map((prediction) =>
+        isRerun(prediction) ? prediction : order.next(prediction),
+      );
       this.#listed = { generation, all, byNumber: new Map(), order, last: 0 };
     }
     const listed = this.#listed;
@@ -83,19 +91,19 @@ export class Basis {
     for (const { n, prediction } of queued.near(this.#group, listed.last)) {
       const own = writesIn(prediction, this.#group);
       if (own.length === 0 || this.#ahead.has(n)) continue;
-      listed.all.push(listed.order.next(own));
+      listed.all.push(isRerun(own) ? own : listed.order.next(own));
       listed.byNumber.set(n, own);
     }
     listed.last = last;
     return listed.all;
   }
 
-  #writesOf({ update, stamp, args }: Sent): Prediction {
+  #writesOf({ update, stamp, args }: Sent): Shown {
     const { service, context } = this.#device;
-    const called = shownIn(service.predict(update, context.options.user, { args }));
-    const final = shownIn(service.predict(update, context.options.user, { args, stamp }));
+    const called = allShownIn(service.predict(update, context.options.user, { args }));
+    const final = allShownIn(service.predict(update, context.options.user, { args, stamp }));
     // Another prediction undoes and repeats all later ones, so the real stamp counts only if it changes a key.
-    const keysOf = (writes: Prediction): unknown => writes.map(({ key }) => key);
+    const keysOf = (writes: Shown): unknown => writes.map(({ key }) => key);
     return writesIn(isSame(keysOf(called), keysOf(final)) ? called : final, this.#group);
   }
 }

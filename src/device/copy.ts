@@ -5,7 +5,7 @@ import type { RowChanges } from '../base/rows/rows-query.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import { DeviceDatabase } from './device-database.js';
 import { type Group, joinDigests } from './group.js';
-import { isSamePrediction, type Prediction, runWrite } from './prediction/prediction.js';
+import { isSamePrediction, runWrite, type Shown } from './prediction/prediction.js';
 import {
   changesIn,
   idLine,
@@ -36,7 +36,7 @@ export class Copy {
   /** Null if it must be computed from the ids. */
   #digest: string | null;
   /** The first `#applied` of these predictions are in the open transaction. The list's owner may append to it. */
-  #predicted: readonly Prediction[] = [];
+  #predicted: readonly Shown[] = [];
   #applied = 0;
   readonly #predictedTables = new Set<string>();
   readonly #changedAt = new Map<string, number>();
@@ -143,7 +143,7 @@ export class Copy {
   }
 
   /** Makes the tables show exactly these predictions. A further prediction costs only its own writes. */
-  predict(wanted: readonly Prediction[]): void {
+  predict(wanted: readonly Shown[]): void {
     const continues =
       wanted === this.#predicted ||
       this.#predicted.every(
@@ -155,9 +155,13 @@ export class Copy {
     this.#predicted = wanted;
     this.#applied = wanted.length;
     for (const write of added.flat()) {
-      runWrite(this.db, this.#group.schema.tables, write);
-      this.#predictedTables.add(write.table);
-      this.#changedAt.set(write.table, ++this.version);
+      if (write.method !== 'apply') runWrite(this.db, this.#group.schema.tables, write);
+      for (const table of write.method === 'apply'
+        ? write.runOn(this.db, this.#group)
+        : [write.table]) {
+        this.#predictedTables.add(table);
+        this.#changedAt.set(table, ++this.version);
+      }
     }
   }
 

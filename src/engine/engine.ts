@@ -17,7 +17,8 @@ import { type UnjudgedUpdate, UpdateBodies } from './execution/update-bodies.js'
 import { UpdateRunner } from './execution/update-runner.js';
 import { type Supervision, Supervisor } from './limits/supervisor.js';
 import type { ScopeHost, ScopeServer } from './scopes/scope-server.js';
-import { tryForced } from './recorded/trial.js';
+import { type Tried, tryForced } from './recorded/trial.js';
+import type { Stamp } from '../timestamp/stamp.js';
 
 export interface EngineInit<Db extends StateDatabase> {
   readonly service: Service;
@@ -100,10 +101,15 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     return this.#writer.applyForced(body);
   }
 
-  /** Returns the decisions of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */
-  tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): (string | null)[] {
+  /** Returns the outcomes of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */
+  tryForced(bodies: readonly UpdateBody[], latest: Stamp, isTimeUp: () => boolean): Tried[] {
     const { service, database, supervisor } = this;
-    return tryForced({ service, database, supervisor, problems: this.#problems }, bodies, isTimeUp);
+    return tryForced(
+      { service, database, supervisor, problems: this.#problems },
+      bodies,
+      latest,
+      isTimeUp,
+    );
   }
 
   /** Runs a query, or the check of an update. Throws HearsayError if the arguments are wrong or the service throws. */

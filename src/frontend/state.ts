@@ -201,6 +201,8 @@ export interface PendingUpdate extends PendingUpdateBase {
 export interface PendingForced extends PendingUpdateBase, UpdateCall {
   readonly kind: 'forced';
   readonly deadlineMs: number;
+  /** The primary's explanation, if the update has to wait for an upgrade. */
+  awaitedRollout: string | null;
   /** The answer, while it waits until two zones are known to hold the update (rule A21). */
   unconfirmed: {
     readonly from: Name;
@@ -358,6 +360,8 @@ export interface FrontendState {
   readonly chains: Map<LinkId, Chain>;
   /** The chains whose followers have passed their checks in this step. */
   readonly clearedChains: Chain[];
+  /** The forced updates that have read a causal table. Their further calls begin with a quorum read (rule N10). */
+  readonly readingUpdates: Set<string>;
   /** No waiting follower is due before this time. */
   chainsDueMs: number;
   /** The total number of updates returned for a new stamp. */
@@ -449,6 +453,7 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     branchClock: { clockAheadMs: null },
     chains: new Map(),
     clearedChains: [],
+    readingUpdates: new Set(),
     chainsDueMs: Number.POSITIVE_INFINITY,
     sentBack: 0,
     toCancel: new Map(),

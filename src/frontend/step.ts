@@ -28,8 +28,8 @@ import {
   onForcedDeclined,
   onForcedHeld,
   tickForced,
-  endForMiss,
 } from './updates/on-forced.js';
+import { rechecks } from './updates/recheck.js';
 import { forgetAbsent, onConfiguration } from './on-configuration.js';
 import {
   restartQuorumRead,
@@ -40,7 +40,6 @@ import {
   startQuery,
   tickQuery,
   advanceQuery,
-  confirmMiss,
 } from './queries/on-query.js';
 import { advanceUpdate, onAcknowledged, onUpdateDeclined } from './updates/on-update.js';
 import { sendGathered } from './updates/start-update.js';
@@ -317,12 +316,10 @@ function onAnswerToPending(
       if (pending.kind === 'query') onReport(turn, pending, replica, message);
       return;
     case 'declined':
-      if (pending.kind === 'update') onUpdateDeclined(turn, pending, replica, message);
-      else if (pending.kind === 'forced') {
-        const request = endForMiss(turn, pending, message);
-        if (request === null) onForcedDeclined(turn, pending, replica, message);
-        else confirmMiss(turn, { ...pending, request, ordering: 'forced', checkKind: 'probe' });
-      } else onQueryDeclined(turn, pending, replica, message);
+      if (pending.kind === 'query') onQueryDeclined(turn, pending, replica, message);
+      else if (rechecks(turn, pending, message)) return;
+      else if (pending.kind === 'update') onUpdateDeclined(turn, pending, replica, message);
+      else onForcedDeclined(turn, pending, replica, message);
       return;
     default:
       unreachable(message);

@@ -181,9 +181,8 @@ export function fail(
   code: ErrorCode,
   message: string,
   definite: boolean = ERROR_CODES[code].definite,
-  timestamp?: VectorTimestamp,
 ): void {
-  const failure = { code, message, definite, ...(timestamp === undefined ? {} : { timestamp }) };
+  const failure = { code, message, definite };
   for (const call of updatesOf(pending)) failUpdate(turn, call, failure);
   conclude(turn, pending);
 }

@@ -44,7 +44,7 @@ export const END_OF_SHAPE = '\n';
 export interface TrialTerms {
   /** The time of the call (rule N8). Absent for an update that was queued without it. */
   readonly calledAtMs?: number | undefined;
-  /** The update's dependencies include a quorum read, so a missing row refuses the update (rule N9). */
+  /** The update's dependencies include a quorum read, so `apply` may read causal tables, and a missing row refuses it (rules N9, N10). */
   readonly isAfterRead?: boolean | undefined;
 }
 

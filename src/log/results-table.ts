@@ -11,13 +11,15 @@ import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { type Interval, Intervals } from './executed-table.js';
 import { type ForcedEntry, orderedIn } from './forced-log.js';
+import type { Reason } from '../base/errors.js';
 import type { IdTable } from './id-table.js';
 import type { UpdateId } from './record.js';
 
 /** The result of an operation: its value, or a refusal at its position in the order. */
 export type ForcedResult =
   | { readonly kind: 'value'; readonly value: unknown }
-  | { readonly kind: 'refused'; readonly message: string };
+  /** The refusal of a duplicate has `issues` (rule N11). */
+  | ({ readonly kind: 'refused' } & Pick<Reason, 'message' | 'issues'>);
 
 /** The result of an update, or the reason why the result is gone. */
 export type ForcedOutcome =

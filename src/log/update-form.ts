@@ -88,6 +88,20 @@ export const sentFormOf = (form: FormAtFrontend): SentForm =>
 export const isUnmade = (form: FormAtFrontend): boolean =>
   form.kind === 'rejected' || (form.kind === 'unparsed' && form.toParse !== undefined);
 
+/** Whether a forced update depends on all that its check has seen. */
+export const isAfterRead = (form: FormAtFrontend): boolean =>
+  'terms' in form && form.terms?.isAfterRead === true;
+
+/** Returns the form of a forced update whose check is a quorum read, or null if such a read would add nothing. */
+export function afterQuorumRead(form: FormAtFrontend): SentForm | null {
+  if (form.kind === 'writes' || form.kind === 'rejected' || isAfterRead(form)) return null;
+  const terms = {
+    calledAtMs: form.kind === 'call' ? undefined : form.terms?.calledAtMs,
+    isAfterRead: true,
+  };
+  return form.kind === 'unparsed' ? { ...form, terms } : { kind: 'trial', args: form.args, terms };
+}
+
 /** Whether replicas execute this update without service code (rule N1). */
 export const isRecorded = (body: Pick<UpdateBody, 'writes' | 'decision'>): boolean =>
   (body.writes ?? body.decision) !== undefined;

@@ -26,6 +26,8 @@ import {
   fields,
   flag,
   isKnownTo,
+  issues,
+  longText,
   list,
   memberId,
   name,
@@ -415,4 +417,16 @@ export const transition = fields<ForcedTransition>({
   halted: optional(shortText),
 });
 
-export const forcedOutcome: Field<ForcedOutcome> = outcome(['repeated', 'expired']);
+const plainOutcome = outcome(['repeated', 'expired']);
+const refusalWithIssues = fields({
+  kind: oneOf(['refused']),
+  message: longText,
+  issues,
+}) as Field<ForcedOutcome>;
+
+export const forcedOutcome: Field<ForcedOutcome> = {
+  encode: (value, to) =>
+    ('issues' in value && to.version >= 11 ? refusalWithIssues : plainOutcome).encode(value, to),
+  read: (from) =>
+    (from.peekList('expected an outcome') === 3 ? refusalWithIssues : plainOutcome).read(from),
+};

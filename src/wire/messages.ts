@@ -493,7 +493,7 @@ export const MESSAGES = {
     /** How many leading followers of the `burst` have passed their checks. */
     cleared: since(7, optional(whole())),
     receipts,
-    /** With the outcome `executed`: that update was forced. */
+    /** With the outcome `executed`: whether that update was forced. Release 0.6.0 omits false. */
     wasForced: since(10, optional(flag)),
   }),
 

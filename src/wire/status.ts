@@ -49,6 +49,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly failedUpdates?: number | null;
   /** Absent if the member is unreachable or runs an older release. */
   readonly secondBodies?: SecondBodiesReport;
+  /** The `unique` lists that stored rows break. Absent in the same cases. */
+  readonly duplicates?: readonly DuplicatesReport[];
   /** The digest of the service's own files. Null or absent if it is unknown. */
   readonly serviceBuild?: string | null;
   /** In edition 3: the replicas of an earlier edition. Until their upgrade, updates are logged as calls (rule N5). */
@@ -187,4 +189,11 @@ export interface FilesReport {
   readonly isCopying: boolean;
   /** Why the member cannot copy, list or delete files. */
   readonly error: string | null;
+}
+
+export interface DuplicatesReport {
+  readonly table: string;
+  readonly columns: readonly string[];
+  /** How many values occur in more than one row. */
+  readonly values: number;
 }

@@ -67,7 +67,6 @@ const answered = z.union([
 ]);
 const caller = tuple(textOf(LIMITS.claimsBytes), z.boolean().nullable());
 const call = [tuple(session, count).nullable(), text, args, text] as const;
-const result = outcome('repeated', 'expired');
 const boot = tuple(whole, text);
 const final = tuple(whole, whole);
 const member = tuple(name, memberId.nullable(), text);
@@ -90,6 +89,9 @@ const made = tuple(args.nullable(), writes, z.array(whole).nullable(), stamp.nul
 const issues = z
   .array(tuple(z.array(z.union([z.string(), z.number()])), text))
   .max(LIMITS.argumentIssues);
+const result = outcome('repeated', 'expired').or(
+  tuple(z.literal('refused'), longText, issues.nullable()),
+);
 const extension = tuple(digest.nullable(), writes, writes);
 const recordHead = [whole, count, whole, session, count];
 const grouped = z
@@ -215,7 +217,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   offer: tuple(session, count, ...body, count.nullable(), made.nullish()),
   made,
   moment,
-  cause: z.enum(['missing-row']),
+  cause: z.enum(['missing-row', 'causal-read', 'other-ordering', 'rollout']),
   trial: tuple(moment.nullable(), flag.nullable()),
   known: z.object({
     signatures: z.array(z.instanceof(Uint8Array)),

@@ -112,6 +112,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
     bad: [[{}], [null, 1, null, null], [null, null, [-1], null], null],
   },
   moment: { good: [0, 36 ** 9 - 1], bad: [-1, 0.5, 36 ** 9, null] },
+  cause: { good: ['missing-row', 'causal-read', 'other-ordering', 'rollout'], bad: ['other', 1] },
   trial: {
     good: [
       [null, null],

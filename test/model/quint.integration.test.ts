@@ -55,6 +55,11 @@ const EDITION_3_FAULTS = {
     ['a retry is tried as a new call', 't.ids.contains(e.call.id) or ', ''],
     ['a migration ignores the rows', 'not(s.rows.append(e.call).fits())', 'false'],
   ],
+  'forced-reads.qnt': [
+    ['the writes keep the stamp of their call', ', latestOf(saw) + 1', ''],
+    ['no quorum read precedes the trial', 'prev: read', 'prev: Set()'],
+    ['the entry omits what the trial has seen', 'x.prev.union(saw)', 'x.prev'],
+  ],
 } as const;
 
 describe('the model under Quint', function () {

@@ -134,7 +134,7 @@ const made = maybe(
 const trial = maybe(
   fc.record({ calledAtMs: fc.nat(), isAfterRead: fc.boolean() }, { requiredKeys: [] }),
 );
-const cause = maybe(fc.constantFrom('missing-row' as const));
+const cause = maybe(fc.constantFrom('missing-row', 'causal-read', 'other-ordering', 'rollout'));
 const issues = maybe(fc.constant([{ path: ['items', 0], message: 'is required' }]));
 
 export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<Kind>> } = {

@@ -125,6 +125,21 @@ describe('a call during a release', function () {
     });
 
     for (const ordering of ['causal', 'forced'] as const) {
+      it(`succeeds in a retry after a release has ended its ${ordering} ordering, in edition ${edition}`, async () => {
+        await begin({ edition, ordering, hasCheck: false });
+        const client = await clientAt('fe-1');
+        const job = await world.until(client.prepare('sell', { item: 'tea' }));
+        const { result } = await world.until(client.send(job));
+        const other = ordering === 'causal' ? 'forced' : 'causal';
+        await release({ edition, ordering: other, version: 2, hasCheck: false });
+        // A minute after the release, a front end no longer seeks first attempts by itself.
+        for (const ms of [0, 61_000]) {
+          await world.run(ms);
+          expect(await outcomeOf((await clientAt('fe-2')).send(job))).to.include({ result });
+        }
+        await expectTotals('tea,100');
+      });
+
       it(`is recognised in a retry through any build, if ${ordering} in edition ${edition}`, async () => {
         await begin({ edition, ordering, item: z.string().trim() });
         const client = await clientAt('fe-1');

@@ -70,6 +70,20 @@ const WARNINGS = {
   },
   failedUpdates: { severity: 'fault', find: failedUpdates },
   secondBodies: { severity: 'notice', find: secondBodies, remedies: () => [SECOND_BODY_REMEDY] },
+  duplicates: {
+    severity: 'notice',
+    find: (status) =>
+      duplicatesIn(status).map(
+        ({ table, columns, values }) =>
+          `DUPLICATES: rows of ${table} share ${values} ${values === 1 ? 'value' : 'values'} of the unique ${columns.join(' and ')}`,
+      ),
+    remedies: (status) =>
+      duplicatesIn(status).map(({ table, columns }) => {
+        const list = columns.map((column) => `[${column}]`).join(', ');
+        const shared = `SELECT ${list} FROM [${table}] GROUP BY ${list} HAVING count(*) > 1`;
+        return `change or remove those rows with your updates; to list them: hearsay sql "SELECT * FROM [${table}] WHERE (${list}) IN (${shared})"`;
+      }),
+  },
   recording: {
     severity: 'notice',
     find: (status) =>
@@ -187,6 +201,12 @@ function differingBuilds({ members }: ClusterStatus): string[] {
     known.flatMap(({ name, serviceBuild }) => (serviceBuild === build ? name : [])).join(', '),
   );
   return [`the service's code differs between ${groups.join(' and ')}`];
+}
+
+/** Members find the same duplicates, so each list counts once. */
+function duplicatesIn(status: ClusterStatus): NonNullable<MemberStatus['duplicates']> {
+  const all = replicasOf(status).flatMap((each) => each.duplicates ?? []);
+  return [...new Map(all.map((each) => [[each.table, ...each.columns].join(), each])).values()];
 }
 
 function secondBodies(status: ClusterStatus): string[] {

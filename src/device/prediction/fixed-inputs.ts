@@ -12,6 +12,8 @@ import type { StoredCall } from '../../offline/log/state.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import { type Arguments, copyArguments } from '../../wire/arguments.js';
 import type { UpdateInputs } from '../edition.js';
+import type { Database } from '../../platform/ports/database.js';
+import { ForcedPrediction } from './forced-prediction.js';
 import type { LocalUpdate } from './local-update.js';
 import {
   NO_WRITES,
@@ -26,10 +28,17 @@ import { MUCH_LATER_MS, provisionalStampOf, stampTextOf } from './stamp-texts.js
 export class FixedInputs implements UpdateInputs {
   readonly #local: LocalUpdate;
   readonly #generated: GeneratedValues;
+  /** Null unless the update is forced and declares `predict`. */
+  readonly #forced: ForcedPrediction | null;
   #hasWarned = false;
 
   constructor(local: LocalUpdate) {
+    const { definition } = local;
     this.#local = local;
+    this.#forced =
+      definition.ordering === 'forced' && definition.predict === true
+        ? new ForcedPrediction(local)
+        : null;
     this.#generated = new GeneratedValues(local.definition.args, (raw) =>
       local.callCheck.parse(raw),
     );
@@ -98,7 +107,8 @@ export class FixedInputs implements UpdateInputs {
     recording: Recording,
   ): string | undefined {
     const held = this.#local.heldIn(recording);
-    if (recording.isHidden === true || held.length === 0) return undefined;
+    if ((recording.isHidden === true && this.#forced === null) || held.length === 0)
+      return undefined;
     const later = { physicalMs: update.timeMs + MUCH_LATER_MS, logical: 0 };
     const again = this.#local.heldIn(this.#run(update, user, later));
     // A deadline may refuse the later run, or leave out some of its writes.
@@ -109,13 +119,15 @@ export class FixedInputs implements UpdateInputs {
   #run(update: QueuedUpdate, user: string, sent?: Stamp): Recording {
     const { id, timeMs } = update;
     const { tables, check, definition } = this.#local;
-    const recording = recordWrites(tables, (db) => {
+    const apply = (db: Database): unknown => {
       const args = atTime(timeMs, id, () => check.parse(copyArguments(update.args)));
       const stamp = sent ? stampTextOf(update, args, user, sent) : provisionalStampOf(update);
       const context = { user, stamp, id, calledAtMs: timeMs };
       return during(context, () => definition.apply(db, args, applyContextOf(context)));
-    });
-    return { ...recording, isHidden: definition.ordering !== 'causal' };
+    };
+    const rerun = this.#forced?.rerunOf([id, timeMs, update.operation, update.args], apply);
+    const isHidden = definition.ordering !== 'causal';
+    return { ...recordWrites(tables, apply), isHidden, ...(rerun && { rerun: [rerun] }) };
   }
 }
 

@@ -9,6 +9,7 @@ import type { MergedTable, RowKey } from '../../engine/merged/table.js';
 import { type MergedTables, TableWriter } from '../../engine/merged/tables.js';
 import type { MergedWrite } from '../../engine/merged/write.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
+import type { DeviceDatabase } from '../device-database.js';
 import type { Group } from '../group.js';
 import { isContainer, isSameJson } from '../../base/json/same-values.js';
 
@@ -25,8 +26,25 @@ export interface Write {
 /** The writes of one update, in their order. */
 export type Prediction = readonly Write[];
 
+/** Stands for the writes of a forced update with `predict`, whose `apply` runs on the rows of each group (rule N12). */
+export interface Rerun {
+  readonly method: 'apply';
+  /** Empty, because the update may write any row. */
+  readonly key: readonly [];
+  /** The id, the time and the arguments. Equal inputs give equal writes on equal rows. */
+  readonly inputs: unknown;
+  /** Writes to the group's rows, and returns the changed tables. */
+  runOn(db: DeviceDatabase, group: Group): Iterable<string>;
+}
+
+/** What a page shows of one update. */
+export type Shown = Prediction | readonly [Rerun];
+
+export const isRerun = (shown: Shown): shown is readonly [Rerun] => shown[0]?.method === 'apply';
+
 export interface Recording {
   readonly writes: Prediction;
+  readonly rerun?: readonly [Rerun];
   /** Why a table has rejected a write, or null. At the cluster, that update would fail. */
   readonly rejection: string | null;
   /** Any other error of the update's code, which may concern only this device. */
@@ -38,8 +56,13 @@ export interface Recording {
 export const shownIn = ({ writes, isHidden }: Recording): Prediction =>
   isHidden === true ? NO_WRITES.writes : writes;
 
-export const isSamePrediction = (one: Prediction, other: Prediction | undefined): boolean =>
-  one === other || isSameJson(one, other);
+export const allShownIn = (recording: Recording): Shown => recording.rerun ?? shownIn(recording);
+
+const comparable = (shown: Shown | undefined): unknown =>
+  shown && isRerun(shown) ? shown[0].inputs : shown;
+
+export const isSamePrediction = (one: Shown, other: Shown | undefined): boolean =>
+  one === other || isSameJson(comparable(one), comparable(other));
 
 export const creates = ({ method }: Write): boolean => method === 'put' || method === 'ensure';
 
@@ -47,8 +70,8 @@ export const valuesIn = (value: unknown): unknown[] =>
   isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
 
 /** Names the rows and columns of writes that only patch. Later writes with the same name leave nothing of the earlier ones. */
-export const patchedCellsOf = (writes: Prediction): string | null =>
-  writes.length > 0 && writes.every(({ method }) => method === 'patch')
+export const patchedCellsOf = (writes: Shown): string | null =>
+  writes.length > 0 && !isRerun(writes) && writes.every(({ method }) => method === 'patch')
     ? JSON.stringify(
         writes.map(({ table, key, values }) => [table, key, Object.keys(values).sort()]),
       )
@@ -72,13 +95,15 @@ export function recordWrites(tables: MergedTables, apply: (db: Database) => unkn
   }
 }
 
+export const isWriteIn = ({ table, key }: Write, group: Group): boolean =>
+  group
+    .prefixesOf(table)
+    .some((prefix) => prefix.every((value, at) => at >= key.length || key[at] === value));
+
 /** Returns the writes to one group. If that is all of them, it returns the same list, which compares faster. */
-export function writesIn(prediction: Prediction, group: Group): Prediction {
-  const own = prediction.filter(({ table, key }) =>
-    group
-      .prefixesOf(table)
-      .some((prefix) => prefix.every((value, at) => at >= key.length || key[at] === value)),
-  );
+export function writesIn(prediction: Shown, group: Group): Shown {
+  if (isRerun(prediction)) return prediction;
+  const own = prediction.filter((write) => isWriteIn(write, group));
   return own.length === prediction.length ? prediction : own;
 }
 
@@ -121,7 +146,7 @@ class Recorder extends TableWriter implements Database {
   }
 }
 
-function predicted(write: MergedWrite): Write {
+export function predicted(write: MergedWrite): Write {
   const { method, table, key } = write;
   const values =
     'values' in write

@@ -7,7 +7,7 @@ import { claimedOf, type Pending, pendingAfter, pendingWith } from '../../offlin
 import type { Arguments } from '../../wire/arguments.js';
 import type { Group } from '../group.js';
 import type { LocalService } from '../local-service.js';
-import { isSamePrediction, patchedCellsOf, type Prediction, shownIn } from './prediction.js';
+import { isRerun, isSamePrediction, patchedCellsOf, type Shown, allShownIn } from './prediction.js';
 import { countBelow } from '../../base/collections/count-below.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { TabContext } from '../../offline/context.js';
@@ -20,7 +20,7 @@ const SLACK = 1.25;
 
 interface Queued {
   readonly n: number;
-  readonly prediction: Prediction;
+  readonly prediction: Shown;
 }
 
 const numberOf = ({ n }: Queued): number => n;
@@ -34,7 +34,7 @@ export class QueuedWrites {
   readonly #cursor = new QueueCursor();
   /** Ordered by number. */
   #all: Queued[] = [];
-  /** A `removeAll` without a key is under `undefined`. */
+  /** A `Rerun`, and a `removeAll` without a key, are under `undefined`. */
   readonly #byFirstValue = new Map<unknown, Queued[]>();
   #mayMove = false;
   /** Done updates have other keys than the list shows. */
@@ -149,19 +149,19 @@ export class QueuedWrites {
   }
 
   /** A pending row keeps the key of its call, because each attempt may have another stamp and other generated values. So do its edits, until that row is done. */
-  #predict(pending: Pending): Prediction {
+  #predict(pending: Pending): Shown {
     const { update, body, completed, newKeys } = pending;
     if (newKeys === undefined) {
       const asCalled = this.#shown(update);
       return asCalled.length > 0 ? asCalled : this.#shown(update, body?.args ?? completed);
     }
     const prediction = this.#shown(update, completed);
-    if (!this.#guard.mayMove(pending)) return prediction;
+    if (isRerun(prediction) || !this.#guard.mayMove(pending)) return prediction;
     this.#mayMove = true;
     return this.#guard.moved(pending, prediction);
   }
 
-  #shown(update: QueuedUpdate, args?: Arguments): Prediction {
-    return shownIn(this.#service.predict(update, this.#context.options.user, { args }));
+  #shown(update: QueuedUpdate, args?: Arguments): Shown {
+    return allShownIn(this.#service.predict(update, this.#context.options.user, { args }));
   }
 }

@@ -1,4 +1,4 @@
-/** Finds the missing row that an update with `logs: 'call'` would edit (rule N9). */
+/** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). */
 
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
@@ -7,16 +7,18 @@ import { type MergedTables, TableWriter } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
 import type { Access, LentDatabase } from '../sql/statement-guard.js';
 import { missingIn, needsIn } from '../recorded/needed-rows.js';
+import { forcedWriteIn } from '../recorded/recorder.js';
 import { StatementRecorder } from '../recorded/statements.js';
 
 export interface CheckedCall {
+  readonly operation: string;
   readonly tables: MergedTables;
   readonly lend: (access: Access, use: (db: LentDatabase) => void) => void;
   /** Must see the same time and random numbers in each run. */
   readonly apply: (db: Database) => unknown;
 }
 
-/** Returns the refusal for the first missing row, or null. Leaves `db` as it is. */
+/** Returns the refusal for a forced table or for the first missing row, or null. Leaves `db` as it is. */
 export function missingInCall(db: StateDatabase, call: CheckedCall): string | null {
   const { tables, lend, apply } = call;
   const missingAfter = (run: (writes: MergedWrite[]) => void): string | null => {
@@ -27,7 +29,7 @@ export function missingInCall(db: StateDatabase, call: CheckedCall): string | nu
       // The execution reports the service's error.
       if (error instanceof FatalError) throw error;
     }
-    return missingIn(db, writes, needsIn(writes));
+    return forcedWriteIn(call.operation, writes) ?? missingIn(db, writes, needsIn(writes));
   };
   let hasSkipped = false;
   const foreseen = missingAfter((writes) =>
@@ -35,8 +37,11 @@ export function missingInCall(db: StateDatabase, call: CheckedCall): string | nu
       apply(new ReadingRecorder(readable, tables, writes, () => (hasSkipped = true))),
     ),
   );
+  // A skipped statement may hide a later write to a forced table.
+  const isInDoubt = foreseen !== null || [...tables.values()].some(({ isForced }) => isForced);
+  if (!hasSkipped || !isInDoubt) return foreseen;
   // Trials cannot nest. A refusal only ends a dry run, and the replica then checks that update again (rule A27).
-  if (foreseen === null || !hasSkipped || db.isInTrial === true) return foreseen;
+  if (db.isInTrial === true) return foreseen ?? 'the update needs a check of its own';
   // The count of a skipped statement was a guess, so the statements run before the update is refused.
   assert(db.inTrial !== undefined, 'the database cannot undo a trial');
   return db.inTrial(() =>

@@ -17,7 +17,7 @@ import type { Refusal } from '../../base/refusal.js';
 import type { Database, Edition } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { SeedSource } from '../csv/records.js';
-import type { DatabaseWith, TableDefinitions } from '../merged/definition.js';
+import type { DatabaseOf, DatabaseWith, TableDefinitions } from '../merged/definition.js';
 import type { Json, JsonQuery, JsonUpdate, Returned } from './returned-types.js';
 
 export interface QueryContext {
@@ -261,11 +261,16 @@ export interface ForcedUpdate<
 interface ForcedUpdateFields<
   Args extends z.ZodObject,
   Found extends z.ZodObject,
-  Result extends Returned,
+  Result,
   Db extends Database,
   Known,
 > extends UpdateBase<Args, Found, Known> {
   readonly ordering: 'forced';
+  /**
+   * A device shows the pending update, by running `apply` on its own rows. The cluster may still refuse the update, or
+   * write other values. Needs edition 3. @default false
+   */
+  readonly predict?: boolean;
   // TypeScript infers the parameters of `apply` only if both orderings have the same `db`.
   apply(db: Db, args: Complete<Args, Found>, context: ApplyContext & WriteTime): Result | Refusal;
 }
@@ -430,6 +435,8 @@ export interface ServiceFields<
   MoreOfAttempt = unknown,
   Scopes extends string = never,
   By extends string = string,
+  Orderings = unknown,
+  Rules extends Edition = Edition,
 > {
   readonly name: string;
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. @default 1 */
@@ -438,7 +445,7 @@ export interface ServiceFields<
    * Selects what the service's SQL means, and what its updates log. Declare 3 in a new service. An existing service adopts it
    * with a new version, and cannot go back. @default 1
    */
-  readonly edition?: Edition;
+  readonly edition?: Rules;
   /**
    * The first version that had edition 3. Data of an earlier edition need this if they skip versions that migrate
    * forced tables, as an old backup may. @default such data are refused
@@ -514,12 +521,17 @@ export interface ServiceFields<
   };
   readonly updates: {
     readonly [Name in keyof Updates]:
-      | CausalUpdateFields<Updates[Name], z.ZodObject, DatabaseWith<Tables>, z.output<ClaimsSchema>>
+      | CausalUpdateFields<
+          Updates[Name],
+          z.ZodObject,
+          DatabaseOf<Tables, Orderings, Name>,
+          z.output<ClaimsSchema>
+        >
       | ForcedUpdateFields<
           Updates[Name],
           z.ZodObject,
-          Value,
-          DatabaseWith<Tables>,
+          Value | ([Rules] extends [3] ? void : never),
+          DatabaseOf<Tables, Orderings, Name>,
           z.output<ClaimsSchema>
         >;
   };

@@ -18,6 +18,7 @@ import type {
   TypedAttempt,
   TypedNeeds,
 } from './contract.js';
+import type { Edition } from '../../platform/ports/database.js';
 import { withVersion } from './default-version.js';
 import type { TableDefinitions } from '../merged/definition.js';
 import { declaredTypeOf } from '../merged/column-types.js';
@@ -63,11 +64,17 @@ export interface CallsOf<
       readonly result: Name extends keyof Orderings
         ? Orderings[Name] extends 'causal'
           ? null
-          : Answer<Name, Results>
+          : Answer<Name, Results> | NullForNothing<Name, Results>
         : Json;
     };
   };
 }
+
+type NullForNothing<Name, Results> = Name extends keyof Results
+  ? undefined extends Results[Name]
+    ? null
+    : never
+  : never;
 
 type Answer<Name, Answers> = Name extends keyof Answers
   ? Exclude<Answers[Name], Refusal | void>
@@ -109,6 +116,7 @@ export function defineService<
   By extends string = string,
   const Bys = unknown,
   Length extends Uninferred = Uninferred,
+  Rules extends Edition = Edition,
 >(
   definition: ServiceFields<
     Queries,
@@ -118,7 +126,9 @@ export function defineService<
     Returned,
     NoInfer<TypedAttempt<Queries, Updates, Scopes, ScopePrefixes<Tables, Bys>>>,
     Scopes,
-    By
+    By,
+    Orderings,
+    Rules
   > &
     RequiredOutsideCalls<Length> &
     Outcomes<Values, Orderings, Results> &

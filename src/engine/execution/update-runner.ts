@@ -26,7 +26,7 @@ import type { Supervisor } from '../limits/supervisor.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
 import { assert, InvariantError, unreachable } from '../../base/assert.js';
-import { decodeDecision, type LoggedDecision } from '../recorded/decision.js';
+import { decodeDecision, type LoggedDecision, writerOf } from '../recorded/decision.js';
 import type { ForcedMigration } from '../../wire/forced-migration.js';
 
 const NEEDS_EDITION_3 = 'only a service of edition 3 can store recorded writes';
@@ -135,16 +135,20 @@ export class UpdateRunner {
 
   /** Returns the primary's result, even if its statements fail here. The state then differs already (rule A17). */
   #replay(body: UpdateBody, decision: LoggedDecision): ForcedResult {
-    const { recording } = this.#service;
     try {
-      assert(recording !== undefined, NEEDS_EDITION_3);
-      this.#database.atomically(() =>
-        this.#supervisor.limit(() => recording.replayDecision(this.#database, body, decision)),
-      );
+      this.#database.atomically(() => this.#runDecision(body, decision));
     } catch (error) {
       this.#report(body.operation, error);
     }
     return decision[0];
+  }
+
+  /** The write time travels in the body, so that a service that imports release 0.6.0 uses it too. */
+  #runDecision(body: UpdateBody, decision: LoggedDecision): void {
+    const { recording } = this.#service;
+    assert(recording !== undefined, NEEDS_EDITION_3);
+    const writer = writerOf(body, decision[3]);
+    this.#supervisor.limit(() => recording.replayDecision(this.#database, writer, decision));
   }
 
   #refusalOf(operation: string, error: unknown): ForcedResult {
@@ -163,12 +167,14 @@ export class UpdateRunner {
   growthBy(body: UpdateBody): Growth {
     const { operation, args } = body;
     if (BUILT_INS.has(operation)) return NO_GROWTH;
-    const isCausal =
-      formOfBody(body).kind === 'writes' || this.#service.orderingOf(operation) === 'causal';
+    const form = formOfBody(body);
+    const isCausal = form.kind === 'writes' || this.#service.orderingOf(operation) === 'causal';
     try {
-      return this.#database.growthBy(() =>
-        isCausal ? this.#apply(body) : runForcedCall(this.#calls, body),
-      );
+      return this.#database.growthBy(() => {
+        if (form.kind === 'decision') this.#runDecision(body, decodeDecision(form.decision));
+        else if (isCausal) this.#apply(body);
+        else runForcedCall(this.#calls, body);
+      });
     } catch (error) {
       if (error instanceof FatalError) throw error;
       // A failed causal update is kept in the state.

@@ -20,6 +20,10 @@ export interface TableDefinition {
   readonly indexes?: readonly (readonly string[])[];
   /** The leading key columns by which `removeAll` may select rows, as in `[['tenant'], ['tenant', 'ticket']]`. */
   readonly removeBy?: readonly (readonly string[])[];
+  /** With `'forced'`, only forced updates and `seed` write the table, so its writes never race. Needs edition 3. @default 'causal' */
+  readonly ordering?: 'causal' | 'forced';
+  /** Lists of columns whose values no two rows may share, as in `[['email']]`. Null equals nothing. Needs `ordering: 'forced'`. */
+  readonly unique?: readonly (readonly string[])[];
 }
 
 export type TableDefinitions = Readonly<Record<string, TableDefinition>>;
@@ -87,6 +91,25 @@ export interface MergedDatabase<Tables extends TableDefinitions> extends Databas
   /** Deletes all rows whose key begins with these columns, each like `remove`. The table lists the columns in `removeBy`. */
   removeAll<Name extends keyof Tables>(table: Name, prefix: Prefix<Tables[Name]>): void;
 }
+
+type ForcedNames<Tables> = {
+  [Name in keyof Tables]: Tables[Name] extends { readonly ordering: 'forced' } ? Name : never;
+}[keyof Tables];
+
+/** The database of the update `Name`. A causal `apply` cannot write forced tables. */
+export type DatabaseOf<
+  Tables extends TableDefinitions,
+  Orderings,
+  Name,
+> = Name extends keyof Orderings
+  ? 'forced' extends Orderings[Name]
+    ? DatabaseWith<Tables>
+    : CausalDatabase<Tables>
+  : DatabaseWith<Tables>;
+
+type CausalDatabase<Tables extends TableDefinitions> = [ForcedNames<Tables>] extends [never]
+  ? DatabaseWith<Tables>
+  : MergedDatabase<Omit<Tables, ForcedNames<Tables>>>;
 
 export type DatabaseWith<Tables extends TableDefinitions> = [keyof Tables] extends [never]
   ? Database

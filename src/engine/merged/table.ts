@@ -19,10 +19,10 @@ export const COUNTER_TYPE = 'INTEGER COUNTER';
 
 export const NEEDS_ORDER =
   'two replicas can each accept a write that breaks it only together with the other; ' +
-  "declare the table in `schema.forced`, and write it in forced updates (`ordering: 'forced'`)";
+  "in edition 3, give the table and its updates `ordering: 'forced'`, then list the columns in `unique`, or read and refuse in `apply`";
 
 const NAME = /^[A-Za-z]\w*$/;
-const FIELDS = ['key', 'columns', 'counters', 'indexes', 'removeBy'];
+const FIELDS = ['key', 'columns', 'counters', 'indexes', 'removeBy', 'ordering', 'unique'];
 const CONSTRAINT = /^(?:unique|check|references|foreign|constraint)/i;
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -35,6 +35,9 @@ export class MergedTable {
   readonly columns: readonly Column[];
   readonly counters: readonly string[];
   readonly indexes: readonly (readonly string[])[];
+  /** Only forced updates and `seed` may write the table (rule N11). */
+  readonly isForced: boolean;
+  readonly unique: readonly (readonly string[])[];
   /** What follows the name in CREATE TABLE. */
   readonly layout: string;
   /** The parts of `layout` that a migration may have added. A list of `removeBy` has no column. */
@@ -64,10 +67,13 @@ export class MergedTable {
     this.key = columnsOf(key);
     this.columns = columnsOf(columns);
     this.counters = counters;
+    this.isForced = definition.ordering === 'forced';
+    this.unique = definition.unique ?? [];
     // A replica finds a file's rows by its hash.
     this.indexes = [
       ...indexes,
       ...this.columns.flatMap((each) => (each.isFile ? [[each.name]] : [])),
+      ...this.unique.filter((list) => !indexes.some((index) => index.join() === list.join())),
     ];
     assert(
       this.key.every(({ canBeKey }) => canBeKey),
@@ -266,9 +272,14 @@ const listed = (names: readonly string[]): string =>
   `[${names.map((name) => `'${name}'`).join(', ')}]`;
 
 function checkDefinition(table: string, definition: TableDefinition): void {
+  const { ordering = 'causal', unique = [] } = definition;
+  assert(
+    ordering === 'causal' || ordering === 'forced',
+    `the ordering of the table ${table} must be 'causal' or 'forced', not ${show(ordering)}`,
+  );
   for (const field of Object.keys(definition)) {
     assert(
-      !CONSTRAINT.test(field),
+      !CONSTRAINT.test(field) || (field === 'unique' && ordering === 'forced'),
       `the merged table ${table} cannot have \`${field}\`: ${NEEDS_ORDER}`,
     );
     assert(
@@ -286,7 +297,11 @@ function checkDefinition(table: string, definition: TableDefinition): void {
     `the counters of ${table} must be names, as in ['likes']. A counter cannot have a limit: ${NEEDS_ORDER}`,
   );
   assert(
-    Array.isArray(indexes) && indexes.every((index) => isNameList(index) && index.length > 0),
+    areColumnLists(unique),
+    `\`unique\` of ${table} must be lists of columns, as in [['email'], ['room', 'day']]`,
+  );
+  assert(
+    areColumnLists(indexes),
     `the indexes of ${table} must be lists of columns, as in [['owner']]. An index cannot be unique: ${NEEDS_ORDER}`,
   );
   const names = [...Object.keys(key), ...Object.keys(columns), ...counters];
@@ -306,6 +321,16 @@ function checkDefinition(table: string, definition: TableDefinition): void {
       `an index of ${table} has the unknown column ${show(name)}; ${alternatives(name, names)}`,
     );
   }
+  for (const name of unique.flat()) {
+    assert(
+      names.includes(name),
+      `\`unique\` of ${table} has the unknown column ${show(name)}; ${alternatives(name, names)}`,
+    );
+  }
+  assert(
+    unique.every((list) => new Set(list).size === list.length),
+    `\`unique\` of ${table} repeats a column in one list: name each column once`,
+  );
   checkPrefixes(table, definition);
 }
 
@@ -319,6 +344,9 @@ function checkPrefixes(table: string, { key, removeBy = [] }: TableDefinition): 
       `each list is one of ${possible.join(', ')}, and [] removes all rows`,
   );
 }
+
+const areColumnLists = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((list) => isNameList(list) && list.length > 0);
 
 const isNameList = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((name) => typeof name === 'string');

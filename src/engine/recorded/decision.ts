@@ -4,6 +4,9 @@
  */
 
 import { isBytes } from '../../base/any-realm.js';
+import type { Reason } from '../../base/errors.js';
+import type { SessionId } from '../../base/ids.js';
+import type { Stamp } from '../../timestamp/stamp.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import { formOfBody } from '../../log/update-form.js';
@@ -25,16 +28,43 @@ export type LoggedDecision = readonly [
   statements: readonly LoggedStatement[],
   /** The writes to merged tables, in the format of a causal update. */
   writes: string | null,
+  /** Those writes directly follow all updates with this stamp, whatever the update's own stamp is (rule N10). */
+  after?: Stamp | undefined,
 ];
 
-export const encodeDecision = (...decision: LoggedDecision): string => JSON.stringify(decision);
+/** Release 0.6.0 fails on this in place of the statements. It would ignore a further element, and write other rows. */
+interface Lifted {
+  readonly statements: readonly LoggedStatement[];
+  readonly after: Stamp;
+}
+
+export function encodeDecision(...[result, statements, writes, after]: LoggedDecision): string {
+  return JSON.stringify([result, after ? { statements, after } : statements, writes]);
+}
 
 /** Only the primary makes this text, and the members trust each other. */
-export const decodeDecision = (text: string): LoggedDecision => JSON.parse(text) as LoggedDecision;
+export function decodeDecision(text: string): LoggedDecision {
+  const [result, sql, writes] = JSON.parse(text) as [
+    ForcedResult,
+    Lifted | LoggedStatement[],
+    string | null,
+  ];
+  return Array.isArray(sql) ? [result, sql, writes] : [result, sql.statements, writes, sql.after];
+}
 
 /** A refusal changes nothing. */
-export const encodeRefusal = (message: string): string =>
-  encodeDecision({ kind: 'refused', message }, [], null);
+export const encodeRefusal = ({ message, issues }: Pick<Reason, 'message' | 'issues'>): string =>
+  encodeDecision({ kind: 'refused', message, ...(issues && { issues }) }, [], null);
+
+/** Sorts after every session. */
+const LAST_SESSION = '~' as SessionId;
+
+/** Returns a body whose stamp, session and digest give the write time of its decision. */
+export const writerOf = <Body extends Pick<UpdateBody, 'stamp' | 'session' | 'digest'>>(
+  body: Body,
+  after: Stamp | undefined,
+): Body =>
+  after ? Object.assign({}, body, { stamp: after, session: LAST_SESSION, digest: '' }) : body;
 
 /** Returns the recorded writes to merged tables, of a causal or a forced update. */
 export function mergedWritesOf(body: Pick<UpdateBody, 'writes' | 'decision'>): string | null {

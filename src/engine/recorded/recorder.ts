@@ -15,8 +15,8 @@ class Recorder extends TableWriter implements Database {
 
   all(sql: string): never {
     this.misuse = new InvariantError(
-      "a recorded apply has no SQL: read in `check`, and write with db.put and its siblings, or declare `logs: 'call'` " +
-        `for the tables of \`schema.causal\`; in SQL: ${sql}`,
+      "a causal apply has no SQL: to read, declare `ordering: 'forced'`; to write, use db.put and its siblings, " +
+        `or declare \`logs: 'call'\` for the tables of \`schema.causal\`; in SQL: ${sql}`,
     );
     throw this.misuse;
   }
@@ -32,6 +32,13 @@ class Recorder extends TableWriter implements Database {
   run(sql: string): never {
     return this.all(sql);
   }
+}
+
+/** Explains why a causal update may not make these writes, or returns null. A logged update executes all the same (rule N11). */
+export function forcedWriteIn(operation: string, writes: readonly MergedWrite[]): string | null {
+  const table = writes.find((write) => write.table.isForced)?.table.name;
+  if (table === undefined) return null;
+  return `only a forced update may write the table ${table}: declare \`ordering: 'forced'\` in ${operation}`;
 }
 
 /** Returns the writes of `apply`. Throws what `apply` throws, and ReturnedRefusal if it refuses. */
@@ -51,6 +58,8 @@ export function writesOf(
     if (recorder.misuse !== null) throw recorder.misuse;
     if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
     expectFinished(operation, returned);
+    const forbidden = forcedWriteIn(operation, writes);
+    if (forbidden !== null) throw new InvariantError(forbidden);
     return writes;
   } finally {
     isOpen = false;

@@ -21,6 +21,8 @@ import { Identities } from './identities.js';
 import { unstorableIn, type WriteLayout, writeLayoutOf } from './layout.js';
 import { missingIn, needsIn } from './needed-rows.js';
 import { writesOf } from './recorder.js';
+import type { TriedUpdate } from './trial-state.js';
+import { refusalOfDuplicate, type UniqueList } from '../merged/unique.js';
 import { Translation } from './translation.js';
 import { ForcedWrites, ImmediateWrites, type WriteSchedule } from '../merged/write-schedule.js';
 import { known, type Operation, type Operations } from '../contract/operations.js';
@@ -46,6 +48,8 @@ export interface Recording {
   readonly layout: WriteLayout;
   /** Null without file columns. */
   readonly fileScopes: FileScopes | null;
+  /** Absent if the service imports release 0.6.0. */
+  readonly unique?: readonly UniqueList[];
   /** Whether a front end records the writes of this update. */
   covers(operation: string): boolean;
   /** Runs a causal `apply` on parsed arguments, and returns its writes. Throws if `apply` throws or refuses. */
@@ -64,6 +68,7 @@ export interface Recording {
   /**
    * Runs a forced `apply` in the caller's trial, and returns its decision. Throws if `apply` throws or refuses. The caller must
    * then undo the `statements` that this has added. With `needsRows`, the edit of a missing row returns its refusal, and must be undone too.
+   * A replica of 0.6.0 passes no `tried`, and `apply` then cannot read or write what rule N10 covers.
    */
   decide(
     db: StatementDatabase,
@@ -72,6 +77,7 @@ export interface Recording {
     context: RunContext,
     statements: LoggedStatement[],
     needsRows: boolean,
+    tried?: TriedUpdate,
   ): string | { readonly missing: string };
   /** Runs a decision in the caller's transaction. */
   replayDecision(db: StatementDatabase, body: UpdateBody, decision: LoggedDecision): void;
@@ -103,6 +109,8 @@ export function recordingOf(
   { name, version, migrations: texts }: ServiceInput<Schemas, Schemas>,
   { tables, updates, guard, migrations, fileColumns }: ServiceParts,
 ): Recording | undefined {
+  for (const [table, { isForced }] of tables)
+    assert(migrations !== null || !isForced, `the forced table ${table} needs \`edition: 3\``);
   if (migrations === null) return undefined;
   const recorded = new Map([...updates].filter(isCovered));
   const identities = new Identities(movesIn(version, texts));
@@ -151,6 +159,9 @@ export function recordingOf(
   return {
     layout,
     fileScopes,
+    unique: [...tables].flatMap(([table, { unique }]) =>
+      unique.map((columns) => ({ table, columns })),
+    ),
     covers: (operation) => recorded.has(operation),
 
     record(operation, args, context) {
@@ -176,6 +187,7 @@ export function recordingOf(
     missingForCall(db, operation, args, context) {
       const { definition: update } = known(updates, operation);
       return missingInCall(db, {
+        operation,
         tables,
         lend: (access, use) => guard.lend(db, access, operation, use),
         apply: (lent) =>
@@ -189,26 +201,31 @@ export function recordingOf(
       if (noteAdditions(db, body, stamp, writes)) retractRivals(db, body, translation);
     },
 
-    decide(db, operation, args, context, statements, needsRows) {
+    decide(db, operation, args, context, statements, needsRows, tried) {
       const { definition: update, allDefaults } = known(updates, operation);
-      const writes: MergedWrite[] = [];
-      const value: unknown = guard.lend(db, 'apply-forced', operation, (guarded) =>
-        update.apply(
-          new StatementRecorder(guarded, tables, statements, writes),
-          allDefaults.addTo(copyArguments(args)),
-          applyContextOf(context),
-        ),
+      const writes = tried?.writes ?? [];
+      const beforeRead = (read: readonly string[]): void =>
+        tried?.beforeRead(read.some((table) => tables.get(table)?.isForced !== true));
+      const returned: unknown = guard.lend(
+        db,
+        tried ? 'trial' : 'apply-forced',
+        operation,
+        (guarded) =>
+          update.apply(
+            new StatementRecorder(guarded, tables, statements, writes, beforeRead),
+            allDefaults.addTo(copyArguments(args)),
+            applyContextOf(context),
+          ),
       );
+      const value = returned ?? null;
       expectSynchronous(operation, value);
       if (isRefusal(value)) throw new ReturnedRefusal('REFUSED', failureText(value));
       expectResult(name, operation, value);
-      const missing = needsRows ? missingIn(db, writes, needsIn(writes)) : null;
+      const missing = tried ? checkRows(tried, needsRows) : checkAsReleased(db, writes, needsRows);
       if (missing !== null) return { missing };
-      return encodeDecision(
-        { kind: 'value', value },
-        statements,
-        writes.length === 0 ? null : textOf(writes, args),
-      );
+      const result = { kind: 'value', value } as const;
+      if (writes.length === 0) return encodeDecision(result, statements, null);
+      return encodeDecision(result, statements, textOf(writes, args), tried?.after);
     },
 
     replayDecision(db, body, [, statements, text]) {
@@ -243,6 +260,28 @@ export function recordingOf(
       fileScopes?.note(db);
     },
   };
+}
+
+/** Returns the refusal for a missing row, or null. Throws ReturnedRefusal for a duplicate. */
+function checkRows(tried: TriedUpdate, needsRows: boolean): string | null {
+  tried.onReturned();
+  const missing = needsRows ? tried.missingRow() : null;
+  const duplicate = missing === null ? tried.duplicate() : null;
+  if (duplicate === null) return missing;
+  const { message, issues } = refusalOfDuplicate(duplicate);
+  throw new ReturnedRefusal('REFUSED', message, { issues });
+}
+
+function checkAsReleased(
+  db: StatementDatabase,
+  writes: readonly MergedWrite[],
+  needsRows: boolean,
+): string | null {
+  assert(
+    !writes.some(({ table }) => table.isForced),
+    'the primary runs hearsay 0.6.0, which cannot write a declared forced table: upgrade every replica',
+  );
+  return needsRows ? missingIn(db, writes, needsIn(writes)) : null;
 }
 
 function isCovered([name, { definition: update }]: readonly [string, Operation<Update>]): boolean {

@@ -12,12 +12,15 @@ import { loggedParameter, type LoggedStatement, parameterOf } from './decision.j
 export class StatementRecorder extends TableWriter implements Database {
   readonly #db: LentDatabase;
   readonly #statements: LoggedStatement[];
+  readonly #beforeRead: (tables: readonly string[]) => void;
 
+  /** `beforeRead` gets the tables outside `schema.forced` that the next statement of a forced `apply` reads. */
   constructor(
     db: LentDatabase,
     tables: MergedTables,
     statements: LoggedStatement[],
     writes: MergedWrite[],
+    beforeRead: (tables: readonly string[]) => void = () => {},
   ) {
     super(tables, (write) => {
       db.expectUsable();
@@ -25,6 +28,7 @@ export class StatementRecorder extends TableWriter implements Database {
     });
     this.#db = db;
     this.#statements = statements;
+    this.#beforeRead = beforeRead;
   }
 
   all<Row>(sql: string, params: readonly SqlValue[] = []): Row[] {
@@ -43,13 +47,16 @@ export class StatementRecorder extends TableWriter implements Database {
     return this.#noted(sql, params, () => this.#db.run(sql, params));
   }
 
-  /** A writing statement runs at once, because its caller may never iterate. */
+  /** A writing statement runs at once, because its caller may never iterate. So does a read that later writes could change. */
   walk(sql: string): Iterable<readonly SqlValue[]> {
-    return this.#db.isWriting(sql, []) ? this.arrays(sql, []) : this.#db.walk(sql);
+    const { writes, trialReads } = this.#db.analyse(sql, []);
+    return writes || trialReads.length > 0 ? this.arrays(sql, []) : this.#db.walk(sql);
   }
 
   #noted<Result>(sql: string, params: readonly SqlValue[], run: () => Result): Result {
-    if (!this.#db.isWriting(sql, params)) return run();
+    const { writes, trialReads } = this.#db.analyse(sql, params);
+    if (trialReads.length > 0) this.#beforeRead(trialReads);
+    if (!writes) return run();
     const statement: LoggedStatement = [sql, Array.from(params, loggedParameter)];
     this.#statements.push(statement);
     try {

@@ -8,6 +8,7 @@ import { forcedFailure, OVERRAN } from '../../compat/stored-errors.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
+import type { Stamp } from '../../timestamp/stamp.js';
 import { during } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
 import { isReturnedRefusal } from '../contract/returned-values.js';
@@ -15,6 +16,7 @@ import { contextOf } from '../calls/call-runner.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { encodeRefusal, type LoggedStatement } from './decision.js';
 import { expectFitting } from './record-call.js';
+import { TrialState, TriedUpdate } from './trial-state.js';
 
 export interface TrialInit {
   readonly service: Service;
@@ -23,50 +25,77 @@ export interface TrialInit {
   readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
 
-interface Tried {
+export type Tried = {
+  /** The outcome follows from more than `schema.forced` and the call (rule N10). */
+  readonly restsOnState: boolean;
+} & (
+  | { readonly kind: 'done' | 'refused'; readonly decision: string }
+  /** The update must come again after a quorum read: it edits a row that is missing here, or reads a causal table. */
+  | { readonly kind: 'missing-row' | 'causal-read' }
+);
+
+interface Run {
   readonly decision: string;
-  /** The state has the statements of an update that was then refused. */
-  readonly isSpoiled: boolean;
-  readonly lacksRow?: true;
+  readonly ending: 'result' | 'refusal' | 'missing-row';
 }
 
-/** Returns the decisions of the first updates, and of at least one. Null stands for a missing row that a quorum read must confirm (rule N9). */
+/** Returns the outcomes of the first updates, and of at least one. `latest` is the greatest stamp in the state. */
 export function tryForced(
   init: TrialInit,
   bodies: readonly UpdateBody[],
+  latest: Stamp,
   isTimeUp: () => boolean,
-): (string | null)[] {
+): Tried[] {
   const { service, database, supervisor, problems } = init;
-  const decisions: (string | null)[] = [];
+  const trial = new TrialState(database, latest);
+  const outcomes: Tried[] = [];
   const tryAll = (): void => {
     let length = 0;
     for (const body of bodies) {
-      const { decision, isSpoiled, lacksRow } = tryOne(init, body);
-      // A trial does not write merged tables, so an earlier update may create the row.
-      if (lacksRow && decisions.length > 0) return;
-      if (lacksRow && body.trial?.isAfterRead !== true) return void decisions.push(null);
-      decisions.push(decision);
+      const isAfterRead = body.trial?.isAfterRead === true;
+      const tried = new TriedUpdate(trial, body, isAfterRead);
+      const statements: LoggedStatement[] = [];
+      const { decision, ending } = tryOne(init, body, tried, statements);
+      const { restsOnState } = tried;
+      if (tried.lacksQuorumRead) return void outcomes.push({ kind: 'causal-read', restsOnState });
+      if (ending === 'missing-row') {
+        // The waiting writes of an earlier update may create the row.
+        if (outcomes.length > 0 && !restsOnState) return;
+        if (!isAfterRead) return void outcomes.push({ kind: ending, restsOnState });
+      }
+      outcomes.push({ kind: ending === 'result' ? 'done' : 'refused', decision, restsOnState });
+      if (ending === 'result') tried.keep();
+      else if (statements.length > 0 || !tried.undo()) return;
       length += decision.length;
       // The log would not take more at once, so the rest would be tried again.
-      if (isSpoiled || length > LIMITS.uncommittedBytes || isTimeUp()) return;
+      if (length > LIMITS.uncommittedBytes || isTimeUp()) return;
     }
   };
   const overrun = supervisor.run(() => {
     assert(database.inTrial !== undefined, 'the database cannot undo a trial');
     database.inTrial(tryAll);
   });
-  const stopped = bodies[decisions.length];
-  if (overrun === null || stopped === undefined) return decisions;
+  const stopped = bodies[outcomes.length];
+  // If earlier updates may have used up its time, the stopped update begins the next trial.
+  if (overrun === null || stopped === undefined || trial.hasCaughtUp) return outcomes;
   problems.tellFault(stopped.operation, `it ${supervisor.describe(overrun)} and was stopped`);
-  return [...decisions, encodeRefusal(forcedFailure(service.name, stopped.operation, OVERRAN))];
+  const message = forcedFailure(service.name, stopped.operation, OVERRAN);
+  return [
+    ...outcomes,
+    { kind: 'refused', decision: encodeRefusal({ message }), restsOnState: false },
+  ];
 }
 
-function tryOne({ service, database, supervisor, problems }: TrialInit, body: UpdateBody): Tried {
+function tryOne(
+  { service, database, supervisor, problems }: TrialInit,
+  body: UpdateBody,
+  tried: TriedUpdate,
+  statements: LoggedStatement[],
+): Run {
   const { recording, name } = service;
   assert(recording !== undefined, 'only edition 3 records forced updates');
   const { operation, args, trial } = body;
   const context = { ...contextOf(body), calledAtMs: trial?.calledAtMs };
-  const statements: LoggedStatement[] = [];
   // A primary that is silent for longer loses its role, and the next primary would try the same update.
   supervisor.allowUpdate(
     operation,
@@ -76,23 +105,28 @@ function tryOne({ service, database, supervisor, problems }: TrialInit, body: Up
   try {
     const decision = supervisor.limit(() =>
       during(context, () =>
-        recording.decide(database, operation, args, context, statements, trial !== undefined),
+        recording.decide(
+          database,
+          operation,
+          args,
+          context,
+          statements,
+          trial !== undefined,
+          tried,
+        ),
       ),
     );
     if (typeof decision !== 'string')
-      return { decision: encodeRefusal(decision.missing), isSpoiled: true, lacksRow: true };
+      return { decision: encodeRefusal({ message: decision.missing }), ending: 'missing-row' };
     expectFitting(operation, args, decision);
-    return { decision, isSpoiled: false };
+    return { decision, ending: 'result' };
   } catch (error) {
     if (error instanceof FatalError) throw error;
     if (isMachineFailure(error))
       throw new FatalError(`${operation} ran out of memory`, { cause: error, isExhaustion: true });
-    const isSpoiled = statements.length > 0;
-    if (isReturnedRefusal(error)) return { decision: encodeRefusal(error.message), isSpoiled };
-    problems.tellFault(operation, error);
-    return {
-      decision: encodeRefusal(forcedFailure(name, operation, failureText(error))),
-      isSpoiled,
-    };
+    if (isReturnedRefusal(error)) return { decision: encodeRefusal(error), ending: 'refusal' };
+    if (!tried.lacksQuorumRead) problems.tellFault(operation, error);
+    const message = forcedFailure(name, operation, failureText(error));
+    return { decision: encodeRefusal({ message }), ending: 'refusal' };
   }
 }

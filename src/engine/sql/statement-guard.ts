@@ -5,6 +5,7 @@
  * - The SQL of `apply` may touch only tables of its own kind, since replicas interleave causal and forced
  * updates differently.
  * - `apply` may not use SQL on a merged table, not even to read: replicas would see different rows.
+ * - Only the primary runs a trial, so there a statement that writes nothing may read every table (rule N10).
  * - No statement may touch the driver's tables, which share the database.
  * - No statement may use time, randomness or connection counters, and `apply` may not create hidden row ids.
  * - In edition 1 only queries and checks may call date and table-valued functions, since a logged update that failed
@@ -14,6 +15,7 @@
  */
 
 import { assert, InvariantError } from '../../base/assert.js';
+import { orElse } from '../../base/or-else.js';
 import { PARAMETERS_AS_LIST } from '../../compat/stored-errors.js';
 import type {
   Database,
@@ -44,6 +46,7 @@ import {
   type Caller,
   expectPlainParameters,
   FUNCTION_OF_ONE_EDITION,
+  isWriting,
   report,
   Statement,
 } from './statement.js';
@@ -51,7 +54,7 @@ import { callsIn, type FunctionCall, piecesOf, withoutEnding } from './syntax.js
 import { announce, mergeWrite } from '../merged/write.js';
 
 /** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
-export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'seed' | 'merge';
+export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'trial' | 'seed' | 'merge';
 
 interface AccessRule {
   readonly writes: boolean;
@@ -64,6 +67,7 @@ const RULES: Readonly<Record<Access, AccessRule>> = {
   read: { writes: false, owner: null, role: 'read' },
   'apply-causal': { writes: true, owner: 'causal', role: 'apply' },
   'apply-forced': { writes: true, owner: 'forced', role: 'apply' },
+  trial: { writes: true, owner: 'forced', role: 'apply' },
   seed: { writes: true, owner: null, role: 'seed' },
   merge: { writes: true, owner: 'causal', role: 'merge' },
 };
@@ -109,6 +113,7 @@ export class StatementGuard {
     read: new Map(),
     'apply-causal': new Map(),
     'apply-forced': new Map(),
+    trial: new Map(),
     seed: new Map(),
     merge: new Map(),
   };
@@ -178,6 +183,7 @@ export class StatementGuard {
         read: new GuardedDatabase(this, db, 'read'),
         'apply-causal': new GuardedDatabase(this, db, 'apply-causal'),
         'apply-forced': new GuardedDatabase(this, db, 'apply-forced'),
+        trial: new GuardedDatabase(this, db, 'trial'),
         seed: new GuardedDatabase(this, db, 'seed'),
         merge: new GuardedDatabase(this, db, 'merge'),
       };
@@ -225,7 +231,9 @@ export class StatementGuard {
   }
 
   #analyse(guarded: GuardedDatabase, written: string, params: readonly SqlValue[]): Analysis {
-    const { db, access } = guarded;
+    const { db } = guarded;
+    const trialReads = guarded.access === 'trial' ? this.#trialReadsOf(db, written, params) : [];
+    const access = trialReads.length > 0 ? 'read' : guarded.access;
     const { role } = RULES[access];
     // An update with a comment after its semicolon has failed in earlier releases, and must fail in a replay.
     const sql = role === 'apply' ? written : withoutEnding(written);
@@ -245,7 +253,7 @@ export class StatementGuard {
     const owners = ownersOf(db);
     const writers = new Set<number>();
     const program = explain(db, sql, params);
-    for (const step of program) forbid(this.#violationIn(step, guarded, owners, writers));
+    for (const step of program) forbid(this.#violationIn(step, { db, access }, owners, writers));
     // A database without an edition would let date functions read the clock.
     const isForAll = role === 'read' && db.edition !== undefined;
     const newer = isForAll ? undefined : program.find(isNewInEdition2);
@@ -260,13 +268,26 @@ export class StatementGuard {
       role,
       tables,
       needsEdition2: newer !== undefined,
+      trialReads,
     };
+  }
+
+  /** Returns no table for a statement that writes, because every replica repeats that. The analysis reports a malformed statement. */
+  #trialReadsOf(db: Database, sql: string, params: readonly SqlValue[]): string[] {
+    if (!READING_VERBS.includes(piecesOf(sql)[0]?.word.toUpperCase() ?? '')) return [];
+    const program = orElse(() => explain(db, withoutEnding(sql), params), []);
+    if (isWriting(program)) return [];
+    const owners = ownersOf(db);
+    return program
+      .filter(({ opcode }) => opcode === 'OpenRead' || opcode === 'ReopenIdx')
+      .map(({ p2 }) => owners.get(p2) ?? '')
+      .filter((table) => this.#tables.get(table) === 'causal');
   }
 
   /** `writers` collects the cursors that write a table, in the order of the instructions. */
   #violationIn(
     step: Instruction,
-    { db, access }: GuardedDatabase,
+    { db, access }: Pick<GuardedDatabase, 'db' | 'access'>,
     owners: ReadonlyMap<number, string>,
     writers: Set<number>,
   ): string | undefined {
@@ -295,6 +316,8 @@ export class StatementGuard {
 
   #readViolation(table: string | undefined, access: Access): string | undefined {
     if (access === 'merge' && table === RECENT_WRITES) return undefined;
+    if (access === 'trial' && this.#merged.has(table ?? ''))
+      return `reads the declared table ${table} in SQL that changes rows, which every replica would repeat: select first, then use db.put, db.ensure, db.patch, db.add or db.remove`;
     const hasMethods =
       access === 'apply-causal' || (access === 'apply-forced' && this.#edition >= 2);
     if (hasMethods && this.#merged.has(table ?? '')) {
@@ -318,7 +341,7 @@ export class StatementGuard {
 
 export type LentDatabase = Pick<
   GuardedDatabase,
-  keyof Database | 'arrays' | 'isWriting' | 'expectUsable'
+  keyof Database | 'arrays' | 'analyse' | 'expectUsable'
 >;
 
 /** What a service's functions get: each statement is checked before it first runs. */
@@ -360,8 +383,8 @@ class GuardedDatabase implements Database, Caller {
   }
 
   /** Throws unless the statement is allowed. */
-  isWriting(sql: string, params: readonly SqlValue[]): boolean {
-    return this.#guard.check(this, sql, params).writes;
+  analyse(sql: string, params: readonly SqlValue[]): Pick<Statement, 'writes' | 'trialReads'> {
+    return this.#guard.check(this, sql, params);
   }
 
   get title(): string {

@@ -50,7 +50,12 @@ export interface Analysis {
   readonly tables: Iterable<string>;
   /** The statement uses a function that edition 1 refuses in this role. */
   readonly needsEdition2: boolean;
+  /** In a trial: the tables outside `schema.forced` that the statement reads (rule N10). */
+  readonly trialReads: readonly string[];
 }
+
+export const isWriting = (program: readonly Instruction[]): boolean =>
+  program.some(({ opcode, p2 }) => opcode === 'Transaction' && p2 > 0);
 
 /** A difference between the editions. */
 export interface Finding {
@@ -108,6 +113,7 @@ export class Statement {
   /** The last listener that got each mistake. Further runs need not build the warning. */
   readonly #listeners = new Map<string, unknown>();
   readonly writes: boolean;
+  readonly trialReads: Analysis['trialReads'];
   readonly #hasReturning: boolean;
   readonly #hasLeadingComment: boolean;
 
@@ -118,7 +124,8 @@ export class Statement {
     this.#sql = sql;
     this.#edition = edition;
     this.#role = role;
-    this.writes = program.some(({ opcode, p2 }) => opcode === 'Transaction' && p2 > 0);
+    this.writes = isWriting(program);
+    this.trialReads = analysis.trialReads;
     this.#hasReturning = hasWord(pieces, 'returning');
     this.#hasLeadingComment = sql.slice(0, start).trim() !== '';
     if (role === 'merge') return;

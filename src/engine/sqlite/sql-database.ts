@@ -86,6 +86,8 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
   #isAtomic = false;
   /** The length of the redo list when the running `atomically` began. */
   #earlierWrites = 0;
+  /** The length of the redo list at the savepoint of a trial. */
+  #savedWrites: number | null = null;
   /** Restores the connection's settings. Null while the connection has not been readied for an interruption. */
   #settings: string | null = null;
   /** Set once the state may lack writes. The database is of no further use then. */
@@ -289,6 +291,23 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     }
   }
 
+  savepoint(step: 'begin' | 'keep' | 'undo'): boolean {
+    this.#expectSound();
+    assert(this.isInTrial && this.#redo !== null, 'only a trial has a savepoint');
+    const [{ writes }, saved] = [this.#redo, this.#savedWrites];
+    const run = (verb: string): void => stepOnce(this.prepared(`${verb} tried`).statement);
+    if (step !== 'begin' && saved === null) return false;
+    this.#savedWrites = step === 'begin' ? writes.length : null;
+    try {
+      if (step === 'undo') run('ROLLBACK TO');
+      run(step === 'begin' ? 'SAVEPOINT' : 'RELEASE');
+    } catch (cause) {
+      throw this.#fail(cause);
+    }
+    if (step === 'undo') writes.length = saved ?? 0;
+    return true;
+  }
+
   /** Triggers can change the order in which SQLite visits rows, so no real write may meet them. */
   #removeMeter(): void {
     this.#meter?.remove();
@@ -477,6 +496,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
 
   /** Replaces the open transaction by one that has exactly these writes. */
   #restartWith(writes: readonly Write[]): void {
+    this.#savedWrites = null;
     try {
       this.#connection.exec('ROLLBACK; BEGIN');
       for (const write of writes) this.#repeat(write);

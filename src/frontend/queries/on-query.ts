@@ -54,7 +54,9 @@ import {
   type Replica,
   readQuorum,
   type WaitingFollower,
+  formOf,
 } from '../state.js';
+import { isAfterRead } from '../../log/update-form.js';
 import { closeCall, currentId, noteAnswer, openCall, stopAsking, type Turn } from '../turn.js';
 
 export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
@@ -80,15 +82,15 @@ export function startCheck(
     ordering,
     followers,
     level: levelAt(turn, checkConsistency),
-    // The outcome of a check does not enter the session's dependencies (rule A16).
-    acceptsOneCopy: true,
+    // Otherwise the outcome of a check does not enter the session's dependencies (rule A16).
+    acceptsOneCopy: !isAfterRead(formOf(request)),
     startedAtMs: turn.nowMs,
     ...openCall(turn, 'query', client, request, turn.nowMs),
   });
 }
 
-/** Repeats a check as a quorum read, because one replica may only be late in getting a row (rule N9). */
-export function confirmMiss(
+/** Checks an update by a quorum read, because the replica that has judged it may be late in getting a row (rule N9). */
+export function checkAgain(
   turn: Turn,
   missed: Pick<CheckCall, 'client' | 'request' | 'deadlineMs' | 'ordering' | 'checkKind'>,
 ): void {
@@ -282,7 +284,7 @@ function finish(turn: Turn, pending: PendingQuery, given: Given, guarantee: Guar
       onQueryDeclined(turn, alone, { name }, { ...outcome, requestId });
     } else if (outcome.kind === 'missing' && call.isCheck && call.level !== levelAt(turn, 'auto')) {
       closeCall(turn, call);
-      confirmMiss(turn, call);
+      checkAgain(turn, call);
     } else
       deliver(turn, call, requestId, outcome, detailsOf(pending, answer, index), given, guarantee);
   }

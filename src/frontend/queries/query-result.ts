@@ -3,7 +3,7 @@
 import { digestOf } from '../../base/digest.js';
 import { type ErrorCode, reasonOf } from '../../base/errors.js';
 import { traceRequest } from '../../base/followed-requests.js';
-import { isUnmade, type Rejection } from '../../log/update-form.js';
+import { isAfterRead, isUnmade, type Rejection, UNPARSED } from '../../log/update-form.js';
 import type { Answer, Arguments, Outcome, RunDetails } from '../../wire/messages.js';
 import type { TrackedFailure } from '../events.js';
 import { startForced } from '../updates/on-forced.js';
@@ -12,6 +12,7 @@ import { clearFollowers } from '../updates/dry-run-followers.js';
 import { nameOfRead } from './send-query.js';
 import type { Given } from './sharing.js';
 import {
+  type CheckCall,
   type CheckedUpdate,
   formOf,
   type MadeUpdate,
@@ -66,11 +67,13 @@ export function deliver(
   }));
   if (isCheck) {
     clearFollowers(turn, call, answer);
-    // This build may have lost the operation of a rejected retry.
-    const isForced =
-      call.ordering === 'forced' || (request.form?.kind === 'rejected' && answer.wasForced);
-    const start = isForced === true ? startForced : startUpdate;
-    return start(turn, client, afterCheck(request, outcome, answer), startedAtMs);
+    const ordering = orderingAfter(call, answer);
+    const start = ordering === 'forced' ? startForced : startUpdate;
+    const checked =
+      ordering === call.ordering
+        ? afterCheck(request, outcome, answer)
+        : { ...dependingOn(request, answer), form: UNPARSED, repeats: answer.digest as string };
+    return start(turn, client, checked, startedAtMs);
   }
   turn.effects.push({
     kind: 'reply',
@@ -93,12 +96,17 @@ export function deliver(
   });
 }
 
+/** A retry follows its executed update, because this build may have lost the operation, or may order it otherwise. */
+function orderingAfter({ ordering }: CheckCall, { wasForced }: Answer): CheckCall['ordering'] {
+  if (wasForced === undefined) return ordering;
+  return wasForced ? 'forced' : 'causal';
+}
+
 /** Adds to an update what its check has found: the parsed arguments, or the body that has executed. */
 function afterCheck(request: MadeUpdate, outcome: Outcome, answer: Answer): CheckedUpdate {
   const { digest: repeats } = answer;
   const form = formOf(request);
-  if (form.kind === 'trial' && form.terms.isAfterRead === true && repeats === undefined)
-    return dependingOn(request, answer);
+  if (isAfterRead(form) && repeats === undefined) return dependingOn(request, answer);
   if (form.kind === 'unparsed' && outcome.kind === 'value' && isUnmade(form)) {
     const [{ terms }, args] = [form, outcome.value as Arguments];
     return { ...request, form: terms ? { kind: 'trial', args, terms } : { kind: 'call', args } };

@@ -4,7 +4,8 @@
  * primary.
  */
 
-import { causeOf, FORCED_NEEDS } from '../../compat/wording.js';
+import { FORCED_NEEDS } from '../../compat/wording.js';
+import { reasonOf } from '../../base/errors.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { asShown } from '../../compat/stored-errors.js';
@@ -17,11 +18,9 @@ import { sendUpdate } from './send-update.js';
 import { askToHold, canServe } from '../queries/sharing.js';
 import {
   type FrontendState,
-  formOf,
   isMember,
   type LinkId,
   majorityWords,
-  type MadeUpdate,
   type PendingForced,
   type Replica,
 } from '../state.js';
@@ -29,6 +28,7 @@ import { isInTransit } from '../transfers.js';
 import {
   describeReach,
   fail,
+  failUpdate,
   newAsking,
   nextRequestId,
   noteDeclined,
@@ -50,6 +50,7 @@ export function startForced(
   const call = openCall(turn, 'forced', client, request, startedAtMs);
   const pending: PendingForced = {
     unconfirmed: null,
+    awaitedRollout: null,
     wasSent: false,
     unknown: false,
     doubtful: false,
@@ -130,7 +131,9 @@ export function onForcedAnswered(
     );
   }
   if (outcome.kind === 'refused') {
-    return fail(turn, pending, 'REFUSED', asShown(outcome.message), true, timestamp);
+    const reason = reasonOf({ ...outcome, code: 'REFUSED', message: asShown(outcome.message) });
+    failUpdate(turn, pending, { ...reason, definite: true, timestamp });
+    return conclude(turn, pending);
   }
   // The answer of a branch counts the branch among its copies.
   const branch = ownBranchOf(turn.state);
@@ -201,22 +204,6 @@ function succeed(turn: Turn, pending: PendingForced, from: Name, message: Forced
   });
 }
 
-/** If the primary lacks a row, ends the request, and returns the update to send after a quorum read (rule N9). */
-export function endForMiss(
-  turn: Turn,
-  pending: PendingForced,
-  declined: Declined,
-): MadeUpdate | null {
-  const { request } = pending;
-  const form = formOf(request);
-  if (causeOf(declined) === undefined || form.kind !== 'trial' || form.terms.isAfterRead === true)
-    return null;
-  conclude(turn, pending);
-  // A forwarded copy may still be ordered, so later errors are those of a retry.
-  const attempt = request.attempt + 1;
-  return { ...request, attempt, form: { ...form, terms: { ...form.terms, isAfterRead: true } } };
-}
-
 export function onForcedDeclined(
   turn: Turn,
   pending: PendingForced,
@@ -224,6 +211,7 @@ export function onForcedDeclined(
   message: Declined,
 ): void {
   noteDeclined(pending, replica.name, message);
+  if (message.cause === 'rollout') pending.awaitedRollout = message.message;
   advanceForced(turn, pending);
 }
 
@@ -246,6 +234,8 @@ function expire(turn: Turn, pending: PendingForced): void {
   }
   const told = [...pending.declined.values()].find(({ code }) => code !== 'UNAVAILABLE');
   if (told !== undefined) return fail(turn, pending, told.code, told.message, false);
+  if (pending.awaitedRollout !== null)
+    return fail(turn, pending, 'UNAVAILABLE', pending.awaitedRollout);
   const neverSent = !pending.wasSent && !pending.unknown && pending.request.attempt === 1;
   // A branch forwards forced updates itself, so its front end's connections to the members say nothing.
   const isLinkedBranch = isAtBranch(turn.state) && whyNoPrimary(turn.state, turn.nowMs) === null;

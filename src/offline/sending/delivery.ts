@@ -381,13 +381,13 @@ function answeredOf({ pending, repeats }: StoreState): number {
 }
 
 function failedAttempt(n: number, failed: Failed): Attempt {
-  const { code, message, definite, timestamp } = failed;
+  const { code, definite, timestamp } = failed;
   if (timestamp === undefined) {
     const kind = mayRetryRequest(code) || isLackOfRoom(failed) ? 'interrupted' : 'rejected';
     return { kind, n, ...reasonOf(failed), hadNoEffect: definite };
   }
   const seen = { ...plainPast({ prev: timestamp, alternative: timestamp }), latest: ZERO_STAMP };
-  return { kind: 'ordered-refusal', n, code, message, seen };
+  return { kind: 'ordered-refusal', n, ...reasonOf(failed), seen };
 }
 
 /** Returns the leading updates that have to wait. The indefinite error of a follower may only concern its predecessor. */

@@ -2,6 +2,7 @@
 
 import type { SessionId } from '../../base/ids.js';
 import { NOW } from '../../base/operation-description.js';
+import { reasonOf } from '../../base/errors.js';
 import { asShown } from '../../compat/stored-errors.js';
 import type { Past } from '../../timestamp/past.js';
 import type { Answered, Failed } from '../../wire/messages.js';
@@ -96,8 +97,10 @@ function settle(
   }
   const { result, copies } = updates[index] as StoreReceipt;
   const seen = seenIn(reply, null);
-  if (result?.kind === 'refused')
-    return { kind: 'ordered-refusal', n, code: 'REFUSED', message: asShown(result.message), seen };
+  if (result?.kind === 'refused') {
+    const reason = reasonOf({ ...result, code: 'REFUSED', message: asShown(result.message) });
+    return { kind: 'ordered-refusal', n, ...reason, seen };
+  }
   // Replicas do not know each other's zones.
   const needed = options.minZones === 2 ? Math.max(2, members) : options.minCopies;
   if (copies < needed) return interrupted(attempt, UNSETTLED);

@@ -52,6 +52,8 @@ export interface StatementDatabase extends Database {
   onMergedWrite?: (table: string, key: Readonly<Record<string, string | number>>) => void;
   /** True during `inTrial` and `growthBy`, whose writes are undone. */
   readonly isInTrial?: boolean;
+  /** Begins or ends the one savepoint of a trial. Returns false if a failed statement has discarded it. */
+  savepoint?(step: 'begin' | 'keep' | 'undo'): boolean;
   /** True during `growthBy`, which needs only the size of a write. */
   readonly isMeasuring?: boolean;
   /** `integers` lists the large whole parameters that a reading statement binds as INTEGER in edition 1 too. */

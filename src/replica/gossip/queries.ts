@@ -44,7 +44,7 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
       ...basis(turn),
       outcome: { kind: 'executed' },
       digest,
-      ...(state.forced.results.find(precondition) && { wasForced: true }),
+      wasForced: state.forced.results.find(precondition) !== undefined,
     });
   }
   const { calls } = query;

@@ -191,8 +191,18 @@ function append(
   return position;
 }
 
-function decline(turn: Turn, { link, request }: UpdateRequest, { code, message }: Objection): void {
-  send(turn, link, { kind: 'declined', requestId: request.requestId, code, message });
+function decline(
+  turn: Turn,
+  { link, request }: UpdateRequest,
+  { code, message, cause }: Objection,
+): void {
+  send(turn, link, {
+    kind: 'declined',
+    requestId: request.requestId,
+    code,
+    message,
+    ...(cause && { cause }),
+  });
 }
 
 const noMember = ({ self }: GossipState): Objection => ({

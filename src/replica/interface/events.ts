@@ -131,7 +131,13 @@ export interface Offer {
 }
 
 /** An update's decision, or the reason why no decision may enter the log yet. */
-export type TrialOutcome = string | Objection;
+export type TrialOutcome = Decided | Objection;
+
+export interface Decided {
+  readonly decision: string;
+  /** The decision may follow from any update that the primary has executed (rule N10). */
+  readonly restsOnState: boolean;
+}
 
 export type ReplicaEvent = {
   /** Monotonic milliseconds: only differences mean anything. */

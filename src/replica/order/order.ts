@@ -20,8 +20,16 @@ import type { OrderTurn, PendingForced } from './state.js';
 import { SECOND_OPINION_MS } from './timing.js';
 import { writeLog } from './write-log.js';
 
-/** Appends a request, or lets it wait, or declines it. A request that needs a trial is appended only with its `decision`. */
-export function order(turn: OrderTurn, pending: PendingForced, decision?: string): void {
+/**
+ * Appends a request, or lets it wait, or declines it. A request that needs a trial is appended only with its `decision`.
+ * With `dependsOnState`, every replica executes the entry after all that the primary has executed (rule N10).
+ */
+export function order(
+  turn: OrderTurn,
+  pending: PendingForced,
+  decision?: string,
+  dependsOnState = false,
+): void {
   const { state } = turn;
   const { forced, latest } = state;
   // Ordering starts only when the view's no-op is committed and executed here.
@@ -42,14 +50,16 @@ export function order(turn: OrderTurn, pending: PendingForced, decision?: string
   const ahead = stampAhead(turn, pending.body, pending.wallMs);
   if (ahead !== null) return refuseStamp(turn, pending, ahead);
   const { objection } = pending;
-  if (objection !== undefined) return declineAll(turn, pending, objection.code, objection.message);
+  if (objection !== undefined)
+    return declineAll(turn, pending, objection.code, objection.message, objection.cause);
   const full = whyLogIsFull(state, forced.log.lastUpdate - forced.log.base);
   if (full !== null) return declineAll(turn, pending, 'OVERLOADED', full);
   if (pending.needsTrial && decision === undefined) return void forced.untried.add(pending);
   const body = loggedBodyOf(pending.body, decision);
-  const bytes = weightOf(body) + weightOfPast(past);
+  const prev = dependsOnState ? past.merge(state.value.value()) : past;
+  const bytes = weightOf(body) + weightOfPast(prev);
   if (isFull(turn, bytes)) forced.blocked.add(pending);
-  else append(turn, pending, body, past, bytes);
+  else append(turn, pending, body, prev, bytes);
 }
 
 /** Whether replicas may have forgotten the update's result (rule B6), or writes that it must merge with (rule A32). */

@@ -112,7 +112,7 @@ function advance(turn: OrderTurn, pending: PendingForced): void {
   const { objection, body } = pending;
   const isNew = !forced.unexecuted.has(numberOf(body));
   if (objection === undefined || objection.code === 'TOO_LARGE' || !isNew) forward(turn, pending);
-  else declineAll(turn, pending, objection.code, objection.message);
+  else declineAll(turn, pending, objection.code, objection.message, objection.cause);
 }
 
 /** The primary, or another replica, has answered a request that was forwarded to it. */

@@ -32,7 +32,7 @@ export function nextTrial(state: OrderState): UpdateBody[] {
 /** Appends the tried updates, up to the first that would not execute. The later decisions rest on that one, and are dropped. */
 export function onTried(turn: OrderTurn, outcomes: readonly TrialOutcome[]): void {
   const { forced, tuning } = turn.state;
-  let [at, horizonMs] = [0, 0];
+  let [at, horizonMs, namesState] = [0, 0, false];
   for (const pending of forced.untried) {
     const outcome = outcomes[at++];
     const { body } = pending;
@@ -41,10 +41,12 @@ export function onTried(turn: OrderTurn, outcomes: readonly TrialOutcome[]): voi
     horizonMs = Math.max(horizonMs, body.stamp.physicalMs - tuning.resultTtlMs);
     forced.untried.delete(pending);
     if (forced.results.find(body) !== undefined) return void forced.ready.add(pending);
-    if (typeof outcome !== 'string')
+    if ('code' in outcome)
       return declineAll(turn, pending, outcome.code, outcome.message, outcome.cause);
     const { op } = forced.log;
-    order(turn, pending, outcome);
+    // Entries execute in order, so only the first entry that rests on the state has to name it.
+    order(turn, pending, outcome.decision, outcome.restsOnState && !namesState);
+    namesState ||= outcome.restsOnState;
     if (forced.log.op === op) return;
   }
 }

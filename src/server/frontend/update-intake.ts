@@ -6,8 +6,19 @@
 import { unreachable } from '../../base/assert.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
-import { type CheckKind, formOf, type MadeUpdate } from '../../frontend/state.js';
-import { isUnmade, type FormAtFrontend, sentFormOf } from '../../log/update-form.js';
+import {
+  type CheckKind,
+  formOf,
+  type FrontendState,
+  type MadeUpdate,
+} from '../../frontend/state.js';
+import {
+  afterQuorumRead,
+  isAfterRead,
+  isUnmade,
+  type FormAtFrontend,
+  sentFormOf,
+} from '../../log/update-form.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import { BUILT_INS } from '../../engine/built-ins.js';
@@ -24,6 +35,7 @@ interface Arrival {
 }
 
 interface UpdateIntakeInit extends BodyMakerInit {
+  readonly state: Pick<FrontendState, 'readingUpdates'>;
   readonly loop: CoreLoop<FrontendEvent, FrontendEffect>;
 }
 
@@ -76,7 +88,9 @@ export class UpdateIntake {
   }
 
   #start({ client, request, operation: { ordering, hasCheck, checkConsistency } }: Arrival): void {
-    const { rollout, loop } = this.#init;
+    const { rollout, loop, state } = this.#init;
+    if (request.form?.kind === 'trial' && state.readingUpdates.has(request.operation))
+      request.form = afterQuorumRead(request.form) ?? request.form;
     const form = formOf(request);
     const nowMs = loop.nowMs();
     // Only a quorum read is sure to find an earlier attempt.
@@ -96,7 +110,8 @@ export class UpdateIntake {
       hasPrecondition: checkKind !== null,
       checkKind: checkKind ?? 'service',
       isDoubted,
-      checkConsistency: seeksAttempt ? 'auto' : hasCheck ? checkConsistency : 'causal',
+      checkConsistency:
+        seeksAttempt || isAfterRead(form) ? 'auto' : hasCheck ? checkConsistency : 'causal',
       nowMs,
     });
   }
@@ -110,7 +125,8 @@ export class UpdateIntake {
     const { attempt, follows, operation } = request;
     if (!mayBeRetry(request) || follows !== undefined || formOf(request).kind === 'unparsed')
       return false;
-    if (service.orderingOf(operation) !== 'causal') return false;
+    // The forced log knows its own ids. But in edition 3 an update becomes forced as soon as it has to read.
+    if (service.orderingOf(operation) !== 'causal' && request.form?.kind !== 'trial') return false;
     // Most updates with a stored id are no retries. The check costs a round trip, so only restarts cause it for those.
     return attempt > 1 || (runsCodeFor(service, operation) && rollout.mayBeUnderWay(nowMs));
   }
@@ -123,7 +139,7 @@ function checkOf(form: FormAtFrontend, hasCheck: boolean, isDoubted: boolean): C
     case 'writes':
       return usual ?? (form.needs === undefined ? null : 'probe');
     case 'trial':
-      return usual;
+      return usual ?? (isAfterRead(form) ? 'probe' : null);
     case 'call':
       return form.needsAt === undefined ? usual : 'service';
     case 'unparsed':

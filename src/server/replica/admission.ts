@@ -38,6 +38,22 @@ interface Arrival {
 const nextCall = ({ calls, outcomes }: Arrival): UnjudgedUpdate | undefined =>
   calls[outcomes.length];
 
+const otherOrdering = (body: UpdateBody): Objection => ({
+  code: 'INVALID',
+  message: sentBefore(body),
+  cause: 'other-ordering',
+});
+
+/** A trial run of the update may overrun. The core still answers a retry of an update that it holds. */
+function orOverrun(find: () => Objection | undefined): Objection | undefined {
+  try {
+    return find();
+  } catch (error) {
+    if (error instanceof HearsayError) return { code: error.code, message: error.message };
+    throw error;
+  }
+}
+
 export interface AdmissionInit {
   readonly work: ServiceWork;
   readonly rollout: Rollout;
@@ -177,15 +193,20 @@ export class Admission implements DriverPart {
             callDigestOf: callDigest,
           }
         : this.#offerOf(link, first);
+    // The front end has found an executed update in one of the logs, and only a causal update has holders.
+    const own = this.#orderingOf(offer.body);
+    const ordering =
+      request.repeats === undefined ? own : request.holders.length > 0 ? 'causal' : 'forced';
     loop.handle({
       kind: 'update',
       link,
       request,
-      ordering: this.#orderingOf(offer.body),
+      ordering,
       wallMs,
       nowMs,
       mayBeStored: request.isStored === true || !this.#marksStoredUpdates(link),
       ...offer,
+      ...(ordering !== own && { objection: otherOrdering(offer.body) }),
     });
   }
 
@@ -229,23 +250,41 @@ export class Admission implements DriverPart {
     const { rollout, quota } = this.#init;
     // A release may have changed the ordering, and each log knows only its own ids.
     const known = knownOrderingOf(this.#context.state, body);
-    if (known !== null && known !== this.#orderingOf(body))
-      return { code: 'INVALID', message: sentBefore(body) };
+    if (known !== null && known !== this.#orderingOf(body)) return otherOrdering(body);
     const { physicalMs } = body.stamp;
     if ((body.trial?.calledAtMs ?? physicalMs) !== physicalMs && !rollout.needsTrial(body))
       return AWAITS_EDITION_3;
-    try {
-      return (
+    return orOverrun(
+      () =>
         rollout.permissionObjectionTo(link, body) ??
         rollout.objectionTo(body) ??
         rollout.editionObjectionTo(body, this.#context.service) ??
-        quota.objectionTo(body)
-      );
-    } catch (error) {
-      // A trial run of the update has overrun. The core still answers a retry of an update that it holds.
-      if (error instanceof HearsayError) return { code: error.code, message: error.message };
-      throw error;
-    }
+        (rollout.needsTrial(body)
+          ? undefined
+          : (quota.objectionTo(body) ?? this.#objectionToForcedCall(body))),
+    );
+  }
+
+  /** Returns why the primary must not log its decision. Only a decision shows what a forced update adds to the state. */
+  objectionToDecided(body: UpdateBody): Objection | undefined {
+    const { rollout, quota } = this.#init;
+    return orOverrun(() => rollout.objectionToDecision(body) ?? quota.objectionTo(body));
+  }
+
+  /** Until edition 3 is adopted, the log holds calls (rule N5). A call would fail at its first read, and would skip `unique`. */
+  #objectionToForcedCall(body: UpdateBody): Objection | undefined {
+    const { service, state } = this.#context;
+    const { work, rollout } = this.#init;
+    const own = service.engine.service;
+    if (own.recording === undefined || own.orderingOf(body.operation) !== 'forced')
+      return undefined;
+    if (!work.supervisor.isReady)
+      return {
+        code: 'OVERLOADED',
+        message: `${state.self.name} recovers from stopped service code; try again in 1 s`,
+      };
+    const [tried] = service.tryForced([body], state.latest, () => true);
+    return tried?.restsOnState === true ? rollout.objectionToTransaction(body) : undefined;
   }
 
   /** Another replica may be able to execute the update sooner. */

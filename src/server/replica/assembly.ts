@@ -41,6 +41,7 @@ import { TombstoneSweeper } from './state/tombstone-sweeper.js';
 import { serviceWork } from './work/service-work.js';
 import type { Standings } from './work/standings.js';
 import { SignatureNews } from './signature-news.js';
+import { Duplicates } from './state/duplicates.js';
 import { SecondBodies } from './state/second-bodies.js';
 import { Migrator } from './state/migrator.js';
 import { isLongAbsent, withoutFiles } from './files-part.js';
@@ -88,6 +89,7 @@ export function assemble(
   const eventRelay = new EventRelay({ ...context, host: init.name });
   const signatureNews = new SignatureNews(context, rollout.peers);
   const secondBodies = new SecondBodies(sink);
+  const duplicates = new Duplicates(context);
   const branchGuard = new BranchGuard(context);
   const rebuilder = new Rebuilder(context);
   const rejections = new Rejections(state);
@@ -121,6 +123,7 @@ export function assemble(
     rollout.peers,
     signatureNews,
     migrator,
+    duplicates,
     math,
     builds,
     eventLog,
@@ -134,7 +137,7 @@ export function assemble(
     ...resubmission,
     ...{ context, parts, partByKind: partsByKind(parts), address, problems, rollout, math, builds },
     ...{ peerConnections, status, branchGuard, rebuilder, rejections, eventLog },
-    ...{ branchReports, branchQuestions, signatureNews, secondBodies, files },
+    ...{ branchReports, branchQuestions, signatureNews, secondBodies, duplicates, files },
   };
 }
 

@@ -251,6 +251,14 @@ export class PeerVersions {
     return Math.min(this.#state.self.versions[1], ...versions);
   }
 
+  /** Returns the replicas that could not run this cluster version at their latest known start. */
+  knownBelow(wanted: number): Name[] {
+    const older = [...this.#peers, ...this.#outposts].filter(
+      (each) => !isAtLeast(this.#replicas.of(each)?.clusterVersion ?? wanted, wanted),
+    );
+    return [...new Set(older.map(({ name }) => name))];
+  }
+
   /** The branches that keep the cluster from the version that all members can run. */
   get holdingBack(): Name[] {
     const { membership, self } = this.#state;

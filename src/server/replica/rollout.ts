@@ -31,6 +31,7 @@ import { PeerVersions } from './peer-versions.js';
 import type { ServiceState } from './state/service-state.js';
 import { upgradeRemedy, whyDefaultsDiffer, whyUnstorable } from '../shared/signatures/members.js';
 import { orElse } from '../../base/or-else.js';
+import { clusterSupports, clusterVersionWith } from '../../compat/capabilities.js';
 import { isProbe } from '../../compat/probes.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
@@ -100,10 +101,29 @@ export class Rollout {
   }
 
   /** Returns why a tried update must not enter the log yet. */
-  objectionToDecision({ args }: UpdateBody, decision: string): Objection | undefined {
-    return this.peers.areMixed
-      ? this.#objectionToWrites(args, mergedWritesOf({ decision }))
-      : undefined;
+  objectionToDecision(body: UpdateBody): Objection | undefined {
+    if (!this.peers.areMixed) return undefined;
+    const objection = this.#objectionToWrites(body.args, mergedWritesOf(body));
+    return objection && { ...objection, cause: 'rollout' };
+  }
+
+  /** Returns why no update may read declared tables or write forced ones yet (rule N10). */
+  objectionToTransaction({ operation }: OperationUse): Objection | undefined {
+    const { unableToRecord } = this.peers;
+    const { version } = this.#state.membership.configuration;
+    if (clusterSupports(version, 'transactions') && unableToRecord.length === 0) return undefined;
+    const need = `${operation} reads a declared table or writes a forced one, which needs`;
+    const older = this.peers.knownBelow(clusterVersionWith('transactions'));
+    const [what, names] =
+      older.length > 0
+        ? ['a release of hearsay after 0.6.0', older]
+        : ['edition 3', unableToRecord];
+    if (names.length > 0) {
+      const message = `${need} ${what} at every replica; upgrade or retire ${listed(names)}, then retry`;
+      return { code: 'VERSION', message: failureText(message) };
+    }
+    const message = `${need} all members to have run this release of hearsay together; start or retire the absent members`;
+    return { code: 'UNAVAILABLE', message, cause: 'rollout' };
   }
 
   /** The front end usually knows this already, and sends its client to another build (rule N4). */

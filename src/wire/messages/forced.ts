@@ -69,8 +69,11 @@ export const requestedUpdate = {
 
 export const entries = list(entry, LIMITS.gossipRecords);
 
-/** Why the front end must check a declined update, and send it again. */
-export const cause = since(11, optional(oneOf(['missing-row'])));
+/** Why a replica has declined an update, if the front end acts on that. */
+export const cause = since(
+  11,
+  optional(oneOf(['missing-row', 'causal-read', 'other-ordering', 'rollout'])),
+);
 
 const result = fields({ of: forcedOutcome, timestamp, copies: whole(), latest: stamp });
 const refusal = fields({ code, message: longText });

@@ -156,7 +156,7 @@ describe('a merged table', () => {
       { schema: { causal: 'CREATE UNIQUE INDEX titles ON Tasks(title)' } },
       { schema: { forced: 'CREATE TABLE pins (id TEXT PRIMARY KEY REFERENCES tasks)' } },
     ]) {
-      expect(() => tasksService(changes)).to.throw('write it in forced updates');
+      expect(() => tasksService(changes)).to.throw("its updates `ordering: 'forced'`");
     }
   });
 

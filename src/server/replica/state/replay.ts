@@ -169,13 +169,13 @@ export class Replay {
       error === undefined ? { kind: 'value', value } : { kind: 'refused', message: error };
     if (isRecorded(body)) {
       const { failures } = this.#engine;
-      this.#engine.applyForced(body);
+      const decided = this.#engine.applyForced(body);
       if (this.#engine.failures > failures)
         throw unexecutable(body, 'its writes do not fit the tables');
-    } else if (
-      error === undefined ||
-      !isForcedFailure(this.#init.service.name, body.operation, error)
-    ) {
+      // The feed has only the text of a refusal.
+      return this.#noteResult(update, 'issues' in decided ? decided : original);
+    }
+    if (error === undefined || !isForcedFailure(this.#init.service.name, body.operation, error)) {
       const [replayed, wanted] = [
         outcomeText(this.#engine.applyForced(body)),
         outcomeText(original),

@@ -7,6 +7,7 @@ import { LIMITS } from '../../../base/limits.js';
 import { tableOf } from '../../../base/rows/range-names.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
+import { countDuplicates, type UniqueList } from '../../../engine/merged/unique.js';
 import { formOfRequest } from '../../../log/update-form.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase, WholeTableRead } from '../../../platform/ports/database.js';
@@ -185,9 +186,13 @@ export class ServiceState {
   }
 
   /** See `Engine.tryForced`. */
-  tryForced(bodies: readonly UpdateBody[], isTimeUp: () => boolean): (string | null)[] {
+  tryForced(...trial: Parameters<Engine['tryForced']>): ReturnType<Engine['tryForced']> {
     this.#stopHashing();
-    return this.#engine.tryForced(bodies, isTimeUp);
+    return this.#engine.tryForced(...trial);
+  }
+
+  countDuplicates(list: UniqueList): Generator<undefined, number> {
+    return countDuplicates(this.#database, list);
   }
 
   /** See `Engine.dryRun`. */

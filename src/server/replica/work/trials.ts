@@ -2,19 +2,17 @@
 
 import { PRIMARY_LACKS_ROW } from '../../../compat/wording.js';
 import type { UpdateBody } from '../../../log/record.js';
+import type { Tried } from '../../../engine/recorded/trial.js';
+import { loggedBodyOf } from '../../../log/update-form.js';
+import type { TrialOutcome } from '../../../replica/interface/events.js';
 import { nextTrial } from '../../../replica/questions.js';
 import type { Assembly } from '../assembly.js';
 
 /** A trial takes no further update after this time, so that the primary stays responsive. */
 const TRIAL_MS = 50;
 
-const UNCONFIRMED = {
-  code: 'UNAVAILABLE',
-  message: PRIMARY_LACKS_ROW,
-  cause: 'missing-row',
-} as const;
-
-export function runTrials({ state, service, loop, rollout, work }: Assembly): void {
+export function runTrials(replica: Assembly): void {
+  const { state, service, loop, rollout, work } = replica;
   while (!loop.isStopped && work.supervisor.isReady && rollout.awaitedMigration === null) {
     // A trial looks for rows, so the causal updates that may wait (rule A48) run first.
     if (!work.queue.isCurrent && nextTrial(state).length > 0) work.queue.run();
@@ -22,12 +20,23 @@ export function runTrials({ state, service, loop, rollout, work }: Assembly): vo
     if (bodies.length === 0 || !work.queue.isCurrent) return;
     const untilMs = loop.nowMs() + TRIAL_MS;
     const outcomes = service
-      .tryForced(bodies, () => loop.nowMs() >= untilMs)
-      .map((decision, at) =>
-        decision === null
-          ? UNCONFIRMED
-          : (rollout.objectionToDecision(bodies[at] as UpdateBody, decision) ?? decision),
-      );
+      .tryForced(bodies, state.latest, () => loop.nowMs() >= untilMs)
+      .map((tried, at) => outcomeOf(replica, bodies[at] as UpdateBody, tried));
     loop.handle({ kind: 'tried', outcomes, nowMs: loop.nowMs() });
+  }
+}
+
+function outcomeOf({ rollout, admission }: Assembly, body: UpdateBody, tried: Tried): TrialOutcome {
+  const tooEarly = tried.restsOnState ? rollout.objectionToTransaction(body) : undefined;
+  if (tooEarly !== undefined) return tooEarly;
+  switch (tried.kind) {
+    case 'done':
+      return admission.objectionToDecided(loggedBodyOf(body, tried.decision)) ?? tried;
+    case 'refused':
+      return tried;
+    case 'missing-row':
+    case 'causal-read':
+      // These words make a front end of 0.6.0 add the quorum read too.
+      return { code: 'UNAVAILABLE', message: PRIMARY_LACKS_ROW, cause: tried.kind };
   }
 }

@@ -164,6 +164,6 @@ export const clusterStamp = (stamp: Stamp, session: string): string =>
 
 /** Reverses `clusterStamp`. */
 export const partsOfStamp = (text: string): { stamp: Stamp; session: SessionId } => ({
-  stamp: { physicalMs: timeOfStamp(text), logical: Number.parseInt(text.slice(8, 15), 36) },
-  session: text.slice(15) as SessionId,
+  stamp: { physicalMs: timeOfStamp(text), logical: Number.parseInt(text.slice(9, 16), 36) },
+  session: text.slice(16) as SessionId,
 });

@@ -1,4 +1,4 @@
-/** Records an update of a history, as its front end or the primary would (rules N2, N6 and N9). */
+/** Records an update of a history, as its front end or the primary would (rules N2, N6, N9 and N10). */
 
 import { assert } from '../../../base/assert.js';
 import { during, type RunContext } from '../../../engine/contract/apply-context.js';
@@ -10,30 +10,56 @@ import { expectFitting } from '../../../engine/recorded/record-call.js';
 import type { Recording } from '../../../engine/recorded/recording.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
-import { type HistoryUpdate, partsOfStamp } from './history.js';
+import { TrialState, TriedUpdate } from '../../../engine/recorded/trial-state.js';
+import { laterStamp, ZERO_STAMP } from '../../../timestamp/stamp.js';
+import { type History, type HistoryUpdate, partsOfStamp } from './history.js';
 
 /** Whether the log holds this update's writes instead of its call. */
 export const isRecorded = (service: Service, operation: string): boolean =>
   service.recording !== undefined &&
   (service.recording.covers(operation) || service.orderingOf(operation) === 'forced');
 
-/**
- * Returns the body to log, or null if the cluster logs no writes for the call. With `needsRows`, that includes the edit of
- * a missing row. Throws what `apply` throws.
- */
-export function loggedBody(
+export interface Recorded {
+  /** Null if the cluster logs no writes for the call. */
+  readonly body: UpdateBody | null;
+  /** Another order of the causal updates could give another body. */
+  readonly readsCausal: boolean;
+}
+
+/** With `needsRows`, the edit of a missing row has no body. Throws what `apply` throws. */
+export function record(
+  recording: Recording,
+  database: StateDatabase,
+  history: History,
+  update: HistoryUpdate,
+  call: UpdateBody,
+  needsRows: boolean,
+): Recorded {
+  // The primary has executed exactly the update's dependencies.
+  const latest = history
+    .filter((_, number) => update.after.has(number))
+    .reduce((later, { stamp }) => laterStamp(later, partsOfStamp(stamp).stamp), ZERO_STAMP);
+  const writer = { ...partsOfStamp(update.stamp), digest: '' };
+  const tried = new TriedUpdate(new TrialState(database, latest), writer, true);
+  const body = loggedBody(recording, database, update, call, needsRows, tried);
+  return { body, readsCausal: tried.readsCausal };
+}
+
+function loggedBody(
   recording: Recording,
   database: StateDatabase,
   { user, id, stamp, ordering, clockAheadMs = 0 }: HistoryUpdate,
   call: UpdateBody,
   needsRows: boolean,
+  tried: TriedUpdate,
 ): UpdateBody | null {
   const { operation, args } = call;
   const context = { user, id, stamp, calledAtMs: clockAheadMs + timeOfStamp(stamp) };
   const body = { ...call, ...partsOfStamp(stamp), digest: '' };
   try {
     return during(context, () => {
-      if (ordering === 'forced') return decided(recording, database, body, context, needsRows);
+      if (ordering === 'forced')
+        return decided(recording, database, body, context, needsRows, tried);
       if (!recording.covers(operation))
         return needsRows && recording.missingForCall(database, operation, args, context) !== null
           ? null
@@ -45,7 +71,7 @@ export function loggedBody(
     });
   } catch (error) {
     if (!isReturnedRefusal(error)) throw error;
-    return ordering === 'forced' ? { ...body, decision: encodeRefusal(error.message) } : null;
+    return ordering === 'forced' ? { ...body, decision: encodeRefusal(error) } : null;
   }
 }
 
@@ -55,11 +81,12 @@ function decided(
   body: UpdateBody,
   context: RunContext,
   needsRows: boolean,
+  tried: TriedUpdate,
 ): UpdateBody | null {
   const { operation, args } = body;
   assert(database.inTrial !== undefined, 'the database cannot undo a trial');
   const decision = database.inTrial(() =>
-    recording.decide(database, operation, args, context, [], needsRows),
+    recording.decide(database, operation, args, context, [], needsRows, tried),
   );
   if (typeof decision !== 'string') return null;
   expectFitting(operation, args, decision);

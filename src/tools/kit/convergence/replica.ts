@@ -4,6 +4,7 @@ import { assert } from '../../../base/assert.js';
 import { NO_CLAIMS } from '../../../base/claims.js';
 import { HearsayError } from '../../../base/errors.js';
 import type { SessionId } from '../../../base/ids.js';
+import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import { ZERO_STAMP } from '../../../timestamp/stamp.js';
 import { Engine } from '../../../engine/engine.js';
@@ -17,7 +18,8 @@ import { atTime, timeOfStamp } from '../../../engine/environment/update-time.js'
 import type { Recorder } from './cause.js';
 import type { History, HistoryUpdate, Order } from './history.js';
 import { brokenPromise, type Promises } from './promises.js';
-import { isRecorded, loggedBody } from './recorded.js';
+import { Decisions, dependenciesIn } from './decisions.js';
+import { isRecorded, record } from './recorded.js';
 import { describeResult, describeVerdict, type Mistake, type Stage } from './report.js';
 import { changesGlobals, type Environment, plainEnvironment, type Variation } from './variation.js';
 import { ignoringConditions } from '../../../engine/sql/running-calls.js';
@@ -66,6 +68,8 @@ const NO_NOTES: Notes = { kind: 'done', results: [], verdicts: [], isDenied: fal
 interface Progress {
   /** The version that has accepted the updates. A later version only executes what that version has logged. */
   readonly author: Service;
+  readonly run: Run;
+  readonly decisions: Decisions;
   readonly database: StateDatabase;
   readonly recorder: Recorder | undefined;
   readonly runsQueries: boolean;
@@ -88,6 +92,7 @@ export class ModelReplica {
   readonly #environment: Environment;
   readonly initialState: Uint8Array;
   readonly #promises: Promises;
+  readonly #decisions = new Decisions();
 
   constructor(
     service: Service,
@@ -109,7 +114,29 @@ export class ModelReplica {
 
   /** Returns the first mistake, or the results and what `read` finds in the final state. */
   execute<State>(run: Run, read: (database: Database) => State): Done<State> | Mistake {
-    return this.#environment.under(run.variations ?? [], () => this.#execute(run, read));
+    return (
+      this.#decideReaders(run) ??
+      this.#environment.under(run.variations ?? [], () => this.#execute(run, read))
+    );
+  }
+
+  /** Runs each update that reads causal tables after exactly its dependencies, as the primary does. */
+  #decideReaders({ history, order, candidate }: Run): Mistake | null {
+    for (const number of order) {
+      const update = history[number] as HistoryUpdate;
+      if (number === candidate || !this.#decisions.reading.has(update.operation)) continue;
+      if (this.#decisions.get(order, update) !== undefined) continue;
+      const atPrimary = {
+        history,
+        order: [...dependenciesIn(order, update), number],
+        migratesLast: true,
+        candidate: number,
+      };
+      const outcome = this.execute(atPrimary, () => null);
+      if (outcome.kind !== 'done') return outcome;
+      if (outcome.isDenied) this.#decisions.set(order, update, null);
+    }
+    return null;
   }
 
   #execute<State>(run: Run, read: (database: Database) => State): Done<State> | Mistake {
@@ -155,6 +182,8 @@ export class ModelReplica {
     if (order.length === 0) return before;
     const progress: Progress = {
       author: this.#earlier,
+      run,
+      decisions: this.#decisions,
       database,
       recorder,
       runsQueries: !changesGlobals(variations),
@@ -267,7 +296,7 @@ function mistakeIn(
   floor: string | undefined,
 ): Mistake | null {
   const { operation, ordering, args, sent, user, claims = NO_CLAIMS, id } = update;
-  const { author, database, recorder, faults } = progress;
+  const { recorder, faults } = progress;
   const expectNoFault = (name: string): void => {
     if (faults.has(name)) throw faults.get(name);
   };
@@ -293,9 +322,7 @@ function mistakeIn(
     const isCandidate = number === progress.candidate;
     if (isCandidate && progress.isDenied) return null;
     progress.stage = 'apply';
-    const logged = author.recording
-      ? loggedBody(author.recording, database, update, body, isCandidate)
-      : body;
+    const logged = loggedBodyOf(progress, update, body, isCandidate);
     progress.isDenied = logged === null;
     if (isCandidate || logged === null) return null;
     let result: ForcedResult | undefined;
@@ -311,6 +338,22 @@ function mistakeIn(
   } catch (error) {
     return { kind: 'threw', number, stage: progress.stage, error };
   }
+}
+
+/** Returns null if the cluster logs no writes for the call. Throws what `apply` throws. */
+function loggedBodyOf(
+  { author: { recording }, database, decisions, run: { history, order } }: Progress,
+  update: HistoryUpdate,
+  call: UpdateBody,
+  isCandidate: boolean,
+): UpdateBody | null {
+  if (recording === undefined) return call;
+  const decided = decisions.get(order, update);
+  if (decided !== undefined) return decided;
+  const { body, readsCausal } = record(recording, database, history, update, call, isCandidate);
+  if (readsCausal) decisions.reading.add(update.operation);
+  if (isCandidate && decisions.reading.has(update.operation)) decisions.set(order, update, body);
+  return body;
 }
 
 /** A `check` may also refuse by throwing a HearsayError, which reaches the client as it is. */

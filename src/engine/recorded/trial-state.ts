@@ -1,0 +1,126 @@
+/**
+ * The merged writes of the primary's trial (rule N10). A write runs only once an `apply` reads, so updates that only
+ * write cost no further statement.
+ */
+
+import { assert } from '../../base/assert.js';
+import type { StatementDatabase } from '../../platform/ports/database.js';
+import { compareStamps, type Stamp, stampText } from '../../timestamp/stamp.js';
+import type { UpdateBody } from '../../log/record.js';
+import { duplicateAfter, mayDuplicate, type UniqueList } from '../merged/unique.js';
+import { type MergedWrite, mergeWrite } from '../merged/write.js';
+import { ForcedWrites } from '../merged/write-schedule.js';
+import { writerOf } from './decision.js';
+import { missingIn, needsIn } from './needed-rows.js';
+
+type Writer = Pick<UpdateBody, 'stamp' | 'session' | 'digest'>;
+
+export class TrialState {
+  readonly db: StatementDatabase;
+  /** The greatest stamp that the primary has applied. */
+  readonly latest: Stamp;
+  /** Whether an update has spent some of its time on the writes of earlier updates. */
+  hasCaughtUp = false;
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(db: StatementDatabase, latest: Stamp) {
+    this.db = db;
+    this.latest = latest;
+  }
+
+  run({ stamp, session, digest }: Writer, writes: readonly MergedWrite[]): void {
+    const forced = new ForcedWrites();
+    for (const write of writes) forced.add((at) => mergeWrite(this.db, write, at));
+    forced.run(this.db, stampText(stamp, session, digest));
+  }
+
+  runLater(writer: Writer, writes: readonly MergedWrite[]): void {
+    if (writes.length > 0) this.#waiting.push(() => this.run(writer, writes));
+  }
+
+  catchUp(): void {
+    this.hasCaughtUp ||= this.#waiting.length > 0;
+    for (const run of this.#waiting.splice(0)) run();
+  }
+}
+
+/** One update of a trial. */
+export class TriedUpdate {
+  readonly writes: MergedWrite[] = [];
+  /** `apply` has read a table outside `schema.forced`, or has written a declared forced table. */
+  restsOnState = false;
+  readsCausal = false;
+  readonly #trial: TrialState;
+  readonly #body: Writer;
+  readonly #isAfterRead: boolean;
+  /** How many of the writes have run, under a savepoint. */
+  #run = 0;
+  #missing: string | null = null;
+
+  constructor(trial: TrialState, body: Writer, isAfterRead: boolean) {
+    this.#trial = trial;
+    this.#body = body;
+    this.#isAfterRead = isAfterRead;
+  }
+
+  /** Whether `apply` has begun to read a causal table without a quorum read. Its outcome then does not count. */
+  get lacksQuorumRead(): boolean {
+    return this.readsCausal && !this.#isAfterRead;
+  }
+
+  /** The stamp that the writes must directly follow, if the update's own stamp could lose to a row that it has seen. */
+  get after(): Stamp | undefined {
+    const { latest } = this.#trial;
+    return this.restsOnState && compareStamps(latest, this.#body.stamp) >= 0 ? latest : undefined;
+  }
+
+  /** Makes the tables show all writes so far. Throws if the update may not read a causal table yet. */
+  beforeRead(isCausal: boolean): void {
+    this.restsOnState = true;
+    this.readsCausal ||= isCausal;
+    assert(!this.lacksQuorumRead, 'this run is discarded, and repeated after a quorum read');
+    this.#runWrites();
+  }
+
+  /** Call this when `apply` has returned a result. */
+  onReturned(): void {
+    this.restsOnState ||= this.writes.some(({ table }) => table.isForced);
+  }
+
+  /** Returns the refusal for the first edit of a missing row, or null (rule N9). */
+  missingRow(): string | null {
+    const rest = this.writes.slice(this.#run);
+    const needs = needsIn(rest);
+    if (this.restsOnState && needs.length > 0) this.#trial.catchUp();
+    return (this.#missing ??= missingIn(this.#trial.db, rest, needs));
+  }
+
+  /** Looks only at the final rows, so that an update can swap two values. */
+  duplicate(): UniqueList | null {
+    if (!this.writes.some(mayDuplicate)) return null;
+    this.#runWrites();
+    return duplicateAfter(this.#trial.db, this.writes);
+  }
+
+  /** Lets the later updates of the trial see this update's writes. */
+  keep(): void {
+    if (this.#run > 0) this.#trial.db.savepoint?.('keep');
+    this.#trial.runLater(writerOf(this.#body, this.after), this.writes.slice(this.#run));
+  }
+
+  /** Returns false if some merged writes remain. */
+  undo(): boolean {
+    return this.#run === 0 || this.#trial.db.savepoint?.('undo') === true;
+  }
+
+  #runWrites(): void {
+    this.#trial.catchUp();
+    const rest = this.writes.slice(this.#run);
+    if (rest.length === 0) return;
+    // Afterwards, a row that the update has edited and then removed would seem missing.
+    this.missingRow();
+    if (this.#run === 0) this.#trial.db.savepoint?.('begin');
+    this.#run = this.writes.length;
+    this.#trial.run(writerOf(this.#body, this.after), rest);
+  }
+}

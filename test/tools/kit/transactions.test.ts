@@ -1,0 +1,41 @@
+/** The testing kit runs forced updates that read, as the primary does (rule N10). */
+
+import { expect } from 'chai';
+import type { Random } from '../../../src/base/random.js';
+import { checkConvergence } from '../../../src/tools/kit/check-convergence.js';
+import { library } from '../../engine/recorded/library-service.js';
+
+function makeUpdate(random: Random) {
+  const book = random.below(3);
+  const [operation, args] = random.pick([
+    ['price', { book, cents: 1 }],
+    ['lend', { book }],
+    ['double', {}],
+    ['register', { members: [{ id: String(book), email: random.pick(['a', 'b']) }] }],
+  ] as const);
+  return { operation, args, user: 'ann' };
+}
+
+describe('checkConvergence with transactions', function () {
+  this.timeout(60_000);
+
+  it('executes one decision in every order', async () => {
+    const { forced, reorderings } = await checkConvergence(library, { histories: 4, makeUpdate });
+    expect(Math.min(forced, reorderings)).to.be.above(10);
+  });
+
+  it('shrinks a broken promise to the updates that the transaction has read', async () => {
+    const promises = {
+      'no fee is doubled': (ask: (query: string, args: object, user: string) => unknown) =>
+        (ask('loans', {}, 'ann') as { cents: number }[]).every(({ cents }) => cents === 1),
+    };
+    const error = await checkConvergence(library, { makeUpdate, promises }).catch(String);
+    expect(
+      JSON.stringify(error)
+        .match(/\b(price|double|lend|register)\b/g)
+        ?.slice(0, 4)
+        .join(),
+      String(error),
+    ).to.equal('price,double,lend');
+  });
+});
