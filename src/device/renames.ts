@@ -72,7 +72,7 @@ export function translationOf(page: ScopeLayout, rows: ScopeLayout): Translation
       const isTaken = Object.hasOwn(stored.columns, column);
       translation.isNeeded ||= source === undefined ? isTaken : source !== column;
       if (source === undefined) {
-        if (!isAhead) addGap(table, column, isTaken);
+        if (!isAhead || rows.spare !== undefined) addGap(table, column, isTaken);
       } else if (
         isSameJson(definition, found) &&
         isSameJson(holder.columns[source] ?? found, found)
@@ -87,6 +87,8 @@ export function translationOf(page: ScopeLayout, rows: ScopeLayout): Translation
     const source = entryWith(mark, rows.tables);
     translation.isNeeded ||= source ? source[0] !== table : Object.hasOwn(rows.tables, table);
     if (source !== undefined) addColumns(table, own, ...source);
+    // Spare values have their first names, so any new name may have some.
+    else if (isAhead && rows.spare !== undefined) addGap(table, null, false);
     // A table that is not known to be new may have had rows outside the scope.
     else if (!isAhead || mark !== undefined)
       translation.gaps.push(...gapsIn(page, rows).filter((gap) => gap.table === table));

@@ -26,11 +26,15 @@ export function gapsIn(page: ScopeLayout, rows: ScopeLayout): Gap[] {
     rows.version < page.version &&
     ((history?.knownAfter ?? Infinity) <= earlier || stored.every((name) => wanted.includes(name)));
 
+  /** The default would stand in for a value that the replica has (rule N14). */
+  const isSpare = (table: string, column?: string): boolean =>
+    rows.spare?.includes(markOfName(table, column)) === true;
+
   function causeOfTable(table: string, { key, columns }: TableLayout): Gap['cause'] | null {
     const stored = rows.tables[table];
     const exists = stored !== undefined || rows.merged.includes(markOf(table));
     if (hasMoved(table)) return exists ? 'reused' : 'missing';
-    if (!exists) return isAddedTo(rows.merged, page.merged) ? null : 'missing';
+    if (!exists) return isAddedTo(rows.merged, page.merged) && !isSpare(table) ? null : 'missing';
     const isMoved = (column: string): boolean => hasMoved(table, column);
     if (stored === undefined)
       return Object.keys({ ...key, ...columns }).some(isMoved) ? 'reused' : 'unlisted';
@@ -46,7 +50,9 @@ export function gapsIn(page: ScopeLayout, rows: ScopeLayout): Gap[] {
     const isAdded = isAddedTo(Object.keys(stored), Object.keys(layout.columns));
     return Object.entries(layout.columns).flatMap(([column, definition]): Gap[] => {
       const isStored = Object.hasOwn(stored, column);
-      const fits = isStored ? isSameJson(definition, stored[column]) : isAdded;
+      const fits = isStored
+        ? isSameJson(definition, stored[column])
+        : isAdded && !isSpare(table, column);
       if (fits && !hasMoved(table, column)) return [];
       return [{ table, column, cause: isStored ? 'reused' : 'missing' }];
     });

@@ -105,7 +105,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   tryForced(bodies: readonly UpdateBody[], latest: Stamp, isTimeUp: () => boolean): Tried[] {
     const { service, database, supervisor } = this;
     return tryForced(
-      { service, database, supervisor, problems: this.#problems },
+      { service, database, supervisor, bodies: this.bodies, problems: this.#problems },
       bodies,
       latest,
       isTimeUp,

@@ -113,6 +113,15 @@ export function loggedBodyOf(body: UpdateBody, decision?: string): UpdateBody {
   return decision === undefined ? logged : { decision, ...logged };
 }
 
+/** Whether the primary can parse the caller's own arguments (rule N16). */
+export const hasSentArguments = ({ trial }: RequestFields): boolean => trial?.sent !== undefined;
+
+/** Returns a forced update with the caller's own arguments, as far as they are known. */
+export function asSent<Call extends Pick<UpdateBody, 'args' | 'trial'>>(call: Call): Call {
+  const args = call.trial?.sent?.args;
+  return args === undefined ? call : { ...call, args };
+}
+
 /** Adds a request's terms to its body, for the way to the primary. */
 export const withTermsOf = ({ trial }: RequestFields, body: UpdateBody): UpdateBody =>
   trial === undefined ? body : { trial, ...body };

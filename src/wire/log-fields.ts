@@ -140,7 +140,13 @@ const groupedMade = repeatable(
 
 export const trial = since(
   10,
-  optional(fields<TrialTerms>({ calledAtMs: optional(physicalMs), isAfterRead: optional(flag) })),
+  optional(
+    fields<TrialTerms>({
+      calledAtMs: optional(physicalMs),
+      isAfterRead: optional(flag),
+      sent: since(11, optional(fields<NonNullable<TrialTerms['sent']>>({ args: optional(args) }))),
+    }),
+  ),
 );
 
 /** An update as a front end sends it, with the arguments of the client. */

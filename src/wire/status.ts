@@ -49,6 +49,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly failedUpdates?: number | null;
   /** Absent if the member is unreachable or runs an older release. */
   readonly secondBodies?: SecondBodiesReport;
+  /** The values that this member keeps for another build of the service. Null or absent if there are none. */
+  readonly spare?: SpareReport | null;
   /** The `unique` lists that stored rows break. Absent in the same cases. */
   readonly duplicates?: readonly DuplicatesReport[];
   /** The digest of the service's own files. Null or absent if it is unknown. */
@@ -189,6 +191,14 @@ export interface FilesReport {
   readonly isCopying: boolean;
   /** Why the member cannot copy, list or delete files. */
   readonly error: string | null;
+}
+
+export interface SpareReport {
+  /** The first few tables and columns, as `table` or `table.column`. */
+  readonly names: readonly string[];
+  readonly rows: number;
+  /** The count has stopped at `rows`. */
+  readonly hasMore: boolean;
 }
 
 export interface DuplicatesReport {

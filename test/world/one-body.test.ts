@@ -17,7 +17,7 @@ interface Build {
   readonly operation?: string;
   readonly item?: z.ZodType<string | undefined>;
   readonly price?: number;
-  readonly hasSeller?: boolean;
+  readonly seller?: 'required' | 'optional';
   readonly hasCheck?: boolean;
 }
 
@@ -31,7 +31,7 @@ const till = ({
   operation = 'sell',
   item = z.string(),
   price = 100,
-  hasSeller = false,
+  seller,
   hasCheck = true,
 }: Build): Service =>
   defineService({
@@ -39,7 +39,9 @@ const till = ({
     tables: {
       totals: {
         key: { item: z.string() },
-        columns: hasSeller ? { seller: z.string().optional() } : {},
+        columns: seller
+          ? { seller: seller === 'required' ? z.string() : z.string().optional() }
+          : {},
         counters: ['cents'],
       },
     },
@@ -58,7 +60,7 @@ const till = ({
         ...(hasCheck && { check: refuseGin }),
         apply(db, { item = 'none' }, { user }) {
           if (item === 'gin' || item === 'bug') throw new Error('a bug');
-          db.ensure('totals', { item, ...(hasSeller && { seller: user }) });
+          db.ensure('totals', { item, ...(seller === 'required' && { seller: user }) });
           db.add('totals', { item }, { cents: price });
           return price;
         },
@@ -234,9 +236,9 @@ describe('a call during a release', function () {
     expect(members.map(({ logRecords }) => logRecords)).to.deep.equal([0, 0, 0]);
   });
 
-  it('moves to an older front end while some member lacks its column', async () => {
-    await begin({ edition: 3 });
-    const next = { edition: 3, version: 2, hasSeller: true, price: 1 } as const;
+  it('moves to an older front end while some member requires a column that it omits', async () => {
+    await begin({ edition: 3, seller: 'required' });
+    const next = { edition: 3, version: 2, seller: 'optional', price: 1 } as const;
     await release(next, 'rm-1 fe-1 rm-2 fe-2');
     expect(await sell('fe-1', 'tea')).to.include({ copies: 2 });
     await release(next, 'rm-3');

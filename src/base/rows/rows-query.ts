@@ -71,6 +71,8 @@ export type ScopeLayout = {
   readonly merged: readonly string[];
   /** Release 0.4.0 omits this. It follows from the version, so the layout's digest omits it too. */
   readonly history?: NameHistory;
+  /** A short digest of each table and column whose values the replica keeps, but cannot send (rule N14). */
+  readonly spare?: readonly string[];
 };
 
 /** The migrations that a version knows. */

@@ -84,6 +84,17 @@ const WARNINGS = {
         return `change or remove those rows with your updates; to list them: hearsay sql "SELECT * FROM [${table}] WHERE (${list}) IN (${shared})"`;
       }),
   },
+  spare: {
+    severity: 'notice',
+    find: eachReplica(({ name, spare }) =>
+      spare
+        ? `${name} keeps ${spare.names.join(', ')} for another build, in ${spare.hasMore ? 'at least ' : ''}${spare.rows} ${spare.rows === 1 ? 'row' : 'rows'}`
+        : [],
+    ),
+    remedies: () => [
+      'a build that declares these names shows their values; a migration that drops them deletes the values',
+    ],
+  },
   recording: {
     severity: 'notice',
     find: (status) =>

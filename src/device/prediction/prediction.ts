@@ -112,7 +112,7 @@ export function runWrite(db: Database, tables: MergedTables, write: Write): void
   const { method, key, values } = write;
   const table = tables.get(write.table) as MergedTable;
   if (method === 'remove') table.delete(db, key);
-  else if (method === 'removeAll') table.deleteBetween(db, key, undefined, undefined);
+  else if (method === 'removeAll') table.deleteUnder(db, key, []);
   else if (method === 'put' || (method === 'ensure' && !table.has(db, key)))
     table.upsert(db, key, Object.values(values));
   else if (method === 'patch')

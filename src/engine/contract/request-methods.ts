@@ -104,6 +104,7 @@ export function serviceScopes(checked: CheckedDefinition): ServiceScopes {
     definition,
     byName: scopesByName,
     followsMark: true,
+    spareMarksIn: checked.recording?.spareMarksIn,
     idPatterns: () =>
       [...updates].flatMap(
         ([update, { generated }]) => generated?.given.idPatterns.digestFor(update) ?? [],

@@ -10,7 +10,7 @@ import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
 import { known } from './operations.js';
 import { expectFinished } from './promise-state.js';
 import { expectResult, expectSynchronous, ReturnedRefusal } from './returned-values.js';
-import { failedMigration } from '../sql/migrations/migrations.js';
+import { failedMigration, notedIn } from '../sql/migrations/migrations.js';
 import { quotedTextInSchema } from '../sql/mistakes.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { applyContextOf } from './apply-context.js';
@@ -72,7 +72,7 @@ export function applyingMethods(
     },
 
     forget(db, before) {
-      if (merged.size > 0) forgetWrites(db, before);
+      if (merged.size > 0 || checked.recording) forgetWrites(db, before);
       const returned: unknown = guard.lend(db, 'apply-causal', 'forget', (guarded) =>
         definition.forget?.(guarded, before),
       );
@@ -95,6 +95,7 @@ export function tableMethods(
       if (db.onMistake) for (const warning of quotedTextInSchema(db)) db.onMistake(warning);
       migrations.note(db);
       migrations.logged?.settle(db);
+      migrations.releases?.found(db);
       edition.note(db);
       recording?.note(db);
       foreignKeys.enable(db);
@@ -104,6 +105,7 @@ export function tableMethods(
 
     bringForward(db, followsLog = false) {
       edition.expectData(db, migrations.oldest);
+      migrations.releases?.expectUndoable(db, notedIn(db));
       recording?.expectData(db);
       migrations.bringForward(db, () => {
         for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);

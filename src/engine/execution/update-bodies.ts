@@ -15,7 +15,13 @@ import {
   type UpdateId,
   updatesIn,
 } from '../../log/record.js';
-import { formOfBody, formOfRequest, withTermsOf } from '../../log/update-form.js';
+import {
+  asSent,
+  formOfBody,
+  formOfRequest,
+  hasSentArguments,
+  withTermsOf,
+} from '../../log/update-form.js';
 import { isBuiltInUpdate } from '../built-ins.js';
 import { KnownCalls } from '../calls/known-calls.js';
 import type { Service } from '../contract/define.js';
@@ -58,7 +64,15 @@ export class UpdateBodies {
     call: UnjudgedUpdate & { readonly kind?: 'update' | 'forward' },
     hasPeers = true,
   ): UpdateBody {
-    return withTermsOf(call, this.#loggedBodyOf(call, hasPeers));
+    const body = this.#loggedBodyOf(call, hasPeers);
+    if (call.kind === 'forward') return withTermsOf(call, body);
+    const { trial, args } = call;
+    return withTermsOf({ trial: trial && { ...trial, sent: body.sent ? { args } : {} } }, body);
+  }
+
+  /** Returns what this build's schema makes of a forced update, whatever build has made its body (rule N16). Throws HearsayError INVALID. */
+  ownArgumentsOf(body: UpdateBody): Arguments {
+    return hasSentArguments(body) ? this.argumentsOf(asSent(body), false) : body.args;
   }
 
   #loggedBodyOf(call: Parameters<UpdateBodies['bodyOf']>[0], hasPeers: boolean): UpdateBody {
@@ -184,6 +198,8 @@ export class UpdateBodies {
 
   /** The same for a forwarded update. */
   checkForward(forward: Forward, isPeerNewer: boolean): void {
+    // The sender need not know the primary's build, so such an update is declined instead.
+    if (hasSentArguments(forward)) return;
     const why = this.objectionTo(forward, 'forced', isPeerNewer);
     if (why !== null) throw notExecutable(`update ${numberOf(forward)}`, why);
   }

@@ -16,7 +16,20 @@ import { RECENT_WRITES, RECENT_WRITES_SCHEMA } from './recent-writes.js';
 import { COUNTER_TYPE, listOf, MERGED_MARK, type MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 
-const REBUILT = 'hearsay_rebuilt';
+export const REBUILT = 'hearsay_rebuilt';
+
+/** Copies these columns of a table into the table REBUILT, which then takes its name. */
+export function replaceByRebuilt(
+  db: StateDatabase,
+  table: string,
+  columns: readonly StoredColumn[],
+): void {
+  const list = listOf(columns.map(({ name }) => name));
+  db.exec(`
+    INSERT INTO ${REBUILT} (${list}) SELECT ${list} FROM "${table}";
+    DROP TABLE "${table}";
+    ALTER TABLE ${REBUILT} RENAME TO "${table}"`);
+}
 
 export const isMerged = ({ sql }: StoredTable): boolean => sql.includes(MERGED_MARK);
 
@@ -95,11 +108,7 @@ export class MergedMigration {
     }
     const mayCount = before.some(isCounter) || this.#counting.has(name.toLowerCase());
     expectExtension(name, before, columnsOf(db, REBUILT), mayCount);
-    const kept = listOf(before.map((column) => column.name));
-    db.exec(`
-    INSERT INTO ${REBUILT} (${kept}) SELECT ${kept} FROM "${name}";
-    DROP TABLE "${name}";
-    ALTER TABLE ${REBUILT} RENAME TO "${name}"`);
+    replaceByRebuilt(db, name, before);
   }
 
   /** Under a reused name, each replica would keep only the writes that it executes after its own migration. */

@@ -6,28 +6,24 @@
 import type { Database } from '../../platform/ports/database.js';
 import { PrefixWrites } from './recent-writes.js';
 import { MergedRow } from './row.js';
-import type { MergedTable, RowKey } from './table.js';
+import type { RowKey, RowStore } from './row-store.js';
 
 /** A removal that arrives late keeps the rows of later puts and ensures. */
-export function removePrefix(
-  db: Database,
-  table: MergedTable,
-  prefix: RowKey,
-  stamp: string,
-): void {
+export function removePrefix(db: Database, table: RowStore, prefix: RowKey, stamp: string): void {
   if (table.prefixTombstones?.coverAfter(db, prefix, stamp) === true) return;
-  const writes = new PrefixWrites(db, table.name, prefix);
+  const writes = new PrefixWrites(db, table.writesName, prefix);
   writes.replaceEarlier(stamp);
   const survivors = writes.survivors().sort((one, other) => compareKeys(one.key, other.key));
-  let previous: RowKey | undefined;
+  table.deleteUnder(
+    db,
+    prefix,
+    survivors.map(({ key }) => key),
+  );
   for (const { key, isPut, isCreated } of survivors) {
-    table.deleteBetween(db, prefix, previous, key);
-    previous = key;
     // A put has replaced all columns, but counters depend on when the row was created.
-    const hasEarlierValues = !isCreated && (!isPut || table.counters.length > 0);
+    const hasEarlierValues = !isCreated && (!isPut || table.mayCount);
     if (hasEarlierValues) new MergedRow(db, table, key).rebuildAfter(stamp);
   }
-  table.deleteBetween(db, prefix, previous, undefined);
 }
 
 /** A trial counts every deleted row, which takes several times as long as deleting it. */
@@ -36,13 +32,11 @@ const TRIAL_ROWS = 1000;
 /** Stands in for `removePrefix` in a trial, which is undone. Frees enough to show that the state shrinks. */
 export function tryRemovePrefix(
   db: Database,
-  table: MergedTable,
+  table: RowStore,
   prefix: RowKey,
   stamp: string,
 ): void {
-  const end = table.keyAt(db, prefix, TRIAL_ROWS);
-  if (end === undefined) removePrefix(db, table, prefix, stamp);
-  else table.deleteBetween(db, prefix, undefined, end);
+  if (!table.deleteSome(db, prefix, TRIAL_ROWS)) removePrefix(db, table, prefix, stamp);
 }
 
 /** Orders keys as SQLite does. SQL does not decode them, because it may round a fraction in JSON differently. */

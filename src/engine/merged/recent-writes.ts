@@ -164,6 +164,12 @@ interface Survivor {
   readonly isCreated: boolean;
 }
 
+/** The JSON of a longer key continues the JSON of its prefix with a comma, and "-" is the next character. */
+export function keyRangeOf(prefix: readonly SqlValue[]): [from: string, before: string] {
+  const start = JSON.stringify(prefix).slice(0, -1);
+  return prefix.length === 0 ? ['[', ']'] : [`${start},`, `${start}-`];
+}
+
 /** The recent writes to all rows whose keys begin with a prefix. */
 export class PrefixWrites {
   readonly #db: Database;
@@ -173,9 +179,7 @@ export class PrefixWrites {
   constructor(db: Database, table: string, prefix: readonly SqlValue[]) {
     this.#db = db;
     this.#tombstone = new RecentWrites(db, table, prefix);
-    // The JSON of a longer key continues the JSON of its prefix with a comma, and "-" is the next character.
-    const start = JSON.stringify(prefix).slice(0, -1);
-    this.#range = prefix.length === 0 ? [table, '[', ']'] : [table, `${start},`, `${start}-`];
+    this.#range = [table, ...keyRangeOf(prefix)];
   }
 
   /** Replaces all entries before `stamp`, and the tombstones of longer prefixes among them, by one tombstone. */

@@ -11,24 +11,24 @@
 
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { RecentWrites } from './recent-writes.js';
-import type { MergedTable, RowKey } from './table.js';
+import type { RowKey, RowStore, RowValues } from './row-store.js';
 
 export class MergedRow {
   readonly #db: Database;
-  readonly #table: MergedTable;
+  readonly #table: RowStore;
   readonly #key: RowKey;
   readonly #writes: RecentWrites;
 
-  constructor(db: Database, table: MergedTable, key: RowKey) {
+  constructor(db: Database, table: RowStore, key: RowKey) {
     this.#db = db;
     this.#table = table;
     this.#key = key;
-    this.#writes = new RecentWrites(db, table.name, key);
+    this.#writes = new RecentWrites(db, table.writesName, key);
   }
 
   /** `values` has a value for each of the table's columns. */
-  put(stamp: string, values: readonly SqlValue[]): void {
-    const hasCounters = this.#table.counters.length > 0;
+  put(stamp: string, values: RowValues): void {
+    const hasCounters = this.#table.mayCount;
     if (!hasCounters && this.#advanceOnlyPut(stamp)) return this.#setColumns(stamp, values, false);
     if (this.#isVoid(stamp)) return;
     const { lastRemove, lastPut, isPatched } = this.#writes.summary();
@@ -50,7 +50,7 @@ export class MergedRow {
     if (creates) this.#countFrom(stamp);
   }
 
-  ensure(stamp: string, values: readonly SqlValue[]): void {
+  ensure(stamp: string, values: RowValues): void {
     if (this.#isVoid(stamp) || stamp < this.#writes.last('remove')) return;
     this.#writes.append(stamp, 'ensure');
     for (const [index, { name, constantDefault }] of this.#table.columns.entries()) {
@@ -111,7 +111,7 @@ export class MergedRow {
     const ensure = this.#writes.next(stamp, 'ensure');
     if (put !== undefined) {
       const creation = ensure !== undefined && ensure < put ? ensure : put;
-      if (this.#table.counters.length > 0) this.#countFrom(creation);
+      if (this.#table.mayCount) this.#countFrom(creation);
     } else if (ensure !== undefined) {
       this.#setColumns(ensure, this.#ensuredValues(ensure));
       this.#countFrom(ensure);
@@ -131,7 +131,7 @@ export class MergedRow {
     );
   }
 
-  #ensuredValues(stamp: string): SqlValue[] {
+  #ensuredValues(stamp: string): RowValues {
     return this.#table.columns.map((column) => {
       const value = this.#writes.valueAt(stamp, 'ensure', column.name);
       if (value !== undefined) return value;
@@ -140,7 +140,7 @@ export class MergedRow {
     });
   }
 
-  #setColumns(stamp: string, values: readonly SqlValue[], mayBePatched = true): void {
+  #setColumns(stamp: string, values: RowValues, mayBePatched = true): void {
     this.#table.upsert(this.#db, this.#key, values);
     if (!mayBePatched) return;
     for (const { name } of this.#table.columns) {

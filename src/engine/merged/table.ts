@@ -7,6 +7,7 @@ import { alternatives, show } from '../../base/text/phrases.js';
 import { Column } from './column.js';
 import type { TableDefinition } from './definition.js';
 import { PrefixTombstones } from './recent-writes.js';
+import type { RowKey, RowStore } from './row-store.js';
 
 /** The name of the primary key, which marks a table as merged in stored data. */
 export const MERGED_MARK = 'hearsay_merged';
@@ -27,10 +28,14 @@ const CONSTRAINT = /^(?:unique|check|references|foreign|constraint)/i;
 
 export type Fields = Readonly<Record<string, unknown>>;
 type Use = 'key' | 'put' | 'ensure' | 'patch' | 'add';
-export type RowKey = readonly SqlValue[];
+export type { RowKey };
 
-export class MergedTable {
+export class MergedTable implements RowStore {
   readonly name: string;
+  readonly writesName: string;
+  readonly mayCount: boolean;
+  /** In edition 3, returns the table together with the spare values that a database has for it, if any (rule N14). */
+  widenedIn: ((db: Database) => RowStore | undefined) | undefined;
   readonly key: readonly Column[];
   readonly columns: readonly Column[];
   readonly counters: readonly string[];
@@ -63,7 +68,8 @@ export class MergedTable {
     const { key, columns = {}, counters = [], indexes = [], removeBy = [] } = definition;
     const columnsOf = (schemas: typeof key): Column[] =>
       Object.entries(schemas).map(([column, schema]) => new Column(name, column, schema));
-    this.name = name;
+    this.name = this.writesName = name;
+    this.mayCount = counters.length > 0;
     this.key = columnsOf(key);
     this.columns = columnsOf(columns);
     this.counters = counters;
@@ -180,12 +186,10 @@ export class MergedTable {
 
   /** Throws InvariantError if the table that `storedSql` created has a list of `removeBy` that this table lacks. */
   expectPrefixesOf(storedSql: string): void {
-    for (const [, length] of storedSql.matchAll(
-      new RegExp(`CONSTRAINT ${PREFIX_MARK}(\\d+) CHECK`, 'g'),
-    )) {
+    for (const length of prefixLengthsIn(storedSql)) {
       assert(
-        this.prefixLengths.includes(Number(length)),
-        `\`removeBy\` of ${this.name} must keep ${listed(this.#names.key.slice(0, Number(length)))}, ` +
+        this.prefixLengths.includes(length),
+        `\`removeBy\` of ${this.name} must keep ${listed(this.#names.key.slice(0, length))}, ` +
           'because late writes must still meet its removals',
       );
     }
@@ -218,12 +222,23 @@ export class MergedTable {
     db.run(`DELETE FROM "${this.name}" ${this.#where}`, key);
   }
 
+  deleteUnder(db: Database, prefix: RowKey, kept: readonly RowKey[]): void {
+    for (let at = 0; at <= kept.length; at++)
+      this.deleteBetween(db, prefix, kept[at - 1], kept[at]);
+  }
+
   /** Returns the key of the row under `prefix` that has `position` rows before it. */
   keyAt(db: Database, prefix: RowKey, position: number): RowKey | undefined {
     const keys = listOf(this.#names.key);
     const rows = `SELECT ${keys} FROM "${this.name}" WHERE ${this.#isUnder(prefix)} ORDER BY ${keys}`;
     const row = db.get(`${rows} LIMIT 1 OFFSET ?`, [...prefix, position]);
     return row && Object.values(row);
+  }
+
+  deleteSome(db: Database, prefix: RowKey, count: number): boolean {
+    const end = this.keyAt(db, prefix, count);
+    if (end !== undefined) this.deleteBetween(db, prefix, undefined, end);
+    return end !== undefined;
   }
 
   #isUnder({ length }: RowKey): string {
@@ -262,6 +277,13 @@ export class MergedTable {
     this.set(db, key, counter, String(BigInt.asIntN(64, count)));
   }
 }
+
+/** Returns the length of each list of `removeBy` that a stored table has. */
+export const prefixLengthsIn = (storedSql: string): number[] =>
+  Array.from(
+    storedSql.matchAll(new RegExp(`CONSTRAINT ${PREFIX_MARK}(\\d+) CHECK`, 'g')),
+    ([, length]) => Number(length),
+  );
 
 export const listOf = (names: readonly string[]): string =>
   names.map((name) => `"${name}"`).join(', ');

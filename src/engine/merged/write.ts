@@ -3,25 +3,36 @@
 import type { Database, SqlValue, StatementDatabase } from '../../platform/ports/database.js';
 import { removePrefix, tryRemovePrefix } from './prefix.js';
 import { MergedRow } from './row.js';
+import type { RowStore, RowValues } from './row-store.js';
 import type { MergedTable, RowKey } from './table.js';
 
-export type MergedWrite = {
-  readonly table: MergedTable;
+export type MergedWrite = WriteTo<MergedTable, readonly SqlValue[]>;
+/** A write that may concern spare values too. */
+export type StoreWrite = WriteTo<RowStore, RowValues>;
+
+type WriteTo<Table, Values> = {
+  readonly table: Table;
   /** For `removeAll`, only the leading values. */
   readonly key: RowKey;
   /** The option of a `patch` or `add`, unchecked. Only edition 3 reads it (rule N9). */
   readonly ifMissing?: unknown;
 } & (
-  | { readonly method: 'put' | 'ensure'; readonly values: readonly SqlValue[] }
+  | { readonly method: 'put' | 'ensure'; readonly values: Values }
   | { readonly method: 'patch'; readonly changes: readonly (readonly [string, SqlValue])[] }
   | { readonly method: 'add'; readonly changes: readonly (readonly [string, number])[] }
   | { readonly method: 'remove' | 'removeAll' }
 );
 
+/** Returns a write of this build that also resets or deletes the spare values of its rows. */
+export function widened(db: Database, write: MergedWrite): StoreWrite {
+  const table = write.table.widenedIn?.(db);
+  return table === undefined ? write : Object.assign({}, write, { table });
+}
+
 /** Reports a row to the scopes and the change feed, before it is written. */
 export function announce(
   db: StatementDatabase,
-  { table, key }: Pick<MergedWrite, 'table' | 'key'>,
+  { table, key }: Pick<StoreWrite, 'table' | 'key'>,
 ): void {
   db.onMergedWrite?.(table.name, table.fieldsOf(key));
 }
@@ -29,7 +40,7 @@ export function announce(
 /** `isMeasuring`: the caller undoes the write, and needs only its size. */
 export function mergeWrite(
   db: Database,
-  write: MergedWrite,
+  write: StoreWrite,
   stamp: string,
   isMeasuring = false,
 ): void {

@@ -13,7 +13,7 @@ import { MergedRow } from '../merged/row.js';
 import { announce } from '../merged/write.js';
 import { numbered } from '../merged/write-schedule.js';
 import type { LoggedWrite } from './format.js';
-import type { Translation } from './translation.js';
+import type { SpareWrites } from '../spare/spare-writes.js';
 
 /** The notes are entries under this table name, which no service can use. */
 const NOTES = 'hearsay_calls';
@@ -49,11 +49,7 @@ export function noteAdditions(
 }
 
 /** Retracts the additions of all bodies of a call but the latest. */
-export function retractRivals(
-  db: StatementDatabase,
-  body: UpdateBody,
-  translation: Translation,
-): void {
+export function retractRivals(db: StatementDatabase, body: UpdateBody, spare: SpareWrites): void {
   const notes = notesOf(db, body).after('', 'add', '');
   for (const note of notes) {
     const [digest, ...additions] = JSON.parse(note.value as string) as Note;
@@ -61,7 +57,7 @@ export function retractRivals(
     const stamps = [stampText(body.stamp, body.session, digest)];
     if (note !== notes.at(-1)) stamps.push(note.stamp);
     for (const [position, table, key, values] of additions) {
-      const write = translation.current({ method: 'add', table, key, values });
+      const write = spare.toCheck(db, { method: 'add', table, key, values });
       if (write?.method !== 'add') continue;
       if (notes.length > 1) announce(db, write);
       const row = new MergedRow(db, write.table, key);

@@ -6,10 +6,14 @@
 import { FatalError } from '../../base/errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { NameMove } from '../merged/moved-names.js';
-import { readNote, writeNote } from '../sql/schema-notes.js';
+import { SPARE_NAMES } from '../spare/storage.js';
+import { literalOf, readNote, writeComputedNote } from '../sql/schema-notes.js';
 
 /** This note has the moves that the logged identities follow from. */
 const STORED_MOVES = 'hearsay_moves';
+
+/** The note ends with this while the data have spare values. Release 0.6.0 would ignore those, and refuses an unknown move. */
+const HAS_SPARE = 'a hearsay after 0.6.0 keeps values of another build (so upgrade hearsay)';
 
 /** The names of all tables, or of one table's columns. */
 class Names {
@@ -58,7 +62,9 @@ export class Identities {
 
   /** Throws FatalError if the migrations have lost a rename or drop that these data have seen. */
   expectKept(db: StateDatabase): void {
-    const stored = (readNote(db, STORED_MOVES) ?? []) as readonly string[];
+    const stored = ((readNote(db, STORED_MOVES) ?? []) as string[]).filter(
+      (move) => move !== HAS_SPARE,
+    );
     const lost = stored.find((move, at) => move !== this.#moves[at]);
     if (lost === undefined) return;
     throw new FatalError(
@@ -68,7 +74,12 @@ export class Identities {
 
   /** Records the moves in the data. */
   note(db: StateDatabase): void {
-    if (this.#moves.length > 0) writeNote(db, STORED_MOVES, this.#moves);
+    const [withSpare, plain] = [literalOf([...this.#moves, HAS_SPARE]), literalOf(this.#moves)];
+    writeComputedNote(
+      db,
+      STORED_MOVES,
+      `iif(EXISTS (SELECT 1 FROM ${SPARE_NAMES}), ${withSpare}, ${plain})`,
+    );
   }
 
   #columnsOf(table: string): Names {

@@ -6,6 +6,7 @@ import * as z from 'zod';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { COUNTER_TYPE, type MergedTable } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
+import { RESERVED_PREFIX } from '../sql/schema.js';
 import type { LoggedWrite } from './format.js';
 import type { Identities } from './identities.js';
 
@@ -50,26 +51,73 @@ function layoutOf(table: MergedTable, identities: Identities): TableLayout {
   };
 }
 
-/** Names the first part of the writes that a layout cannot store, such as `the column sales.seller`, or returns null. */
-export function unstorableIn(layout: WriteLayout, writes: readonly LoggedWrite[]): string | null {
+/**
+ * Names the first part of the writes that a layout cannot store, such as `the column sales.seller`, or returns null.
+ * A build that `keepsSpare` also stores what a later version may have added (rule N14).
+ */
+export function unstorableIn(
+  layout: WriteLayout,
+  writes: readonly LoggedWrite[],
+  keepsSpare: boolean,
+): string | null {
   for (const write of writes) {
-    const part = unstorablePart(layout, write);
+    const part = unstorablePart(layout, write, keepsSpare);
     if (part !== null) return part;
   }
   return null;
 }
 
-function unstorablePart({ tables, dropped }: WriteLayout, write: LoggedWrite): string | null {
+const IDENTITY = /^[a-z][a-z\d_]*'*$/;
+
+/** Each length of a removed prefix adds a term to one SQL statement. */
+const SPARE_KEY_LENGTH = 64;
+
+const isScalar = (value: SqlValue): boolean =>
+  isOf(typeof value === 'number' ? 'REAL' : 'TEXT', value);
+
+function isSpareValue({ method, values }: LoggedWrite, name: string): boolean {
+  const value = values[name] as SqlValue;
+  return (
+    IDENTITY.test(name) &&
+    (method === 'add' ? isOf(COUNTER_TYPE, value) : value === null || isScalar(value))
+  );
+}
+
+const isSpareRow = (write: LoggedWrite): boolean =>
+  IDENTITY.test(write.table) &&
+  !RESERVED_PREFIX.test(write.table) &&
+  !(write.table in Object.prototype) &&
+  (write.key.length > 0 || write.method === 'removeAll') &&
+  write.key.length <= SPARE_KEY_LENGTH &&
+  write.key.every(isScalar) &&
+  Object.keys(write.values).every((name) => isSpareValue(write, name));
+
+const hasCounter = ({ columns }: TableLayout): boolean =>
+  Object.values(columns).some(({ type }) => type === COUNTER_TYPE);
+
+function unstorablePart(
+  { tables, dropped }: WriteLayout,
+  write: LoggedWrite,
+  keepsSpare: boolean,
+): string | null {
   const { method, table, key, values } = write;
-  if (!Object.hasOwn(tables, table)) return dropped.includes(table) ? null : `the table ${table}`;
+  if (!Object.hasOwn(tables, table))
+    return dropped.includes(table) || (keepsSpare && isSpareRow(write))
+      ? null
+      : `the table ${table}`;
   const layout = tables[table] as TableLayout;
-  const lengths = method === 'removeAll' ? layout.prefixLengths : [layout.key.length];
-  if (!lengths.includes(key.length) || !key.every((value, at) => isOf(layout.key[at], value)))
+  const isPrefix = keepsSpare
+    ? key.length < layout.key.length
+    : layout.prefixLengths.includes(key.length);
+  const hasLength = method === 'removeAll' ? isPrefix : key.length === layout.key.length;
+  if (!hasLength || !key.every((value, at) => isOf(layout.key[at], value)))
     return `${method} by this key of ${table}`;
   for (const name in values) {
     const column = Object.hasOwn(layout.columns, name) ? layout.columns[name] : undefined;
     if (column === undefined) {
       if (dropped.includes(`${table}.${name}`)) continue;
+      if (keepsSpare && isSpareValue(write, name) && (method !== 'add' || hasCounter(layout)))
+        continue;
       return `the column ${table}.${name}`;
     }
     const value = values[name] as SqlValue;
@@ -82,7 +130,7 @@ function unstorablePart({ tables, dropped }: WriteLayout, write: LoggedWrite): s
   return missing === undefined ? null : `a row without ${table}.${missing}`;
 }
 
-function isOf(type: string | undefined, value: SqlValue): boolean {
+export function isOf(type: string | undefined, value: SqlValue): boolean {
   if (type === 'REAL') return Number.isFinite(value);
   if (type === 'INTEGER' || type === COUNTER_TYPE) return Number.isSafeInteger(value);
   return typeof value === 'string' && value.isWellFormed();

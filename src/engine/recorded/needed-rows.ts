@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { show } from '../../base/text/phrases.js';
 import type { Database } from '../../platform/ports/database.js';
-import type { MergedWrite } from '../merged/write.js';
+import type { MergedWrite, StoreWrite } from '../merged/write.js';
 
 function needsRow({ method, ifMissing = 'refuse' }: MergedWrite): boolean {
   if (ifMissing === 'refuse') return method === 'patch' || method === 'add';
@@ -29,7 +29,7 @@ export function needsIn(writes: readonly MergedWrite[]): number[] {
 /** Returns the refusal for the first needed row that `db` lacks, or null. A write to a dropped table is null. */
 export function missingIn(
   db: Database,
-  writes: readonly (MergedWrite | null)[],
+  writes: readonly (StoreWrite | null)[],
   needs: readonly number[],
 ): string | null {
   const write = needs.map((at) => writes[at]).find((each) => each && !each.table.has(db, each.key));

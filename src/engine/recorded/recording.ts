@@ -1,7 +1,7 @@
 /** Records an update's writes once, and replays them without service code (rule N1). */
 
 import { assert } from '../../base/assert.js';
-import { HearsayError } from '../../base/errors.js';
+import { FatalError, HearsayError } from '../../base/errors.js';
 import { show } from '../../base/text/phrases.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase, StatementDatabase } from '../../platform/ports/database.js';
@@ -23,6 +23,7 @@ import { missingIn, needsIn } from './needed-rows.js';
 import { writesOf } from './recorder.js';
 import type { TriedUpdate } from './trial-state.js';
 import { refusalOfDuplicate, type UniqueList } from '../merged/unique.js';
+import { SpareWrites } from '../spare/spare-writes.js';
 import { Translation } from './translation.js';
 import { ForcedWrites, ImmediateWrites, type WriteSchedule } from '../merged/write-schedule.js';
 import { known, type Operation, type Operations } from '../contract/operations.js';
@@ -50,6 +51,11 @@ export interface Recording {
   readonly fileScopes: FileScopes | null;
   /** Absent if the service imports release 0.6.0. */
   readonly unique?: readonly UniqueList[];
+  /**
+   * Returns a mark for each table and column that the data have only as spare values (rule N14). Absent if the service
+   * imports release 0.6.0, which keeps no such values.
+   */
+  readonly spareMarksIn?: (db: StatementDatabase) => string[];
   /** Whether a front end records the writes of this update. */
   covers(operation: string): boolean;
   /** Runs a causal `apply` on parsed arguments, and returns its writes. Throws if `apply` throws or refuses. */
@@ -116,6 +122,7 @@ export function recordingOf(
   const identities = new Identities(movesIn(version, texts));
   const translation = new Translation(tables, identities);
   const layout = writeLayoutOf(tables, identities);
+  const spare = new SpareWrites(layout, translation);
   const fileScopes = fileColumns.length === 0 ? null : new FileScopes(fileColumns, identities);
 
   /** The forced tables may belong to another version, so logged statements have a guard that follows the data. */
@@ -145,11 +152,17 @@ export function recordingOf(
     into: WriteSchedule,
   ): LoggedWrite[] {
     const writes = decodeWrites(text, args);
-    const part = unstorableIn(layout, writes);
+    const part = unstorableIn(layout, writes, true);
+    // Other replicas have returned the decision's result, and later decisions rest on its writes.
+    if (part !== null && into instanceof ForcedWrites)
+      throw new FatalError(
+        `a forced update of another release has written ${part}, which version ${version} of the service cannot store: ` +
+          'start the build that ran here before, and give the table or column a new name',
+      );
     if (part !== null)
       throw new HearsayError('INVALID', `version ${version} of the service cannot store ${part}`);
     for (const logged of writes) {
-      const write = translation.current(logged);
+      const write = spare.toRun(db, logged);
       if (write !== null) announce(db, write);
       into.add((stamp) => write && mergeWrite(db, write, stamp, db.isMeasuring));
     }
@@ -162,6 +175,7 @@ export function recordingOf(
     unique: [...tables].flatMap(([table, { unique }]) =>
       unique.map((columns) => ({ table, columns })),
     ),
+    spareMarksIn: (db) => spare.marksIn(db),
     covers: (operation) => recorded.has(operation),
 
     record(operation, args, context) {
@@ -176,10 +190,10 @@ export function recordingOf(
     missingFor(db, args, { writes: text, needs }) {
       const writes = decodeWrites(text, args);
       // This replica would decline the update itself (rule N4).
-      if (unstorableIn(layout, writes) !== null) return null;
+      if (unstorableIn(layout, writes, true) !== null) return null;
       return missingIn(
         db,
-        writes.map((write) => translation.current(write)),
+        writes.map((write) => spare.toCheck(db, write)),
         needs,
       );
     },
@@ -198,7 +212,7 @@ export function recordingOf(
     replay(db, body, text) {
       const stamp = stampText(body.stamp, body.session, RECORDED + body.digest);
       const writes = schedule(db, text, body.args, new ImmediateWrites(stamp));
-      if (noteAdditions(db, body, stamp, writes)) retractRivals(db, body, translation);
+      if (noteAdditions(db, body, stamp, writes)) retractRivals(db, body, spare);
     },
 
     decide(db, operation, args, context, statements, needsRows, tried) {
@@ -213,7 +227,7 @@ export function recordingOf(
         (guarded) =>
           update.apply(
             new StatementRecorder(guarded, tables, statements, writes, beforeRead),
-            allDefaults.addTo(copyArguments(args)),
+            allDefaults.addTo(copyArguments(tried?.ownArguments ?? args)),
             applyContextOf(context),
           ),
       );
@@ -247,7 +261,7 @@ export function recordingOf(
     },
 
     afterCall(db, body) {
-      if (tables.size > 0) retractRivals(db, body, translation);
+      if (tables.size > 0) retractRivals(db, body, spare);
     },
 
     expectData(db) {
@@ -256,6 +270,7 @@ export function recordingOf(
     },
     note(db) {
       replayGuards.delete(db);
+      spare.reload(db);
       identities.note(db);
       fileScopes?.note(db);
     },

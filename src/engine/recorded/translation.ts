@@ -29,6 +29,10 @@ export class Translation {
     }
   }
 
+  tableOf(identity: string): MergedTable | undefined {
+    return this.#byIdentity.get(identity)?.table;
+  }
+
   /** Omits constant defaults, so that older members can store a row whose new columns are unused. */
   logged(write: MergedWrite): LoggedWrite {
     const { table, identity, names, identities } = this.#byTable.get(write.table) as TableNames;
@@ -43,7 +47,7 @@ export class Translation {
     return { method: write.method, table: identity, key: write.key, values };
   }
 
-  /** Skips dropped columns, and returns null for a dropped table. The write must fit the layout. */
+  /** Skips the columns that this build lacks, and returns null for such a table. The write must fit the layout. */
   current({ method, table: identity, key, values }: LoggedWrite): MergedWrite | null {
     const found = this.#byIdentity.get(identity);
     if (found === undefined) return null;

@@ -8,7 +8,7 @@ import type { StatementDatabase } from '../../platform/ports/database.js';
 import { compareStamps, type Stamp, stampText } from '../../timestamp/stamp.js';
 import type { UpdateBody } from '../../log/record.js';
 import { duplicateAfter, mayDuplicate, type UniqueList } from '../merged/unique.js';
-import { type MergedWrite, mergeWrite } from '../merged/write.js';
+import { type MergedWrite, mergeWrite, widened } from '../merged/write.js';
 import { ForcedWrites } from '../merged/write-schedule.js';
 import { writerOf } from './decision.js';
 import { missingIn, needsIn } from './needed-rows.js';
@@ -30,7 +30,8 @@ export class TrialState {
 
   run({ stamp, session, digest }: Writer, writes: readonly MergedWrite[]): void {
     const forced = new ForcedWrites();
-    for (const write of writes) forced.add((at) => mergeWrite(this.db, write, at));
+    for (const write of writes)
+      forced.add((at) => mergeWrite(this.db, widened(this.db, write), at));
     forced.run(this.db, stampText(stamp, session, digest));
   }
 
@@ -50,6 +51,8 @@ export class TriedUpdate {
   /** `apply` has read a table outside `schema.forced`, or has written a declared forced table. */
   restsOnState = false;
   readsCausal = false;
+  /** What `apply` gets in place of the logged arguments (rule N16). */
+  ownArguments: UpdateBody['args'] | undefined;
   readonly #trial: TrialState;
   readonly #body: Writer;
   readonly #isAfterRead: boolean;

@@ -1,7 +1,7 @@
 /** Tries forced updates at the primary, each after the earlier ones, and leaves the state as it is (rule N6). */
 
 import { assert } from '../../base/assert.js';
-import { FatalError, isMachineFailure } from '../../base/errors.js';
+import { FatalError, HearsayError, isMachineFailure } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { forcedFailure, OVERRAN } from '../../compat/stored-errors.js';
@@ -13,6 +13,7 @@ import { during } from '../contract/apply-context.js';
 import type { Service } from '../contract/define.js';
 import { isReturnedRefusal } from '../contract/returned-values.js';
 import { contextOf } from '../calls/call-runner.js';
+import type { UpdateBodies } from '../execution/update-bodies.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { encodeRefusal, type LoggedStatement } from './decision.js';
 import { expectFitting } from './record-call.js';
@@ -22,6 +23,7 @@ export interface TrialInit {
   readonly service: Service;
   readonly database: StateDatabase;
   readonly supervisor: Supervisor;
+  readonly bodies: Pick<UpdateBodies, 'ownArgumentsOf'>;
   readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
 
@@ -32,6 +34,8 @@ export type Tried = {
   | { readonly kind: 'done' | 'refused'; readonly decision: string }
   /** The update must come again after a quorum read: it edits a row that is missing here, or reads a causal table. */
   | { readonly kind: 'missing-row' | 'causal-read' }
+  /** This build's schema rejects what another build has accepted. */
+  | { readonly kind: 'invalid'; readonly message: string }
 );
 
 interface Run {
@@ -54,6 +58,9 @@ export function tryForced(
     for (const body of bodies) {
       const isAfterRead = body.trial?.isAfterRead === true;
       const tried = new TriedUpdate(trial, body, isAfterRead);
+      const message = begin(init, body, tried);
+      if (message !== null)
+        return void outcomes.push({ kind: 'invalid', message, restsOnState: false });
       const statements: LoggedStatement[] = [];
       const { decision, ending } = tryOne(init, body, tried, statements);
       const { restsOnState } = tried;
@@ -86,6 +93,28 @@ export function tryForced(
   ];
 }
 
+/** Sets an update's limits, and parses its arguments. Returns why they are invalid, or null. */
+function begin(
+  { service, supervisor, bodies }: TrialInit,
+  body: UpdateBody,
+  tried: TriedUpdate,
+): string | null {
+  const { operation } = body;
+  // A primary that is silent for longer loses its role, and the next primary would try the same update.
+  supervisor.allowUpdate(
+    operation,
+    1,
+    Math.min(service.limitsOf(operation).applyMs, LIMITS.recordingMs),
+  );
+  try {
+    tried.ownArguments = supervisor.limit(() => bodies.ownArgumentsOf(body));
+    return null;
+  } catch (error) {
+    if (error instanceof HearsayError) return error.message;
+    throw error;
+  }
+}
+
 function tryOne(
   { service, database, supervisor, problems }: TrialInit,
   body: UpdateBody,
@@ -96,12 +125,6 @@ function tryOne(
   assert(recording !== undefined, 'only edition 3 records forced updates');
   const { operation, args, trial } = body;
   const context = { ...contextOf(body), calledAtMs: trial?.calledAtMs };
-  // A primary that is silent for longer loses its role, and the next primary would try the same update.
-  supervisor.allowUpdate(
-    operation,
-    1,
-    Math.min(service.limitsOf(operation).applyMs, LIMITS.recordingMs),
-  );
   try {
     const decision = supervisor.limit(() =>
       during(context, () =>

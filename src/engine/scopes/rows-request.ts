@@ -45,6 +45,7 @@ export interface RowSource {
   readonly scopes: ReadonlyMap<string, Scope>;
   /** Throws HearsayError UNAUTHORIZED if the caller may not hold these rows. */
   admit(scope: Scope, prefix: ScopePrefix): void;
+  spareMarks?(): readonly string[] | undefined;
   /** Returns null while the replica is still reading the scope. */
   rowsOf(scope: Scope, prefix: ScopePrefix, form: RowForm, holdings: Holdings): ScopeRows | null;
 }
@@ -83,7 +84,7 @@ function answerOne(request: z.output<typeof ONE>, source: RowSource): RowsAnswer
   if (served === undefined) return { kind: 'foreign' };
   const rows = source.rowsOf(served, prefix, layouts ? 'named' : 'positional', holdings);
   if (rows === null) return { kind: 'preparing' };
-  return layouts === undefined ? rows : withLayouts(rows, [wanted], layouts);
+  return layouts === undefined ? rows : withLayouts(rows, [wanted], layouts, source);
 }
 
 function answerGroup({ scopes, layouts }: z.output<typeof GROUP>, source: RowSource): RowsAnswer {
@@ -97,7 +98,7 @@ function answerGroup({ scopes, layouts }: z.output<typeof GROUP>, source: RowSou
   const rows = rowsOfAll(all, source);
   if (rows === 'preparing') return { kind: rows };
   if (rows === 'too many') return tooLarge(`${LIMITS.neededRows} rows`);
-  return withLayouts({ kind: 'group', scopes: rows } as const, all, layouts);
+  return withLayouts({ kind: 'group', scopes: rows } as const, all, layouts, source);
 }
 
 function refusalOf({ scope, prefix }: Wanted, source: RowSource): string | undefined {
@@ -138,10 +139,16 @@ function withLayouts<Answer extends RowsAnswer>(
   answer: Answer,
   all: readonly Wanted[],
   known: Readonly<Record<string, string>>,
+  source: RowSource,
 ): Answer {
   const others = all.filter(({ scope }) => known[scope.name] !== scope.layoutDigest);
-  const layouts = Object.fromEntries(others.map(({ scope }) => [scope.name, scope.layout]));
-  return others.length === 0 ? answer : { ...answer, layouts };
+  if (others.length === 0) return answer;
+  const spare = source.spareMarks?.() ?? [];
+  const layouts = others.map(
+    ({ scope: { name, layout } }) =>
+      [name, spare.length === 0 ? layout : { ...layout, spare }] as const,
+  );
+  return { ...answer, layouts: Object.fromEntries(layouts) };
 }
 
 /** An answer, unlike an error, makes the device delete the rows that it can no longer keep current (rule A46). */

@@ -8,11 +8,16 @@ export function readNote(db: Database, name: string): unknown {
   return JSON.parse(String(db.get(`SELECT json FROM ${name}`)?.['json']));
 }
 
+export const literalOf = (value: unknown): string =>
+  `'${JSON.stringify(value).replaceAll("'", "''")}'`;
+
 /** Writes nothing if the note is unchanged. */
-export function writeNote(db: StateDatabase, name: string, value: unknown): void {
-  const json = JSON.stringify(value);
-  if (json === JSON.stringify(readNote(db, name))) return;
-  db.exec(
-    `DROP VIEW IF EXISTS ${name}; CREATE VIEW ${name} AS SELECT '${json.replaceAll("'", "''")}' AS json`,
-  );
+export const writeNote = (db: StateDatabase, name: string, value: unknown): void =>
+  writeComputedNote(db, name, literalOf(value));
+
+/** Like `writeNote`, for an SQL expression that gives the JSON. */
+export function writeComputedNote(db: StateDatabase, name: string, expression: string): void {
+  const sql = `CREATE VIEW ${name} AS SELECT ${expression} AS json`;
+  if (db.get('SELECT 1 FROM sqlite_schema WHERE sql = ?', [sql]) === undefined)
+    db.exec(`DROP VIEW IF EXISTS ${name}; ${sql}`);
 }

@@ -51,7 +51,7 @@ import {
   Statement,
 } from './statement.js';
 import { callsIn, type FunctionCall, piecesOf, withoutEnding } from './syntax.js';
-import { announce, mergeWrite } from '../merged/write.js';
+import { announce, mergeWrite, widened } from '../merged/write.js';
 
 /** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
 export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'trial' | 'seed' | 'merge';
@@ -163,7 +163,11 @@ export class StatementGuard {
       const merging = this.#open(db, 'merge', operation);
       guarded.writer = new TableWriter(this.#merged, (write) => {
         announce(db, write);
-        schedule.add((stamp) => mergeWrite(merging, write, stamp, db.isMeasuring));
+        const whole = widened(db, write);
+        // The guard knows no table of spare values.
+        schedule.add((stamp) =>
+          mergeWrite(whole === write ? merging : db, whole, stamp, db.isMeasuring),
+        );
       });
     }
     guarded.stopsBeforeLoan = stoppedCalls();

@@ -6,11 +6,12 @@
 import { AWAITS_EDITION_3 } from '../../compat/wording.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { failureText } from '../../base/text/failure-text.js';
 import { queryMsWithin } from '../../base/service-limits.js';
 import { clusterSupports, supports } from '../../compat/capabilities.js';
 import { madeBodyOf, type UnjudgedUpdate } from '../../engine/execution/update-bodies.js';
 import type { UpdateBody } from '../../log/record.js';
-import { formOfBody, formOfRequest, withTermsOf } from '../../log/update-form.js';
+import { formOfBody, formOfRequest, hasSentArguments, withTermsOf } from '../../log/update-form.js';
 import type { Objection, Offer } from '../../replica/interface/events.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
@@ -37,6 +38,13 @@ interface Arrival {
 
 const nextCall = ({ calls, outcomes }: Arrival): UnjudgedUpdate | undefined =>
   calls[outcomes.length];
+
+export const otherBuild = (name: string, why: string): Objection => ({
+  code: 'VERSION',
+  message: failureText(
+    `${name} runs another build, which rejects the update (${why}); finish the release, then retry`,
+  ),
+});
 
 const otherOrdering = (body: UpdateBody): Objection => ({
   code: 'INVALID',
@@ -84,8 +92,9 @@ export class Admission implements DriverPart {
   #onForward(link: LinkId, request: Forward): void {
     const { service, scheduler, loop, links } = this.#context;
     try {
-      this.#init.rollout.expectKnown(request);
-      const offer = this.#offerOf(link, service.engine.bodies.bodyOf(request));
+      const body = service.engine.bodies.bodyOf(request);
+      if (!hasSentArguments(request)) this.#init.rollout.expectKnown(request);
+      const offer = this.#unknownForward(body) ?? this.#offerOf(link, body);
       const wallMs = scheduler.wallMs();
       loop.handle({ kind: 'forward', link, request, ...offer, wallMs, nowMs: loop.nowMs() });
     } catch (error) {
@@ -93,6 +102,16 @@ export class Admission implements DriverPart {
       // The forwarding replica ran the same checks, so it must run another version of the service.
       links.reject(link, error);
     }
+  }
+
+  /** The sender of an update with the caller's arguments has judged it only by its own build (rule N16). */
+  #unknownForward(body: UpdateBody): Offer | null {
+    const { service, init } = this.#context;
+    if (!hasSentArguments(body) || this.#init.rollout.needsTrial(body)) return null;
+    const why = service.engine.bodies.objectionTo(body, 'forced', false);
+    return why === null
+      ? null
+      : { body, objection: otherBuild(init.name, why), callDigestOf: callDigest };
   }
 
   onLinkDown(link: LinkId): void {
@@ -152,7 +171,9 @@ export class Admission implements DriverPart {
       return work.supervisor.limit(() => {
         rollout.expectKnown(call);
         const body = service.engine.judge(call, state.peers.size > 0);
-        if (form.kind !== 'unparsed' && form.args !== undefined) this.#expectExecutable(body);
+        const isParsedAgain = form.kind === 'trial' && rollout.isForPrimary(call);
+        if (form.kind !== 'unparsed' && form.args !== undefined && !isParsedAgain)
+          this.#expectExecutable(body);
         return body;
       });
     } catch (error) {

@@ -58,6 +58,7 @@ import { obstacleOf, type ReplicaFigures, replicaFigures, replicaReport } from '
 import { replayedBodies, Rollout } from './rollout.js';
 import { SlowOperations } from '../../engine/limits/slow-operations.js';
 import { Builds } from './state/builds.js';
+import { notedIn } from '../../engine/sql/migrations/migrations.js';
 import { migrateTables } from './state/table-changes.js';
 import { MathWarnings } from './state/math-warnings.js';
 import { ServiceState } from './state/service-state.js';
@@ -87,6 +88,7 @@ export class ReplicaDriver {
       components.loading,
       init.branch === true,
     );
+    const isRollback = notedIn(database) > components.service.version;
     const noteTables = await migrateTables(components);
     await database.recovery?.prepare();
     const standings = await Standings.read(journal);
@@ -133,6 +135,8 @@ export class ReplicaDriver {
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();
+    // The stored snapshot would refuse another release with the undone version's number.
+    if (isRollback && !driver.#loop.isStopped) driver.#replica.disk.requestSnapshot();
     if (standings.isNew && components.watchdog !== undefined) await standings.save();
     if (init.rejoinNote != null && !driver.#loop.isStopped) {
       driver.mustRejoin(init.rejoinNote);

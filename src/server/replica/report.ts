@@ -71,6 +71,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): MemberRepor
     ...(replica.files.report && { files: replica.files.report() }),
     failedUpdates: service.failedCount,
     secondBodies: replica.secondBodies.report,
+    spare: service.spareReport,
     duplicates: replica.duplicates.report,
     recordingWaitsFor: rollout.peers.unableToRecord,
     disk: replica.disk.reserve.reading,

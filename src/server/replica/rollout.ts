@@ -9,7 +9,7 @@ import { guardedOperationsOf } from '../../engine/built-ins.js';
 import { listed } from '../../base/text/phrases.js';
 import { bodiesIn, type ForcedEntry } from '../../log/forced-log.js';
 import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
-import { formOfBody, formOfRequest, isRecorded, isUnmade } from '../../log/update-form.js';
+import { asSent, formOfBody, formOfRequest, isRecorded, isUnmade } from '../../log/update-form.js';
 import { isBranch } from '../../replica/questions.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects.js';
 import type { LinkId, Objection } from '../../replica/interface/events.js';
@@ -36,6 +36,7 @@ import { isProbe } from '../../compat/probes.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import { mergedWritesOf } from '../../engine/recorded/decision.js';
+import { recordingVersionIn } from '../../engine/recorded/format.js';
 import { MIGRATE } from '../../wire/forced-migration.js';
 
 export class Rollout {
@@ -84,7 +85,8 @@ export class Rollout {
     const form = formOfBody(body);
     if (form.kind === 'writes') return this.#objectionToWrites(body.args, form.writes);
     if (!peers.areMixed) return undefined;
-    if (!peers.isUnsure) return this.#objectionToParsed(body);
+    if (!peers.isUnsure)
+      return this.#objectionToParsed(this.isForPrimary(body) ? asSent(body) : body);
     const message = `${this.#name} does not know yet which updates the other members can execute`;
     return { code: 'UNAVAILABLE', message };
   }
@@ -98,6 +100,14 @@ export class Rollout {
     const service = this.#service;
     if (service.recording === undefined || this.peers.unableToRecord.length > 0) return false;
     return service.orderingOf(operation) === 'forced';
+  }
+
+  /** Whether no build but the primary's has to know this update (rule N16). */
+  isForPrimary(call: OperationUse): boolean {
+    return (
+      this.needsTrial(call) &&
+      clusterSupports(this.#state.membership.configuration.version, 'primaryParses')
+    );
   }
 
   /** Returns why a tried update must not enter the log yet. */
@@ -178,7 +188,9 @@ export class Rollout {
 
   /** Names the members that cannot execute an update which `reference` accepts. */
   #objection(reference: Signature, call: OperationUse): Objection | undefined {
-    const unable = this.peers.members.flatMap(({ name, signature }) => {
+    // This replica comes first. The primary judges a forwarded update itself.
+    const asked = this.peers.members.slice(0, this.isForPrimary(call) ? 1 : undefined);
+    const unable = asked.flatMap(({ name, signature }) => {
       const what = obstacle(signature, reference, call);
       return what === null ? [] : [{ name, what, isNewer: signature.version > reference.version }];
     });
@@ -320,9 +332,12 @@ export class Rollout {
     const { own } = this.peers;
     if (source === null || source === own || source.version < own.version) return null;
     for (const body of bodies()) {
+      // No upgrade would help with writes of this version or an earlier one. If they misfit, they fail (rule N2).
+      const writes = mergedWritesOf(body);
+      const later = writes !== null && recordingVersionIn(writes) > own.version ? writes : null;
       const what = !isRecorded(body)
         ? obstacle(own, source, body)
-        : unstorableAt(own, body.args, mergedWritesOf(body));
+        : unstorableAt(own, body.args, later);
       if (what !== null) return what;
     }
     return null;

@@ -30,6 +30,7 @@ import {
   mayBeBackup,
   readBackup,
 } from '../../server/storage/backup-file.js';
+import { SPARE_NAMES, SPARE_ROWS } from '../../engine/spare/storage.js';
 import { RECENT_WRITES } from '../../engine/merged/recent-writes.js';
 import { openImage } from '../../engine/sqlite/pages/paged-database.js';
 import { reasonOf } from '../../platform/files/remedies.js';
@@ -343,6 +344,9 @@ export async function inDatabase<Result>(
   }
 }
 
+/** The engine's own tables, which no export has rows of. */
+export const INNER_TABLES = [RECENT_WRITES, SPARE_ROWS, SPARE_NAMES];
+
 /** Returns the names of the service's tables, sorted. */
 export const tablesIn = (database: StateDatabase): readonly string[] =>
   database
@@ -351,7 +355,7 @@ export const tablesIn = (database: StateDatabase): readonly string[] =>
        WHERE type = 'table' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY name`,
     )
     .map(({ name }) => name)
-    .filter((name) => name !== RECENT_WRITES);
+    .filter((name) => !INNER_TABLES.includes(name));
 
 function rowsOf(database: StateDatabase): Readonly<Record<string, number>> {
   const entries = tablesIn(database).map((name) => {

@@ -4,6 +4,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';
 import type { Service } from '../../engine/contract/define.js';
+import { noteProgress, progressIn } from '../../engine/sql/migrations/forced/progress.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { loadCompiled, preload } from '../service-file/own-service.js';
 import { examine } from '../service-file/examine.js';
@@ -13,6 +14,10 @@ async function expectFit(service: Service, data: string, tables: Uint8Array): Pr
   const database = await openSqlDatabase({ edition: service.edition });
   try {
     database.load(tables);
+    // These tables are new, but the real data may have run an earlier version, and can then go back to it.
+    const progress = progressIn(database);
+    if (progress !== null && progress.since > service.version)
+      noteProgress(database, { ...progress, since: service.version, version: service.version });
     service.bringForward(database);
   } finally {
     database.close();

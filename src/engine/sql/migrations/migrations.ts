@@ -26,6 +26,9 @@ import {
 import { respell } from '../spelling.js';
 import { renewIndexes } from './indexes.js';
 import { type LocalPart, LoggedMigrations } from './forced/logged.js';
+import { movesIn } from '../../merged/moved-names.js';
+import { Identities } from '../../recorded/identities.js';
+import { floorIn, Releases } from '../../spare/releases.js';
 
 const VERBS = /^(?:create|alter|drop|insert|replace|update|delete|with) /;
 
@@ -53,6 +56,8 @@ export class Migrations {
 
   /** Null before edition 3. */
   readonly logged: LoggedMigrations | null;
+  /** Null before edition 3. */
+  readonly releases: Releases | null;
   /** The oldest version that can be migrated. */
   readonly oldest: number;
 
@@ -76,6 +81,11 @@ export class Migrations {
       Object.entries(migrations).map(([to, sql]) => [Number(to), statementsIn(sql)]),
     );
     this.logged = edition < 3 ? null : new LoggedMigrations(definition, this.#steps, tables);
+    const identities = new Identities(movesIn(version, migrations));
+    this.releases =
+      edition < 3
+        ? null
+        : new Releases({ service: name, version, steps: this.#steps, tables: merged, identities });
     this.oldest = version - this.#steps.size;
     for (let to = this.oldest + 1; to <= version; to++) {
       assert(
@@ -105,7 +115,7 @@ export class Migrations {
     const noted = notedIn(db);
     // Data without a recorded version belong to the oldest version.
     const written = noted === 0 ? this.oldest : noted;
-    if (written > this.#version) {
+    if (written > this.#version && this.releases === null) {
       throw new FatalError(
         `these data are of version ${written} of the service ${this.#service}, and this is version ` +
           `${this.#version}: use version ${written} or a later one`,
@@ -130,12 +140,14 @@ export class Migrations {
     db.begin();
     upgradeRecentWrites(db);
     for (const table of this.#merged.values()) dropFrozenDefaults(db, table);
+    const endRelease = this.releases?.begin(db, written);
     this.#runSteps(db, written);
     const apart = this.logged?.settle(db) ?? null;
     const isOwn: TableFilter = (table) => apart?.has(table) !== true;
     const schema = apart === null ? this.#schema : this.#causalSchema;
     const wanted = apart === null ? this.#wanted : tablesMadeBy(schema);
     this.#expectTables(db, written, tablesIn(db, isOwn).tables, wanted.tables);
+    endRelease?.();
     if (written < this.#version) this.#foreignKeys.expectSatisfied(db);
     renewIndexes(db, wanted.indexes, isOwn);
     // Also without a migration: a change of case needs no new version, and earlier releases kept the old spelling.
@@ -196,14 +208,18 @@ export class Migrations {
           `its schema; the data are unchanged: fix the migrations, then start again${missing}\n${differences}${proposal.warning}`,
       );
     }
-    const next = version + 1;
+    const next = Math.max(written, version) + 1;
+    const ifUndone =
+      this.releases !== null && written === version && floorIn(db, written).version < version
+        ? `\nif the stored version ${version} was undone, first start version ${version - 1} here once`
+        : '';
     const entry = `${next}: ${'literal' in proposal ? proposal.literal : "'…'"}`;
     const migration =
       this.#steps.size === 0 ? `\`migrations: { ${entry} }\`` : `\`${entry}\` in \`migrations\``;
     const obstacle = 'obstacle' in proposal ? `, but ${proposal.obstacle}` : '';
     throw new FatalError(
       `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
-        `tables requires \`version: ${next}\` and ${migration}${obstacle}\n${differences}${proposal.warning}`,
+        `tables requires \`version: ${next}\` and ${migration}${obstacle}\n${differences}${proposal.warning}${ifUndone}`,
     );
   }
 

@@ -97,7 +97,7 @@ export class ReplicaDisk implements DriverPart {
     this.hold = new LogHold(context);
     this.backlog = new Backlog(context, stored, {
       disk: () => this.reserve.reading,
-      requestSnapshot: () => void this.#requestSnapshot(),
+      requestSnapshot: () => void this.requestSnapshot(),
     });
     this.#lastTaken = { length: state.compaction.savedLength, forced: state.forced.savedUpTo };
     this.writer = new JournalWriter({
@@ -169,12 +169,12 @@ export class ReplicaDisk implements DriverPart {
       ...{ service, scheduler, isHashing },
       isDiskLow: () => (this.reserve.reading?.level ?? 'ok') !== 'ok',
       onStep: () => loop.flushSoon(),
-      requestSnapshot: () => this.#requestSnapshot(),
+      requestSnapshot: () => this.requestSnapshot(),
       onFailure: (error) => loop.fail(error),
     });
   }
 
-  #requestSnapshot(): boolean {
+  requestSnapshot(): boolean {
     if (this.#isSnapshotRequested || this.#snapshots.isBusy) return false;
     this.#isSnapshotRequested = true;
     this.writer.writeGroup();

@@ -8,6 +8,8 @@ import { tableOf } from '../../../base/rows/range-names.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
 import { countDuplicates, type UniqueList } from '../../../engine/merged/unique.js';
+import { spareReportOf } from '../../../engine/spare/summary.js';
+import type { SpareReport } from '../../../wire/status.js';
 import { formOfRequest } from '../../../log/update-form.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase, WholeTableRead } from '../../../platform/ports/database.js';
@@ -189,6 +191,10 @@ export class ServiceState {
   tryForced(...trial: Parameters<Engine['tryForced']>): ReturnType<Engine['tryForced']> {
     this.#stopHashing();
     return this.#engine.tryForced(...trial);
+  }
+
+  get spareReport(): SpareReport | null {
+    return this.#engine.service.recording && !this.#isClosed ? spareReportOf(this.#database) : null;
   }
 
   countDuplicates(list: UniqueList): Generator<undefined, number> {

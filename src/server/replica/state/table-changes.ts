@@ -4,6 +4,8 @@ import { FatalError } from '../../../base/errors.js';
 import type { ObjectColumn } from '../../../engine/merged/object-columns.js';
 import { addedConstraints, constraintsIn } from '../../../engine/sql/migrations/constraints.js';
 import { notedIn } from '../../../engine/sql/migrations/migrations.js';
+import { floorIn } from '../../../engine/spare/releases.js';
+import { spareReportOf } from '../../../engine/spare/summary.js';
 import { quoted } from '../../../engine/sql/schema.js';
 import { SCHEMA, type Schema } from '../../shared/signatures/schema.js';
 import type { ReplicaComponents } from '../components.js';
@@ -21,9 +23,12 @@ const OBJECT_REMEDY =
  */
 export async function migrateTables(init: Init): Promise<() => Promise<void>> {
   const { database, service, sink } = init;
-  const migrates = (notedIn(database) || service.oldestVersion) < service.version;
+  const written = notedIn(database) || service.oldestVersion;
+  const migrates = written < service.version;
   const before = migrates ? constraintsIn(database) : null;
   service.bringForward(database, true);
+  if (service.recording?.spareMarksIn !== undefined && written !== service.version)
+    sink.say('info', describeRelease(init, written));
   const noteScopes = await reviewFileScopes(init);
   const noteColumns = await reviewObjectColumns(init, migrates);
   for (const constraint of before === null
@@ -39,6 +44,19 @@ export async function migrateTables(init: Init): Promise<() => Promise<void>> {
     await noteScopes();
     await noteColumns();
   };
+}
+
+/** Says whether the release can be undone, or what a rollback has kept (rule N15). */
+function describeRelease({ database, service: { version } }: Init, written: number): string {
+  if (written > version) {
+    const names = spareReportOf(database)?.names.join(', ');
+    const kept = names ? `; the values of ${names} are kept until a build declares them again` : '';
+    return `rolled back from version ${written} to version ${version} of the service${kept}`;
+  }
+  const floor = floorIn(database, version);
+  return floor.version < version
+    ? `version ${version} of the service can be undone: start version ${Math.max(written, floor.version)} again`
+    : `version ${version} of the service cannot be undone, because ${floor.reason}`;
 }
 
 /** The state has these scopes too, but its latest snapshot may be older than a file column. */

@@ -6,6 +6,7 @@ import type { Tried } from '../../../engine/recorded/trial.js';
 import { loggedBodyOf } from '../../../log/update-form.js';
 import type { TrialOutcome } from '../../../replica/interface/events.js';
 import { nextTrial } from '../../../replica/questions.js';
+import { otherBuild } from '../admission.js';
 import type { Assembly } from '../assembly.js';
 
 /** A trial takes no further update after this time, so that the primary stays responsive. */
@@ -26,7 +27,11 @@ export function runTrials(replica: Assembly): void {
   }
 }
 
-function outcomeOf({ rollout, admission }: Assembly, body: UpdateBody, tried: Tried): TrialOutcome {
+function outcomeOf(
+  { state, rollout, admission }: Assembly,
+  body: UpdateBody,
+  tried: Tried,
+): TrialOutcome {
   const tooEarly = tried.restsOnState ? rollout.objectionToTransaction(body) : undefined;
   if (tooEarly !== undefined) return tooEarly;
   switch (tried.kind) {
@@ -34,6 +39,8 @@ function outcomeOf({ rollout, admission }: Assembly, body: UpdateBody, tried: Tr
       return admission.objectionToDecided(loggedBodyOf(body, tried.decision)) ?? tried;
     case 'refused':
       return tried;
+    case 'invalid':
+      return otherBuild(state.self.name, tried.message);
     case 'missing-row':
     case 'causal-read':
       // These words make a front end of 0.6.0 add the quorum read too.

@@ -17,7 +17,7 @@ import { RANDOM_MARK } from '../../../wire/random-mark.js';
 import { misfit, SCHEMA, type Schema, shortfall } from './schema.js';
 import { type ArgumentPath, lacksArgument } from '../../../engine/contract/argument-defaults.js';
 import { unstorableIn, WRITE_LAYOUT, type WriteLayout } from '../../../engine/recorded/layout.js';
-import { decodeWrites, recordingVersionIn } from '../../../engine/recorded/format.js';
+import { decodeWrites } from '../../../engine/recorded/format.js';
 import { orElse } from '../../../base/or-else.js';
 import { type Arguments, copyArguments } from '../../../wire/arguments.js';
 
@@ -35,6 +35,7 @@ const CONTENT = z.object({
     .array(z.tuple([z.string(), z.array(z.array(z.string().nullable()).readonly()).readonly()]))
     .optional(),
   layout: WRITE_LAYOUT.optional(),
+  keepsSpare: z.boolean().optional(),
 });
 
 type Content = z.output<typeof CONTENT>;
@@ -57,7 +58,9 @@ export interface Signature {
   readonly defaults: ReadonlyMap<string, readonly ArgumentPath[]> | undefined;
   /** Undefined before edition 3. */
   readonly layout: WriteLayout | undefined;
-  /** Omits the defaults, so that it is the same in every release. */
+  /** Both the process and the service's own copy of hearsay keep the values that the layout lacks (rule N14). */
+  readonly keepsSpare: boolean;
+  /** Omits the defaults and `keepsSpare`, so that it is the same in every release. */
   readonly digest: string;
   /** Equal for equal signatures. */
   readonly fullDigest: string;
@@ -88,6 +91,7 @@ export const signatureForJoiners = (service: Service): Signature => describe(ser
 function describe(service: Service, mayListMark: boolean): Signature {
   const { version, edition, operations, permissions, defaultsOf } = service;
   const layout = service.recording?.layout;
+  const keepsSpare = service.recording?.spareMarksIn && true;
   const defaults =
     defaultsOf &&
     operations
@@ -96,7 +100,7 @@ function describe(service: Service, mayListMark: boolean): Signature {
       .sort(([one], [other]) => (one < other ? -1 : 1));
   const made = (argsOf: (operation: OperationDescription) => unknown): Signature | null =>
     encode(
-      { version, edition, permissions, defaults, layout },
+      { version, edition, permissions, defaults, layout, keepsSpare },
       operations,
       argsOf,
       (name) => service.limitsOf(name).applyMs,
@@ -105,7 +109,7 @@ function describe(service: Service, mayListMark: boolean): Signature {
     made((each) => wholeSchemaOf(service, each, mayListMark && acceptsMark(service, each.name))) ??
     made(namesOf) ??
     made(() => ({})) ??
-    fromContent({ version, edition, operations: [], permissions, layout })
+    fromContent({ version, edition, operations: [], permissions, layout, keepsSpare })
   );
 }
 
@@ -145,7 +149,7 @@ const namesOf = (operation: OperationDescription): Schema => ({
 
 /** Returns null if the signature is too large for a hello. */
 function encode(
-  { version, edition, permissions, defaults, layout }: Omit<Content, 'operations'>,
+  { version, edition, permissions, defaults, layout, keepsSpare }: Omit<Content, 'operations'>,
   described: readonly OperationDescription[],
   argsOf: (operation: OperationDescription) => unknown,
   applyMsOf: (operation: string) => number,
@@ -161,7 +165,16 @@ function encode(
     .filter(({ name, kind }) => kind !== 'query' && applyMsOf(name) !== LIMITS.applyMs)
     .map(({ name }): [string, number] => [name, applyMsOf(name)]);
   const applyMs = limits.length === 0 ? undefined : limits;
-  const content = { version, edition, operations, permissions, applyMs, defaults, layout };
+  const content = {
+    version,
+    edition,
+    operations,
+    permissions,
+    applyMs,
+    defaults,
+    layout,
+    keepsSpare,
+  };
   if (textOf(content).length > LIMITS.messageBytes) return null;
   const signature = fromContent(content);
   return signature.bytes.length <= LIMITS.signatureBytes ? signature : null;
@@ -184,7 +197,11 @@ function fromContent(content: Content, bytes?: Uint8Array): Signature {
     applyMsOf: (operation) => applyMs.get(operation) ?? LIMITS.applyMs,
     defaults: content.defaults && new Map(content.defaults),
     layout: content.layout,
-    digest: digestOf(textOf({ ...content, defaults: undefined })).slice(0, DIGEST_LENGTH),
+    keepsSpare: content.keepsSpare === true,
+    digest: digestOf(textOf({ ...content, defaults: undefined, keepsSpare: undefined })).slice(
+      0,
+      DIGEST_LENGTH,
+    ),
     fullDigest: digestOf(text),
     bytes: bytes ?? deflateSync(text),
   };
@@ -239,13 +256,13 @@ export function missingDefault(
 
 /** Names what an older version cannot store of a body's writes, or returns null. A later version stores them all. */
 export function unstorableAt(
-  { version, layout }: Signature,
+  { layout, keepsSpare }: Signature,
   args: Arguments,
   writes: string | null,
 ): string | null {
   if (layout === undefined) return 'the writes of edition 3';
-  if (writes === null || version >= recordingVersionIn(writes)) return null;
-  return orElse(() => unstorableIn(layout, decodeWrites(writes, args)), null);
+  if (writes === null) return null;
+  return orElse(() => unstorableIn(layout, decodeWrites(writes, args), keepsSpare), null);
 }
 
 const wordsFor = ({ kind }: Operation): string =>

@@ -11,13 +11,14 @@ import { decodeSnapshot } from '../../../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
 import { csvLine } from '../../../engine/csv/text.js';
 import { exportsOf, isImportable } from '../../../services/csv/exports.js';
-import { RECENT_WRITES } from '../../../engine/merged/recent-writes.js';
+import { spareReportOf } from '../../../engine/spare/summary.js';
 import { makeDirectory, writeFileAtomically } from '../../../platform/files/atomic-file.js';
 import { liveImage } from '../../../engine/sqlite/space/live-image.js';
 import { loadRestorePoint, POINT_FLAGS, type RestorePoint } from '../../archive/restore-point.js';
 import {
   BACKUP_OPTIONS,
   inDatabase,
+  INNER_TABLES,
   tablesIn,
   takeBackup,
   type TakenBackup,
@@ -77,6 +78,17 @@ export const exportCommand = command({
     const exportFrom = (load: (transfer: DiskTransfer) => Promise<Exported>): Promise<string> =>
       transferring(stream === null ? to : null, surroundings, async (transfer) => {
         const taken = await load(transfer);
+        const spare = await inDatabase(
+          decodeSnapshot(taken.snapshot).database,
+          () => {},
+          spareReportOf,
+        );
+        if (spare !== null) {
+          const lack = `the export lacks ${spare.names.join(', ')}, which the build of its replica did not declare`;
+          surroundings.stderr.write(
+            `${printable(`hearsay: warning: ${lack}; export from a cluster whose build declares them`)}\n`,
+          );
+        }
         // The cut of a replay is no position in the feed, so its report replaces the cursor.
         const details = taken.report ?? `cursor ${cursorOf(taken)}`;
         return `${await write(options, stream, taken, transfer)}\n${details}`;
@@ -117,7 +129,7 @@ async function write(
 ): Promise<string> {
   const { service, takenAt } = header;
   // Recent writes hold the keys of removed rows and overwritten values. An older backup also has free pages.
-  const database = liveImage(decodeSnapshot(snapshot).database, [RECENT_WRITES]);
+  const database = liveImage(decodeSnapshot(snapshot).database, INNER_TABLES);
   const onProgress = transfer.progressOf('writing');
   const what = `${service} as of ${takenAt}`;
   if (stream !== null) {

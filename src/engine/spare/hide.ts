@@ -1,0 +1,147 @@
+/** Rolls the declared tables back to an earlier build, whose unknown tables and columns become spare values (rule N15). */
+
+import { assert } from '../../base/assert.js';
+import { isSameJson } from '../../base/json/same-values.js';
+import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
+import { isMerged, REBUILT, replaceByRebuilt } from '../merged/migration.js';
+import { RECENT_WRITES } from '../merged/recent-writes.js';
+import { COUNTER_TYPE, listOf, type MergedTable, prefixLengthsIn } from '../merged/table.js';
+import type { MergedTables } from '../merged/tables.js';
+import type { Identities } from '../recorded/identities.js';
+import {
+  catalogOf,
+  columnsOf,
+  type StoredColumn,
+  type StoredTable,
+} from '../sql/statement-effects.js';
+import { PAGE_ROWS, PREFIX, SpareRows, WHOLE_TABLE, writesNameOf } from './storage.js';
+import { defaultOf, noteUndoneNames, spareNameOf, undoneNamesIn } from './undone-names.js';
+
+/** Runs in the caller's transaction. Throws InvariantError unless the stored tables only add to the declared tables. */
+export function hideSurplus(db: StateDatabase, tables: MergedTables, identities: Identities): void {
+  const declared = new Map([...tables.values()].map((table) => [table.name.toLowerCase(), table]));
+  for (const stored of [...catalogOf(db).values()].filter(isMerged)) {
+    const own = declared.get(stored.name.toLowerCase());
+    declared.delete(stored.name.toLowerCase());
+    if (own === undefined) hideTable(db, identities, stored);
+    else hideColumns(db, identities, stored, own);
+  }
+  assert(declared.size === 0, `the data lack the table ${[...declared.keys()].join(', ')}`);
+}
+
+function hideTable(db: StateDatabase, identities: Identities, stored: StoredTable): void {
+  const { name, columns, sql } = stored;
+  const identity = identities.ofTable(name);
+  const rows = new SpareRows(db, identity);
+  if (isUsed(db, stored)) {
+    rows.addName(WHOLE_TABLE);
+    for (const length of prefixLengthsIn(sql)) rows.addName(`${PREFIX}${length}`);
+    const hasCounter = columns.some(({ type }) => type === COUNTER_TYPE);
+    noteUndoneNames(db, { ...undoneNamesIn(db), [identity + WHOLE_TABLE]: hasCounter });
+    moveValues(
+      db,
+      identities,
+      stored,
+      columns.filter(({ keyPosition }) => keyPosition === 0),
+      true,
+    );
+  }
+  // A spare table merges as if it had counters, so each put needs its stamp in the key.
+  db.run(
+    `UPDATE ${RECENT_WRITES} SET stamp_key = value, value = NULL WHERE table_name = ? AND stamp_key = ''`,
+    [name],
+  );
+  db.run(`UPDATE ${RECENT_WRITES} SET table_name = ? WHERE table_name = ?`, [
+    writesNameOf(identity),
+    name,
+  ]);
+  db.exec(`DROP TABLE "${name}"`);
+}
+
+function hideColumns(
+  db: StateDatabase,
+  identities: Identities,
+  stored: StoredTable,
+  own: MergedTable,
+): void {
+  db.exec(`CREATE TABLE ${REBUILT} ${own.layout}`);
+  const kept = columnsOf(db, REBUILT);
+  const surplus = stored.columns.filter(({ name }) => !kept.some((column) => column.name === name));
+  const other =
+    kept.find((column) => !stored.columns.some((each) => isSameJson(each, column))) ??
+    surplus.find(({ keyPosition }) => keyPosition > 0);
+  assert(other === undefined, `the data declare ${own.name}.${other?.name} otherwise`);
+  if (stored.sql.endsWith(own.layout)) return db.exec(`DROP TABLE ${REBUILT}`);
+  if (isUsed(db, stored)) {
+    for (const length of prefixLengthsIn(stored.sql).filter(
+      (each) => !own.prefixLengths.includes(each),
+    ))
+      new SpareRows(db, identities.ofTable(own.name)).addName(`${PREFIX}${length}`);
+    if (surplus.length > 0) moveValues(db, identities, stored, surplus, false);
+  }
+  replaceByRebuilt(db, own.name, kept);
+}
+
+const isUsed = (db: StateDatabase, { name }: StoredTable): boolean =>
+  db.get(`SELECT 1 FROM "${name}" UNION ALL SELECT 1 FROM ${RECENT_WRITES} WHERE table_name = ?`, [
+    name,
+  ]) !== undefined;
+
+/** Copies the values that differ from their defaults, and renames their recent writes. A column without either leaves no name. */
+function moveValues(
+  db: StateDatabase,
+  identities: Identities,
+  stored: StoredTable,
+  columns: readonly StoredColumn[],
+  isWhole: boolean,
+): void {
+  const identity = identities.ofTable(stored.name);
+  const [rows, undone, used] = [new SpareRows(db, identity), undoneNamesIn(db), new Set<string>()];
+  const names = columns.map((column) => {
+    const name = spareNameOf(identities, stored.name, column);
+    const rename = `UPDATE ${RECENT_WRITES} SET column_name = ? WHERE table_name = ? AND column_name = ?`;
+    if (db.run(rename, [name, stored.name, column.name]) > 0) used.add(name);
+    undone[identity + name] = defaultOf(column);
+    return name;
+  });
+  for (const [key, values] of rowsOf(db, stored, columns, isWhole)) {
+    // The row may have spare values of a still later build.
+    const cells = rows.get(key) ?? {};
+    for (const [at, name] of names.entries()) {
+      if (values[2 * at] === 0) continue;
+      cells[name] = values[2 * at + 1] as SqlValue;
+      used.add(name);
+    }
+    rows.set(key, cells, !isWhole);
+  }
+  for (const name of used) rows.addName(name);
+  noteUndoneNames(db, undone);
+}
+
+/** Yields each key with two values for each column: whether it differs from its default, and its value. */
+function* rowsOf(
+  db: StateDatabase,
+  { name, columns: all }: StoredTable,
+  columns: readonly StoredColumn[],
+  isWhole: boolean,
+): Generator<[key: SqlValue[], values: SqlValue[]]> {
+  const keys = all
+    .filter(({ keyPosition }) => keyPosition > 0)
+    .sort((one, other) => one.keyPosition - other.keyPosition)
+    .map((column) => column.name);
+  const isSet = columns.map((column) => `"${column.name}" IS NOT ${defaultOf(column)}`);
+  const selected = columns.flatMap((column, at) => [
+    `${isSet[at]} AS "is ${at}"`,
+    column.type === COUNTER_TYPE ? `CAST("${column.name}" AS TEXT)` : `"${column.name}"`,
+  ]);
+  const wanted = `SELECT ${[listOf(keys), ...selected].join(', ')} FROM "${name}" WHERE (${isWhole ? 1 : isSet.join(' OR ')})`;
+  for (let after: SqlValue[] | undefined = []; after !== undefined; ) {
+    const later: string =
+      after.length === 0 ? '' : `AND (${listOf(keys)}) > (${keys.map(() => '?').join()})`;
+    const page: SqlValue[][] = db
+      .all(`${wanted} ${later} ORDER BY ${listOf(keys)} LIMIT ${PAGE_ROWS}`, after)
+      .map((row) => Object.values(row));
+    for (const row of page) yield [row.slice(0, keys.length), row.slice(keys.length)];
+    after = page[PAGE_ROWS - 1]?.slice(0, keys.length);
+  }
+}

@@ -1,0 +1,125 @@
+/** Turns logged writes into writes of this build's tables and of the spare values (rule N14). */
+
+import type { Database, SqlValue } from '../../platform/ports/database.js';
+import type { MergedTable } from '../merged/table.js';
+import type { StoreWrite } from '../merged/write.js';
+import type { LoggedWrite } from '../recorded/format.js';
+import type { WriteLayout } from '../recorded/layout.js';
+import type { Translation } from '../recorded/translation.js';
+import { markOfName } from '../merged/moved-names.js';
+import {
+  COLUMN,
+  COUNTER,
+  firstNameOf,
+  isCellName,
+  PREFIX,
+  readSpareNames,
+  spareNamesIn,
+  SpareRows,
+  WHOLE_TABLE,
+} from './storage.js';
+import { WideTable } from './wide-table.js';
+
+export class SpareWrites {
+  readonly #layout: WriteLayout;
+  readonly #translation: Translation;
+  /** May have further names than the data, after an undone transaction. A name without values changes no result. */
+  readonly #wide = new WeakMap<Database, Map<string, WideTable>>();
+
+  constructor(layout: WriteLayout, translation: Translation) {
+    this.#layout = layout;
+    this.#translation = translation;
+    for (const identity of Object.keys(layout.tables))
+      (translation.tableOf(identity) as MergedTable).widenedIn = (db) =>
+        this.#tablesIn(db).get(identity);
+  }
+
+  /** Call this whenever a database has got new data. */
+  reload(db: Database): void {
+    this.#wide.delete(db);
+    this.#tablesIn(db);
+  }
+
+  /** Returns the write to run, and lists its new names in the data. Null stands for a dropped table. The write must be storable. */
+  toRun(db: Database, logged: LoggedWrite): StoreWrite | null {
+    const { table: identity } = logged;
+    const [tables, names] = [this.#tablesIn(db), this.#spareNamesOf(logged)];
+    if (names.length === 0 && tables.size === 0) return this.#translation.current(logged);
+    for (const name of names) new SpareRows(db, identity).addName(name);
+    const table = this.#tableWith(db, identity, names);
+    if (table !== undefined) tables.set(identity, table);
+    return this.#writeTo(table, logged, names);
+  }
+
+  /** Like `toRun`, for a check, which changes nothing. */
+  toCheck(db: Database, logged: LoggedWrite): StoreWrite | null {
+    const names = this.#spareNamesOf(logged);
+    return this.#writeTo(this.#tableWith(db, logged.table, names), logged, names);
+  }
+
+  /** Reads the data, so that a watch learns of a new name. */
+  marksIn(db: Database): string[] {
+    return [...readSpareNames(db)].flatMap(([identity, names]) => {
+      const own = this.#translation.tableOf(identity);
+      if (own === undefined) return markOfName(firstNameOf(identity));
+      return names
+        .filter(isCellName)
+        .map((name) => markOfName(own.name, firstNameOf(name.slice(1))));
+    });
+  }
+
+  #spareNamesOf({ method, table, key, values }: LoggedWrite): string[] {
+    const { tables, dropped } = this.#layout;
+    const own = Object.hasOwn(tables, table) ? tables[table] : undefined;
+    if (own === undefined && dropped.includes(table)) return [];
+    const names = own === undefined ? [WHOLE_TABLE] : [];
+    if (method === 'removeAll' && own?.prefixLengths.includes(key.length) !== true)
+      names.push(`${PREFIX}${key.length}`);
+    for (const column in values) {
+      const isKnown =
+        (own && Object.hasOwn(own.columns, column)) || dropped.includes(`${table}.${column}`);
+      if (!isKnown) names.push((method === 'add' ? COUNTER : COLUMN) + column);
+    }
+    return names;
+  }
+
+  #tableWith(db: Database, identity: string, names: readonly string[]): WideTable | undefined {
+    const known = this.#tablesIn(db).get(identity);
+    const added = names.filter((name) => known?.spareNames.includes(name) !== true);
+    if (added.length === 0) return known;
+    return new WideTable(identity, this.#translation.tableOf(identity), [
+      ...(known?.spareNames ?? []),
+      ...added,
+    ]);
+  }
+
+  #writeTo(
+    table: WideTable | undefined,
+    logged: LoggedWrite,
+    names: readonly string[],
+  ): StoreWrite | null {
+    const own = this.#translation.current(logged);
+    if (table === undefined) return own;
+    const { method, key, values } = logged;
+    const valueOf = (name: string): SqlValue | undefined =>
+      names.includes(name) ? values[name.slice(1)] : undefined;
+    if (method === 'remove' || method === 'removeAll') return { method, table, key };
+    if (method === 'put' || method === 'ensure') {
+      const declared = own !== null && 'values' in own ? own.values : [];
+      return { method, table, key, values: [...declared, ...table.spareColumns.map(valueOf)] };
+    }
+    const declared = own !== null && 'changes' in own ? own.changes : [];
+    const spare = names.filter(isCellName).map((name) => [name, valueOf(name)] as const);
+    return { method, table, key, changes: [...declared, ...spare] } as StoreWrite;
+  }
+
+  #tablesIn(db: Database): Map<string, WideTable> {
+    let tables = this.#wide.get(db);
+    if (tables !== undefined) return tables;
+    tables = new Map();
+    for (const [identity, names] of spareNamesIn(db))
+      tables.set(identity, new WideTable(identity, this.#translation.tableOf(identity), names));
+    this.#wide.set(db, tables);
+    return tables;
+  }
+}
