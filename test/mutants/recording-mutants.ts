@@ -1,14 +1,39 @@
-/** Bugs in recorded writes (rules N), which the simulator's test of releases must find. */
+/** Bugs in recorded writes (rules N). */
 
+import type * as callCheck from '../../src/engine/calls/call-check.js';
+import type * as applyContext from '../../src/engine/contract/apply-context.js';
 import type * as additions from '../../src/engine/recorded/additions.js';
 import type * as identities from '../../src/engine/recorded/identities.js';
+import type * as neededRows from '../../src/engine/recorded/needed-rows.js';
+import type * as recordCall from '../../src/engine/recorded/record-call.js';
+import type * as trial from '../../src/engine/recorded/trial.js';
+import type * as rollout from '../../src/server/frontend/rollout.js';
+import type * as migrator from '../../src/server/replica/state/migrator.js';
 import type * as signature from '../../src/server/shared/signatures/signature.js';
 import type { Mutant } from './mutant.js';
-import { wrap } from './wrappers.js';
+import { override, wrap } from './wrappers.js';
 
 const RELEASES = { file: 'test/sim/releases.test.ts', title: 'holds the strict rule through' };
+const TICKETS = { file: 'test/sim/tables-and-watches.test.ts', title: 'refuses exactly the edits' };
+const MIGRATION = 'test/world/forced-migration.test.ts';
 
 export const RECORDING_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'recording-reads-real-clock',
+    rule: 'N2',
+    about: "an `apply` at the front end gets the machine's time and random numbers",
+    wrappers: [
+      wrap<typeof applyContext>(
+        'src/engine/contract/apply-context.ts',
+        { during: () => (_context, work) => work() },
+        'src/engine/recorded/record-call.ts',
+      ),
+    ],
+    test: {
+      file: 'test/sim/tables-and-watches.test.ts',
+      title: 'follows the model of merged tables',
+    },
+  },
   {
     id: 'second-body-adds',
     rule: 'N3',
@@ -44,5 +69,91 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: RELEASES,
+  },
+  {
+    id: 'records-before-adoption',
+    rule: 'N5',
+    about: 'a front end records writes while a replica runs edition 2',
+    wrappers: [
+      wrap<typeof rollout>('src/server/frontend/rollout.ts', {
+        FrontendRollout: (Real) => override(Real, { allStoreWrites: true }),
+      }),
+    ],
+    test: { file: 'test/world/one-body.test.ts', title: 'is recorded as soon as the last replica' },
+  },
+  {
+    id: 'trials-ignore-each-other',
+    rule: 'N6',
+    about: 'the primary tries each update of a group without the earlier updates',
+    wrappers: [
+      wrap<typeof trial>('src/engine/recorded/trial.ts', {
+        tryForced:
+          (real) =>
+          (init, bodies, ...rest) =>
+            bodies.flatMap((body) => real(init, [body], ...rest)),
+      }),
+    ],
+    test: { file: 'test/world/recorded-forced.test.ts', title: 'runs once in a crowd' },
+  },
+  {
+    id: 'saves-before-migration',
+    rule: 'N7',
+    about: 'a member saves the new version before the cluster has accepted its migration',
+    wrappers: [
+      wrap<typeof migrator>('src/server/replica/state/migrator.ts', {
+        Migrator: (Real) => override(Real, { isPending: false }),
+      }),
+    ],
+    test: { file: MIGRATION, title: 'saves nothing while it lacks a majority' },
+  },
+  {
+    id: 'migration-blocks-catch-up',
+    rule: 'N7',
+    about: 'a member saves no snapshot before its migration, although its log is full',
+    wrappers: [
+      wrap<typeof migrator>('src/server/replica/state/migrator.ts', {
+        Migrator: (Real) =>
+          override(Real, {
+            permitSnapshot() {
+              return !this.isPending;
+            },
+          }),
+      }),
+    ],
+    test: { file: MIGRATION, title: 'reaches a member that lacks more updates' },
+  },
+  {
+    id: 'call-time-is-dropped',
+    rule: 'N8',
+    about: "a device's update is recorded at its write time",
+    wrappers: [
+      wrap<typeof recordCall>('src/engine/recorded/record-call.ts', {
+        recordCall: (real) => (recording, call, args) =>
+          real(recording, { ...call, calledAtMs: call.stamp.physicalMs }, args),
+      }),
+    ],
+    test: { file: 'test/device/fixed-inputs.test.ts', title: 'keeps every shown key' },
+  },
+  {
+    id: 'edit-needs-no-row',
+    rule: 'N9',
+    about: 'a recorded edit of a missing row is done',
+    wrappers: [
+      wrap<typeof neededRows>(
+        'src/engine/recorded/needed-rows.ts',
+        { missingIn: () => () => null },
+        'src/engine/recorded/recording.ts',
+      ),
+    ],
+    test: TICKETS,
+  },
+  {
+    id: 'logged-call-needs-no-row',
+    rule: 'N9',
+    about: 'a logged call that edits a missing row is done',
+    wrappers: [
+      wrap<typeof callCheck>('src/engine/calls/call-check.ts', { missingInCall: () => () => null }),
+    ],
+    test: TICKETS,
   },
 ];

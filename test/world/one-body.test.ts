@@ -249,7 +249,7 @@ describe('a call during a release', function () {
   it('is recorded as soon as the last replica has adopted edition 3', async () => {
     await begin({});
     const adopted = { edition: 3, version: 2 } as const;
-    await release(adopted, 'rm-1 fe-1 rm-2');
+    await release(adopted, 'rm-1 fe-1 rm-2 fe-2 fe-3');
     await sell('fe-1', 'tea');
     const { members } = await world.until((await clientAt('fe-1')).status());
     expect(members[0]?.recordingWaitsFor).to.deep.equal(['rm-3']);
