@@ -31,8 +31,16 @@ export class FeedAudit {
       return { client: host.client, crash: () => host.vanish() };
     };
     const pause = (ms: number): Promise<void> => world.pause(ms);
-    const { edition } = world.service;
-    this.#consumer = new FeedConsumer({ edition, random, pause, start, lifeMs: LIFE_MS });
+    const { edition, version } = world.service;
+    const hasMetRelease = (): boolean => edition >= 3 && world.service.version > version;
+    this.#consumer = new FeedConsumer({
+      edition,
+      hasMetRelease,
+      random,
+      pause,
+      start,
+      lifeMs: LIFE_MS,
+    });
   }
 
   follow(isOver: () => boolean): Promise<void> {

@@ -15,6 +15,8 @@ export interface ConsumerProcess {
 
 export interface FeedConsumerInit {
   readonly edition: Edition;
+  /** Whether two builds may have recorded one call (rule N3). The feed must then mark the second body. @default never */
+  readonly hasMetRelease?: () => boolean;
   readonly random: Random;
   readonly pause: (ms: number) => Promise<void>;
   /** Starts a process that prefers some front end. May reject with HearsayError. */
@@ -70,13 +72,17 @@ export class FeedConsumer {
     );
   }
 
+  #isSecondBody({ id, isSecondBody }: Change): boolean {
+    return isSecondBody === true && this.#init.hasMetRelease?.() === true && this.ids.includes(id);
+  }
+
   async #live(follow: boolean, count: number, death: Promise<void>): Promise<void> {
     let isAlive = true;
     const read = async ({ client }: ConsumerProcess): Promise<void> => {
       let left = count;
       for await (const change of client.changes({ after: this.cursor, follow })) {
         if (!isAlive) return;
-        this.ids.push(change.id);
+        if (!this.#isSecondBody(change)) this.ids.push(change.id);
         if (!hasOwnKeys(change, this.#init.edition)) this.#withWrongKeys.push(change.id);
         this.cursor = change.cursor;
         if (--left === 0) return;

@@ -76,6 +76,7 @@ export function judge(init: JudgeInit): PlayReport {
   const problems = [
     ...init.problems,
     ...recorder.overdue,
+    ...blamedOnService(recorder.operations),
     ...world.halted.map((halt) => `a replica stopped by itself: ${halt}`),
     ...world.brokenRules(),
     ...clockDamage(world),
@@ -105,6 +106,14 @@ export function judge(init: JudgeInit): PlayReport {
     digest: digestOf(pack([describePlan(plan), history, figures])),
     events: world.events,
   };
+}
+
+/** The workloads' operations have no bugs. The checkers accept any failure, and a later request may heal its cause. */
+function blamedOnService(operations: readonly HistoryOperation[]): Set<string> {
+  const messages = operations.flatMap(({ outcome }) =>
+    'message' in outcome ? outcome.message : [],
+  );
+  return new Set(messages.filter((message) => message.includes('a bug in the service')));
 }
 
 /** Several clocks at once may jump by an hour, and a majority moves the stamps. Only one clock jumps further. */

@@ -1,6 +1,7 @@
 /** The one place at which audits see a replica execute an update, whether the log holds its call or its writes. */
 
 import type { Arguments } from '../../../src/engine/contract/contract.js';
+import { recordingVersionIn } from '../../../src/engine/recorded/format.js';
 import type { Recording } from '../../../src/engine/recorded/recording.js';
 import type { UpdateBody } from '../../../src/log/record.js';
 import type { StatementDatabase } from '../../../src/platform/ports/database.js';
@@ -26,6 +27,8 @@ const stampOf = ({ stamp, session, digest }: UpdateBody): string =>
 export function observeExecutions(
   service: MarkedService,
   onExecuted: (execution: Execution) => void,
+  /** By stamp, the versions that have recorded a call. */
+  recorders = new Map<string, Set<number>>(),
 ): MarkedService {
   function report(db: StatementDatabase, args: Arguments, stamp: string, isRefused = false): void {
     if (db.isInTrial !== true) onExecuted({ db, version: service.version, args, stamp, isRefused });
@@ -33,9 +36,13 @@ export function observeExecutions(
 
   const observed = (recording: Recording): Recording => ({
     ...recording,
-    replay(db, body, ...rest) {
-      recording.replay(db, body, ...rest);
-      report(db, body.args, stampOf(body));
+    replay(db, body, writes) {
+      recording.replay(db, body, writes);
+      const stamp = stampOf(body);
+      const versions = (recorders.get(stamp) ?? new Set<number>()).add(recordingVersionIn(writes));
+      recorders.set(stamp, versions);
+      // The other body may be in this replica's snapshot, so this execution would seem late.
+      if (versions.size === 1) report(db, body.args, stamp);
     },
     replayDecision(db, body, decision) {
       recording.replayDecision(db, body, decision);
@@ -45,7 +52,7 @@ export function observeExecutions(
 
   return {
     ...service,
-    ...(service.next && { next: observeExecutions(service.next, onExecuted) }),
+    ...(service.next && { next: observeExecutions(service.next, onExecuted, recorders) }),
     ...(service.recording && { recording: observed(service.recording) }),
     apply(db, operation, args, context) {
       service.apply(db, operation, args, context);
