@@ -37,6 +37,8 @@ export interface SimulationSummary {
   readonly queries: number;
   /** Times that a replica died, a link was cut, a clock went wrong, and so on. */
   readonly faults: number;
+  /** Each place at which the service has called `refuse` and then let the call pass. Absent if there is none. */
+  readonly warnings?: readonly string[];
 }
 
 const SEEDS = 5;
@@ -60,7 +62,7 @@ export async function simulate<Known extends Service>(
   const { limitingCalls } = await import('./tools/kit/time-limit.js');
   const sum = { seeds: 0, updates: 0, denied: 0, queries: 0, faults: 0 };
   let refusal: string | null = null;
-  await trappingLeftovers(async (watch) => {
+  const summary = await trappingLeftovers<SimulationSummary>(async (watch) => {
     const watched = watch(upgradeService(service));
     for (let seed = first; seed < first + count; seed++) {
       const played = await limitingCalls(watched, (limited) =>
@@ -73,8 +75,9 @@ export async function simulate<Known extends Service>(
       sum.faults += played.faults;
       refusal ??= played.refusal;
     }
+    return sum;
   }, workload.allowLeftovers);
-  if (sum.updates > 0) return sum;
+  if (sum.updates > 0) return summary;
   throw new HearsayError(
     'INVALID',
     `this proves nothing: no update from makeUpdate succeeded (${refusal ?? 'none was answered'})`,

@@ -10,7 +10,28 @@ export class Refusal {
   }
 }
 
-/** Return this to refuse an operation. The client gets the error REFUSED with `message`. */
-export const refuse = (message: string): Refusal => new Refusal(message);
+/** Gets `refuse` itself, at which a stack trace ends. */
+type RefusalObserver = (maker: (message: string) => Refusal) => void;
+
+/** A service may import another copy of this package than its server, so all copies share this list. */
+export const refusalObservers = (): RefusalObserver[] =>
+  ((globalThis as Record<symbol, RefusalObserver[]>)[Symbol.for('hearsay.refusalObservers')] ??=
+    []);
+
+/** Return or throw this to refuse an operation: the call alone stops nothing. The client gets the error REFUSED with `message`. */
+export function refuse(message: string): Refusal {
+  for (const observe of refusalObservers()) observe(refuse);
+  return new Refusal(message);
+}
 
 export const isRefusal = (value: unknown): value is Refusal => value instanceof Refusal;
+
+/** Runs service code, and returns a refusal that the code throws. A logged call must not use this, because it replays as it first ran. */
+export function orRefusal<Result>(run: () => Result): Result | Refusal {
+  try {
+    return run();
+  } catch (thrown) {
+    if (isRefusal(thrown)) return thrown;
+    throw thrown;
+  }
+}

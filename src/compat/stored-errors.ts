@@ -3,6 +3,8 @@
  * are the only record of what happened, and all replicas must store the same words. So these texts never change.
  */
 
+import { ADOPT_EDITION, OWN_KEYS } from '../base/text/current-advice.js';
+
 /** The error of an update that the members have given up, whichever limit it exceeded (rule A26). */
 export const OVERRAN =
   'it exceeded the limit of 8000 ms or of memory; look for an endless loop, or split the update';
@@ -24,16 +26,26 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     /returned a result that is not JSON$/,
     "return null instead of undefined, also in a field; the replica's log names the value",
   ],
+  [/(?:^|: )\[object Object\]$/, 'in a logged call, return refuse(…) instead of throwing it'],
 ];
 
 export const remedyFor = (error: string): string | undefined =>
   REMEDIES.find(([words]) => words.test(error))?.[1];
 
+/** Replaces the stored advice that would lead to an old edition, or to another error. */
+export const withCurrentAdvice = (error: string): string =>
+  error
+    .replace(
+      /(for a forced update, |only in queries and checks: )declare `edition: 2`/,
+      `$1${ADOPT_EDITION}`,
+    )
+    .replace(/(may differ between replicas: )declare it WITHOUT ROWID/, `$1${OWN_KEYS}`);
+
 /** Adds a remedy to the stored words for a reader, and corrects them, because a service may have other limits. */
 export function asShown(error: string): string {
   const remedy = remedyFor(error);
   if (remedy !== undefined) return `${error} (${remedy})`;
-  return error.replace(
+  return withCurrentAdvice(error).replace(
     OVERRAN,
     OVERRAN.replace('8000 ms or of memory', 'time or memory (applyMs, applyBytes)'),
   );

@@ -4,7 +4,7 @@ import { NO_CLAIMS } from '../base/claims.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { failureText } from '../base/text/failure-text.js';
 import { orElse } from '../base/or-else.js';
-import { isRefusal } from '../base/refusal.js';
+import { isRefusal, orRefusal } from '../base/refusal.js';
 import { ArgumentCheck } from '../engine/contract/argument-check.js';
 import type {
   Arguments,
@@ -132,7 +132,7 @@ export class LocalService {
     };
     try {
       const answer = rounded.exactAnswerOf(() => {
-        const value = this.#queryOf(operation).run(db, call.parse(), context);
+        const value = orRefusal(() => this.#queryOf(operation).run(db, call.parse(), context));
         const json = isJson(value) ? value : throughJson(value);
         return json === undefined ? checkedAnswer(service, operation, value) : json;
       });

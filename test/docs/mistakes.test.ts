@@ -147,6 +147,7 @@ describe('mistakes in docs/reference/errors.md', () => {
       'the query a has no function `run`, so every call fails',
       "the update b has no `ordering`, so it cannot run: add ordering: 'causal' or 'forced'",
       'the update c has no function `apply`, so every call fails',
+      '`b.ordring` is ignored: did you mean ordering?',
     ]);
   });
 

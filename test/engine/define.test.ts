@@ -55,7 +55,7 @@ describe('defineService', () => {
     [
       'a schema without tables',
       { schema: { causal: '-- none', forced: '' } },
-      'the schema of sample makes no table: give it `causal` or `forced` or both',
+      'the schema of sample makes no table: declare `tables`',
     ],
     [
       'a table that is causal and forced',

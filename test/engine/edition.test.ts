@@ -151,7 +151,7 @@ for (const build of BUILDS) {
       expect(() => second.apply((db) => db.run(select))).to.throw('run takes INSERT');
       expect(first.apply((db) => db.run(take))).to.equal(0);
       expect(warningsOf(first).join()).to.match(
-        /^bench\.write calls db\.run.*edition: 2.*RETURNING id$/,
+        /^bench\.write calls db\.run.*edition: 3.*RETURNING id$/,
       );
       expect(() => first.apply((db) => db.run('-- why\nDELETE FROM jobs'))).to.throw('run takes');
     });

@@ -4,7 +4,7 @@
  */
 
 import { InvariantError } from '../../base/assert.js';
-import { isRefusal } from '../../base/refusal.js';
+import { isRefusal, orRefusal } from '../../base/refusal.js';
 import type { MergedTable, RowKey } from '../../engine/merged/table.js';
 import { type MergedTables, TableWriter } from '../../engine/merged/tables.js';
 import type { MergedWrite } from '../../engine/merged/write.js';
@@ -84,7 +84,7 @@ export function recordWrites(tables: MergedTables, apply: (db: Database) => unkn
   const writes: Write[] = [];
   const recorder = new Recorder(tables, (write) => writes.push(predicted(write)));
   try {
-    const returned = apply(recorder);
+    const returned = orRefusal(() => apply(recorder));
     if (recorder.hasRead || isRefusal(returned)) return NO_WRITES;
     return { writes, rejection: null };
   } catch (error) {

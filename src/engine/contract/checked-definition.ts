@@ -1,6 +1,6 @@
 /** Checks a service's definition once, and derives what the service's methods need. */
 
-import { assert } from '../../base/assert.js';
+import { assert, InvariantError } from '../../base/assert.js';
 import { DeclaredLimits } from './declared-limits.js';
 import { UserCheck } from './argument-check.js';
 import type { Query, Schema, Schemas, ServiceInput, Update } from './contract.js';
@@ -11,8 +11,9 @@ import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
 import { show } from '../../base/text/phrases.js';
 import { defaultWarnings, incompleteWarnings, operationsOf } from './operations.js';
 import { impossibleSchemaWarnings } from './impossible-schemas.js';
-import { ignoredRuleWarnings, Permissions } from './permissions.js';
+import { Permissions } from './permissions.js';
 import { shareableQueries } from './sharing.js';
+import { unknownFieldWarnings } from './unknown-fields.js';
 import { isPlain } from './schema-parts.js';
 import { expectEdition, ServiceEdition } from '../sql/edition.js';
 import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
@@ -24,10 +25,22 @@ import { tieWarner } from '../sql/tied-rows.js';
 import { recordingOf } from '../recorded/recording.js';
 import { checkFileColumns, fileColumnsOf } from '../merged/file-columns.js';
 
-export type CheckedDefinition = Readonly<ReturnType<typeof checkDefinition>>;
+export type CheckedDefinition = Readonly<ReturnType<typeof derivedFrom>>;
 
-/** Throws InvariantError for the first mistake. */
-export function checkDefinition(definition: ServiceInput<Schemas, Schemas>) {
+const NO_SCOPE = '`scopes` is ignored: write scopes: { NAME: { by, tables, queries, allow } }';
+
+/** Throws InvariantError for the first mistake. A misspelt field is often its cause, so the error names those fields too. */
+export function checkDefinition(definition: ServiceInput<Schemas, Schemas>): CheckedDefinition {
+  try {
+    return derivedFrom(definition);
+  } catch (error) {
+    const unknown = unknownFieldWarnings(definition);
+    if (!(error instanceof InvariantError) || unknown.length === 0) throw error;
+    throw new InvariantError([error.message, ...unknown].join('; '));
+  }
+}
+
+function derivedFrom(definition: ServiceInput<Schemas, Schemas>) {
   const { name, version, schema: handWritten = {} } = definition;
   checkHeader(definition);
   const merged = mergedTablesOf(definition.tables ?? {}, handWritten);
@@ -85,7 +98,10 @@ export function warningsOf(checked: CheckedDefinition): string[] {
     ...limits.warnings,
     ...(typeof definition.schema === 'string' ? [SCHEMA_AS_TEXT] : []),
     ...incompleteWarnings(queries, updates),
-    ...ignoredRuleWarnings(definition),
+    ...unknownFieldWarnings(definition),
+    ...(scopesByName.size === 0 && Object.keys(definition.scopes ?? {}).length > 0
+      ? [NO_SCOPE]
+      : []),
     ...ignoredNeedsWarnings(definition, scopesByName),
     ...defaultWarnings(updates),
     ...impossibleSchemaWarnings(definition),
@@ -117,6 +133,11 @@ function checkHeader(definition: ServiceInput<Schemas, Schemas>): void {
     visibleState !== undefined || definition.forget === undefined,
     `${name} has \`forget\`, so it needs a \`visibleState\` that leaves its tombstones out`,
   );
+  for (const field of ['queries', 'updates'] as const)
+    assert(
+      definition[field] != null,
+      `${name} needs \`${field}\`: write ${field}: {} if it has none`,
+    );
   for (const statement of visibleState ?? []) {
     assert(
       /\bORDER BY\b/i.test(statement),

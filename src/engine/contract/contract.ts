@@ -172,14 +172,14 @@ export interface Outside {
  * Fetches outside data for an update, since replicas may not do I/O. The front end runs the lookup once, before
  * the update gets its number. The result becomes part of the arguments, so every retry carries the same values.
  */
-export interface Lookup<Args extends z.ZodObject, Found extends z.ZodObject> {
+export interface Lookup<Args extends z.ZodObject, Found extends z.ZodObject, Refused = never> {
   /** The schema of the additional arguments. Their names must differ from those in `args`. */
   readonly found: Found;
   /**
-   * Returns the additional arguments. Throw HearsayError INVALID for a wrong value, or UNAVAILABLE if the outside
+   * Returns the additional arguments, or `refuse(…)`. Throw HearsayError INVALID for a wrong value, or UNAVAILABLE if the outside
    * service is unreachable. Any other error becomes UNAVAILABLE, and is logged as a bug unless `outside.get` threw it.
    */
-  look(args: z.output<Args>, outside: Outside): Promise<z.input<Found>>;
+  look(args: z.output<Args>, outside: Outside): Promise<z.input<Found> | Refused>;
 }
 
 /** The arguments of `check` and `apply`: those of the client, and those that a lookup found. */
@@ -190,7 +190,7 @@ type Complete<Args extends z.ZodObject, Found extends z.ZodObject> = z.ZodObject
 interface UpdateBase<Args extends z.ZodObject, Found extends z.ZodObject, Known>
   extends OperationBase<Args> {
   /** Fetches additional arguments from outside the cluster. Wrap such an update in `defineUpdate`. */
-  readonly lookup?: Lookup<Args, Found>;
+  readonly lookup?: Lookup<Args, Found, Refusal>;
   /** A precondition, as a query that the front end runs first (rule A9); it may only read. */
   check?(
     db: Database,
@@ -220,6 +220,8 @@ export interface CausalUpdate<
   Known = Claims,
 > extends CausalUpdateFields<Args, Found, Db, Known> {
   readonly about: string;
+  /** Without Refusal, so that a released program can still call `look` and read its result. */
+  readonly lookup?: Lookup<Args, Found>;
   apply(db: Db, args: Complete<Args, Found>, context: ApplyContext & Partial<WriteTime>): void;
 }
 
@@ -251,6 +253,7 @@ export interface ForcedUpdate<
   Known = Claims,
 > extends ForcedUpdateFields<Args, Found, Result, Db, Known> {
   readonly about: string;
+  readonly lookup?: Lookup<Args, Found>;
   apply(
     db: Db,
     args: Complete<Args, Found>,

@@ -26,6 +26,7 @@ import { movesIn } from '../merged/moved-names.js';
 import { objectColumnsOf } from '../merged/object-columns.js';
 import type { JsonOperations, Returned } from './returned-types.js';
 import { noteCallers } from './source-files.js';
+import { missingEditionWarning } from '../sql/edition.js';
 import { schemaHashOf } from '../sql/schema.js';
 import { prepareGlobals } from '../environment/prepare-globals.js';
 import { checkDefinition, warningsOf } from './checked-definition.js';
@@ -155,6 +156,9 @@ export function defineService(fields: ServiceFields<Schemas, Schemas>): Service 
     objectColumns: objectColumnsOf(merged, movesIn(version, definition.migrations)),
     declaredTypeOf: (table, column) => declaredTypeOf(merged, table, column),
     foundingFaults: () => repeated.proven(),
+    ...(definition.edition === undefined && {
+      foundingWarning: missingEditionWarning(name, version),
+    }),
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) =>
         limits.describe(description),

@@ -2,6 +2,7 @@
 
 import { isPromise } from '../../base/any-realm.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
+import { withCurrentAdvice } from '../../compat/stored-errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { Service } from './define.js';
@@ -26,7 +27,7 @@ export async function fillTables(
   } catch (cause) {
     if (cause instanceof HearsayError || cause instanceof FatalError) throw cause;
     throw new FatalError(
-      `${part} of the service ${service.name} failed: ${faultWords(cause)}${remedy}`,
+      `${part} of the service ${service.name} failed: ${withCurrentAdvice(faultWords(cause))}${remedy}`,
       {
         cause,
       },

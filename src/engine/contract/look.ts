@@ -1,6 +1,7 @@
 /** Runs the `look` of a lookup, and tells the service's mistakes from failures outside the cluster. */
 
 import { HearsayError } from '../../base/errors.js';
+import { isRefusal, type Refusal } from '../../base/refusal.js';
 import type { Arguments, Outside, Update } from './contract.js';
 import { failureText } from '../../base/text/failure-text.js';
 
@@ -15,6 +16,9 @@ export const isLookFault = (error: HearsayError): error is LookFault => 'fault' 
 
 const withFault = (error: HearsayError, fault: unknown): LookFault =>
   Object.assign(error, { fault });
+
+const refused = (refusal: Refusal): HearsayError =>
+  new HearsayError('REFUSED', failureText(refusal));
 
 /** Returns what `look` finds. Rejects with a definite HearsayError. */
 export async function runLook(
@@ -33,8 +37,11 @@ export async function runLook(
     }
   };
   try {
-    return await lookup.look(args, { settings: outside.settings, get });
+    const found = await lookup.look(args, { settings: outside.settings, get });
+    if (isRefusal(found)) throw refused(found);
+    return found;
   } catch (cause) {
+    if (isRefusal(cause)) throw refused(cause);
     const options = { cause, definite: true };
     if (cause instanceof HearsayError)
       throw cause.definite ? cause : new HearsayError(cause.code, cause.message, options);

@@ -5,7 +5,7 @@ import { assert } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Database } from '../../platform/ports/database.js';
-import { isRefusal, type Refusal } from '../../base/refusal.js';
+import { isRefusal, orRefusal, type Refusal } from '../../base/refusal.js';
 import type { Attempt } from './contract.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { expectSynchronous } from './returned-values.js';
@@ -59,7 +59,9 @@ export class Permissions {
     const claims = this.#parse(given);
     const { operation, kind, args, user } = attempt;
     const call = { operation, kind, args };
-    const refusal = this.#init.authorize?.(db, { operation, kind, args, user, claims, call });
+    const refusal = orRefusal(() =>
+      this.#init.authorize?.(db, { operation, kind, args, user, claims, call }),
+    );
     if (refusal === undefined) return claims;
     expectSynchronous('authorize', refusal);
     assert('refused' in Object(refusal), `authorize of ${name} must return refuse(…) or nothing`);
@@ -91,25 +93,6 @@ export function expectAllowed(scope: string, verdict: unknown): void {
   if (isRefusal(verdict)) throw new HearsayError('UNAUTHORIZED', failureText(verdict.refused));
   assert(!verdict, `allow of ${scope} must return true, false or refuse(…)`);
   throw new HearsayError('UNAUTHORIZED', `you may not hold these rows of the scope ${scope}`);
-}
-
-/**
- * Warns of a misspelt or misplaced rule, which would let every caller through. It is no error, because a service of an
- * earlier release may use such a field for its own purpose.
- */
-export function ignoredRuleWarnings(
-  definition: Readonly<Record<'queries' | 'updates', Readonly<Record<string, object>>>>,
-): string[] {
-  const rulesIn = (owner: object): string[] =>
-    Object.keys(owner).filter((field) => /^authori[sz]/i.test(field));
-  const misspelt = rulesIn(definition).filter((field) => field !== 'authorize');
-  const misplaced = Object.entries({ ...definition.queries, ...definition.updates }).flatMap(
-    ([name, operation]) => rulesIn(operation).map((field) => `${name}.${field}`),
-  );
-  return [...misspelt, ...misplaced].map(
-    (field) =>
-      `\`${field}\` never runs, so it keeps no caller out: write the rule as \`authorize\`, beside \`queries\``,
-  );
 }
 
 /** Returns the claims that a service declares. All others, such as `exp`, would make every token differ. */

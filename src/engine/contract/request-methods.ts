@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import { isSameJson } from '../../base/json/same-values.js';
+import { orRefusal } from '../../base/refusal.js';
 import type { Database } from '../../platform/ports/database.js';
 import type { Arguments, CallerContext, Json, Query, Update } from './contract.js';
 import {
@@ -76,7 +77,7 @@ export function readingMethods(
       const args = defaults.addTo(logged);
       const context = admitted(checked, db, description, args, user, claims);
       const refusal = guard.decide(db, operation, (readable) =>
-        update.check?.(readable, args, context),
+        orRefusal(() => update.check?.(readable, args, context)),
       );
       if (refusal === undefined) return undefined;
       expectSynchronous(operation, refusal);
@@ -123,7 +124,7 @@ export function serviceScopes(checked: CheckedDefinition): ServiceScopes {
         claims,
       );
       const verdict = guard.decide(db, `allow of ${scope.name}`, (readable) =>
-        scope.allow(readable, args, context),
+        orRefusal(() => scope.allow(readable, args, context)),
       );
       expectAllowed(scope.name, verdict);
       // A rule may change a query's arguments, but the device would get the rows of the unchanged prefix.
@@ -174,6 +175,6 @@ function answerOf(
   args: Arguments,
   context: CallerContext,
 ): Json {
-  const answer = query.run(guard.open(db, 'read', operation), args, context);
+  const answer = orRefusal(() => query.run(guard.open(db, 'read', operation), args, context));
   return checkedAnswer(name, operation, answer);
 }

@@ -77,6 +77,8 @@ export interface Service {
   readonly warnings: readonly string[];
   /** Finds the mistakes that only an existing cluster tolerates. This may run `apply` on samples. */
   foundingFaults(): readonly string[];
+  /** What the founder of a new cluster logs. Absent if there is nothing. @internal */
+  readonly foundingWarning?: string;
   /** Returns the files from which all code of the service is imported. Absent if they are unknown. */
   readonly sourceFiles?: () => readonly string[];
   /** The digest of the service's own files. Its loader sets it. */

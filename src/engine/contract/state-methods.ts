@@ -14,6 +14,8 @@ import { failedMigration, notedIn } from '../sql/migrations/migrations.js';
 import { quotedTextInSchema } from '../sql/mistakes.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { applyContextOf } from './apply-context.js';
+import { explainingMoves } from '../merged/moved-to-sql.js';
+import { tableNamesIn } from '../sql/schema.js';
 import { withRecords } from '../csv/records.js';
 import type { Service } from './service.js';
 import type { CheckedDefinition } from './checked-definition.js';
@@ -104,17 +106,19 @@ export function tableMethods(
     },
 
     bringForward(db, followsLog = false) {
-      edition.expectData(db, migrations.oldest);
-      migrations.releases?.expectUndoable(db, notedIn(db));
-      recording?.expectData(db);
-      migrations.bringForward(db, () => {
-        for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);
+      explainingMoves(db, merged, tableNamesIn(name, forced ?? ''), () => {
+        edition.expectData(db, migrations.oldest);
+        migrations.releases?.expectUndoable(db, notedIn(db));
+        recording?.expectData(db);
+        migrations.bringForward(db, () => {
+          for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);
+        });
+        edition.note(db);
+        recording?.note(db);
+        const pending = followsLog ? null : recording?.pendingMigration(db);
+        const refusal = pending && recording?.migrate(db, pending);
+        if (refusal) throw failedMigration(name, version, refusal);
       });
-      edition.note(db);
-      recording?.note(db);
-      const pending = followsLog ? null : recording?.pendingMigration(db);
-      const refusal = pending && recording?.migrate(db, pending);
-      if (refusal) throw failedMigration(name, version, refusal);
     },
 
     seed(db, source, progress) {

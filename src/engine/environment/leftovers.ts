@@ -3,6 +3,7 @@
 import type { Outside } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
 import { isUnfulfilled } from '../contract/promise-state.js';
+import { observeRefusals, type OnDropped } from './dropped-refusals.js';
 import { FINALIZER, listenersOfService, PROCESS_LISTENER } from './process-guard.js';
 import { type Resource, runAs, type ServiceCall } from './service-calls.js';
 
@@ -11,6 +12,8 @@ export interface LeftoverListener {
   readonly onLeft: (call: ServiceCall, what: string) => void;
   /** Work that `call` has started has thrown or rejected. */
   readonly onUncaught: ServiceCall['onUncaught'];
+  /** A function has made a refusal, and has then let its call pass. */
+  readonly onDropped?: OnDropped;
 }
 
 /** Other resources are no sign of a mistake: `console.log` and `crypto.randomUUID` create some. */
@@ -29,39 +32,67 @@ const WORDS: Readonly<Record<string, string>> = {
   [PROCESS_LISTENER]: 'a listener of the process',
 };
 
+const decidesNothing = (): boolean => false;
+
 const originals = new WeakMap<Service, Service>();
 
 /** Returns a service whose leftovers end no process. If `given` is such a service, `listener` replaces its listener. */
 export function containLeftovers(
   given: Service,
-  { onLeft, onUncaught }: LeftoverListener,
+  { onLeft, onUncaught, onDropped }: LeftoverListener,
 ): Service {
   const service = originals.get(given) ?? given;
+  observeRefusals();
+
+  const waitingCall = (part: string, operation: string | null): ServiceCall => ({
+    part,
+    operation,
+    onUncaught,
+    created: null,
+    mayWait: true,
+  });
 
   const start = <Result>(part: string, operation: string | null, work: () => Result): Result =>
-    runAs({ part, operation, onUncaught, created: null, mayWait: true }, work);
+    runAs(waitingCall(part, operation), work);
 
-  function complete<Result>(part: string, operation: string | null, work: () => Result): Result {
+  /** Most methods throw if the service refuses. The others need `hasPassed`. */
+  function complete<Result>(
+    part: string,
+    operation: string | null,
+    work: () => Result,
+    hasPassed?: (result: Result) => boolean,
+  ): Result {
     const call: ServiceCall = { part, operation, onUncaught, created: null };
     const result = runAs(call, work);
+    if (call.refusal !== undefined && (hasPassed?.(result) ?? true))
+      onDropped?.(call, call.refusal);
     const what = call.created === null ? undefined : wordsOf(call.created);
     if (what !== undefined) onLeft(call, what);
     return result;
   }
 
   const inSchema = <Result>(operation: string, work: () => Result): Result =>
-    service.parsesPlainly(operation) ? work() : complete('a schema', operation, work);
+    service.parsesPlainly(operation)
+      ? work()
+      : complete('a schema', operation, work, decidesNothing);
 
   const { scopes, recording } = service;
   const contained: Service = {
     ...service,
     parse: (kind, operation, args, user) =>
       inSchema(operation, () => service.parse(kind, operation, args, user)),
-    lookUp: (operation, args, user, outside) =>
-      start('the lookup', operation, () => service.lookUp(operation, args, user, apart(outside))),
+    async lookUp(operation, args, user, outside) {
+      const call = waitingCall('the lookup', operation);
+      const found = await runAs(call, () => service.lookUp(operation, args, user, apart(outside)));
+      if (call.refusal !== undefined) onDropped?.(call, call.refusal);
+      return found;
+    },
     check: (db, operation, args, user, claims) =>
-      complete(withRule('check'), operation, () =>
-        service.check(db, operation, args, user, claims),
+      complete(
+        withRule('check'),
+        operation,
+        () => service.check(db, operation, args, user, claims),
+        (refusal) => refusal === undefined,
       ),
     query: (db, operation, args, user, claims, around) =>
       complete(withRule('run'), operation, () =>
@@ -70,8 +101,14 @@ export function containLeftovers(
     apply: (db, operation, args, context) =>
       complete('apply', operation, () => service.apply(db, operation, args, context)),
     applyForced: (db, operation, args, context) =>
-      complete('apply', operation, () => service.applyForced(db, operation, args, context)),
-    forget: (db, before) => complete('forget', null, () => service.forget(db, before)),
+      complete(
+        'apply',
+        operation,
+        () => service.applyForced(db, operation, args, context),
+        ({ kind }) => kind === 'value',
+      ),
+    forget: (db, before) =>
+      complete('forget', null, () => service.forget(db, before), decidesNothing),
     bringForward: (...given) => start('a migration', null, () => service.bringForward(...given)),
     seed: (db, source, progress) =>
       start('seed', null, () =>
@@ -87,7 +124,12 @@ export function containLeftovers(
         record: (operation, args, context) =>
           complete('apply', operation, () => recording.record(operation, args, context)),
         missingForCall: (db, operation, ...rest) =>
-          complete('apply', operation, () => recording.missingForCall(db, operation, ...rest)),
+          complete(
+            'apply',
+            operation,
+            () => recording.missingForCall(db, operation, ...rest),
+            decidesNothing,
+          ),
         decide: (db, operation, ...rest) =>
           complete('apply', operation, () => recording.decide(db, operation, ...rest)),
       },

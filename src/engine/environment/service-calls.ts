@@ -20,6 +20,8 @@ export interface ServiceCall {
   readonly onUncaught: (call: ServiceCall, error: unknown) => void;
   /** What the function itself has created, before it returned. */
   created: Resource[] | null;
+  /** Has the stack of the first `refuse(…)` that the function has called. */
+  refusal?: Error;
   /** The function may be `async`, so it may use the program's pools and queues. */
   readonly mayWait?: boolean;
   /** The work runs in a callback of something that the program may use too, such as a connection. */

@@ -147,12 +147,12 @@ function expectExtension(
     const old = before.find((column) => column.name === name);
     assert(
       keyPosition === (old?.keyPosition ?? 0),
-      `the key of ${table} cannot change: add a new table`,
+      `the key of ${table} cannot change: restore the old key, and add a new table`,
     );
     if (old !== undefined) {
       assert(
         type === old.type && fallback === old.fallback && isNotNull <= old.isNotNull,
-        `${table}.${name} cannot change its type or default: add a new column`,
+        `${table}.${name} cannot change its type or default: add a new column, or restore the old declaration and put the new default into \`args\``,
       );
       continue;
     }

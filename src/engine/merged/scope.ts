@@ -6,6 +6,7 @@ import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { alternatives, show } from '../../base/text/phrases.js';
+import { fieldsOf } from '../contract/field-names.js';
 import type {
   NameHistory,
   ScopeLayout,
@@ -24,7 +25,7 @@ import type { MergedTables } from './tables.js';
 export const SCOPE_EDITION = 2;
 
 const NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
-const FIELDS = ['by', 'tables', 'queries', 'allow'];
+const FIELDS = fieldsOf<ScopeDefinition>()(['by', 'tables', 'queries', 'allow']);
 
 /** A replica keeps further ids for each earlier shape that devices ask for. */
 const EARLIER_SCOPES_MAX = 8;
@@ -141,7 +142,7 @@ export function scopesOf(definition: Definition, merged: MergedTables): Map<stri
   const { version, migrations } = definition;
   const history = nameHistoryOf(version, migrations);
   for (const [name, scope] of Object.entries(scopes as Record<string, ScopeDefinition>)) {
-    assert(edition >= SCOPE_EDITION, `${service} has scopes, so it needs \`edition: 2\``);
+    assert(edition >= SCOPE_EDITION, `${service} has scopes, so it needs \`edition: 3\``);
     checkOutline(definition, name, scope);
     checkTables(name, scope, merged);
     for (const query of scope.queries) {
@@ -196,7 +197,8 @@ function checkTables(name: string, { by, tables }: ScopeDefinition, merged: Merg
     const table = merged.get(each);
     assert(
       table !== undefined,
-      `the scope ${name} lists ${show(each)}, which is no merged table; ${alternatives(each, [...merged.keys()])}`,
+      `the scope ${name} lists ${show(each)}, which is no merged table; ` +
+        (merged.size === 0 ? 'declare it in `tables`' : alternatives(each, [...merged.keys()])),
     );
     assert(
       by.every((column, at) => table.key[at]?.name === column),

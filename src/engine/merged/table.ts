@@ -4,6 +4,7 @@ import { isPlainObject } from '../../base/any-realm.js';
 import { assert, InvariantError } from '../../base/assert.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { alternatives, show } from '../../base/text/phrases.js';
+import { fieldsOf } from '../contract/field-names.js';
 import { Column } from './column.js';
 import type { TableDefinition } from './definition.js';
 import { PrefixTombstones } from './recent-writes.js';
@@ -23,7 +24,15 @@ export const NEEDS_ORDER =
   "in edition 3, give the table and its updates `ordering: 'forced'`, then list the columns in `unique`, or read and refuse in `apply`";
 
 const NAME = /^[A-Za-z]\w*$/;
-const FIELDS = ['key', 'columns', 'counters', 'indexes', 'removeBy', 'ordering', 'unique'];
+const FIELDS = fieldsOf<TableDefinition>()([
+  'key',
+  'columns',
+  'counters',
+  'indexes',
+  'removeBy',
+  'ordering',
+  'unique',
+]);
 const CONSTRAINT = /^(?:unique|check|references|foreign|constraint)/i;
 
 export type Fields = Readonly<Record<string, unknown>>;

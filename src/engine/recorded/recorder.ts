@@ -2,7 +2,7 @@
 
 import { assert, InvariantError } from '../../base/assert.js';
 import { failureText } from '../../base/text/failure-text.js';
-import { isRefusal } from '../../base/refusal.js';
+import { isRefusal, orRefusal } from '../../base/refusal.js';
 import type { Database } from '../../platform/ports/database.js';
 import { expectFinished } from '../contract/promise-state.js';
 import { ReturnedRefusal } from '../contract/returned-values.js';
@@ -54,7 +54,7 @@ export function writesOf(
     writes.push(write);
   });
   try {
-    const returned = apply(recorder);
+    const returned = orRefusal(() => apply(recorder));
     if (recorder.misuse !== null) throw recorder.misuse;
     if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
     expectFinished(operation, returned);

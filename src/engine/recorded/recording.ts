@@ -29,7 +29,7 @@ import { ForcedWrites, ImmediateWrites, type WriteSchedule } from '../merged/wri
 import { known, type Operation, type Operations } from '../contract/operations.js';
 import { StatementGuard } from '../sql/statement-guard.js';
 import { expectResult, expectSynchronous, ReturnedRefusal } from '../contract/returned-values.js';
-import { isRefusal } from '../../base/refusal.js';
+import { isRefusal, orRefusal } from '../../base/refusal.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { encodeDecision, type LoggedDecision, type LoggedStatement } from './decision.js';
 import { repeatStatements, StatementRecorder } from './statements.js';
@@ -225,10 +225,12 @@ export function recordingOf(
         tried ? 'trial' : 'apply-forced',
         operation,
         (guarded) =>
-          update.apply(
-            new StatementRecorder(guarded, tables, statements, writes, beforeRead),
-            allDefaults.addTo(copyArguments(tried?.ownArguments ?? args)),
-            applyContextOf(context),
+          orRefusal(() =>
+            update.apply(
+              new StatementRecorder(guarded, tables, statements, writes, beforeRead),
+              allDefaults.addTo(copyArguments(tried?.ownArguments ?? args)),
+              applyContextOf(context),
+            ),
           ),
       );
       const value = returned ?? null;

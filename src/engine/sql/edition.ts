@@ -2,6 +2,7 @@
 
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
+import { OWN_KEYS } from '../../base/text/current-advice.js';
 import type { Edition, StateDatabase, StatementDatabase } from '../../platform/ports/database.js';
 import type { Schemas, ServiceInput } from '../contract/contract.js';
 import { usePortablePowers } from '../environment/powers.js';
@@ -62,7 +63,7 @@ export class ServiceEdition {
     const next = this.#version + 1;
     throw new FatalError(
       `these data of ${this.#service} are of edition ${stored}: \`edition: ${this.number}\` requires \`version: ${next}\` and ` +
-        `\`migrations: { ${next}: '' }\``,
+        `\`migrations: { ${next}: '' }\`; to begin with new data instead, run "hearsay up --reset"`,
     );
   }
 
@@ -73,6 +74,12 @@ export class ServiceEdition {
       db.exec(`CREATE VIEW ${markOf(edition)} AS SELECT ${edition}`);
   }
 }
+
+/** For a new cluster only. A service with data may have been written for edition 1, and gets no warning. */
+export const missingEditionWarning = (service: string, version: number): string =>
+  `${service} declares no edition, so these new data follow the oldest rules, which skip the edit of a missing row: ` +
+  `declare \`edition: 3\`, and begin again with "hearsay up --reset", or keep the data with \`version: ${version + 1}\` and ` +
+  `\`migrations: { ${version + 1}: '' }\``;
 
 /** Throws FatalError unless the database and this process compute as the service's edition says. */
 export function expectEdition(db: StatementDatabase, service: string, edition: Edition): void {
@@ -107,8 +114,7 @@ function faultsOf(pieces: readonly Piece[], isSeeded: boolean): string[] {
     ...(call === undefined ? [] : [`${table} ${call}`]),
     ...(hasRowIds && !(isSeeded && isNumbered)
       ? [
-          `${table} has automatic row ids, which may differ between replicas, so no update can insert a row: ` +
-            'give the table a PRIMARY KEY, and declare it WITHOUT ROWID',
+          `${table} has automatic row ids, which may differ between replicas, so no update can insert a row: ${OWN_KEYS}`,
         ]
       : []),
   ];

@@ -39,9 +39,11 @@ export class ForeignKeys {
     if (this.#isEnforced) for (const key of keys) expectEnforceable(name, key, tables);
     if (foreignKeys !== undefined || keys.length === 0) return;
     const list = keys.map(({ child, parent }) => `${child} to ${parent}`).join(', ');
+    const enforce = keys.every((key) => joinsForcedTables(key, tables))
+      ? 'set `foreignKeys: true` to enforce them between forced tables of a new cluster, or'
+      : `${READ_THE_PARENT}, and set`;
     this.warnings = [
-      `the foreign keys of ${name} (${list}) are ignored, and so is ON DELETE CASCADE: set \`foreignKeys: true\` ` +
-        'to enforce them between forced tables of a new cluster, or `foreignKeys: false` to silence this warning',
+      `the foreign keys of ${name} (${list}) are ignored, and so is ON DELETE CASCADE: ${enforce} \`foreignKeys: false\` to silence this warning`,
     ];
   }
 
@@ -77,17 +79,19 @@ export class ForeignKeys {
 const wasEnforced = (db: StateDatabase): boolean =>
   db.get('PRAGMA application_id')?.['application_id'] === ENFORCED;
 
-function expectEnforceable(
-  service: string,
-  { child, parent, isDeferred }: ForeignKey,
-  tables: ServiceTables,
-): void {
-  const isForced = (name: string): boolean =>
-    [...tables].some(([table, ordering]) => table.toLowerCase() === name && ordering === 'forced');
+const READ_THE_PARENT = "look for the parent row in the update's `check`";
+
+const joinsForcedTables = ({ child, parent }: ForeignKey, tables: ServiceTables): boolean =>
+  [child, parent].every((name) =>
+    [...tables].some(([table, ordering]) => table.toLowerCase() === name && ordering === 'forced'),
+  );
+
+function expectEnforceable(service: string, key: ForeignKey, tables: ServiceTables): void {
+  const { child, parent, isDeferred } = key;
   const cannot = `${service} cannot enforce the foreign key from ${child} to ${parent}`;
   assert(
-    isForced(child) && isForced(parent),
-    `${cannot}: both must be forced tables, because causal updates have no common order`,
+    joinsForcedTables(key, tables),
+    `${cannot}: both must be forced tables, because causal updates have no common order; remove REFERENCES, and ${READ_THE_PARENT}`,
   );
   assert(
     !isDeferred,

@@ -47,7 +47,7 @@ export function tablesOf(
     tables.size > 0,
     typeof schema === 'string'
       ? SCHEMA_AS_TEXT
-      : `the schema of ${service} makes no table: give it \`causal\` or \`forced\` or both, or declare \`tables\``,
+      : `the schema of ${service} makes no table: declare \`tables\`, as in tables: { books: { key: { id: z.string() } } }`,
   );
   return tables;
 }
@@ -184,4 +184,4 @@ export function schemaHashOf(
 }
 
 export const SCHEMA_AS_TEXT =
-  "`schema` is a string, which creates no table: write schema: { forced: 'CREATE TABLE …' }, or { causal: … } for the tables of causal updates";
+  "`schema` is a string, which creates no table: declare each table in `tables`, or write schema: { forced: 'CREATE TABLE … WITHOUT ROWID' }";

@@ -16,7 +16,7 @@
 
 import { assert, InvariantError } from '../../base/assert.js';
 import { orElse } from '../../base/or-else.js';
-import { PARAMETERS_AS_LIST } from '../../compat/stored-errors.js';
+import { PARAMETERS_AS_LIST, withCurrentAdvice } from '../../compat/stored-errors.js';
 import type {
   Database,
   Edition,
@@ -486,7 +486,8 @@ export function differingIn(db: StatementDatabase, sql: string): string | undefi
   for (const step of explain(db, sql, [])) {
     const violation = unsettledCallOf(step);
     if (violation !== undefined) return violation;
-    if (!hasEdition2(db) && DATE_FUNCTIONS.has(functionOf(step))) return needsEdition2(step);
+    if (!hasEdition2(db) && DATE_FUNCTIONS.has(functionOf(step)))
+      return withCurrentAdvice(needsEdition2(step));
   }
   return undefined;
 }
@@ -519,5 +520,6 @@ export function isTableFunction(db: Database, { opcode, p4 }: Instruction): bool
 const isNewInEdition2 = (step: Instruction): boolean =>
   step.opcode === 'VOpen' || DATE_FUNCTIONS.has(functionOf(step));
 
+/** Replicas store these words, and `withCurrentAdvice` corrects them for a reader. */
 const needsEdition2 = (step: Instruction): string =>
   `calls ${functionOf(step) || 'a table-valued function'}, which edition 1 allows only in queries and checks: declare \`edition: 2\``;

@@ -5,6 +5,7 @@
 
 import { isBytes } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
+import { ADOPT_EDITION } from '../../base/text/current-advice.js';
 import { FatalError } from '../../base/errors.js';
 import { isLargeInteger } from '../../base/large-integer.js';
 import { LIMITS } from '../../base/limits.js';
@@ -70,24 +71,23 @@ const LARGE_INTEGER: Finding = {
   kind: 'large-integer',
   advice:
     'passes a whole number of 2^31 or more, which edition 1 binds as REAL, so a division keeps its fraction and text ' +
-    'ends in ".0": declare `edition: 2`',
+    `ends in ".0": ${ADOPT_EDITION}`,
 };
 const ODD_PARAMETER: Finding = {
   kind: 'parameter',
   advice:
-    'passes a parameter that is no text, number, null or Uint8Array, which edition 2 refuses: convert the value',
+    'passes a parameter that is no text, number, null or Uint8Array, which edition 3 refuses: convert the value',
 };
 const STALE_COUNT: Finding = {
   kind: 'count',
-  advice:
-    'calls db.run, which in edition 1 returns the count of an earlier statement here: use db.all, or declare `edition: 2`',
+  advice: `calls db.run, which in edition 1 returns the count of an earlier statement here: use db.all, or ${ADOPT_EDITION}`,
 };
 const COMMENT_BEFORE_RUN: Finding = { kind: 'count', advice: null };
 const UNORDERED: Finding = {
   kind: 'row-order',
   advice:
     'selects rows without ORDER BY, so an index can change what the update does: add an ORDER BY that ends with the ' +
-    'key, or declare `edition: 2`',
+    `key, or ${ADOPT_EDITION}`,
 };
 const TIES: Finding = { kind: 'row-order', advice: null };
 
@@ -272,7 +272,7 @@ function isPlainParameter(value: unknown): boolean {
 }
 
 const replacedCall = (name: string): string =>
-  `calls ${name}, which in edition 1 computes other values in memory than on disk: declare \`edition: 2\``;
+  `calls ${name}, which in edition 1 computes other values in memory than on disk: ${ADOPT_EDITION}`;
 
 const unorderedList = (name: string): string =>
   `calls ${name} on rows whose order an index can change: write ${name}(… ORDER BY …)`;

@@ -6,6 +6,7 @@
 import type { EventSink } from '../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import { faultWords } from '../../base/text/failure-text.js';
+import { withCurrentAdvice } from '../../compat/stored-errors.js';
 import { RecentFaults } from './recent-faults.js';
 
 const PERIOD_MS = 1000;
@@ -32,14 +33,15 @@ interface Said {
 }
 
 export class ProblemLog {
-  readonly faults = new RecentFaults();
+  readonly faults: RecentFaults;
   readonly #scheduler: Scheduler;
   readonly #sink: Pick<EventSink, 'say'>;
   readonly #lines = { detail: 0, warn: 0 };
   readonly #last = new Map<string, Said>();
   #timer: TimerHandle | null = null;
 
-  constructor(scheduler: Scheduler, sink: Pick<EventSink, 'say'>) {
+  constructor(scheduler: Scheduler, sink: Pick<EventSink, 'say'>, faults = new RecentFaults()) {
+    this.faults = faults;
     this.#scheduler = scheduler;
     this.#sink = sink;
   }
@@ -58,7 +60,7 @@ export class ProblemLog {
   /** Logs an error thrown by an operation of the service, with its location for the service's author. */
   tellFault(operation: string, error: unknown): void {
     this.faults.add(operation, error, this.#scheduler.wallMs());
-    const words = faultWords(error);
+    const words = withCurrentAdvice(faultWords(error));
     const line = `${operation} of the service failed: ${words}`;
     this.tell({ level: 'warn', place: operation, words, line }, 'service');
   }

@@ -22,6 +22,7 @@ import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
+import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
 import type { MemberAddress } from '../../wire/messages.js';
@@ -57,6 +58,8 @@ export interface FrontendComponents {
   /** The world outside the cluster, for the service's lookups. */
   readonly outside: Outside;
   readonly sink: EventSink;
+  /** The process's errors of service code, for the console. @default a list of the driver's own */
+  readonly faults?: RecentFaults;
   /** Returns the authenticated user of a connection; null without tokens. */
   readonly visitorAt?: (connection: Connection) => Visitor | null;
   /** Absent if the front end checks tokens. */

@@ -35,6 +35,7 @@ import {
 } from '../../platform/transport/listener/open-files.js';
 import { tunnelsThrough } from '../../platform/transport/proxy.js';
 import { WebSocketTransport } from '../../platform/transport/ws-transport.js';
+import { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address } from '../flags.js';
 import type { FrontendOptions, ReplicaOptions } from '../shared/options.js';
@@ -69,7 +70,8 @@ export async function openAdapters(
   const random = new SystemRandom();
   const sinks = await openSinks(options);
   const sink = sharingBranchEvents(sinks.sink, options);
-  const service = withLoggedLeftovers(options.service, sink);
+  const faults = new RecentFaults();
+  const service = withLoggedLeftovers(options.service, sink, faults);
   const network = openNetwork(options, scheduler, sink, role === 'replica', credentials);
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
   const { transport } = network;
@@ -84,7 +86,7 @@ export async function openAdapters(
       eagerMs: EAGER_MS,
       isMetered,
     });
-  const components = { scheduler, random, transport, keepConnected: keep, sink };
+  const components = { scheduler, random, transport, keepConnected: keep, sink, faults };
   return { name, service, sinks, discovery, components, ...network };
 }
 
@@ -231,7 +233,8 @@ async function openSinks(
       trace: (trace, atMs) => gossip?.append(formatTraceJson(trace, name, atMs)),
       say: (level, message, topic) => {
         keep(level, message);
-        if (speaks || (printsFaults && topic === 'service')) print(level, message);
+        if (speaks || topic === 'silent-mistake' || (printsFaults && topic === 'service'))
+          print(level, message);
       },
     },
     close: async () => {

@@ -153,7 +153,7 @@ export class ReplicaDriver {
     recovery: Recovery,
   ) {
     const { scheduler, sink, database, watchdog } = components;
-    const problems = new ProblemLog(scheduler, sink);
+    const problems = new ProblemLog(scheduler, sink, components.faults);
     const operations = new SlowOperations(components.service.operations, problems);
     const limits = {
       watchdog,

@@ -19,6 +19,8 @@ import * as updates from './updates.js';
 export const hungry = defineService({
   name: 'hungry',
   version: 2,
+  // Released clusters hold data of this edition.
+  edition: 1,
   migrations: { 2: CHECKOUTS_SCHEMA },
   limits: STANDARD_LIMITS,
   schema: { causal: CAUSAL_SCHEMA, forced: FORCED_SCHEMA + CHECKOUTS_SCHEMA },

@@ -11,6 +11,8 @@ import * as forced from './forced.js';
 export const kv = defineService({
   name: 'kv',
   version: 1,
+  // Released clusters hold data of this edition.
+  edition: 1,
   limits: STANDARD_LIMITS,
   schema: { causal: causal.CAUSAL_SCHEMA, forced: forced.FORCED_SCHEMA },
   visibleState: [...causal.CAUSAL_STATE, ...forced.FORCED_STATE],

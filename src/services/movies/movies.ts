@@ -14,6 +14,8 @@ import * as updates from './updates.js';
 export const movies = defineService({
   name: 'movies',
   version: 1,
+  // Released clusters hold data of this edition.
+  edition: 1,
   limits: STANDARD_LIMITS,
   schema: { causal: SCHEMA },
   visibleState: VISIBLE_STATE,

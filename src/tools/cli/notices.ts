@@ -11,9 +11,13 @@ import type { Surroundings, Terminal } from './surroundings.js';
 /** After a longer silence a user suspects a hang. */
 const SILENCE_MS = 1800;
 
+const WARNING = /^(?:\S+: )?warning: /;
+
 export class Notices {
   readonly #stderr: Surroundings['stderr'];
   #terminal: Terminal | null = null;
+  /** The client's screen covers the warnings of the start, so its log repeats them. */
+  readonly #warnings = new Set<string>();
   #onSaid: () => void = () => {};
 
   constructor(stderr: Surroundings['stderr']) {
@@ -22,6 +26,7 @@ export class Notices {
 
   readonly say = (line: string): void => {
     this.#onSaid();
+    if (WARNING.test(line)) this.#warnings.add(line);
     if (this.#terminal !== null) this.#terminal.notice(line);
     else this.#stderr.write(`${printable(line)}\n`);
   };
@@ -43,6 +48,7 @@ export class Notices {
   /** Redirects notices to the terminal, or back to stderr if null. */
   showIn(terminal: Terminal | null): void {
     this.#terminal = terminal;
+    for (const warning of this.#warnings) terminal?.notice(warning);
   }
 }
 

@@ -1,6 +1,7 @@
 import { usageError } from '../../platform/flags/options.js';
 import { FRONTEND_FLAGS, locatesCluster, serviceSettings } from '../../server/flags.js';
 import { command } from '../cli/command.js';
+import { COMPILED_ENDING } from '../service-file/compiled.js';
 import { loadService } from '../service-file/own-service.js';
 import { launcherOptions, runProcess, withReloadSignal } from '../cli/run-process.js';
 
@@ -16,7 +17,8 @@ export const frontendCommand = command({
   async run(flags, surroundings) {
     const { runFrontend } = await import('../../server/process/frontend.js');
     const service = await loadService(flags.service);
-    const options = { ...flags, ...launcherOptions(surroundings), service };
+    const printsFaults = flags.service.endsWith(COMPILED_ENDING);
+    const options = { ...flags, ...launcherOptions(surroundings), service, printsFaults };
     return runProcess(() => runFrontend(options), withReloadSignal(options, surroundings));
   },
 });

@@ -4,6 +4,7 @@ import { upgradeService } from '../../engine/compat/service.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
 import type { Service } from '../../engine/contract/define.js';
+import type { OnDropped } from '../../engine/environment/dropped-refusals.js';
 import type { PromisesOf } from './workload.js';
 
 export interface ConvergenceOptions<Known extends Service = Service>
@@ -27,8 +28,8 @@ export async function checkConvergence<Known extends Service>(
 ): Promise<ConvergenceSummary> {
   const { trappingLeftovers } = await import('./leftover-trap.js');
   return trappingLeftovers(
-    (watch) =>
-      check(upgradeService(given), watch, {
+    (watch, onDropped) =>
+      check(upgradeService(given), watch, onDropped, {
         ...options,
         ...(earlier && { earlier: watch(upgradeService(earlier)) }),
       }),
@@ -39,6 +40,7 @@ export async function checkConvergence<Known extends Service>(
 async function check<Known extends Service>(
   unwatched: Service,
   watch: (service: Service) => Service,
+  onDropped: OnDropped,
   { seed = 1, ...init }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
   const { convergenceProperty } = await import('./convergence/kit.js');
@@ -60,7 +62,7 @@ async function check<Known extends Service>(
       environment,
       random,
     });
-    await mistakes.tryQueries(unwatched, environment);
+    await mistakes.tryQueries(unwatched, environment, onDropped);
     const warnings = [...service.warnings, ...mistakes.warnings];
     for (const warning of warnings) process.emitWarning(warning, 'HearsayWarning');
     return warnings.length === 0 ? summary : { ...summary, warnings };

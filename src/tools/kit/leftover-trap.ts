@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { thrownText } from '../../base/errors.js';
 import { faultWords } from '../../base/text/failure-text.js';
 import type { Service } from '../../engine/contract/define.js';
+import { type OnDropped, warnerOfDropped } from '../../engine/environment/dropped-refusals.js';
 import { containLeftovers, titleOf } from '../../engine/environment/leftovers.js';
 import { guardProcess } from '../../engine/environment/process-guard.js';
 import {
@@ -19,21 +20,29 @@ import { LeftoverError } from './convergence/report.js';
 const REMEDY =
   'get outside data in a lookup, and act on updates by following the change feed, or set allowLeftovers if the work is harmless';
 
-/** Runs a test of the services that `watch` returns. Rejects if one of their functions leaves work behind. */
-export async function trappingLeftovers<Result>(
-  test: (watch: (service: Service) => Service) => Promise<Result>,
+/**
+ * Runs a test of the services that `watch` returns. Rejects if one of their functions leaves work behind. Emits a warning for each
+ * dropped refusal, also if the test fails, and adds it to the result.
+ */
+export async function trappingLeftovers<Result extends { readonly warnings?: readonly string[] }>(
+  test: (watch: (service: Service) => Service, onDropped: OnDropped) => Promise<Result>,
   allowLeftovers = false,
 ): Promise<Result> {
+  const dropped: string[] = [];
+  const onDropped = warnerOfDropped((warning) => dropped.push(warning));
   const trap = new LeftoverTrap(allowLeftovers);
   const restore = undoAll([guardProcess(), separateConsole()]);
   try {
-    const result = await test((service) => trap.watch(service));
+    const result = await test((service) => trap.watch(service, onDropped), onDropped);
     await trap.close();
-    return result;
+    return dropped.length === 0
+      ? result
+      : { ...result, warnings: [...(result.warnings ?? []), ...dropped] };
   } catch (error) {
     throw trap.causeOf(error);
   } finally {
     restore();
+    for (const warning of dropped) process.emitWarning(warning, 'HearsayWarning');
   }
 }
 
@@ -65,8 +74,9 @@ class LeftoverTrap {
   }
 
   /** Returns a service whose functions throw LeftoverError if they leave work behind. */
-  watch(service: Service): Service {
+  watch(service: Service, onDropped: OnDropped): Service {
     return containLeftovers(service, {
+      onDropped,
       onLeft: (call, what) => this.#onLeft(call, what),
       onUncaught: (call, error) => this.#onUncaught(call, error),
     });

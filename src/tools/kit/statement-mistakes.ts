@@ -5,6 +5,7 @@ import { NO_CLAIMS } from '../../base/claims.js';
 import type { Shape } from '../../engine/contract/argument-shapes.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
+import type { OnDropped } from '../../engine/environment/dropped-refusals.js';
 import { containLeftovers } from '../../engine/environment/leftovers.js';
 import { restoreRealTime } from '../../engine/environment/timed-service.js';
 import { atTime } from '../../engine/environment/update-time.js';
@@ -48,8 +49,12 @@ export class StatementMistakes {
   }
 
   /** Runs each query until it answers once. Only a query that reads outside its `needs` fails the test. */
-  async tryQueries(given: Service, environment: ProcessEnvironment): Promise<void> {
-    const service = containLeftovers(given, { onLeft: clearTimers, onUncaught() {} });
+  async tryQueries(
+    given: Service,
+    environment: ProcessEnvironment,
+    onDropped: OnDropped,
+  ): Promise<void> {
+    const service = containLeftovers(given, { onLeft: clearTimers, onDropped, onUncaught() {} });
     let database = this.#database;
     const state = database.export();
     for (const { name } of service.operations.filter(({ kind }) => kind === 'query')) {

@@ -43,6 +43,7 @@ const MEMBERS: Readonly<
       | 'codeDigest'
       | 'objectColumns'
       | 'declaredTypeOf'
+      | 'foundingWarning'
       | 'scopes'
       | 'recording'
       | 'defaultsOf'

@@ -22,6 +22,14 @@ describe('notices', () => {
     expect(shown).to.deep.equal(['two']);
   });
 
+  it("repeat the start's warnings in the client that covers them", () => {
+    const notices = new Notices(new FakeSurroundings().stderr);
+    const shown: string[] = [];
+    for (const line of ['warning: a', 'ready', 'rm-1: warning: b']) notices.say(line);
+    notices.showIn({ notice: (text) => shown.push(text), close: () => {} });
+    expect(shown).to.deep.equal(['warning: a', 'rm-1: warning: b']);
+  });
+
   it('leave nobody without a word for two seconds until all is ready', () => {
     const { stderr, scheduler } = new FakeSurroundings();
     const notices = new Notices(stderr);

@@ -43,6 +43,9 @@ type Proposal = ({ readonly literal: string } | { readonly obstacle: string }) &
   readonly warning: string;
 };
 
+const obstacleOf = (proposal: Proposal | null): string =>
+  proposal !== null && 'obstacle' in proposal ? `, but ${proposal.obstacle}` : '';
+
 export class Migrations {
   readonly #service: string;
   readonly #version: number;
@@ -130,7 +133,7 @@ export class Migrations {
           : `\`migrations\` to ${wanted.join(', ')}`;
       throw new FatalError(
         `these data are of version ${written} of the service ${this.#service}, and no migration starts from that version: ` +
-          `give the service ${remedy}, or use version ${written}${proposal?.warning ?? ''}`,
+          `give the service ${remedy}, or use version ${written}${obstacleOf(proposal)}${proposal?.warning ?? ''}`,
       );
     }
     this.#foreignKeys.expectUnchanged(db);
@@ -216,10 +219,9 @@ export class Migrations {
     const entry = `${next}: ${'literal' in proposal ? proposal.literal : "'…'"}`;
     const migration =
       this.#steps.size === 0 ? `\`migrations: { ${entry} }\`` : `\`${entry}\` in \`migrations\``;
-    const obstacle = 'obstacle' in proposal ? `, but ${proposal.obstacle}` : '';
     throw new FatalError(
       `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
-        `tables requires \`version: ${next}\` and ${migration}${obstacle}\n${differences}${proposal.warning}${ifUndone}`,
+        `tables requires \`version: ${next}\` and ${migration}${obstacleOf(proposal)}\n${differences}${proposal.warning}${ifUndone}`,
     );
   }
 

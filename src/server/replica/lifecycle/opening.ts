@@ -143,6 +143,9 @@ export async function found(
   const openStorage = await makeFirstIdentity({ ...init, initial }, founder);
   const from = restored === null ? '' : ` from ${describeRestored(restored)}`;
   if (!isListed) sink.say('info', `has founded cluster ${openStorage.identity.clusterId}${from}`);
+  const { foundingWarning } = components.service;
+  if (restored === null && foundingWarning !== undefined)
+    sink.say('warn', `warning: ${foundingWarning}`, 'silent-mistake');
   return { kind: 'loading', openStorage };
 }
 

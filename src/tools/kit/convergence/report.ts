@@ -1,7 +1,7 @@
 /** Formats a counterexample so that a reader can follow it by hand. */
 
 import { thrownText } from '../../../base/errors.js';
-import { remedyFor } from '../../../compat/stored-errors.js';
+import { remedyFor, withCurrentAdvice } from '../../../compat/stored-errors.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { History, Order, OrderPair } from './history.js';
 import { type Variation, VARIATIONS } from './variation.js';
@@ -184,5 +184,6 @@ export const namesOf = (order: Order): string => order.map(nameOf).join(' ');
 /** An update's error has the words that released replicas store, which may lack the remedy. */
 export function withRemedy(error: unknown): string {
   const hint: unknown = Reflect.get(Object(error), 'hint') ?? remedyFor(String(error));
-  return typeof hint === 'string' ? `${String(error)} (${hint})` : String(error);
+  const text = withCurrentAdvice(String(error));
+  return typeof hint === 'string' ? `${text} (${hint})` : text;
 }

@@ -1,0 +1,122 @@
+/**
+ * Warns of the fields of a definition that hearsay ignores, such as a misspelt or misplaced guard. They are no errors, because
+ * a service of an earlier release may use such a field for its own purpose. Tables and scopes reject their unknown fields.
+ */
+
+import { isPlainObject } from '../../base/any-realm.js';
+import { alternatives } from '../../base/text/phrases.js';
+import type {
+  CausalUpdate,
+  ForcedUpdate,
+  Query,
+  Schema,
+  Schemas,
+  ServiceInput,
+  Update,
+} from './contract.js';
+import { fieldsOf } from './field-names.js';
+
+type Definition = ServiceInput<Schemas, Schemas>;
+
+const OF_UPDATES = [
+  'about',
+  'args',
+  'anonymous',
+  'limits',
+  'ordering',
+  'apply',
+  'lookup',
+  'check',
+  'checkConsistency',
+  'administrator',
+] as const;
+
+const FIELDS = {
+  'the service': fieldsOf<Definition>()([
+    ...([
+      'name',
+      'version',
+      'edition',
+      'editionSince',
+      'migrations',
+      'limits',
+      'settings',
+    ] as const),
+    ...(['tables', 'scopes', 'schema', 'foreignKeys', 'visibleState', 'seed', 'forget'] as const),
+    ...(['user', 'claims', 'authorize', 'queries', 'updates'] as const),
+  ]),
+  'a query': fieldsOf<Query>()([
+    'about',
+    'args',
+    'anonymous',
+    'limits',
+    'run',
+    'needs',
+    'sameForAllUsers',
+  ]),
+  'a causal update': fieldsOf<CausalUpdate>()([...OF_UPDATES, 'logs']),
+  'a forced update': fieldsOf<ForcedUpdate>()([...OF_UPDATES, 'predict']),
+  'a lookup': fieldsOf<NonNullable<Update['lookup']>>()(['found', 'look']),
+  '`schema`': fieldsOf<Schema>()(['causal', 'forced']),
+};
+
+type Owner = keyof typeof FIELDS;
+
+/** The names that similar libraries use, each with its fields here. */
+const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
+  [/^(?:description|summary|help)$/, 'about'],
+  [/^(?:input|arguments|params|parameters|schema)$/, 'args'],
+  [/^(?:handler|resolve|execute|run|apply)$/, 'run', 'apply', 'look'],
+  [/^(?:mutations|mutators|actions|commands)$/, 'updates'],
+  [/^(?:validate|precondition|guard|allow)$/, 'check'],
+  [/^admin/, 'administrator'],
+  [/^public$/, 'anonymous'],
+];
+
+const RULE = /^(?:auth$|authori[sz]|permissions?$|roles?$)/i;
+const GUARD = /^(?:check$|guard$|allow$|admin)/;
+
+export function unknownFieldWarnings(definition: Definition): string[] {
+  return [
+    ...warningsFor('the service', '', definition),
+    ...warningsFor('`schema`', 'schema.', definition.schema),
+    ...entriesOf(definition.queries).flatMap(([name, query]) =>
+      warningsFor('a query', `${name}.`, query),
+    ),
+    ...entriesOf(definition.updates).flatMap(([name, update]) => {
+      const { ordering, lookup } = Object(update) as Update;
+      return [
+        ...warningsFor(
+          ordering === 'forced' ? 'a forced update' : 'a causal update',
+          `${name}.`,
+          update,
+        ),
+        ...warningsFor('a lookup', `${name}.lookup.`, lookup),
+      ];
+    }),
+  ];
+}
+
+/** An instance of a class has fields for its own methods. */
+const entriesOf = (value: unknown): [string, unknown][] =>
+  isPlainObject(value) ? Object.entries(value) : [];
+
+const warningsFor = (owner: Owner, path: string, fields: unknown): string[] =>
+  entriesOf(fields)
+    .filter(([field, value]) => value !== undefined && !FIELDS[owner].includes(field))
+    .map(([field]) => `\`${path}${field}\` ${faultOf(owner, field)}`);
+
+function faultOf(owner: Owner, field: string): string {
+  const known = FIELDS[owner];
+  const meant = SYNONYMS.flatMap(([names, ...fields]) => (names.test(field) ? fields : []));
+  const synonym = known.find((name) => meant.includes(name));
+  if (synonym !== undefined) return `is ignored: did you mean ${synonym}?`;
+  if (RULE.test(field) || GUARD.test(field)) {
+    const inQuery = owner === 'a query' ? ', or return refuse(…) from `run`' : '';
+    return `never runs, so it keeps no caller out: write the rule as \`authorize\`, beside \`queries\`${inQuery}`;
+  }
+  const owners = Object.entries(FIELDS).flatMap(([other, names]) =>
+    names.includes(field) ? other : [],
+  );
+  return `is ignored: ${owners.length > 0 ? `it belongs to ${owners.join(' or ')}` : alternatives(field, known)}`;
+}

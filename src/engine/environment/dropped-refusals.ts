@@ -1,0 +1,36 @@
+/** Notices a call of service code that makes a refusal and then passes, as after `if (…) refuse(…);` without `return`. */
+
+import { refusalObservers } from '../../base/refusal.js';
+import { ownFramesOf } from '../../base/text/failure-text.js';
+import { currentCall, type ServiceCall } from './service-calls.js';
+
+const MESSAGE = 'refuse(…) was called, but the call passed: write `return refuse(…)`';
+
+let isObserving = false;
+
+/** From now on, each call notes where it makes its first refusal. */
+export function observeRefusals(): void {
+  if (isObserving) return;
+  isObserving = true;
+  refusalObservers().push((maker) => {
+    const call = currentCall();
+    if (call === undefined || call.refusal !== undefined) return;
+    call.refusal = new Error(MESSAGE);
+    Error.captureStackTrace(call.refusal, maker);
+  });
+}
+
+export type OnDropped = (call: ServiceCall, refusal: Error) => void;
+
+/** Warns once of each place in the service's code. */
+export function warnerOfDropped(warn: (warning: string) => void): OnDropped {
+  const places = new Set<string>();
+  return ({ operation }, refusal) => {
+    const place = ownFramesOf(refusal)
+      .map((frame) => ` at ${frame}`)
+      .join('');
+    if (places.has(place)) return;
+    places.add(place);
+    warn(`in ${operation}, ${MESSAGE}${place}`);
+  };
+}

@@ -1,0 +1,176 @@
+/** The mistakes of a first service. Each gets advice, and a service that follows the advice works. */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { thrownText } from '../../src/base/errors.js';
+import { asShown } from '../../src/compat/stored-errors.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { fieldsOf } from '../../src/engine/contract/field-names.js';
+import { services } from '../../src/services/registry.js';
+import { openBuild } from './editions.js';
+
+const [id, args] = [z.string(), z.object({})];
+const books = { key: { id }, columns: { title: id.default('') } };
+const list = { args, run: () => null };
+const add = { ordering: 'causal', args, apply() {} };
+const allow = (): boolean => true;
+
+const library = (fields: object): Service =>
+  defineService({
+    name: 'library',
+    edition: 3,
+    tables: { books },
+    queries: { list },
+    updates: { add },
+    ...fields,
+  } as never);
+
+/** Returns the error or the warnings of a start on the data of `earlier`, and of one call of `add`. */
+async function complaintsOf(fields: object, earlier = fields): Promise<string> {
+  const databases = [];
+  try {
+    const [old, service] = [library(earlier), library(fields)];
+    const [stored, db] = [
+      await openBuild('memory', old.edition),
+      await openBuild('memory', service.edition),
+    ];
+    databases.push(stored, db);
+    old.createTables(stored);
+    db.load(stored.export());
+    service.bringForward(db);
+    const context = { user: 'ann', id: 's:1', stamp: '1' };
+    if (service.recording?.covers('add')) service.recording.record('add', {}, context);
+    else if (service.orderingOf('add') === 'forced') service.applyForced(db, 'add', {}, context);
+    else service.apply(db, 'add', {}, context);
+    return service.warnings.join('\n');
+  } catch (error) {
+    return asShown(thrownText(error));
+  } finally {
+    for (const db of databases) db.close();
+  }
+}
+
+// @ts-expect-error -- the list lacks a field of its type
+fieldsOf<{ x: 1; y?: 1 }>()(['x']);
+
+describe('an unknown field of a definition', () => {
+  const lookup = { found: args, look: allow, lock: allow };
+  const cases: [fields: object, complaint: string][] = [
+    [{ editon: 3 }, '`editon` is ignored: did you mean edition?'],
+    [{ schema: { forcd: '' } }, '`schema.forcd` is ignored: did you mean forced?'],
+    [{ scopes: { by: [], tables: ['books'] } }, '`scopes` is ignored'],
+    [{ queries: { list: { ...list, check: allow } } }, '`list.check` never runs'],
+    [{ queries: { list: { ...list, administrator: true } } }, '`list.administrator` never runs'],
+    [{ queries: { list: { ...list, lookup } } }, 'belongs to a causal update or a forced update'],
+    [{ updates: { add: { ...add, chek: allow } } }, 'did you mean check?'],
+    [{ updates: { add: { ...add, adminOnly: true } } }, 'did you mean administrator?'],
+    [{ updates: { add: { ...add, lookup } } }, '`add.lookup.lock` is ignored: did you mean look?'],
+    [
+      { updates: undefined, mutations: { add } },
+      'if it has none; `mutations` is ignored: did you mean updates?',
+    ],
+    [{ tables: { books: { ...books, index: [] } } }, 'did you mean indexes?'],
+    [{ scopes: { all: { by: [], alow: allow } } }, 'did you mean allow?'],
+  ];
+  for (const [fields, complaint] of cases)
+    it(`gets: ${complaint}`, async () =>
+      void expect(await complaintsOf(fields)).to.include(complaint));
+
+  it('is in no built-in service, and only a missing edition warns a founder', () => {
+    for (const { warnings, foundingWarning } of services.values())
+      expect([warnings, foundingWarning]).to.deep.equal([[], undefined]);
+    expect(library({ edition: undefined }).foundingWarning).to.include('`edition: 3`');
+  });
+});
+
+describe('the advice about a definition', () => {
+  const scopes = { all: { by: [], tables: ['books'], queries: ['list'], allow } };
+  const running = (sql: string, more: object = {}) => ({
+    updates: { add: { ...add, ...more, apply: (db: { run(sql: string): number }) => db.run(sql) } },
+  });
+  const loans = (rest = ''): string =>
+    `CREATE TABLE loans (id INTEGER PRIMARY KEY${rest}) WITHOUT ROWID`;
+  const dated = "INSERT INTO loans VALUES (unixepoch('2030-01-01'))";
+  const chained = { causal: loans(', next INTEGER REFERENCES loans') };
+  const second = { version: 2, migrations: { 2: '' } };
+  const asSql = 'CREATE TABLE books (id TEXT PRIMARY KEY, title TEXT UNIQUE) WITHOUT ROWID';
+  const unique = { tables: { books: { ...books, ordering: 'forced', unique: [['title']] } } };
+
+  const cases: [mistake: object, advice: string, followed: object, earlier?: object][] = [
+    [{ edition: undefined, scopes }, 'needs `edition: 3`', { scopes }],
+    [{ tables: undefined }, 'declare `tables`', {}],
+    [{ tables: undefined, schema: asSql }, 'declare each table in `tables`', {}],
+    [
+      { tables: undefined, schema: { forced: asSql }, scopes },
+      'declare it in `tables`',
+      { scopes },
+    ],
+    [
+      { edition: undefined, schema: { causal: loans() }, ...running(dated) },
+      "`edition: 3`, and `logs: 'call'`",
+      { schema: { causal: loans() }, ...running(dated, { logs: 'call' }) },
+    ],
+    [
+      { schema: { forced: 'CREATE TABLE loans (id INTEGER PRIMARY KEY AUTOINCREMENT)' } },
+      'SELECT coalesce(max(id), 0) + 1',
+      {
+        schema: { forced: loans() },
+        ...running('INSERT INTO loans SELECT coalesce(max(id), 0) + 1 FROM loans', {
+          ordering: 'forced',
+        }),
+      },
+    ],
+    [
+      { schema: chained },
+      '`check`, and set `foreignKeys: false`',
+      { schema: chained, foreignKeys: false },
+    ],
+    [{}, "`version: 2` and `migrations: { 2: '' }`", second, { edition: undefined }],
+    [
+      { version: 2, tables: { books: { ...books, counters: ['likes'] } } },
+      'keep likes in a new table',
+      { ...second, tables: { books, likes: { key: { id }, counters: ['likes'] } } },
+      {},
+    ],
+    [
+      { tables: { books: { ...books, columns: { title: id.default('none') } } } },
+      'restore the old declaration',
+      {},
+      {},
+    ],
+    [{ tables: { books: { ...books, unique: [['title']] } } }, "`ordering: 'forced'`", unique, {}],
+    [{ tables: undefined, schema: { forced: asSql } }, 'keep it in `tables`', unique, {}],
+    [
+      {
+        tables: undefined,
+        schema: { forced: asSql },
+        version: 2,
+        migrations: {
+          2: `${asSql.replace('books', 'copy')}; INSERT INTO copy SELECT * FROM books; DROP TABLE books; ALTER TABLE copy RENAME TO books`,
+        },
+      },
+      'keep it in `tables`',
+      unique,
+      {},
+    ],
+    [
+      {
+        tables: undefined,
+        schema: { forced: asSql.replace('books', 'copy') },
+        version: 2,
+        migrations: {
+          2: `${asSql.replace('books', 'copy')}; INSERT INTO copy SELECT * FROM books; DROP TABLE books`,
+        },
+      },
+      'keep it in `tables`',
+      unique,
+      {},
+    ],
+  ];
+  for (const [mistake, advice, followed, earlier] of cases) {
+    it(`leads to a working service: ${advice}`, async () => {
+      expect(await complaintsOf(mistake, earlier)).to.include(advice);
+      expect(await complaintsOf(followed, earlier)).to.equal('');
+    });
+  }
+});

@@ -1,0 +1,69 @@
+import { expect } from 'chai';
+import { z } from 'zod';
+import { defineService, defineUpdate, refuse } from '../../../src/index.js';
+import { checkConvergence, simulate } from '../../../src/testing.js';
+
+const args = z.object({ n: z.int() });
+
+const service = defineService({
+  name: 'careless',
+  edition: 3,
+  tables: { rows: { key: args.shape } },
+  queries: {
+    secret: {
+      args,
+      run() {
+        refuse('staff only');
+        return 1;
+      },
+    },
+  },
+  updates: {
+    add: {
+      ordering: 'causal',
+      args,
+      check: (_db, { n }) => (n === 0 ? refuse('not zero') : undefined),
+      apply(db, { n }) {
+        if (n === 1) refuse('not one');
+        db.put('rows', { n });
+      },
+    },
+    find: defineUpdate({
+      about: 'Compiles with a refusal in its lookup',
+      ordering: 'causal',
+      args,
+      lookup: {
+        found: z.object({ m: z.int() }),
+        look: async ({ n }) => (n > 0 ? { m: n } : refuse('unknown')),
+      },
+      apply: (_db, { m }) => void m.toFixed(),
+    }),
+  },
+});
+
+const makeUpdate = (random: { below(limit: number): number }) => ({
+  operation: 'add' as const,
+  args: { n: random.below(3) },
+  user: 'ann',
+});
+
+const warnedIn = ({ warnings = [] }: { warnings?: readonly string[] }): unknown[] =>
+  warnings.map(
+    (warning) => /^in (\w+), refuse.*dropped-refusals\.test\.[jt]s:\d+/.exec(warning)?.[1],
+  );
+
+describe('a dropped refusal in the test kit', () => {
+  it('gets one warning from checkConvergence, also in a query', async () => {
+    expect(warnedIn(await checkConvergence(service, { makeUpdate, histories: 3 }))).to.deep.equal([
+      'add',
+      'secret',
+    ]);
+  });
+
+  it('gets one warning from simulate', async () => {
+    expect(warnedIn(await simulate(service, { makeUpdate }, { seed: 1 }))).to.have.members([
+      'add',
+      'secret',
+    ]);
+  });
+});
