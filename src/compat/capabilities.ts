@@ -70,6 +70,8 @@ const CAPABILITIES = {
     branches: '0.3.0', // admits replicas that only dial out (K1)
     credentials: '0.4.0', // enrols and revokes branches (M3)
     sentDigests: '0.6.0', // a body carries the digest of the arguments as sent (A6)
+    sharedTexts: 'next', // a decision holds a repeated SQL text once (N6)
+    loggedIndexes: 'next', // the indexes of `schema.forced` change through the log (N7)
     primaryParses: 'next', // only the primary must know a forced operation (N16)
     transactions: 'next', // a forced update reads declared tables, and a declared table is forced (N10)
   },

@@ -27,6 +27,8 @@ export interface EngineInit<Db extends StateDatabase> {
   readonly problems?: Pick<ProblemLog, 'tellFault'>;
   /** @default service code is never stopped */
   readonly supervision?: Supervision | undefined;
+  /** Gets the values of a done update whose names this build has dropped. @default they are listed with the failed updates */
+  readonly onDropped?: (body: UpdateBody, writes: string) => void;
   /** @default the indexes of scopes stay in memory, and nothing is logged */
   readonly scopeHost?: ScopeHost | undefined;
 }
@@ -45,7 +47,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
 
   /** A copy shares the supervisor of its original, because both databases share one module of SQLite. */
   constructor(
-    { service, database, problems = SILENT, supervision, scopeHost }: EngineInit<Db>,
+    { service, database, problems = SILENT, supervision, scopeHost, onDropped }: EngineInit<Db>,
     shared?: Supervisor,
   ) {
     const onInterrupted = (): void => this.#reader.onInterrupted();
@@ -55,7 +57,14 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     this.supervisor =
       shared ?? new Supervisor(service, database.recovery, onInterrupted, supervision);
     this.bodies = new UpdateBodies(service);
-    this.#writer = new UpdateRunner(service, this.bodies, database, problems, this.supervisor);
+    this.#writer = new UpdateRunner(
+      service,
+      this.bodies,
+      database,
+      problems,
+      this.supervisor,
+      onDropped,
+    );
     this.#reader = new QueryReader(
       service,
       database,
@@ -86,6 +95,11 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     return this.#writer.failures;
   }
 
+  /** How many logged calls have run here although this build records their operations (rule N5). */
+  get unrecordedCalls(): number {
+    return this.#writer.unrecordedCalls;
+  }
+
   /** Validates an update and makes its body (rule A24). Throws HearsayError INVALID. */
   judge(call: UnjudgedUpdate, hasPeers = true): UpdateBody {
     return this.bodies.bodyOf(call, hasPeers);
@@ -102,10 +116,15 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   }
 
   /** Returns the outcomes of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */
-  tryForced(bodies: readonly UpdateBody[], latest: Stamp, isTimeUp: () => boolean): Tried[] {
+  tryForced(
+    bodies: readonly UpdateBody[],
+    latest: Stamp,
+    isTimeUp: () => boolean,
+    sharesTexts = false,
+  ): Tried[] {
     const { service, database, supervisor } = this;
     return tryForced(
-      { service, database, supervisor, bodies: this.bodies, problems: this.#problems },
+      { service, database, supervisor, sharesTexts, bodies: this.bodies, problems: this.#problems },
       bodies,
       latest,
       isTimeUp,

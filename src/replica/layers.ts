@@ -69,7 +69,7 @@ import { advanceOrder, orderAwaitsRecords } from './order/advance.js';
 import { compactEntries, committedIn, storeCommitted } from './order/committed.js';
 import { onNack, onPreVote, onVote, onVoteAnswered } from './order/election.js';
 import { executeForced, onExecuted } from './order/execute.js';
-import { handOverWhenUnfit, onHandover } from './order/handover.js';
+import { handOver, handOverWhenUnfit, onHandover } from './order/handover.js';
 import { readyCovered } from './order/pending.js';
 import { onPrepare, onPrepareOk } from './order/prepare.js';
 import { onForcedRequest, onForwarded } from './order/requests.js';
@@ -125,6 +125,8 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       return onMessage(turn, event);
     case 'durable':
       return onDurable(turn, event.length, event.transitions);
+    case 'outdated-primary':
+      return void handOver(turn, 'its service is older than the rows', event.successors);
     case 'tried':
       return onTried(turn, event.outcomes);
     case 'executed':

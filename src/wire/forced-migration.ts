@@ -12,4 +12,8 @@ export type ForcedMigration = {
   /** The `schema.forced` that the statements must produce. */
   readonly schema: string;
   readonly enforcesForeignKeys: boolean;
+  /** From cluster version 8: the statements of the indexes that stay. Such an entry may also have no `statements`, and then only sets the indexes of `schema`. */
+  readonly indexes?: string;
+  /** From cluster version 8: a digest of the whole migration, for each version in `statements`. */
+  readonly texts?: Readonly<Record<string, string>>;
 };

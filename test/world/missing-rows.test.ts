@@ -153,7 +153,10 @@ describe('the edit of a missing row, in edition 3', function () {
     await call('put', 'a');
     await expectRest(world, 20_000);
     cut(world, between(['fe-1', 'rm-1'], ['rm-2', 'rm-3', 'rm-4', 'rm-5']), 0);
-    expect([await call('add', 'a'), await call('add', 'b')]).to.deep.equal(['done', MISSING]);
+    expect([await call('add', 'a'), await call('add', 'b')]).to.deep.equal([
+      'done',
+      MISSING.replace('that was', 'that has not reached rm-1 yet, or was'),
+    ]);
   });
 
   for (const only of ['rm-1', 'rm-2'])

@@ -134,18 +134,29 @@ describe('a start', () => {
         world = await startWorld({
           service: earlier,
           replicas: 1,
-          frontends: 0,
+          frontends: 1,
           usesPages: () => usesPages,
         });
+        const client = await world.client([], { user: 'ann' });
+        await world.until(client.update('join', { value: { theme: 'dark' } }));
         for (let attempt = 0; attempt < 2; attempt++)
           expect(await restart(people(alerts, { sql: '' }, 3)).catch(String)).to.match(
-            /settings.alerts .* the data are unchanged: .*\.optional\(\)/,
+            /a stored row with no alerts.* the data are unchanged: .*\.optional\(\)/,
           );
         expect(await restart(earlier)).to.equal('');
         const harmless = theme.omit({ font: true }).extend({ alerts: z.boolean().optional() });
         expect(await restart(people(harmless, { sql: '' }, 3))).to.equal('');
       });
     }
+
+    it('only warns in edition 3 if no row misfits, or if the replica has run that schema before', async () => {
+      await begin(people(theme, {}, 3));
+      expect(await restart(people(alerts, {}, 3))).to.include('warn rm-1: CHANGED COLUMN');
+      await restart(people(theme, {}, 3));
+      const client = await world.client([], { user: 'ann' });
+      await world.until(client.update('join', { value: { theme: 'dark' } }));
+      expect(await restart(people(alerts, {}, 3))).to.match(/^warn .* a stored row with no alerts/);
+    });
 
     it('follows renames', async () => {
       await begin(people(theme));

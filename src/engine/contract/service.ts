@@ -174,7 +174,7 @@ export interface Service {
    * Migrates an earlier version's tables to this version. Throws FatalError on failure. With `followsLog`, the forced log
    * migrates the forced tables of edition 3 (rule N7).
    */
-  bringForward(db: StateDatabase, followsLog?: boolean): void;
+  bringForward(db: StateDatabase, followsLog?: boolean, logsIndexes?: boolean): void;
   /**
    * Fills the tables in one transaction, and reports the completed fraction to `progress`. Throws HearsayError
    * INVALID for invalid data; discard the database in that case. Returns a promise if `seed` is `async`.

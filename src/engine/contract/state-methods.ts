@@ -105,14 +105,15 @@ export function tableMethods(
       hashOfState(guard.open(db, 'read', 'visibleState'), byKey);
     },
 
-    bringForward(db, followsLog = false) {
+    bringForward(db, followsLog = false, logsIndexes = false) {
+      const tryOut = (): void => {
+        for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);
+      };
       explainingMoves(db, merged, tableNamesIn(name, forced ?? ''), () => {
         edition.expectData(db, migrations.oldest);
         migrations.releases?.expectUndoable(db, notedIn(db));
         recording?.expectData(db);
-        migrations.bringForward(db, () => {
-          for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);
-        });
+        migrations.bringForward(db, tryOut, logsIndexes);
         edition.note(db);
         recording?.note(db);
         const pending = followsLog ? null : recording?.pendingMigration(db);

@@ -34,6 +34,12 @@ const keyOf = (body: UpdateBody): [id: string, stamp: string] => [
   stampText(body.stamp, body.session, body.digest),
 ];
 
+/**
+ * Begins the stored stamp of a done update that is listed for its dropped writes. No search for a failure finds that entry,
+ * and it sorts after every horizon, so it holds no sweep back.
+ */
+const ONLY_LISTED = '~';
+
 export class FailedUpdates {
   readonly #database: StateDatabase;
   #hasTable: boolean | undefined;
@@ -87,8 +93,7 @@ export class FailedUpdates {
   /** More than one only if a client sent two bodies under one id (rule A6). */
   withId(id: string): UpdateBody[] {
     if (!this.#exists) return [];
-    const sql =
-      'SELECT body FROM hearsay_failed_updates WHERE id = ? AND NOT discarded ORDER BY stamp';
+    const sql = `SELECT body FROM hearsay_failed_updates WHERE id = ? AND NOT discarded AND stamp < '${ONLY_LISTED}' ORDER BY stamp`;
     return this.#database.all<Row>(sql, [id]).map(({ body }) => JSON.parse(body) as UpdateBody);
   }
 
@@ -115,10 +120,21 @@ export class FailedUpdates {
 
   /** Stores an update, or its new error if it failed before. */
   keep(body: UpdateBody, error: string): void {
+    this.#store(keyOf(body), error, body);
+  }
+
+  /** Lists a done update until an operator discards it. A retry has no effect, even in release 0.6.0. */
+  listDropped(body: UpdateBody, writes: string): void {
+    const [id, stamp] = keyOf(body);
+    const error = `DROPPED: the update is done, but a migration has dropped names that it writes; store these values elsewhere if you need them, then discard it: ${writes}`;
+    this.#store([id, ONLY_LISTED + stamp], error, { ...body, writes: '[0]', decision: undefined });
+  }
+
+  #store(key: readonly string[], error: string, body: UpdateBody): void {
     if (!this.#exists) this.#database.exec(SCHEMA);
     this.#hasTable = true;
     this.#run('REPLACE INTO hearsay_failed_updates VALUES (?, ?, 0, ?, ?)', [
-      ...keyOf(body),
+      ...key,
       error,
       JSON.stringify(body),
     ]);
@@ -138,6 +154,7 @@ export class FailedUpdates {
   }
 
   discard(id: string): void {
+    this.#run(`DELETE FROM hearsay_failed_updates WHERE id = ? AND stamp > '${ONLY_LISTED}'`, [id]);
     this.#run("UPDATE hearsay_failed_updates SET discarded = 1, body = '' WHERE id = ?", [id]);
   }
 

@@ -7,7 +7,7 @@ import { bytesOf } from '../../base/bytes.js';
 import { FatalError, isMachineFailure } from '../../base/errors.js';
 import { forcedFailure, OVERRAN, withRemainingWrites } from '../../compat/stored-errors.js';
 import type { UpdateBody } from '../../log/record.js';
-import { formOfBody } from '../../log/update-form.js';
+import { formOfBody, isRecorded } from '../../log/update-form.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../platform/ports/database.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
@@ -23,6 +23,8 @@ import { failureText } from '../../base/text/failure-text.js';
 import { ReturnedRefusal } from '../contract/returned-values.js';
 import { atWriteTime } from '../environment/timed-service.js';
 import type { Supervisor } from '../limits/supervisor.js';
+import { droppedWritesOf } from '../recorded/dropped-writes.js';
+import { isRecordedBy } from '../recorded/record-call.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
 import { assert, InvariantError, unreachable } from '../../base/assert.js';
@@ -37,6 +39,8 @@ export class UpdateRunner {
   readonly failed: FailedUpdates;
   /** How often the service's code has thrown since the start. */
   failures = 0;
+  unrecordedCalls = 0;
+  readonly #onDropped: (body: UpdateBody, writes: string) => void;
   readonly #service: Service;
   readonly #calls: CallRunner;
   readonly #database: StateDatabase;
@@ -49,7 +53,9 @@ export class UpdateRunner {
     database: StateDatabase,
     problems: Pick<ProblemLog, 'tellFault'>,
     supervisor: Pick<Supervisor, 'limit'>,
+    onDropped = (body: UpdateBody, writes: string): void => this.failed.listDropped(body, writes),
   ) {
+    this.#onDropped = onDropped;
     this.#supervisor = supervisor;
     this.#service = atWriteTime(service);
     this.#calls = { service: this.#service, calls: bodies.calls, database, supervisor };
@@ -67,7 +73,15 @@ export class UpdateRunner {
       if (error instanceof ReturnedRefusal && this.#redoUpToRefusal(body))
         this.failed.keepErrorOnly(body, withRemainingWrites(text));
       else this.failed.keep(body, text);
+      return;
     }
+    this.#onDone(body);
+  }
+
+  #onDone(body: UpdateBody): void {
+    if (!isRecorded(body) && isRecordedBy(this.#service, body.operation)) this.unrecordedCalls++;
+    const dropped = droppedWritesOf(this.#service, body);
+    if (dropped !== null) this.#onDropped(body, dropped);
   }
 
   /** Executes a causal update whose writes the caller undoes. Throws what `apply` throws. */
@@ -108,6 +122,7 @@ export class UpdateRunner {
       return this.failed.keep(body, this.#report(body.operation, error));
     }
     this.failed.remove(body);
+    this.#onDone(body);
   }
 
   /** Executes a forced update. An error becomes the update's result. */
@@ -116,12 +131,20 @@ export class UpdateRunner {
     const builtIn = BUILT_INS.get(operation);
     if (builtIn?.kind === 'update') return builtIn.execute(this, body.args);
     const form = formOfBody(body);
-    if (form.kind === 'decision') return this.#replay(body, decodeDecision(form.decision));
+    const result =
+      form.kind === 'decision'
+        ? this.#replay(body, decodeDecision(form.decision))
+        : this.#call(body);
+    this.#onDone(body);
+    return result;
+  }
+
+  #call(body: UpdateBody): ForcedResult {
     try {
       return this.#database.atomically(() => runForcedCall(this.#calls, body));
     } catch (error) {
       if (error instanceof ReturnedRefusal) return { kind: 'refused', message: error.message };
-      return this.#refusalOf(operation, error);
+      return this.#refusalOf(body.operation, error);
     }
   }
 

@@ -33,9 +33,28 @@ export type LoggedDecision = readonly [
 ];
 
 /** Release 0.6.0 fails on this in place of the statements. It would ignore a further element, and write other rows. */
-interface Lifted {
-  readonly statements: readonly LoggedStatement[];
-  readonly after: Stamp;
+interface Extended {
+  /** A number stands for the text of the statement with that index. */
+  readonly statements: readonly (readonly [sql: string | number, ...rest: unknown[]])[];
+  readonly after?: Stamp | undefined;
+}
+
+/** A shorter decision would not repay its second encoding. */
+const SHARING_LENGTH = 4096;
+
+/** Returns a decision that holds each distinct SQL text once. */
+export function withSharedTexts(text: string): string {
+  if (text.length < SHARING_LENGTH) return text;
+  const [result, all, writes, after] = decodeDecision(text);
+  const first = new Map<string, number>();
+  const statements = all.map(([sql, ...rest], at) => {
+    const earlier = first.get(sql);
+    if (earlier === undefined) first.set(sql, at);
+    return [earlier ?? sql, ...rest] as const;
+  });
+  return first.size === all.length
+    ? text
+    : JSON.stringify([result, { statements, after } satisfies Extended, writes]);
 }
 
 export function encodeDecision(...[result, statements, writes, after]: LoggedDecision): string {
@@ -46,10 +65,15 @@ export function encodeDecision(...[result, statements, writes, after]: LoggedDec
 export function decodeDecision(text: string): LoggedDecision {
   const [result, sql, writes] = JSON.parse(text) as [
     ForcedResult,
-    Lifted | LoggedStatement[],
+    Extended | LoggedStatement[],
     string | null,
   ];
-  return Array.isArray(sql) ? [result, sql, writes] : [result, sql.statements, writes, sql.after];
+  if (Array.isArray(sql)) return [result, sql, writes];
+  const statements = sql.statements.map(([each, ...rest]) => [
+    typeof each === 'number' ? sql.statements[each]?.[0] : each,
+    ...rest,
+  ]);
+  return [result, statements as LoggedStatement[], writes, sql.after];
 }
 
 /** A refusal changes nothing. */

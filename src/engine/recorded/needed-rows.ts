@@ -2,6 +2,7 @@
 
 import { assert } from '../../base/assert.js';
 import { failureText } from '../../base/text/failure-text.js';
+import { missingRowText } from '../../base/text/missing-row.js';
 import { show } from '../../base/text/phrases.js';
 import type { Database } from '../../platform/ports/database.js';
 import type { MergedWrite, StoreWrite } from '../merged/write.js';
@@ -33,10 +34,5 @@ export function missingIn(
   needs: readonly number[],
 ): string | null {
   const write = needs.map((at) => writes[at]).find((each) => each && !each.table.has(db, each.key));
-  // The key may come from data that the caller must not read.
-  return write
-    ? failureText(
-        `the update edits a row of ${write.table.name} that was removed or never created; create the row, then retry`,
-      )
-    : null;
+  return write ? failureText(missingRowText(write.table.name)) : null;
 }

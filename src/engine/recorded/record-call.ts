@@ -11,12 +11,18 @@ import type { ClientUpdate } from '../../wire/messages.js';
 import { packWellFormed } from '../../wire/msgpack.js';
 import { isMarked, withoutMark } from '../../wire/random-mark.js';
 import { during } from '../contract/apply-context.js';
+import type { Service } from '../contract/define.js';
 import type { Recorded, Recording } from './recording.js';
 
 type Call = Pick<
   ClientUpdate,
   'session' | 'n' | 'stamp' | 'operation' | 'user' | 'calledAtMs' | 'isStored'
 >;
+
+/** Whether a cluster with this service logs the writes of an update instead of its call. */
+export const isRecordedBy = (service: Service, operation: string): boolean =>
+  service.recording !== undefined &&
+  (service.recording.covers(operation) || service.orderingOf(operation) === 'forced');
 
 /** A store that sends no time may have predicted its update by the rules of edition 2, so that update keeps them (rule N8). */
 export const callTimeOf = ({ calledAtMs, isStored, stamp }: Call): number | undefined =>

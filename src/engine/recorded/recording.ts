@@ -88,7 +88,9 @@ export interface Recording {
   /** Runs a decision in the caller's transaction. */
   replayDecision(db: StatementDatabase, body: UpdateBody, decision: LoggedDecision): void;
   /** Returns the migration that the forced tables still lack for this build, or null. */
-  pendingMigration(db: StateDatabase): ForcedMigration | null;
+  pendingMigration(db: StateDatabase, logsIndexes?: boolean): ForcedMigration | null;
+  /** Returns the versions whose migrations were edited after these data had run them. Absent if the service imports release 0.6.0. */
+  editedMigrations?(db: StateDatabase): number[];
   /** Executes a migration of any build. Returns null, or the reason why nothing has changed. */
   migrate(db: StateDatabase, migration: ForcedMigration): string | null;
   /** Call this after a causal body without writes has run. The same call may have a recorded body too. */
@@ -254,7 +256,8 @@ export function recordingOf(
       writes.run(db, stampText(body.stamp, body.session, body.digest));
     },
 
-    pendingMigration: (db) => migrations.pendingIn(db),
+    pendingMigration: (db, logsIndexes) => migrations.pendingIn(db, logsIndexes),
+    editedMigrations: (db) => migrations.editedIn(db),
 
     migrate(db, migration) {
       replayGuards.delete(db);

@@ -15,7 +15,7 @@ import { isReturnedRefusal } from '../contract/returned-values.js';
 import { contextOf } from '../calls/call-runner.js';
 import type { UpdateBodies } from '../execution/update-bodies.js';
 import type { Supervisor } from '../limits/supervisor.js';
-import { encodeRefusal, type LoggedStatement } from './decision.js';
+import { encodeRefusal, type LoggedStatement, withSharedTexts } from './decision.js';
 import { expectFitting } from './record-call.js';
 import { TrialState, TriedUpdate } from './trial-state.js';
 
@@ -23,6 +23,8 @@ export interface TrialInit {
   readonly service: Service;
   readonly database: StateDatabase;
   readonly supervisor: Supervisor;
+  /** All replicas can read a decision that holds a repeated SQL text once. */
+  readonly sharesTexts: boolean;
   readonly bodies: Pick<UpdateBodies, 'ownArgumentsOf'>;
   readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
@@ -37,6 +39,8 @@ export type Tried = {
   /** This build's schema rejects what another build has accepted. */
   | { readonly kind: 'invalid'; readonly message: string }
 );
+
+const TOO_SLOW = `it exceeded the limit of ${LIMITS.recordingMs} ms for a forced update, which applyMs cannot raise; look for an endless loop, add an index, or split the update`;
 
 interface Run {
   readonly decision: string;
@@ -86,7 +90,9 @@ export function tryForced(
   // If earlier updates may have used up its time, the stopped update begins the next trial.
   if (overrun === null || stopped === undefined || trial.hasCaughtUp) return outcomes;
   problems.tellFault(stopped.operation, `it ${supervisor.describe(overrun)} and was stopped`);
-  const message = forcedFailure(service.name, stopped.operation, OVERRAN);
+  const isCapped =
+    overrun === 'time' && service.limitsOf(stopped.operation).applyMs >= LIMITS.recordingMs;
+  const message = forcedFailure(service.name, stopped.operation, isCapped ? TOO_SLOW : OVERRAN);
   return [
     ...outcomes,
     { kind: 'refused', decision: encodeRefusal({ message }), restsOnState: false },
@@ -116,7 +122,7 @@ function begin(
 }
 
 function tryOne(
-  { service, database, supervisor, problems }: TrialInit,
+  { service, database, supervisor, problems, sharesTexts }: TrialInit,
   body: UpdateBody,
   tried: TriedUpdate,
   statements: LoggedStatement[],
@@ -141,8 +147,9 @@ function tryOne(
     );
     if (typeof decision !== 'string')
       return { decision: encodeRefusal({ message: decision.missing }), ending: 'missing-row' };
-    expectFitting(operation, args, decision);
-    return { decision, ending: 'result' };
+    const logged = sharesTexts && statements.length > 1 ? withSharedTexts(decision) : decision;
+    expectFitting(operation, args, logged);
+    return { decision: logged, ending: 'result' };
   } catch (error) {
     if (error instanceof FatalError) throw error;
     if (isMachineFailure(error))

@@ -60,7 +60,10 @@ export class ForeignKeys {
     if (before === this.#isEnforced || keysOf(tablesIn(db)).length === 0) return;
     throw new FatalError(
       `these data of ${this.#service} were written with foreign keys ${before ? 'enforced' : 'ignored'}, and their ` +
-        `updates must replay the same way: set \`foreignKeys: ${before}\`, or begin with new data`,
+        `updates must replay the same way: set \`foreignKeys: ${before}\`, or begin with new data` +
+        (before
+          ? ''
+          : "; to guard a reference, let a forced apply read the parent row, and return refuse('…') if it is missing"),
     );
   }
 

@@ -2,6 +2,7 @@
 
 import { digestOf } from '../../base/digest.js';
 import { type ErrorCode, reasonOf } from '../../base/errors.js';
+import { asPerhapsLate } from '../../base/text/missing-row.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import { isAfterRead, isUnmade, type Rejection, UNPARSED } from '../../log/update-form.js';
 import type { Answer, Arguments, Outcome, RunDetails } from '../../wire/messages.js';
@@ -46,7 +47,9 @@ export function deliver(
 ): void {
   if ('message' in outcome) {
     const basis = tables && { tables, timestamp: answer.valueTimestamp };
-    return failRead(turn, call, id, { code: CODES[outcome.kind], message: outcome.message }, basis);
+    const isUnsure = outcome.kind === 'missing' && guarantee === 'causal';
+    const message = isUnsure ? asPerhapsLate(outcome.message, from) : outcome.message;
+    return failRead(turn, call, id, { code: CODES[outcome.kind], message }, basis);
   }
   const { client, isCheck, request, startedAtMs } = call;
   if (isCheck && request.form?.kind === 'rejected' && outcome.kind !== 'executed')

@@ -227,6 +227,19 @@ export function tickForced(turn: Turn, pending: PendingForced): void {
   advanceForced(turn, pending);
 }
 
+/** Explains a timeout although every member answers and reports a primary, or returns null. */
+function slowPrimary({ state, nowMs }: Turn, { declined }: PendingForced): string | null {
+  const primary = primaryOf(state, nowMs);
+  const members = [...state.replicas.values()].filter((replica) => isMember(state, replica));
+  if (
+    primary === null ||
+    members.some((each) => each.link === null || each.primary === null || isSilent(each, nowMs))
+  )
+    return null;
+  const detail = declined.get(primary.name)?.message ?? 'it may be busy';
+  return `the primary ${primary.name} did not finish the update in time (${detail}); retry, or allow a longer timeout`;
+}
+
 function expire(turn: Turn, pending: PendingForced): void {
   if (pending.unconfirmed !== null) {
     const message = `committed, but not known to be durable in 2 zones; ${describeReach(turn)}`;
@@ -239,6 +252,6 @@ function expire(turn: Turn, pending: PendingForced): void {
   const neverSent = !pending.wasSent && !pending.unknown && pending.request.attempt === 1;
   // A branch forwards forced updates itself, so its front end's connections to the members say nothing.
   const isLinkedBranch = isAtBranch(turn.state) && whyNoPrimary(turn.state, turn.nowMs) === null;
-  const message = isLinkedBranch ? SLOW_LINK : describeNeed(turn);
+  const message = isLinkedBranch ? SLOW_LINK : (slowPrimary(turn, pending) ?? describeNeed(turn));
   fail(turn, pending, 'UNAVAILABLE', message, neverSent);
 }

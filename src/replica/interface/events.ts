@@ -152,6 +152,8 @@ export type ReplicaEvent = {
     }
   /** The outcomes of the first updates of `nextTrial`. No other event may come between that question and this event. */
   | { readonly kind: 'tried'; readonly outcomes: readonly TrialOutcome[] }
+  /** This primary's build may not write, and that of these members may (rule N7). */
+  | { readonly kind: 'outdated-primary'; readonly successors: readonly Name[] }
   | { readonly kind: 'link-down'; readonly link: LinkId }
   | {
       readonly kind: 'round-trip';

@@ -6,6 +6,7 @@
  */
 
 import { trace } from '../../base/followed-requests.js';
+import type { Name } from '../../base/ids.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { Handover } from '../../wire/messages/membership.js';
 import type { StatusValue } from '../../wire/messages.js';
@@ -25,8 +26,8 @@ import {
  * Starts a handover if a successor exists, at most once in 10 s. Returns whether a handover is under way. It has
  * ended, with any outcome, when `state.forced.handover` is null again.
  */
-export const handOver = (turn: OrderTurn, why: string): boolean =>
-  begin(turn, why, ['ACTIVE', 'OVERLOADED']);
+export const handOver = (turn: OrderTurn, why: string, among?: readonly Name[]): boolean =>
+  begin(turn, why, ['ACTIVE', 'OVERLOADED'], among);
 
 /** Hands over if this primary is OFFLINE, or has been OVERLOADED for some time. */
 export function handOverWhenUnfit(turn: OrderTurn): void {
@@ -38,16 +39,21 @@ export function handOverWhenUnfit(turn: OrderTurn): void {
   }
 }
 
-function begin(turn: OrderTurn, why: string, statuses: readonly StatusValue[]): boolean {
+function begin(
+  turn: OrderTurn,
+  why: string,
+  statuses: readonly StatusValue[],
+  among?: readonly Name[],
+): boolean {
   const { state, nowMs } = turn;
   const { forced } = state;
   if (forced.role !== 'primary') return false;
   if (forced.handover !== null) return true;
   if (nowMs - forced.handedOverAtMs < HANDOVER_PAUSE_MS) return false;
-  if (successors(turn, statuses).length === 0) return false;
+  if (successors(turn, statuses, among).length === 0) return false;
   const endsAtMs = nowMs + HANDOVER_LIMIT_MS;
   forced.handedOverAtMs = nowMs;
-  forced.handover = { statuses, endsAtMs, to: null };
+  forced.handover = { statuses, among, endsAtMs, to: null };
   trace(turn, () => ({ event: 'wants another primary', detail: why }));
   wakeBy(turn, endsAtMs);
   return true;
@@ -72,7 +78,9 @@ export function advanceHandover(turn: OrderTurn): void {
     return readyAll(turn);
   }
   if (handover.to !== null || durable.op < log.op) return;
-  const peer = successors(turn, handover.statuses).find(({ match }) => match === log.op);
+  const peer = successors(turn, handover.statuses, handover.among).find(
+    ({ match }) => match === log.op,
+  );
   if (peer === undefined || peer.link === null) return;
   handover.to = peer.name;
   trace(turn, () => ({ event: 'hands over', to: peer.name, detail: `view ${log.view.n}` }));
@@ -80,10 +88,15 @@ export function advanceHandover(turn: OrderTurn): void {
 }
 
 /** Returns the members that can lead, in the order of `statuses`. */
-function successors(turn: OrderTurn, statuses: readonly StatusValue[]): OrderPeer[] {
+function successors(
+  turn: OrderTurn,
+  statuses: readonly StatusValue[],
+  among?: readonly Name[],
+): OrderPeer[] {
   const { state } = turn;
   const isSound = (peer: OrderPeer): boolean =>
     isHeard(turn, peer) &&
+    among?.includes(peer.name) !== false &&
     state.membership.electorates.every((each) => isMemberIn(state, each, peer.name));
   const sound = [...state.membersAndLearners.values()].filter(isSound);
   return statuses.flatMap((status) => sound.filter((peer) => peer.status === status));

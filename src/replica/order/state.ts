@@ -92,6 +92,8 @@ export interface ParkedForced {
 export interface HandoverUnderWay {
   /** Members of these statuses may lead. */
   readonly statuses: readonly StatusValue[];
+  /** If set, only these members may lead. */
+  readonly among: readonly Name[] | undefined;
   readonly endsAtMs: number;
   to: Name | null;
 }

@@ -101,7 +101,7 @@ export class FrontendRollout {
     return !this.#hasMetOlderRelease || this.#allSupport('madeBodies');
   }
 
-  /** False while a member or branch runs an edition before 3 (rule N5). */
+  /** False while a member runs an edition before 3 (rule N5). */
   get allStoreWrites(): boolean {
     const { known } = this.#state;
     if (!this.#isMixed || known === null) return true;

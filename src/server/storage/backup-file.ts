@@ -50,6 +50,8 @@ export interface BackupHeader {
   readonly clusterId: string;
   /** The replica that gave it. */
   readonly replica: string;
+  /** The digest of that replica's service files, if it is known. */
+  readonly serviceBuild?: string;
   /** ISO 8601. */
   readonly takenAt: string;
   /** `fresh`: all that was acknowledged before is in it; `causal`: too few members answered to know. */

@@ -2,6 +2,8 @@
 
 import { shortened } from '../../base/text/phrases.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
+import { isRecorded } from '../../log/update-form.js';
+import { isBuiltInUpdate } from '../../engine/built-ins.js';
 import type { Choice } from './restore-cut.js';
 import { describeTime, isoTime } from './point-in-time.js';
 import { withoutMark } from '../../wire/random-mark.js';
@@ -19,6 +21,10 @@ function example(body: UpdateBody, detail: string): string {
 
 export class ReplayReport {
   replayed = 0;
+  /** The operations of the replayed updates whose log holds only the call. */
+  readonly called = new Set<string>();
+  #dropping = 0;
+  readonly #firstDropping: string[] = [];
   #failed = 0;
   #lastMs = 0;
   #leftOut = 0;
@@ -34,6 +40,7 @@ export class ReplayReport {
     const args = withoutMark(body.args);
     if (reason === null) {
       this.replayed++;
+      if (!isRecorded(body) && !isBuiltInUpdate(operation)) this.called.add(operation);
       if (!isForced && error !== undefined) this.#failed++;
       this.#lastMs = Math.max(this.#lastMs, stamp.physicalMs);
       return;
@@ -44,6 +51,19 @@ export class ReplayReport {
     if (reason === 'later') return;
     this.#dependent++;
     this.#earliestDependentMs = Math.min(this.#earliestDependentMs, stamp.physicalMs);
+  }
+
+  noteDropped(body: UpdateBody, writes: string): void {
+    if (++this.#dropping <= EXAMPLES) this.#firstDropping.push(example(body, writes));
+  }
+
+  droppedLines(): string[] {
+    if (this.#dropping === 0) return [];
+    const what = `${counted(this.#dropping)} wrote tables or columns that this version has dropped`;
+    return [
+      `  warning: ${what}; to get those values, export with an earlier --service`,
+      ...this.#firstDropping,
+    ];
   }
 
   noteDifference(body: UpdateBody, how: string): void {

@@ -11,6 +11,7 @@ import { numberOf } from '../../log/record.js';
 import { packSnapshot } from '../../server/replica/disk/snapshot.js';
 import { Replay } from '../../server/replica/state/replay.js';
 import type { Service } from '../../engine/contract/define.js';
+import { isRecordedBy } from '../../engine/recorded/record-call.js';
 import { TimestampBuilder } from '../../timestamp/vector-timestamp.js';
 import { services } from '../../services/registry.js';
 import { isFolder } from './archive-folder.js';
@@ -137,8 +138,27 @@ async function replayArchive(
     header: { ...header, schemaHash, takenAt, bytes: snapshot.length },
     snapshot,
     hash: digestOf(`${hash} ${schemaHash} ${takenAt} ${report.replayed}`),
-    report: [...report.lines(), ...warnings].map(printable).join('\n'),
+    report: [
+      ...report.lines(),
+      ...report.droppedLines(),
+      ...buildWarnings(archive, service, report),
+      ...warnings,
+    ]
+      .map(printable)
+      .join('\n'),
   };
+}
+
+/** A call from before edition 3 has first run under an earlier build, whatever build the backup names (rule N5). */
+function buildWarnings({ backup }: Archive, service: Service, { called }: ReplayReport): string[] {
+  const { serviceBuild = service.codeDigest } = backup.header;
+  const isOther = serviceBuild !== (service.codeDigest ?? serviceBuild);
+  const doubtful = [...called].filter((operation) => isOther || isRecordedBy(service, operation));
+  if (doubtful.length === 0) return [];
+  return [
+    `  warning: the calls of ${doubtful.join(', ')} were replayed with another build than the cluster had, so a changed apply ` +
+      'has changed their effects; check those rows, or give --service the build of that time',
+  ];
 }
 
 async function mathWarnings(
@@ -168,6 +188,7 @@ async function openReplay(
   return Replay.open({
     ...{ service, database, state: base.state, keepsSessions },
     watchdog: threadWatchdog(),
+    onDropped: (body, writes) => report.noteDropped(body, writes),
     onDifference: (body, how) => report.noteDifference(body, how),
   });
 }

@@ -138,10 +138,12 @@ export async function takeBackup(
         for (const name of awaited) transfer.warn(printable(`warning: ${absenceNote(name)}`));
         warnOfAbsentBranches(status, donor, transfer);
         const { service, schemaHash, clusterId } = cluster;
+        const serviceBuild = replicasOf(status).find(({ name }) => name === donor)?.serviceBuild;
         const header = {
           ...{ service, schemaHash, clusterId, replica: donor, takenAt, guarantee },
           ...(awaited.size === 0 ? {} : { awaited: [...awaited] }),
           ...refillFieldsOf(status),
+          ...(serviceBuild == null ? {} : { serviceBuild }),
           bytes: snapshot.length,
         };
         return { header, snapshot, ...(hasFiles(status) && { hasFiles: true }) };

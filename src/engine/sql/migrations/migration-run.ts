@@ -31,6 +31,8 @@ class RefusedStatement extends Error {}
 
 /** Takes one database through all the versions that it lacks. */
 export class MigrationRun {
+  /** How many statements could insert, change or delete rows. */
+  rowWrites = 0;
   readonly #db: StateDatabase;
   readonly #mergedTables: MergedTables;
   readonly #merged: MergedMigration;
@@ -97,6 +99,7 @@ export class MigrationRun {
     if (program.dropsColumn)
       for (const table of program.written.filter(isMerged)) this.#merged.dropIndexes(table);
     db.exec(statement);
+    if (!program.changesSchema && program.written.length > 0) this.rowWrites++;
     const changes = changesBetween(catalog, catalogOf(db));
     for (const change of changes) {
       const wrong = violationOf(change, program) ?? this.#merged.follow(change, isLast);

@@ -26,6 +26,7 @@ import {
 import { respell } from '../spelling.js';
 import { renewIndexes } from './indexes.js';
 import { type LocalPart, LoggedMigrations } from './forced/logged.js';
+import { namesIn, progressIn } from './forced/progress.js';
 import { movesIn } from '../../merged/moved-names.js';
 import { Identities } from '../../recorded/identities.js';
 import { floorIn, Releases } from '../../spare/releases.js';
@@ -112,9 +113,9 @@ export class Migrations {
 
   /**
    * Throws FatalError unless the migrated tables match this version's schema, and `tryOut` can use them. In edition 3, the
-   * forced tables stay as the log has left them.
+   * forced tables stay as the log has left them, and with `logsIndexes` their indexes do too.
    */
-  bringForward(db: StateDatabase, tryOut: () => void): void {
+  bringForward(db: StateDatabase, tryOut: () => void, logsIndexes = false): void {
     const noted = notedIn(db);
     // Data without a recorded version belong to the oldest version.
     const written = noted === 0 ? this.oldest : noted;
@@ -152,7 +153,14 @@ export class Migrations {
     this.#expectTables(db, written, tablesIn(db, isOwn).tables, wanted.tables);
     endRelease?.();
     if (written < this.#version) this.#foreignKeys.expectSatisfied(db);
-    renewIndexes(db, wanted.indexes, isOwn);
+    const progress = logsIndexes ? progressIn(db) : null;
+    if (progress === null) renewIndexes(db, wanted.indexes, isOwn);
+    else
+      renewIndexes(
+        db,
+        tablesMadeBy(this.#causalSchema).indexes,
+        (table) => !namesIn(progress).has(table),
+      );
     // Also without a migration: a change of case needs no new version, and earlier releases kept the old spelling.
     respell(db, schema);
     if (written < this.#version && apart === null) this.#migrating(this.#version, tryOut);

@@ -40,6 +40,9 @@ import type { DriverPart } from '../parts.js';
 /** A failed `apply` causes a snapshot, but no sooner than this after the previous snapshot. */
 const FAILURE_SNAPSHOT_MS = 60_000;
 
+/** A call from before edition 3 causes one sooner: after this time for each MiB of the state, and after twice this time at least. */
+const CALL_SNAPSHOT_MS = 1000;
+
 /** A smaller state is copied within milliseconds, so it needs neither the lock nor a hold on the log. */
 const SMALL_STATE_BYTES = 1024 * 1024;
 
@@ -66,7 +69,7 @@ export class ReplicaDisk implements DriverPart {
   readonly #history: History | null;
   #isSnapshotRequested = false;
   #lastTaken: Reflected;
-  #savedFailures = { count: 0, atMs: Number.NEGATIVE_INFINITY };
+  #saved = { failures: 0, calls: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(
     context: ReplicaContext,
@@ -128,7 +131,11 @@ export class ReplicaDisk implements DriverPart {
       },
       mayTake: () => maySave() && this.#mayCopy(),
       take: () => {
-        this.#savedFailures = { count: service.failures, atMs: scheduler.monotonicMs() };
+        this.#saved = {
+          failures: service.failures,
+          calls: service.unrecordedCalls,
+          atMs: scheduler.monotonicMs(),
+        };
         this.#isSnapshotRequested = false;
         this.#lastTaken = reflectedBy(state);
         this.backlog.onSnapshotTaken();
@@ -139,7 +146,7 @@ export class ReplicaDisk implements DriverPart {
       isFull: () =>
         service.isFull ||
         this.#holdsUpFetches(context) ||
-        this.#hasUnsavedFailure(context) ||
+        this.#hasUnsavedOutcome(context) ||
         (this.#isSnapshotRequested && !writer.isGroupDue),
       bytesApartMost: () => this.reserve.snapshotAfterBytes,
       every: context.init.snapshotEvery,
@@ -186,10 +193,15 @@ export class ReplicaDisk implements DriverPart {
     return awaitsRoom(state) && fullnessBetween(state, this.#lastTaken, reflectedBy(state)) >= 1;
   }
 
-  /** After a crash a fixed service would replay the update with another outcome than its client got (rule A19). */
-  #hasUnsavedFailure({ service, scheduler }: ReplicaContext): boolean {
-    const { count, atMs } = this.#savedFailures;
-    return service.failures > count && scheduler.monotonicMs() - atMs >= FAILURE_SNAPSHOT_MS;
+  /** After a crash, a changed service would replay a failed update or a call with another outcome (rules A19, N5). */
+  #hasUnsavedOutcome({ service, scheduler }: ReplicaContext): boolean {
+    const { failures, calls, atMs } = this.#saved;
+    const hasCalls = service.unrecordedCalls > calls;
+    if (!hasCalls && service.failures <= failures) return false;
+    const pauseMs = hasCalls
+      ? CALL_SNAPSHOT_MS * Math.max(2, service.fileBytes / 2 ** 20)
+      : Infinity;
+    return scheduler.monotonicMs() - atMs >= Math.min(pauseMs, FAILURE_SNAPSHOT_MS);
   }
 
   /** Whether the state may be captured now. Pages on disk or in PostgreSQL are captured without a pause. */

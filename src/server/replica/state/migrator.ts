@@ -1,6 +1,6 @@
 /**
  * Submits this build's migration of the forced tables (rule N7). Until its outcome, a member neither serves nor saves
- * a snapshot, so that the earlier build can start again after a refusal.
+ * a snapshot, so that the earlier build can start again after a refusal. A mere change of the indexes holds nothing up.
  */
 
 import { FatalError } from '../../../base/errors.js';
@@ -17,6 +17,8 @@ import { type ForcedMigration, MIGRATE } from '../../../wire/forced-migration.js
 import type { ReplicaComponents, ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
 import type { Rollout } from '../rollout.js';
+import { clusterSupports } from '../../../compat/capabilities.js';
+import { progressIn } from '../../../engine/sql/migrations/forced/progress.js';
 
 /** The answer to the request goes nowhere, because this replica executes the entry itself. */
 const NO_LINK = -1;
@@ -24,23 +26,31 @@ const ATTEMPT_MS = 5000;
 /** A request gets a new id after this time, in case the primary rejects its stamp. */
 const RENEWAL_MS = 60_000;
 
-interface MigratorInit extends Pick<ReplicaComponents, 'service' | 'database' | 'random'> {
+interface MigratorInit extends Pick<ReplicaComponents, 'service' | 'database' | 'random' | 'sink'> {
   readonly rollout: Rollout;
   /** Stores what would keep the earlier build from starting. */
   readonly noteTables: () => Promise<void>;
 }
 
 export class Migrator implements DriverPart {
+  /** The last version whose migration has written rows, or 0. No primary of an earlier version may write. */
+  converted = 0;
   readonly #context: ReplicaContext;
   readonly #init: MigratorInit;
   #pending: ForcedMigration | null = null;
   #submitted: { readonly body: UpdateBody; readonly atMs: number } | null = null;
   readonly #ownIds = new Set<string>();
   #mayHaveSaved = false;
+  /** A start asks for its indexes once. Otherwise two builds would undo each other's indexes for ever. */
+  #wantsIndexes: boolean;
+  #caughtUpAt: number | undefined;
+  readonly #warned = new Set<string>();
 
   constructor(context: ReplicaContext, init: MigratorInit) {
     this.#context = context;
     this.#init = init;
+    this.#wantsIndexes = init.service.recording !== undefined && context.init.branch !== true;
+    if (!this.#logsIndexes) this.#setOwnIndexes();
     this.#review();
   }
 
@@ -57,7 +67,7 @@ export class Migrator implements DriverPart {
 
   eachSecond(): void {
     const { state, loop, scheduler } = this.#context;
-    const migration = this.#pending;
+    const migration = this.#pending === null ? this.#indexChange() : this.#wanted();
     if (migration === null) return;
     this.#explain();
     if (!isMember(state) || this.#init.rollout.peers.unableToRecord.length > 0) return;
@@ -73,9 +83,46 @@ export class Migrator implements DriverPart {
     loop.handle({ kind: 'forward', link: NO_LINK, request, body, wallMs, nowMs });
   }
 
+  get #logsIndexes(): boolean {
+    return clusterSupports(this.#context.state.membership.configuration.version, 'loggedIndexes');
+  }
+
+  #wanted(logsIndexes = this.#logsIndexes): ForcedMigration | null {
+    const { service, database } = this.#init;
+    return service.recording?.pendingMigration(database, logsIndexes) ?? null;
+  }
+
+  /** While a replica of 0.6.0 may remain, each build has its own indexes. */
+  #setOwnIndexes(): void {
+    const { service, database } = this.#init;
+    const change = this.#wanted(true);
+    const refusal = change?.statements.length === 0 && service.recording?.migrate(database, change);
+    if (refusal) this.#warnOfIndexes(refusal);
+  }
+
+  /** Compares the indexes only after the entries that the cluster has, because one of those may change them. */
+  #indexChange(): ForcedMigration | null {
+    const { state, service } = this.#context;
+    if (!this.#wantsIndexes || state.forced.primary === null || !service.settle()) return null;
+    this.#caughtUpAt ??= Math.max(
+      state.forced.log.commit,
+      ...[...state.membersAndLearners.values()].map(({ standing }) => standing?.commit ?? 0),
+    );
+    if (state.forced.executed < this.#caughtUpAt) return null;
+    const change = this.#wanted();
+    this.#wantsIndexes = change !== null;
+    return change;
+  }
+
   /** Stops the replica if the cluster has refused its migration. */
   onExecuted(body: UpdateBody, result: ForcedResult | null): void {
-    if (this.#pending === null || body.operation !== MIGRATE) return;
+    if (body.operation !== MIGRATE) return;
+    if (this.#ownIds.has(numberOf(body))) this.#wantsIndexes = false;
+    if (this.#pending === null) {
+      if (result?.kind === 'refused' && this.#ownIds.has(numberOf(body)))
+        this.#warnOfIndexes(result.message);
+      return this.#reviewRun();
+    }
     const { loop, onWriteFailure } = this.#context;
     if (result?.kind === 'refused' && this.#ownIds.has(numberOf(body))) {
       const { name, version } = this.#init.service;
@@ -91,12 +138,40 @@ export class Migrator implements DriverPart {
 
   /** A branch submits nothing, and keeps serving until the entry arrives. */
   #review(): void {
-    const { service, database } = this.#init;
+    this.#reviewRun();
     if (this.#context.init.branch === true) return;
-    this.#pending = service.recording?.pendingMigration(database) ?? null;
+    this.#pending = this.#wanted(false);
     if (this.#pending !== null) checkArguments(this.#pending);
     this.#submitted = null;
     this.#explain();
+  }
+
+  /** Reads what the migrations so far mean for this build. */
+  #reviewRun(): void {
+    const { service, database, rollout } = this.#init;
+    if (service.recording === undefined) return;
+    this.converted = progressIn(database)?.converted ?? 0;
+    for (const version of service.recording.editedMigrations?.(database) ?? [])
+      this.#warn(
+        `EDITED MIGRATION: these data have run another text of migration ${version}, and no migration runs twice; ` +
+          'put the earlier text back, and make the correction in a new version',
+      );
+    if (rollout.peers.members.some(({ signature }) => signature.version < this.converted))
+      this.#warn(
+        `CHANGED ROWS: migration ${this.converted} has written rows, which the queries and checks of earlier versions may misread; ` +
+          'upgrade every replica now, and next time convert into a new column, or rename the column',
+      );
+  }
+
+  #warnOfIndexes(refusal: string): void {
+    this.#warn(
+      `the indexes of schema.forced stay as they are: ${refusal}; correct them, then start again`,
+    );
+  }
+
+  #warn(line: string): void {
+    if (!this.#warned.has(line)) this.#init.sink.say('warn', line);
+    this.#warned.add(line);
   }
 
   #explain(): void {

@@ -37,6 +37,8 @@ export interface ReplayedUpdate {
 }
 
 export interface ReplayInit {
+  /** Most such updates ran before the drop, so the state does not list them. */
+  readonly onDropped?: (body: UpdateBody, writes: string) => void;
   readonly service: Service;
   /** The backup's state, in pages. */
   readonly database: StateDatabase;
@@ -62,7 +64,7 @@ export class Replay {
 
   /** Migrates the state first, which equals migrating it after any of the updates. Rejects with FatalError. */
   static async open(init: ReplayInit): Promise<Replay> {
-    init.service.bringForward(init.database, true);
+    init.service.bringForward(init.database, true, true);
     await init.database.recovery?.prepare();
     return new Replay(init);
   }
@@ -77,7 +79,12 @@ export class Replay {
       onReady: () => this.#recovering?.resolve(),
       onFailure: (error: unknown) => this.#recovering?.reject(error),
     };
-    this.#engine = new Engine({ service, database, supervision });
+    this.#engine = new Engine({
+      service,
+      database,
+      supervision,
+      onDropped: init.onDropped ?? (() => {}),
+    });
     this.#executed = new ExecutedTable(state.executed);
     this.#ids = init.keepsSessions === true ? new IdTable(state) : undefined;
     this.#results = new ResultsTable(resultTtlMs, state.results, this.#ids);

@@ -120,6 +120,10 @@ export class ServiceState {
     return this.#engine.failures;
   }
 
+  get unrecordedCalls(): number {
+    return this.#engine.unrecordedCalls;
+  }
+
   /** Starts to fill `writtenKeys`. */
   recordKeys(): void {
     const { onMergedWrite: forScopes } = this.#database;

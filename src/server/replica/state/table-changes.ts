@@ -1,5 +1,7 @@
 /** Migrates the tables at a start, and reports the changes that stored rows or other builds may not satisfy (rule A35). */
 
+import { digestOf } from '../../../base/digest.js';
+import { FILE_MARK } from '../../../base/file-reference.js';
 import { FatalError } from '../../../base/errors.js';
 import type { ObjectColumn } from '../../../engine/merged/object-columns.js';
 import { addedConstraints, constraintsIn } from '../../../engine/sql/migrations/constraints.js';
@@ -26,7 +28,7 @@ export async function migrateTables(init: Init): Promise<() => Promise<void>> {
   const written = notedIn(database) || service.oldestVersion;
   const migrates = written < service.version;
   const before = migrates ? constraintsIn(database) : null;
-  service.bringForward(database, true);
+  service.bringForward(database, true, true);
   if (service.recording?.spareMarksIn !== undefined && written !== service.version)
     sink.say('info', describeRelease(init, written));
   const noteScopes = await reviewFileScopes(init);
@@ -75,7 +77,10 @@ async function reviewObjectColumns(init: Init, migrates: boolean): Promise<() =>
   const { journal, service } = init;
   const { version, edition, objectColumns = [] } = service;
   const previous = await readMetadata(journal, 'object-columns');
+  // Besides the present shapes, the metadata list each shape that this replica has run.
   const shapes: Record<string, string> = {};
+  for (const [name, text] of edition > 2 ? Object.entries(previous?.shapes ?? {}) : [])
+    shapes[text === '' ? name : markOf(name, text)] = '';
   for (const column of objectColumns) {
     const title = `${column.table}.${column.column}`;
     const next = SCHEMA.parse(column.shape);
@@ -84,9 +89,15 @@ async function reviewObjectColumns(init: Init, migrates: boolean): Promise<() =>
     // A joiner, a restore and the data of earlier releases have no stored shape, so only their rows can show a change.
     if (stored === text || (stored === undefined && !migrates)) continue;
     const old = stored === undefined ? null : SCHEMA.parse(JSON.parse(stored));
-    const change =
-      (old && narrowing(next, old, title, edition <= 2)) ?? misfitIn(init, column, next, old ?? {});
-    if (change !== null) reportChange(init, change);
+    // The types and the size of a file column bind only new files.
+    if (JSON.stringify(column.shape).includes(FILE_MARK) && stored?.includes('"hash":') !== false)
+      continue;
+    const narrowed = old && narrowing(next, old, title, edition <= 2);
+    const misfit = narrowed && edition <= 2 ? null : misfitIn(init, column, next, old ?? {});
+    const isReturn =
+      markOf(title.toLowerCase(), text) in shapes || (previous?.version ?? 0) > version;
+    const change = misfit ?? narrowed;
+    if (change !== null) reportChange(init, change, misfit !== null && !isReturn);
   }
   const present = objectColumns.length === 0 ? null : { version, shapes };
   return async () => {
@@ -94,6 +105,8 @@ async function reviewObjectColumns(init: Init, migrates: boolean): Promise<() =>
       await writeMetadata(journal, 'object-columns', present);
   };
 }
+
+const markOf = (column: string, shape: string): string => `${column} ${digestOf(shape)}`;
 
 function misfitIn(
   { database }: Init,
@@ -118,9 +131,10 @@ function misfitIn(
   return found;
 }
 
-function reportChange({ service, sink }: Init, change: string): void {
+function reportChange({ service, sink }: Init, change: string, mayRefuse: boolean): void {
   const cause = `CHANGED COLUMN: ${change}, but stored rows and the writes of earlier builds keep their form`;
-  if (service.edition > 2)
+  if (service.edition > 2 && mayRefuse)
     throw new FatalError(`${cause}; the data are unchanged: ${OBJECT_REMEDY}`);
-  sink.say('warn', `${cause}, and replicas may diverge; ${OBJECT_REMEDY}`);
+  const risk = service.edition > 2 ? 'queries may meet that form' : 'replicas may diverge';
+  sink.say('warn', `${cause}, and ${risk}; ${OBJECT_REMEDY}`);
 }

@@ -1,5 +1,6 @@
 /** Runs the primary's trials of forced updates, and passes their outcomes to the core (rule N6). */
 
+import { clusterSupports } from '../../../compat/capabilities.js';
 import { PRIMARY_LACKS_ROW } from '../../../compat/wording.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { Tried } from '../../../engine/recorded/trial.js';
@@ -19,12 +20,32 @@ export function runTrials(replica: Assembly): void {
     if (!work.queue.isCurrent && nextTrial(state).length > 0) work.queue.run();
     const bodies = nextTrial(state);
     if (bodies.length === 0 || !work.queue.isCurrent) return;
+    if (replica.migrator.converted > rollout.peers.own.version) {
+      stepAside(replica);
+      continue;
+    }
+    const sharesTexts = clusterSupports(state.membership.configuration.version, 'sharedTexts');
     const untilMs = loop.nowMs() + TRIAL_MS;
     const outcomes = service
-      .tryForced(bodies, state.latest, () => loop.nowMs() >= untilMs)
+      .tryForced(bodies, state.latest, () => loop.nowMs() >= untilMs, sharesTexts)
       .map((tried, at) => outcomeOf(replica, bodies[at] as UpdateBody, tried));
     loop.handle({ kind: 'tried', outcomes, nowMs: loop.nowMs() });
   }
+}
+
+/** After a migration that has written rows, an earlier primary hands over, or else declines the next update (rule N7). */
+function stepAside({ state, loop, rollout, migrator: { converted } }: Assembly): void {
+  const successors = rollout.peers.members.flatMap(({ name, signature }) =>
+    signature.version >= converted ? name : [],
+  );
+  loop.handle({ kind: 'outdated-primary', successors, nowMs: loop.nowMs() });
+  if (nextTrial(state).length === 0) return;
+  const message = `migration ${converted} has changed rows, and the primary ${state.self.name} runs an earlier version; upgrade ${state.self.name}, then retry`;
+  loop.handle({
+    kind: 'tried',
+    outcomes: [{ code: 'UNAVAILABLE', message, cause: 'rollout' }],
+    nowMs: loop.nowMs(),
+  });
 }
 
 function outcomeOf(

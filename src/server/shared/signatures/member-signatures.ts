@@ -3,6 +3,7 @@
  * a new process also learns of members that are down (rule I).
  */
 
+import { supports } from '../../../compat/capabilities.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import { type Configuration, type Member, replicasIn } from '../../../log/membership.js';
@@ -61,12 +62,14 @@ export class MemberSignatures {
     return [...this.#lastSeen].findLast(([known]) => nameOf(known) === name)?.[1];
   }
 
-  /** In edition 3, returns the replicas that are known to run an earlier edition, and so cannot store writes (rule N5). */
+  /** In edition 3, returns the members that are known to run an earlier edition, and the branches that cannot even decode writes (rule N5). */
   unableToRecord(configuration: Configuration): Name[] {
     if (this.#own.layout === undefined) return [];
     return replicasIn(configuration).flatMap((replica) => {
       const seen = this.of(replica);
-      return seen === undefined || seen.signature?.layout !== undefined ? [] : replica.name;
+      if (seen === undefined || seen.signature?.layout !== undefined) return [];
+      const isMember = configuration.members.some(({ name }) => name === replica.name);
+      return isMember || !supports(seen.protocol, 'madeBodies') ? replica.name : [];
     });
   }
 

@@ -22,7 +22,7 @@ import {
   randomOrder,
 } from './history.js';
 import type { Promises } from './promises.js';
-import { isRecorded } from './recorded.js';
+import { isRecordedBy } from '../../../engine/recorded/record-call.js';
 import { SameForAll } from './same-for-all.js';
 import { ConvergenceError, Trial } from './trial.js';
 import { type Environment, LOCALES, type Variation } from './variation.js';
@@ -193,7 +193,7 @@ function checked(
       `${what}: it was ${ordering}; give the changed operation a new name`,
     );
   }
-  if (isRecorded(earlier, operation)) return made;
+  if (isRecordedBy(earlier, operation)) return made;
   const [before, now] = [parsed, service.parse('update', operation, parsed, user)].map((each) =>
     JSON.stringify(each),
   );

@@ -2,10 +2,9 @@
 
 import { assert } from '../../../base/assert.js';
 import { during, type RunContext } from '../../../engine/contract/apply-context.js';
-import type { Service } from '../../../engine/contract/define.js';
 import { isReturnedRefusal } from '../../../engine/contract/returned-values.js';
 import { timeOfStamp } from '../../../engine/environment/update-time.js';
-import { encodeRefusal } from '../../../engine/recorded/decision.js';
+import { encodeRefusal, withSharedTexts } from '../../../engine/recorded/decision.js';
 import { expectFitting } from '../../../engine/recorded/record-call.js';
 import type { Recording } from '../../../engine/recorded/recording.js';
 import type { UpdateBody } from '../../../log/record.js';
@@ -13,11 +12,6 @@ import type { StateDatabase } from '../../../platform/ports/database.js';
 import { TrialState, TriedUpdate } from '../../../engine/recorded/trial-state.js';
 import { laterStamp, ZERO_STAMP } from '../../../timestamp/stamp.js';
 import { type History, type HistoryUpdate, partsOfStamp } from './history.js';
-
-/** Whether the log holds this update's writes instead of its call. */
-export const isRecorded = (service: Service, operation: string): boolean =>
-  service.recording !== undefined &&
-  (service.recording.covers(operation) || service.orderingOf(operation) === 'forced');
 
 export interface Recorded {
   /** Null if the cluster logs no writes for the call. */
@@ -89,6 +83,6 @@ function decided(
     recording.decide(database, operation, args, context, [], needsRows, tried),
   );
   if (typeof decision !== 'string') return null;
-  expectFitting(operation, args, decision);
+  expectFitting(operation, args, withSharedTexts(decision));
   return { ...body, decision };
 }

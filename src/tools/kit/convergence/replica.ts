@@ -19,7 +19,8 @@ import type { Recorder } from './cause.js';
 import type { History, HistoryUpdate, Order } from './history.js';
 import { brokenPromise, type Promises } from './promises.js';
 import { Decisions, dependenciesIn } from './decisions.js';
-import { isRecorded, record } from './recorded.js';
+import { isRecordedBy } from '../../../engine/recorded/record-call.js';
+import { record } from './recorded.js';
 import { describeResult, describeVerdict, type Mistake, type Stage } from './report.js';
 import { changesGlobals, type Environment, plainEnvironment, type Variation } from './variation.js';
 import { ignoringConditions } from '../../../engine/sql/running-calls.js';
@@ -210,7 +211,7 @@ export class ModelReplica {
       const made = history[number];
       if (made === undefined) return false;
       // Another version neither parses nor checks a recorded update.
-      const isForeign = service !== this.#earlier && isRecorded(this.#earlier, made.operation);
+      const isForeign = service !== this.#earlier && isRecordedBy(this.#earlier, made.operation);
       const update = isForeign ? { ...made, sent: undefined } : made;
       progress.current = { number, update };
       mistake = mistakeIn(engine, progress, number, update, floors[place++]);

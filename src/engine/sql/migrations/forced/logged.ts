@@ -6,7 +6,13 @@ import type { Database, StateDatabase } from '../../../../platform/ports/databas
 import type { ForcedMigration, MigrationStatement } from '../../../../wire/forced-migration.js';
 import type { Schemas, ServiceInput } from '../../../contract/contract.js';
 import { isMerged } from '../../../merged/migration.js';
-import { RESERVED_PREFIX, type ServiceTables, type TableFilter } from '../../schema.js';
+import {
+  RESERVED_PREFIX,
+  type ServiceTables,
+  type TableFilter,
+  tablesIn,
+  tablesMadeBy,
+} from '../../schema.js';
 import { catalogOf } from '../../statement-effects.js';
 import { pendingStatements } from './plan.js';
 import {
@@ -17,6 +23,7 @@ import {
   progressIn,
 } from './progress.js';
 import { targetOf } from './targets.js';
+import { editedIn, type MigrationTexts, noteOwnTexts, textsOf } from '../texts.js';
 
 type Declared = Pick<
   ServiceInput<Schemas, Schemas>,
@@ -31,6 +38,7 @@ export interface LocalPart {
 
 export class LoggedMigrations {
   readonly #declared: Declared;
+  readonly #texts: MigrationTexts;
   readonly #statements: readonly MigrationStatement[];
   readonly #tables: ServiceTables;
 
@@ -46,6 +54,7 @@ export class LoggedMigrations {
       `editionSince of ${name} must be a version from 1 to ${version}`,
     );
     this.#declared = declared;
+    this.#texts = textsOf(steps);
     this.#tables = tables;
     this.#statements = [...steps].flatMap(([to, all]) =>
       all.map((sql, position) => [to, position, sql] as const),
@@ -83,6 +92,7 @@ export class LoggedMigrations {
   settle(db: StateDatabase): ReadonlySet<string> | null {
     const { version } = this.#declared;
     const progress = progressIn(db) ?? this.#firstProgress(db, version);
+    noteOwnTexts(db, this.#texts);
     if (progress.version > version || this.#pending(db, progress).length > 0)
       return namesIn(progress);
     const tables = [...this.#tables].flatMap(([table, kind]) => (kind === 'forced' ? [table] : []));
@@ -90,18 +100,29 @@ export class LoggedMigrations {
     return null;
   }
 
-  /** Returns what this build must submit before it serves, or null. */
-  pendingIn(db: Database): ForcedMigration | null {
-    const { version, schema, foreignKeys } = this.#declared;
+  /** Returns what this build must submit, or null. With `logsIndexes`, that may be only a change of the indexes. */
+  pendingIn(db: Database, logsIndexes = false): ForcedMigration | null {
+    const { version, schema: { forced: schema = '' } = {}, foreignKeys } = this.#declared;
     const progress = progressIn(db);
-    const statements = progress === null ? [] : this.#pending(db, progress);
-    if (statements.length === 0) return null;
-    return {
-      version,
-      statements,
-      schema: schema?.forced ?? '',
-      enforcesForeignKeys: foreignKeys === true,
-    };
+    if (progress === null || progress.version > version) return null;
+    const statements = this.#pending(db, progress);
+    const migration = { version, statements, schema, enforcesForeignKeys: foreignKeys === true };
+    if (!logsIndexes) return statements.length === 0 ? null : migration;
+    const forced = namesIn(progress);
+    const [there, wanted] = [
+      tablesIn(db, (table) => forced.has(table)).indexes,
+      tablesMadeBy(schema).indexes,
+    ];
+    const kept = [...wanted].flatMap(([meaning, sql]) => (there.has(meaning) ? sql : []));
+    if (statements.length === 0 && kept.length === there.size && kept.length === wanted.size)
+      return null;
+    const texts = Object.fromEntries(statements.map(([of]) => [of, this.#texts[of] as string]));
+    return { ...migration, indexes: kept.join('\n;'), texts };
+  }
+
+  /** Returns the versions whose migrations had another text when these data ran them. */
+  editedIn(db: Database): number[] {
+    return editedIn(db, this.#texts);
   }
 
   #pending(db: Database, progress: ForcedProgress): MigrationStatement[] {

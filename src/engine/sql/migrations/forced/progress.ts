@@ -16,6 +16,8 @@ export interface ForcedProgress {
   readonly tables: readonly string[];
   /** The statements that the log has run, each as `version:position`. */
   readonly done: readonly string[];
+  /** The last version whose migration has written rows. The writes of an earlier build might not suit those rows. */
+  readonly converted?: number | undefined;
 }
 
 /** Returns null for data of an earlier edition. */

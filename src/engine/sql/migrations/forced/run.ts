@@ -8,6 +8,7 @@ import { FatalError, isMachineFailure, thrownText } from '../../../../base/error
 import { failureText } from '../../../../base/text/failure-text.js';
 import type { StateDatabase } from '../../../../platform/ports/database.js';
 import type { ForcedMigration } from '../../../../wire/forced-migration.js';
+import { noteLoggedTexts } from '../texts.js';
 import { renewIndexes } from '../indexes.js';
 import { tableNamesIn, tablesIn, tablesMadeBy } from '../../schema.js';
 import { respell } from '../../spelling.js';
@@ -31,9 +32,19 @@ export function runForcedMigration(db: StateDatabase, migration: ForcedMigration
     'only edition 3 migrates through the log',
   );
   // Several members may submit the same migration.
-  if (migration.statements.every(([version]) => version <= progress.version)) return null;
+  const { statements, indexes = '' } = migration;
+  const setsIndexes = statements.length === 0 && migration.version >= progress.version;
+  if (!setsIndexes && statements.every(([version]) => version <= progress.version)) return null;
+  const refusal = attempt(db, () => migrate(db, migration, progress, indexes));
+  // A kept index can block a statement, such as the drop of its column.
+  return refusal !== null && indexes !== ''
+    ? attempt(db, () => migrate(db, migration, progress, ''))
+    : refusal;
+}
+
+function attempt(db: StateDatabase, work: () => void): string | null {
   try {
-    db.migrating(() => migrate(db, migration, progress));
+    db.migrating?.(work);
     return null;
   } catch (error) {
     if (error instanceof FatalError) throw error;
@@ -43,14 +54,20 @@ export function runForcedMigration(db: StateDatabase, migration: ForcedMigration
   }
 }
 
-function migrate(db: StateDatabase, migration: ForcedMigration, progress: ForcedProgress): void {
+function migrate(
+  db: StateDatabase,
+  migration: ForcedMigration,
+  progress: ForcedProgress,
+  keptIndexes: string,
+): void {
   const { version, schema } = migration;
   const [before, tables] = [namesIn(progress), tableNamesIn('the migration', schema)];
   const stored = [...catalogOf(db).values()].map(({ name }) => name.toLowerCase());
   const isForced = (name: string): boolean => before.has(name) || !stored.includes(name);
   const statements = migration.statements.filter(([of]) => of > progress.version);
-  // Each build has its own indexes, which could block a statement or change the order of rows.
-  renewIndexes(db, new Map(), isForced);
+  // Replicas may have other indexes so far, which could block a statement or change the order of rows.
+  renewIndexes(db, tablesMadeBy(keptIndexes).indexes, isForced);
+  let { converted } = progress;
   const run = new MigrationRun(
     db,
     new Map(tables.map((name) => [name, 'forced'])),
@@ -58,7 +75,9 @@ function migrate(db: StateDatabase, migration: ForcedMigration, progress: Forced
     isForced,
   );
   for (const [at, [of, , sql]] of statements.entries()) {
+    const { rowWrites } = run;
     runStatement(db, run, sql);
+    if (run.rowWrites > rowWrites && migration.indexes !== undefined) converted = of;
     if (statements[at + 1]?.[0] !== of) run.step([], at === statements.length - 1);
   }
   const [wanted, made] = [tablesMadeBy(schema), tablesIn(db, isForced).tables];
@@ -70,8 +89,10 @@ function migrate(db: StateDatabase, migration: ForcedMigration, progress: Forced
     differences.length === 0,
     `it does not produce the tables of schema.forced (${differences.join('; ')})`,
   );
-  if (migration.enforcesForeignKeys) expectParents(db, tables);
   renewIndexes(db, wanted.indexes, isForced);
+  if (statements.length === 0) return;
+  if (migration.enforcesForeignKeys) expectParents(db, tables);
+  if (migration.texts !== undefined) noteLoggedTexts(db, migration.texts);
   respell(db, schema);
   const done = [...progress.done, ...statements.map(keyOfStatement)];
   noteProgress(db, {
@@ -80,6 +101,7 @@ function migrate(db: StateDatabase, migration: ForcedMigration, progress: Forced
     settled: Math.max(version, progress.settled),
     tables,
     done,
+    converted,
   });
 }
 

@@ -1,0 +1,29 @@
+/** Finds the values that an update has written to tables or columns which this build has dropped (rule N4). */
+
+import { LIMITS } from '../../base/limits.js';
+import { orElse } from '../../base/or-else.js';
+import { shortened } from '../../base/text/phrases.js';
+import type { UpdateBody } from '../../log/record.js';
+import type { Service } from '../contract/define.js';
+import { firstNameOf } from '../spare/storage.js';
+import { mergedWritesOf } from './decision.js';
+import { decodeWrites } from './format.js';
+
+/** Describes those values for an operator, or returns null if there are none. A removal loses no value. */
+export function droppedWritesOf({ recording }: Service, body: UpdateBody): string | null {
+  const dropped = recording?.layout.dropped;
+  const text = dropped?.length ? mergedWritesOf(body) : null;
+  if (dropped === undefined || text === null) return null;
+  const lost = orElse(() => decodeWrites(text, body.args), []).flatMap(
+    ({ method, table, key, values }) => {
+      if (method === 'remove' || method === 'removeAll') return [];
+      const isWhole = dropped.includes(table);
+      const cells = Object.entries(values).filter(
+        ([name]) => isWhole || dropped.includes(`${table}.${name}`),
+      );
+      if (!isWhole && cells.length === 0) return [];
+      return `${method} ${firstNameOf(table)} ${JSON.stringify(key)} ${JSON.stringify(Object.fromEntries(cells))}`;
+    },
+  );
+  return lost.length === 0 ? null : shortened(lost.join('; '), LIMITS.argumentBytes / 2);
+}
