@@ -6,20 +6,34 @@ import { z } from 'zod';
 
 const id = z.string().min(1).max(64);
 const title = z.string().min(1).max(200);
+const nickname = z.string().trim().toLowerCase().min(1).max(30);
 export const PHOTO_LIMITS = { maxBytes: 20e6, types: ['image/jpeg', 'image/png', 'image/webp'] };
 const photo = file(PHOTO_LIMITS);
 
-const { tables, schema, kysely, all, get } = withKysely({
+const { tables, kysely, all, get } = withKysely({
   tables: {
     tasks: {
       key: { id },
-      columns: { title, author: z.string(), added: z.string(), done: z.boolean().default(false) },
+      columns: {
+        title,
+        author: z.string(),
+        added: z.string(),
+        done: z.boolean().default(false),
+        assignee: z.string().nullable().default(null),
+      },
     },
     photos: { key: { task: id }, columns: { photo } },
     stars: {
       key: { task: id, user: z.string() },
       columns: { starred: z.boolean() },
       removeBy: [['task']],
+    },
+    // Only forced updates write this table. They run one after another, so a column can be unique.
+    people: {
+      ordering: 'forced',
+      key: { user: z.string() },
+      columns: { nickname },
+      unique: [['nickname']],
     },
   },
 });
@@ -29,13 +43,12 @@ export const service = defineService({
   version: 1,
   edition: 3,
   tables,
-  schema,
   // Each user's device gets all rows of these tables. Keep private rows in other tables.
   scopes: {
     everything: {
       by: [],
-      tables: ['tasks', 'photos', 'stars'],
-      queries: ['list'],
+      tables: ['tasks', 'photos', 'stars', 'people'],
+      queries: ['list', 'me'],
       allow: () => true,
     },
   },
@@ -52,9 +65,16 @@ export const service = defineService({
               join.onRef('stars.task', '=', 'tasks.id').on('stars.user', '=', user),
             )
             .leftJoin('photos', 'photos.task', 'tasks.id')
-            .select(['id', 'title', 'author', 'done', 'starred', 'photo'])
+            .leftJoin('people', 'people.user', 'tasks.assignee')
+            .select(['id', 'title', 'author', 'done', 'starred', 'photo', 'assignee', 'nickname'])
             .orderBy('added'),
         ),
+    },
+    me: {
+      about: "The caller's nickname",
+      args: z.object({}),
+      run: (db, _args, { user }) =>
+        get(db, kysely.selectFrom('people').select('nickname').where('user', '=', user)) ?? null,
     },
   },
   updates: {
@@ -93,6 +113,27 @@ export const service = defineService({
         db.remove('photos', { task: id });
         db.removeAll('stars', { task: id });
       },
+    },
+    take: {
+      about: 'Take on a task that nobody else has taken',
+      // An update that reads is forced. So if two users take a task at once, one of them is refused.
+      ordering: 'forced',
+      // The page shows the likely result until the cluster has decided.
+      predict: true,
+      args: z.object({ id }),
+      apply(db, { id }, { user }) {
+        const task = get(db, kysely.selectFrom('tasks').select('assignee').where('id', '=', id));
+        if (!task) return refuse('This task was removed.');
+        if (task.assignee && task.assignee !== user) return refuse('This task is already taken.');
+        return db.patch('tasks', { id }, { assignee: user });
+      },
+    },
+    rename: {
+      about: 'Choose a nickname that nobody else has',
+      ordering: 'forced',
+      predict: true,
+      args: z.object({ nickname }),
+      apply: (db, { nickname }, { user }) => db.put('people', { user, nickname }),
     },
   },
   authorize(db, { call, user }) {

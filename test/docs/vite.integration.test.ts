@@ -105,7 +105,7 @@ describe('the application of `hearsay new --app`', () => {
   }
 
   async function enter(placeholder: string, text: string): Promise<void> {
-    await page.getByPlaceholder(placeholder).fill(text);
+    await page.getByPlaceholder(placeholder, { exact: true }).fill(text);
     await page.keyboard.press('Enter');
   }
 
@@ -209,6 +209,22 @@ describe('the application of `hearsay new --app`', () => {
     await page.waitForFunction(isShown);
   });
 
+  it('lets a user take a task, and marks the field of a taken nickname', async () => {
+    await sendUpdate(page, () => enter('Nickname', 'Ace'));
+    await sendUpdate(page, () => page.getByText('Take').click());
+    await page.getByText('→ ace').waitFor();
+    await page.getByText('Log out').click();
+    await logIn('bob');
+    await enter('Nickname', 'ACE');
+    await page.getByText('This nickname is already taken.').waitFor();
+    await page.reload();
+    expect(await page.locator('[aria-invalid=true]').inputValue()).to.equal('ACE');
+    expect(await page.getByText('Not saved').count()).to.equal(0);
+    await sendUpdate(page, () => enter('Nickname', 'Bee'));
+    await page.locator('[aria-invalid=false][value=bee]').waitFor();
+    expect(project.serverOutput).not.to.match(/warn/i);
+  });
+
   it('reloads a changed service and a changed page, and keeps the data', async () => {
     edit('service.ts', "'title', 'author'", "'title', 'title as author'");
     await page.locator('small', { hasText: 'Milk' }).waitFor();
@@ -263,7 +279,7 @@ describe('the application of `hearsay new --app`', () => {
     expect(await page.evaluate(isLoggedIn)).to.equal(true);
     await page.context().setOffline(true);
     await page.getByText('Log out').click();
-    await page.getByPlaceholder('Name').waitFor();
+    await page.getByPlaceholder('Name', { exact: true }).waitFor();
     await page.context().setOffline(false);
     await until('the end of the session', async () => !(await page.evaluate(isLoggedIn)) || null);
     await logIn('ann');
@@ -280,7 +296,11 @@ describe('the application of `hearsay new --app`', () => {
     const oldFiles = await storedFiles();
 
     edit('service.ts', 'version: 1,', "version: 2, migrations: { 2: '' },");
-    edit('service.ts', 'columns: { title,', "columns: { title, note: z.string().default('plain'),");
+    edit(
+      'service.ts',
+      ' added: z.string(),',
+      " added: z.string(), note: z.string().default('plain'),",
+    );
     edit('service.ts', "'title as author'", "'note as author'");
     await project.type('npx vite build');
     // Without a session, the page gets the new build but cannot send its edits.
@@ -331,7 +351,7 @@ describe('the application of `hearsay new --app`', () => {
   it('reports missing rows instead of showing an empty list', async () => {
     await page.routeWebSocket(/\/db/, (socket) => socket.close());
     await page.getByText('Log out').click();
-    await page.getByPlaceholder('Name').waitFor();
+    await page.getByPlaceholder('Name', { exact: true }).waitFor();
     await page.reload();
     await logIn('carol');
     await page.getByText('The tasks are not on this device').waitFor();

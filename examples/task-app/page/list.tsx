@@ -5,19 +5,25 @@ import { useQuery, useUpdate } from './store.ts';
 export function List() {
   const { value: tasks = [], error, isMissing } = useQuery('list');
   const [mark, star, remove] = [useUpdate('mark'), useUpdate('star'), useUpdate('remove')];
+  const take = useUpdate('take');
   return (
     <ul>
       {error && <li role="alert">{error.message}</li>}
       {isMissing && (
         <li role="alert">The tasks are not on this device. Connect to download them.</li>
       )}
-      {tasks.map(({ id, title, author, done, starred, photo }) => (
+      {tasks.map(({ id, title, author, done, starred, photo, assignee, nickname }) => (
         <li key={id}>
           <label>
             <input type="checkbox" checked={done} onChange={() => void mark({ id, done: !done })} />
             {title}
           </label>
           <small>{author}</small>
+          {assignee ? (
+            <small>→ {nickname ?? assignee}</small>
+          ) : (
+            <button onClick={() => void take({ id })}>Take</button>
+          )}
           <Photo id={id} photo={photo} />
           <button onClick={() => void star({ id, starred: !starred })}>
             {starred ? '★ Starred' : 'Star'}

@@ -1,6 +1,7 @@
 import { createRoot } from 'react-dom/client';
 import { Account, useUser } from './account.tsx';
 import { List, NewTask } from './list.tsx';
+import { Nickname } from './nickname.tsx';
 import { Release } from './release.tsx';
 import { Status } from './status.tsx';
 import { StoreProvider } from './store.ts';
@@ -14,6 +15,7 @@ function App() {
       <Account />
       {user && (
         <>
+          <Nickname />
           <NewTask />
           <List />
           <Status />

@@ -1,3 +1,4 @@
+import { nicknameIssue } from './nickname.tsx';
 import { useStatus, useStore } from './store.ts';
 
 /** A file with an update's arguments, so that the user can keep what they wrote. */
@@ -14,7 +15,9 @@ function save(operation: string, args: object) {
 }
 
 export function Status() {
-  const { connection, pending, failed, files, error } = useStatus();
+  const { connection, pending, failed: allFailed, files, error } = useStatus();
+  // The nickname's form shows its own refusals.
+  const failed = allFailed.filter((update) => !nicknameIssue(update));
   const store = useStore();
   // An edit of a refused task needs that task, so the order matters.
   async function retryAll() {
