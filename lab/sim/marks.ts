@@ -122,7 +122,7 @@ function versionOf(plain: Service, isNext: boolean): Service {
     ...mark('causal'),
     apply(db: Database, { key }: Mark) {
       count(db, 'causal', key);
-      // The earlier version cannot store this write (rule N4).
+      // The earlier version keeps this write as a spare value (rule N14).
       if (isRecorded) (db as MergedMarks).patch('causal_marks', { key }, { note: 'new' });
     },
   };

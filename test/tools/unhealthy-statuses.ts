@@ -51,6 +51,14 @@ const SILENT = { status: { value: 'UNREACHABLE', source: 'auto' }, lagRecords: n
 /** Each status comes with words that a screen must show: the finding, and the remedy if it has one. */
 export const UNHEALTHY: Readonly<Record<WarningKind, readonly [ClusterStatus, ...string[]]>> = {
   branches: [{ ...statusWith(), branches: [BRANCH] }, 'is outdated', 'upgrade an outdated branch'],
+  duplicates: [
+    statusWith({ duplicates: [{ table: 'members', columns: ['email'], values: 2 }] }),
+    'share 2 values of the unique email',
+  ],
+  spare: [
+    statusWith({ spare: { names: ['sales.tip'], rows: 3, hasMore: false } }),
+    'keeps sales.tip for another build',
+  ],
   heldVersion: [statusWith({ clusterVersionHeldBy: ['shop-1'] }), 'upgrade of hearsay at shop-1'],
   ownBranch: [
     { ...statusWith(SILENT, SILENT), branch: { ...MEMBER, name: 'shop-1', role: 'branch' } },

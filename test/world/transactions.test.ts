@@ -12,10 +12,13 @@ import { World } from './world.js';
 const input = inputOfService(library);
 const ANN = { id: 'a', email: 'ann@example.org' };
 
+const without = <Of extends object>(of: Of, ...names: string[]) =>
+  Object.fromEntries(Object.entries(of).filter(([name]) => !names.includes(name))) as Of;
+
 /** The library before its tables were forced. */
 function withoutRules(edition: 2 | 3): Service {
   const tables = Object.entries(input.tables as TableDefinitions).map(
-    ([name, { ordering: _, unique: __, ...table }]) => [name, table] as const,
+    ([name, table]) => [name, without(table, 'ordering', 'unique')] as const,
   );
   return defineService({ ...input, edition, tables: Object.fromEntries(tables) });
 }

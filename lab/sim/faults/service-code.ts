@@ -77,8 +77,8 @@ const serviceUpgrade: FaultKind = {
       await send(scene, random.pick(['mark', 'forcedMark']), { ms: 0 });
       const operation = random.pick(NEW_UPDATES);
       const isDone = (await send(scene, operation, { ms: 0 })) === null;
-      // Any build can execute a decision (rule N6).
-      const needsUpgrade = next.edition < 3 || operation === 'newMark';
+      // Any build can execute a decision, and keep a new column's values (rules N6, N14).
+      const needsUpgrade = next.edition < 3;
       for (const [{ name, service }, id] of founders) {
         if (isDone && needsUpgrade && service !== next && id !== null && world.isMember(id))
           throw new Error(`a new update succeeded while the member ${name} could not execute it`);

@@ -1,7 +1,7 @@
 /** What requests over HTTP become, and what is said of wrong ones. */
 
 import { expect } from 'chai';
-import { HearsayError, reasonOf } from '../../../src/base/errors.js';
+import { HearsayError, type Reason, reasonOf } from '../../../src/base/errors.js';
 import type { Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
@@ -48,7 +48,7 @@ class FakeFrontend {
         kind: 'failed',
         requestId: 1,
         definite: true,
-        ...reasonOf(request.rejection),
+        ...reasonOf(request.rejection as Reason),
       });
     return Promise.resolve(this.answers(request));
   }

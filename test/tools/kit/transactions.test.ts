@@ -25,17 +25,18 @@ describe('checkConvergence with transactions', function () {
   });
 
   it('shrinks a broken promise to the updates that the transaction has read', async () => {
-    const promises = {
-      'no fee is doubled': (ask: (query: string, args: object, user: string) => unknown) =>
-        (ask('loans', {}, 'ann') as { cents: number }[]).every(({ cents }) => cents === 1),
-    };
-    const error = await checkConvergence(library, { makeUpdate, promises }).catch(String);
+    const error = await checkConvergence(library, {
+      makeUpdate,
+      promises: {
+        'no fee is doubled': (ask) => ask('loans', {}, 'ann').every(({ cents }) => cents === 1),
+      },
+    }).then(() => 'no failure', String);
     expect(
-      JSON.stringify(error)
+      error
         .match(/\b(price|double|lend|register)\b/g)
         ?.slice(0, 4)
         .join(),
-      String(error),
+      error,
     ).to.equal('price,double,lend');
   });
 });
