@@ -12,6 +12,7 @@ import type { PlayComponents, SimulatedService } from './play.js';
 import { withRooms } from './rows/rooms-service.js';
 import { withTenants } from './tenants.js';
 import { withTickets } from './tickets/tickets-service.js';
+import { withOffice } from './transactions/office-service.js';
 import { boardsIn } from './workloads/boards-service.js';
 import { inEdition2, recordedKv, withLoggedCalls } from './workloads/editions.js';
 import { hungryOutside, hungrySource } from './workloads/hungry.js';
@@ -39,8 +40,8 @@ export async function makeComponents(): Promise<PlayComponents> {
         hungry: await simulatedHungry(inEdition2(hungry)),
       },
       3: {
-        kv: await simulated(withTickets(recordedKv()), NO_SOURCE),
-        hungry: await simulatedHungry(withTickets(withLoggedCalls(hungry))),
+        kv: await simulated(withOffice(withTickets(recordedKv())), NO_SOURCE),
+        hungry: await simulatedHungry(withOffice(withTickets(withLoggedCalls(hungry)))),
         boards: await simulatedBoards(withTickets(boardsIn(3))),
       },
     },

@@ -65,6 +65,8 @@ export interface Plan {
   readonly hasTenants: boolean;
   /** In edition 3, a further client edits rows that may be missing. */
   readonly hasTickets: boolean;
+  /** In edition 3, further clients send forced updates that read. */
+  readonly hasTransactions: boolean;
   /** Devices with an offline store. If there is one, two clients also send prepared updates. */
   readonly devices: number;
   /** A further device holds the rows of a scope. Only the boards have one. */
@@ -165,6 +167,7 @@ export function drawPlan(seed: number): Plan {
     // No seed that a test names draws tenants from this stream.
     hasTenants: random.child('tenants-3').chance(1, 6),
     hasTickets: random.child('tickets').chance(1, 2),
+    hasTransactions: random.child('transactions').chance(2, 3),
     devices,
     hasRows: service === 'boards' && random.child('rows').chance(2, 3),
     awayDays:
@@ -192,6 +195,10 @@ function drawEdition(random: Random, service: ServiceName): Edition {
   if (service !== 'boards' && random.chance(1, 10)) return 1;
   return random.chance(1, 5) ? 2 : 3;
 }
+
+/** The model of the boards cannot follow a write time that the primary has lifted. */
+export const runsTransactions = ({ hasTransactions, edition, service }: Plan): boolean =>
+  hasTransactions && edition >= 3 && (service === 'kv' || service === 'hungry');
 
 /** Whether replicas of two zones run whenever the run requires an update to succeed. */
 const keepsTwoZones = ({ sites, healsInTwoSteps, faults }: Plan): boolean =>
@@ -233,6 +240,7 @@ export function describePlan(plan: Plan): string {
       ? ''
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
   const tickets = plan.hasTickets && plan.edition >= 3 ? ', tickets' : '';
+  const transactions = runsTransactions(plan) ? ', transactions' : '';
   const older = plan.olderHosts
     .map((name) => `, ${name} with protocol ${olderProtocolOf(plan)}`)
     .join('');
@@ -240,7 +248,7 @@ export function describePlan(plan: Plan): string {
   return (
     `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service} in edition ${plan.edition}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
-    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${tickets}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
+    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${tickets}${transactions}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

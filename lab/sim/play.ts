@@ -18,7 +18,7 @@ import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from 
 import { withLosses } from './losses.js';
 import { Ledger } from './offline/ledger.js';
 import { OfflineClients } from './offline/offline-clients.js';
-import { drawPlan, olderProtocolOf, type Plan } from './plan.js';
+import { drawPlan, olderProtocolOf, type Plan, runsTransactions } from './plan.js';
 import { SimulatedPlayer } from './players.js';
 import { RangeWatches } from './range-watches.js';
 import { HistoryRecorder } from './recorder.js';
@@ -30,6 +30,8 @@ import { RowHolders } from './rows/row-holders.js';
 import { speakingProtocol } from './tapped-transport.js';
 import { Tenants } from './tenants.js';
 import { Inspector } from './tickets/inspector.js';
+import { Clerks } from './transactions/clerks.js';
+import { SerialOracle } from './transactions/serial-oracle.js';
 import { LAST_STEPS, Watches, watchUser } from './watches.js';
 import { BURSTS } from './workloads/bursts.js';
 import { userOf } from './workloads/movies.js';
@@ -115,6 +117,7 @@ class Run {
   #rowHolders: RowHolders | null = null;
   #tenants: Tenants | null = null;
   #inspector: Inspector | null = null;
+  readonly #clerks: Clerks | null;
   #rangeWatches: RangeWatches | null = null;
   #offlineExemptions: readonly Exemption[] = [];
   readonly #problems: string[] = [];
@@ -129,7 +132,9 @@ class Run {
     const hasRule = plan.hasTenants || (plan.hasRows && plan.service === 'boards');
     const plain = hasRule ? variants.serviceWithTenants : variants.service;
     this.#bursts = plan.hasBursts && plan.service === 'kv' ? new BurstAudit() : null;
-    const observed = this.#bursts?.observe(plain) ?? plain;
+    const oracle = runsTransactions(plan) ? new SerialOracle() : null;
+    const judged = oracle?.observe(plain) ?? plain;
+    const observed = this.#bursts?.observe(judged) ?? judged;
     const service = plan.devices > 0 ? this.#ledger.observe(observed) : observed;
     const { seed, members, replicas, frontends, network, snapshotEvery } = plan;
     const { gossipIntervalMs, logLimit, sites, minZones } = plan;
@@ -169,6 +174,7 @@ class Run {
     if (plan.service === 'boards') this.#world.features.add('merged tables');
     this.#random = new SeededRandom(seed).child('play');
     this.#feed = plan.hasConsumer ? new FeedAudit(this.#world, this.#random.child('feed')) : null;
+    this.#clerks = oracle && new Clerks(this.#world, oracle, this.#random.child('clerks'));
     this.#recorder = new HistoryRecorder(
       plan.service,
       () => this.#world.scheduler.monotonicMs(),
@@ -195,6 +201,7 @@ class Run {
       await this.#finishRangeWatches();
       await this.#finishTenants();
       await this.#finishTickets();
+      await this.#finishTransactions();
       await this.#finishFeed();
       if (this.#problems.length === 0) await this.#rowHolders?.leave();
       await this.#finishOffline();
@@ -316,6 +323,12 @@ class Run {
     await this.#world.until(this.#reachesRest());
   }
 
+  async #finishTransactions(): Promise<void> {
+    if (this.#clerks === null || this.#problems.length > 0) return;
+    await this.#world.until(this.#clerks.playAtRest());
+    if (await this.#world.until(this.#reachesRest())) this.#problems.push(...this.#clerks.finish());
+  }
+
   async #finishFeed(): Promise<void> {
     if (this.#feed === null || this.#scene === null || this.#problems.length > 0) return;
     this.#problems.push(...(await this.#world.until(this.#feed.finish(this.#scene.lostDisks))));
@@ -375,6 +388,7 @@ class Run {
       this.#playTickets(),
       this.#playRangeWatches(),
     ];
+    if (this.#clerks !== null) load.push(this.#clerks.play(() => this.#isOvertime()));
     if (this.#feed !== null) load.push(this.#feed.follow(() => this.#isOver()));
     await world.until(Promise.all([...load, this.#strike(scene), this.#watchLogs()]));
   }

@@ -5,9 +5,11 @@ import type { Change } from '../../src/wire/history/change.js';
 import { keysOfWrites, type TableWrite } from '../check/boards-model.js';
 import { keysInMarks } from './marks.js';
 import { keysInRooms } from './rows/rooms-service.js';
+import { keysInOffice } from './transactions/office-service.js';
 import { keysInKv } from './workloads/editions.js';
 
-export function keysWrittenBy({ operation, args }: Change, edition: Edition): unknown[] {
+export function keysWrittenBy(change: Change, edition: Edition): unknown[] {
+  const { operation, args } = change;
   const { board, tag, key, ticket, writes = [] } = args;
   const ofAllEditions = [
     ...keysOfWrites(Number(board), writes as TableWrite[]),
@@ -18,6 +20,7 @@ export function keysWrittenBy({ operation, args }: Change, edition: Edition): un
     ...ofAllEditions,
     ...keysInKv(operation, String(key)),
     ...keysInMarks(operation, String(key)),
+    ...keysInOffice(change),
     ...(operation === 'edit' ? [{ table: 'edits', key: { board, tag } }] : []),
     ...(ticket === undefined ? [] : [{ table: 'tickets', key: { ticket } }]),
   ];

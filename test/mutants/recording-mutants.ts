@@ -2,11 +2,14 @@
 
 import type * as callCheck from '../../src/engine/calls/call-check.js';
 import type * as applyContext from '../../src/engine/contract/apply-context.js';
+import type * as unique from '../../src/engine/merged/unique.js';
 import type * as additions from '../../src/engine/recorded/additions.js';
 import type * as identities from '../../src/engine/recorded/identities.js';
 import type * as neededRows from '../../src/engine/recorded/needed-rows.js';
 import type * as recordCall from '../../src/engine/recorded/record-call.js';
+import type * as trialState from '../../src/engine/recorded/trial-state.js';
 import type * as trial from '../../src/engine/recorded/trial.js';
+import type * as order from '../../src/replica/order/order.js';
 import type * as rollout from '../../src/server/frontend/rollout.js';
 import type * as migrator from '../../src/server/replica/state/migrator.js';
 import type * as signature from '../../src/server/shared/signatures/signature.js';
@@ -15,6 +18,7 @@ import { override, wrap } from './wrappers.js';
 
 const RELEASES = { file: 'test/sim/releases.test.ts', title: 'holds the strict rule through' };
 const TICKETS = { file: 'test/sim/tables-and-watches.test.ts', title: 'refuses exactly the edits' };
+const TRANSACTIONS = { ...TICKETS, title: 'gives each transaction the result of a serial replay' };
 const MIGRATION = 'test/world/forced-migration.test.ts';
 
 export const RECORDING_MUTANTS: readonly Mutant[] = [
@@ -155,5 +159,47 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
       wrap<typeof callCheck>('src/engine/calls/call-check.ts', { missingInCall: () => () => null }),
     ],
     test: TICKETS,
+  },
+  {
+    id: 'transaction-keeps-its-stamp',
+    rule: 'N10',
+    about: "a forced update's writes can lose to a row that it has read",
+    wrappers: [
+      wrap<typeof trialState>('src/engine/recorded/trial-state.ts', {
+        TriedUpdate: (Real) => override(Real, { after: undefined }),
+      }),
+    ],
+    test: TRANSACTIONS,
+  },
+  {
+    id: 'transaction-reads-stale',
+    rule: 'N10',
+    about: 'a forced update reads a causal table without a quorum read',
+    wrappers: [
+      wrap<typeof trialState>('src/engine/recorded/trial-state.ts', {
+        TriedUpdate: (Real) => override(Real, { lacksQuorumRead: false }),
+      }),
+    ],
+    test: TRANSACTIONS,
+  },
+  {
+    id: 'transaction-forgets-its-reads',
+    rule: 'N10',
+    about: 'an entry does not depend on the causal updates that its trial has read',
+    wrappers: [
+      wrap<typeof order>('src/replica/order/order.ts', {
+        order: (real) => (turn, pending, decision) => real(turn, pending, decision),
+      }),
+    ],
+    test: TRANSACTIONS,
+  },
+  {
+    id: 'duplicate-passes',
+    rule: 'N11',
+    about: 'the primary does not check `unique`',
+    wrappers: [
+      wrap<typeof unique>('src/engine/merged/unique.ts', { duplicateAfter: () => () => null }),
+    ],
+    test: TRANSACTIONS,
   },
 ];

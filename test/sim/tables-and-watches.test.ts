@@ -18,12 +18,18 @@ const BUSY: Partial<Plan> = {
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false },
   ...{ clients: 20, thinkMs: 20, loadMs: 1500, network: { minDelayMs: 1, maxDelayMs: 30 } },
   ...{ faults: [isolatedReplica], healsInTwoSteps: false, hasLargeValues: false, minZones: 1 },
-  ...{ frontendTurnMs: 0, hasBursts: false, edition: 3, hasTickets: false },
+  ...{ frontendTurnMs: 0, hasBursts: false, edition: 3, hasTickets: false, hasTransactions: false },
 };
 
 const TICKETS: Partial<Plan> = {
   ...{ service: 'kv', workloads: [hotKeys], hasTickets: true, hasWatches: false, sites: null },
   ...{ clients: 2, thinkMs: 200, loadMs: 8000, devices: 0 },
+};
+
+/** The third replica gets an hour only with the next batch (rule A48), and may be the primary. */
+const TRANSACTIONS: Partial<Plan> = {
+  ...{ ...TICKETS, hasTickets: false, hasTransactions: true, loadMs: 6000, readForMs: 0 },
+  ...{ branches: 0, olderHosts: [], network: { minDelayMs: 1, maxDelayMs: 3 } },
 };
 
 async function expectRun(seed: number, plan: Partial<Plan>, feature: string): Promise<void> {
@@ -113,6 +119,10 @@ describe('a simulated cluster', function () {
 
   it('refuses exactly the edits whose rows are missing', () =>
     expectRun(3, TICKETS, 'missing rows'));
+
+  it('gives each transaction the result of a serial replay', async () => {
+    for (const seed of [1, 2]) await expectRun(seed, TRANSACTIONS, 'transactions');
+  });
 
   it('keeps callers with different claims apart, in queries, watches and updates', () =>
     expectRun(

@@ -4,6 +4,7 @@ import type { Arguments } from '../../../src/engine/contract/contract.js';
 import { recordingVersionIn } from '../../../src/engine/recorded/format.js';
 import type { Recording } from '../../../src/engine/recorded/recording.js';
 import type { UpdateBody } from '../../../src/log/record.js';
+import type { ForcedResult } from '../../../src/log/results-table.js';
 import type { StatementDatabase } from '../../../src/platform/ports/database.js';
 import { stampText } from '../../../src/timestamp/stamp.js';
 import type { MarkedService } from '../marks.js';
@@ -13,11 +14,12 @@ export interface Execution {
   readonly db: StatementDatabase;
   /** The version of the replica's service. */
   readonly version: number;
+  readonly operation: string;
   readonly args: Arguments;
   /** Sorts as the write time does. Two recorded bodies of one call have the same text (rule N3). */
   readonly stamp: string;
-  /** Only a forced update executes as a refusal. */
-  readonly isRefused: boolean;
+  /** Undefined for a causal update. */
+  readonly result: ForcedResult | undefined;
 }
 
 const stampOf = ({ stamp, session, digest }: UpdateBody): string =>
@@ -30,8 +32,14 @@ export function observeExecutions(
   /** By stamp, the versions that have recorded a call. */
   recorders = new Map<string, Set<number>>(),
 ): MarkedService {
-  function report(db: StatementDatabase, args: Arguments, stamp: string, isRefused = false): void {
-    if (db.isInTrial !== true) onExecuted({ db, version: service.version, args, stamp, isRefused });
+  function report(
+    db: StatementDatabase,
+    { operation, args }: Pick<Execution, 'operation' | 'args'>,
+    stamp: string,
+    result?: ForcedResult,
+  ): void {
+    if (db.isInTrial !== true)
+      onExecuted({ db, version: service.version, operation, args, stamp, result });
   }
 
   const observed = (recording: Recording): Recording => ({
@@ -42,11 +50,11 @@ export function observeExecutions(
       const versions = (recorders.get(stamp) ?? new Set<number>()).add(recordingVersionIn(writes));
       recorders.set(stamp, versions);
       // The other body may be in this replica's snapshot, so this execution would seem late.
-      if (versions.size === 1) report(db, body.args, stamp);
+      if (versions.size === 1) report(db, body, stamp);
     },
     replayDecision(db, body, decision) {
       recording.replayDecision(db, body, decision);
-      report(db, body.args, stampOf(body), decision[0].kind === 'refused');
+      report(db, body, stampOf(body), decision[0]);
     },
   });
 
@@ -56,11 +64,11 @@ export function observeExecutions(
     ...(service.recording && { recording: observed(service.recording) }),
     apply(db, operation, args, context) {
       service.apply(db, operation, args, context);
-      report(db, args, context.stamp);
+      report(db, { operation, args }, context.stamp);
     },
     applyForced(db, operation, args, context) {
       const decision = service.applyForced(db, operation, args, context);
-      report(db, args, context.stamp, decision.kind === 'refused');
+      report(db, { operation, args }, context.stamp, decision);
       return decision;
     },
   };

@@ -209,9 +209,10 @@ export class Ledger {
     doubts.add(message);
   }
 
-  #noteExecuted({ db, args, stamp, isRefused }: Execution): void {
+  #noteExecuted({ db, args, stamp, result }: Execution): void {
     const update = this.find(args);
     if (update === undefined) return;
+    const isRefused = result?.kind === 'refused';
     update.wasRefusedInOrder ||= isRefused;
     if (isRefused) return;
     update.writeTime = stamp;
