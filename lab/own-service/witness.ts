@@ -16,6 +16,7 @@ import type { Service } from '../../src/engine/contract/define.js';
 import { isReturnedRefusal } from '../../src/engine/contract/returned-values.js';
 import { contextOf } from '../../src/engine/calls/call-runner.js';
 import type { Recording } from '../../src/engine/recorded/recording.js';
+import type { TriedUpdate } from '../../src/engine/recorded/trial-state.js';
 import type { UpdateBody } from '../../src/log/record.js';
 
 /** What one replica had executed at one moment, in its order, and what was to be seen there then. */
@@ -122,10 +123,11 @@ export class Witness {
         this.#record('a front end', operation, args, () =>
           recording.record(operation, args, context),
         ),
-      decide: (db, operation, args, ...rest) =>
-        this.#record(this.#nameOf(db), operation, args, () =>
-          recording.decide(db, operation, args, ...rest),
-        ),
+      decide: (...call) => {
+        const [db, operation, args, , , , tried] = call;
+        const decide = () => recording.decide(...call);
+        return this.#record(this.#nameOf(db), operation, args, decide, tried);
+      },
       replay: (db, body, writes) =>
         execute(db, body, 'causal', () => recording.replay(db, body, writes)),
       replayDecision(db, body, decision) {
@@ -137,11 +139,18 @@ export class Witness {
     };
   }
 
-  #record<Result>(replica: string, operation: string, args: Arguments, run: () => Result): Result {
+  #record<Result>(
+    replica: string,
+    operation: string,
+    args: Arguments,
+    run: () => Result,
+    tried?: TriedUpdate,
+  ): Result {
     try {
       return run();
     } catch (error) {
-      if (!isReturnedRefusal(error)) {
+      // The primary discards a run that lacks its quorum read, and repeats it (rule N10).
+      if (!isReturnedRefusal(error) && tried?.lacksQuorumRead !== true) {
         const words = `apply of ${operation} ${JSON.stringify(args)} throws: ${withRemedy(error)}`;
         this.#resolve({ kind: 'recording', replica, words });
       }

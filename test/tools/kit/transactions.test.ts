@@ -1,6 +1,7 @@
 /** The testing kit runs forced updates that read, as the primary does (rule N10). */
 
 import { expect } from 'chai';
+import { playService } from '../../../lab/own-service/play.js';
 import type { Random } from '../../../src/base/random.js';
 import { checkConvergence } from '../../../src/tools/kit/check-convergence.js';
 import { library } from '../../engine/recorded/library-service.js';
@@ -15,6 +16,12 @@ function makeUpdate(random: Random) {
   ] as const);
   return { operation, args, user: 'ann' };
 }
+
+describe('simulate with transactions', () => {
+  it('does not blame the service for a run that the primary discards', async () => {
+    expect((await playService(library, { makeUpdate }, 1)).updates).to.be.above(10);
+  }).timeout(60_000);
+});
 
 describe('checkConvergence with transactions', function () {
   this.timeout(60_000);
