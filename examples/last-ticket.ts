@@ -25,21 +25,21 @@ interface Tickets {
 const tickets = defineService({
   name: 'tickets',
   version: 1,
-  edition: 2,
-  tables: { applause: { key: { show: SHOW }, counters: ['hands'] } },
-  schema: {
-    forced: `CREATE TABLE shows (
-      show TEXT PRIMARY KEY,
-      tickets INTEGER NOT NULL,
-      sold INTEGER NOT NULL
-    ) WITHOUT ROWID`,
+  edition: 3,
+  tables: {
+    applause: { key: { show: SHOW }, counters: ['hands'] },
+    // Only forced updates write this table, so no other write can come between their read and their write.
+    shows: {
+      ordering: 'forced',
+      key: { show: SHOW },
+      columns: { tickets: z.int(), sold: z.int() },
+    },
   },
   queries: {
     left: {
       about: 'How many tickets are left, and how much applause there was',
       anonymous: true,
       args: z.object({ show: SHOW }),
-      // A query may read both kinds of tables.
       run(db, { show }) {
         const found = db.get<Tickets>('SELECT tickets, sold FROM shows WHERE show = ?', [show]);
         if (found === undefined) return refuse(`there is no show ${show}`);
@@ -58,8 +58,7 @@ const tickets = defineService({
       apply(db, { show, tickets }) {
         const isOpen = db.get('SELECT 1 FROM shows WHERE show = ?', [show]) !== undefined;
         if (isOpen) return refuse(`tickets for ${show} are sold already`);
-        db.run('INSERT INTO shows (show, tickets, sold) VALUES (?, ?, 0)', [show, tickets]);
-        return null;
+        return db.put('shows', { show, tickets, sold: 0 });
       },
     },
     buy: {
@@ -67,12 +66,12 @@ const tickets = defineService({
       anonymous: true,
       ordering: 'forced',
       args: z.object({ show: SHOW }),
-      // Refuses before it writes anything: a refusal, too, is a result that all replicas agree on.
+      // The primary runs forced updates one after another, so each buyer reads the previous sale.
       apply(db, { show }) {
         const found = db.get<Tickets>('SELECT tickets, sold FROM shows WHERE show = ?', [show]);
         if (found === undefined) return refuse(`there is no show ${show}`);
         if (found.sold === found.tickets) return refuse(`${show} is sold out`);
-        db.run('UPDATE shows SET sold = sold + 1 WHERE show = ?', [show]);
+        db.patch('shows', { show }, { sold: found.sold + 1 });
         return { ticket: found.sold + 1 };
       },
     },

@@ -1,6 +1,6 @@
 /**
- * Version 2 of guests.ts adds the size of each party, and migrates the tables of version 1. own-service.ts tests
- * that both versions agree during a rolling upgrade.
+ * Version 2 of guests.ts adds the size of each party. A new column needs only an empty migration.
+ * own-service.ts tests that both versions agree during a rolling upgrade.
  *
  *     hearsay up --service dist/examples/next-version.js
  */
@@ -13,7 +13,7 @@ const PARTY = z.int().min(1).max(9).describe('a whole number from 1 to 9');
 
 export const guests = defineService({
   name: 'guests',
-  edition: 2,
+  edition: 3,
   version: 2,
   migrations: { 2: '' },
   tables: { guests: { key: { guest: GUEST }, columns: { party: PARTY.default(1) } } },
@@ -39,7 +39,7 @@ export const guests = defineService({
       about: 'Put a name on the list',
       anonymous: true,
       ordering: 'causal',
-      // Optional and without a default, because version 1 must be able to read the update too.
+      // Optional, so that the callers of version 1 keep working.
       args: z.object({ guest: GUEST, party: PARTY.optional() }),
       apply: (db, { guest, party }) => db.put('guests', { guest, party }),
     },

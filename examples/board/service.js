@@ -18,7 +18,7 @@ const NOTE = z.string().max(100_000).describe('at most 100,000 characters');
 /** The board is part of the key, so a member of one board cannot reach the tasks of another. */
 const TASK = { board: BOARD, id: z.string().max(64) };
 
-const { tables, schema, kysely, all, get, run } = withKysely({
+const { tables, kysely, all, get } = withKysely({
   tables: {
     tasks: {
       key: TASK,
@@ -26,12 +26,9 @@ const { tables, schema, kysely, all, get, run } = withKysely({
       counters: ['likes'],
       indexes: [['board', 'created', 'id']],
     },
-  },
-  schema: {
-    forced: `
-      CREATE TABLE accounts (name TEXT PRIMARY KEY, salt TEXT NOT NULL, hash TEXT NOT NULL) WITHOUT ROWID;
-      CREATE TABLE members (board TEXT, user TEXT, PRIMARY KEY (board, user)) WITHOUT ROWID;
-      CREATE INDEX members_by_user ON members (user)`,
+    // No scope lists these tables, so their rows never reach a device.
+    accounts: { ordering: 'forced', key: { name: USER }, columns: { salt: z.string(), hash: z.string() } },
+    members: { ordering: 'forced', key: { board: BOARD, user: z.string() }, indexes: [['user']] },
   },
 });
 
@@ -71,12 +68,9 @@ const accountOf = (db, name) =>
 
 export const service = defineService({
   name: 'board',
-  version: 3,
-  migrations: { 2: '', 3: '' },
+  version: 1,
   edition: 3,
-  editionSince: 3,
   tables,
-  schema,
   // A member's device holds all tasks of a board, and runs these queries and the causal updates itself.
   scopes: {
     boardTasks: {
@@ -126,8 +120,7 @@ export const service = defineService({
       args: z.object({ name: USER, salt: z.string(), hash: z.string() }),
       apply(db, { name, salt, hash }) {
         if (accountOf(db, name)) return refuse(`the name ${name} is taken`);
-        run(db, kysely.insertInto('accounts').values({ name, salt, hash }));
-        return null;
+        return db.put('accounts', { name, salt, hash });
       },
     },
     createBoard: {
@@ -136,8 +129,7 @@ export const service = defineService({
       args: z.object({ board: BOARD }),
       apply(db, { board }, { user }) {
         if (membersOf(db, board).length > 0) return refuse(`the name ${board} is taken`);
-        run(db, kysely.insertInto('members').values({ board, user }));
-        return null;
+        return db.put('members', { board, user });
       },
     },
     invite: {
@@ -146,8 +138,7 @@ export const service = defineService({
       args: z.object({ board: BOARD, name: USER }),
       apply(db, { board, name }) {
         if (!accountOf(db, name)) return refuse(`${name} has no account`);
-        run(db, kysely.insertInto('members').orIgnore().values({ board, user: name }));
-        return null;
+        return db.put('members', { board, user: name });
       },
     },
     addTask: {

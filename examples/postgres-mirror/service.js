@@ -16,7 +16,7 @@ const update = (about, args, apply) => ({
 export const service = defineService({
   name: 'stock',
   version: 1,
-  edition: 2,
+  edition: 3,
   tables: {
     products: { key: { id }, columns: { price: z.int() }, counters: ['sold'] },
   },
@@ -35,7 +35,9 @@ export const service = defineService({
     offer: update('Add a product, or change its price', { id, price: z.int() }, (db, row) =>
       db.put('products', row),
     ),
-    sell: update('Count a sale', { id }, (db, key) => db.add('products', key, { sold: 1 })),
+    sell: update('Count a sale, unless the product is gone', { id }, (db, key) =>
+      db.add('products', key, { sold: 1 }, { ifMissing: 'skip' }),
+    ),
     withdraw: update('Remove a product', { id }, (db, key) => db.remove('products', key)),
   },
 });

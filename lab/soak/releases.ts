@@ -93,7 +93,7 @@ export function sourceAfter(count: number, file: Source): string {
 
 /** A migration of merged tables is empty. */
 const raiseVersion = (source: string): string =>
-  source.replace(/version: (\d+),\s+migrations: \{/, (_, version) => {
+  source.replace(/version: (\d+),(?: migrations: \{(.*)\},)?/, (_, version, earlier = '') => {
     const next = Number(version) + 1;
-    return `version: ${next}, migrations: { ${next}: '',`;
+    return `version: ${next}, migrations: { ${next}: '',${earlier}},`;
   });

@@ -1,6 +1,8 @@
 /**
  * The service hungry, "Just Hungry": ordering food. The user is any name. What
  * customers say of themselves is causal; the menu's stock and the orders are forced.
+ *
+ * It keeps the hand-written tables of its first release. For a new service, copy examples/last-ticket.ts instead.
  */
 
 import { STANDARD_LIMITS } from '../../base/service-limits.js';

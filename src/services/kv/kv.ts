@@ -1,6 +1,8 @@
 /**
  * The service kv: four separate key spaces, two causal (values, counters) and two
  * forced (values, stocks). It looks at no user.
+ *
+ * It keeps the hand-written tables of its first release. For a new service, copy examples/last-ticket.ts instead.
  */
 
 import { STANDARD_LIMITS } from '../../base/service-limits.js';

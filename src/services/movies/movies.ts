@@ -1,6 +1,8 @@
 /**
  * The service movies: titles, and what their viewers think of them, on MovieLens tables.
  * The user is a number, as in MovieLens.
+ *
+ * It keeps the hand-written tables of its first release. For a new service, copy examples/shopping-list instead.
  */
 
 import { STANDARD_LIMITS } from '../../base/service-limits.js';
