@@ -41,10 +41,10 @@ describe("the README's examples", () => {
   }
 
   before(() => {
-    const [service = '', program = '', app = ''] = blocks('README.md', '(?:js|tsx)');
+    const [service = '', program = '', transaction = '', app = ''] = blocks('README.md', '(?:js|tsx)');
     project = new ProjectCopy([]);
     project.write('package.json', '{ "type": "module" }');
-    project.write('likes.js', service);
+    project.write('likes.js', service.replace('updates: {', `updates: {${transaction}`));
     project.write('cut.js', program);
     project.write('app.tsx', app.replace('127.0.0.1:7100', ADDRESS));
     project.write('main.tsx', MAIN);
@@ -67,6 +67,23 @@ describe("the README's examples", () => {
     const [, stdout] = blocks('README.md', 'console')[0]?.split('$ node cut.js\n') ?? [];
     const finished = await project.run(process.execPath, ['cut.js']);
     expect(finished).to.deep.equal({ status: 0, stdout, stderr: '' });
+  });
+
+  it('let only one of two callers spend ten likes', async () => {
+    project.write(
+      'race.js',
+      `import { connect, startCluster } from 'hearsay';
+      import { likes } from './likes.js';
+      const cluster = await startCluster({ service: likes });
+      const clients = await Promise.all(['ann', 'bob'].map((user) => connect(cluster.frontends, { user })));
+      const post = { post: 'hello' };
+      await Promise.all(Array.from({ length: 13 }, () => clients[0].update('like', post)));
+      const redeem = (client) => client.update('redeem', post).then(({ result }) => result.left, ({ message }) => message);
+      console.log((await Promise.all(clients.map(redeem))).sort().join());
+      await Promise.all([...clients, cluster].map((each) => each.close()));`,
+    );
+    const finished = await project.run(process.execPath, ['race.js']);
+    expect(finished).to.deep.equal({ status: 0, stdout: '3,not enough likes\n', stderr: '' });
   });
 
   it('have the right types', async () => {
