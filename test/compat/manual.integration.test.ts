@@ -14,12 +14,13 @@ const previous = (path: string): string => resolve(BUILD ?? '', path);
 const pageOf = (page: string): string => relative(ROOT, previous(page));
 
 describe("the previous release's coding pages", () => {
+  const pages = CODING_PAGES.filter((page) => existsSync(previous(page)));
   let project: ExampleProject | undefined;
   const mailProvider = createServer((_, response) => response.end());
 
   before(async function () {
     if (BUILD === undefined || !hasPrograms) return this.skip();
-    project = new ExampleProject(CODING_PAGES.map(pageOf));
+    project = new ExampleProject(pages.map(pageOf));
     await once(mailProvider.listen(portFor(8025), '127.0.0.1'), 'listening');
   });
 
@@ -29,7 +30,7 @@ describe("the previous release's coding pages", () => {
     project?.remove();
   });
 
-  for (const page of CODING_PAGES)
+  for (const page of pages)
     it(`run as ${page} showed`, () => project?.follow(pageOf(page), PRELUDES[page]));
 });
 

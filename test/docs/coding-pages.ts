@@ -12,11 +12,13 @@ export const CODING_PAGES = [
   'coding/offline',
   'coding/http',
   'coding/tables',
+  'coding/transactions',
   'coding/device',
   'coding/changes',
   'coding/permissions',
   'reference/http',
   'coding/recipes',
+  'coding/search',
   'coding/testing',
   'coding/migrations',
 ].map((name) => `docs/${name}.md`);

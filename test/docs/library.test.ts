@@ -15,6 +15,7 @@ const INTERFACES = {
     'QueryFields',
     'UpdateBase',
     'CausalUpdateFields',
+    'ForcedUpdateFields',
     'QueryContext',
     'CallerContext',
     'UpdateContext',

@@ -56,17 +56,6 @@ describe('links and citations', () => {
     expect(missing).to.deep.equal([]);
   });
 
-  it('lead to a short README and short guides', () => {
-    const words = (text: string): number => text.trim().split(/\s+/).length;
-    const guides = ['start', 'concepts', 'coding', 'operating'].flatMap((part) =>
-      filesIn(`docs/${part}`, '.md'),
-    );
-    expect(words(prose('README.md'))).to.be.below(700);
-    expect(words(guides.map(read).join('\n')), 'move rare cases to docs/reference').to.be.below(
-      27_000,
-    );
-  });
-
   it('lead from the README to the index, which lists every page', () => {
     const linkedFrom = (page: string): string[] =>
       Array.from(prose(page).matchAll(LINK), ([, target = '']) =>

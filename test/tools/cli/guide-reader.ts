@@ -56,7 +56,6 @@ export class GuideReader {
   #folder = join(this.#home, 'empty');
   /** What the first terminal runs. */
   #cluster: ChildProcess | null = null;
-  #last: Printed = { status: 0, text: '' };
 
   constructor() {
     mkdirSync(this.#folder);
@@ -76,14 +75,12 @@ export class GuideReader {
   /** Does all that stands in the page's blocks, one after the other. */
   async follow(page: string): Promise<void> {
     const text = read(page);
-    const blocks = [...text.matchAll(BLOCK)];
-    for (const [number, { 1: language, 2: block = '', index }] of blocks.entries()) {
-      if (language === 'sh') {
-        // A block of no language is what the command before it prints when it fails.
-        await this.#type(block, blocks[number + 1]?.[1] === '');
-      } else if (language === 'console') await this.#compare(block);
-      else if (language === 'diff') this.#change(block, text.slice(0, index));
-      else if (language === '') expect(shape(this.#last.text)).to.include.members(shape(block));
+    for (const { 1: language, 2: block = '', index } of text.matchAll(BLOCK)) {
+      const before = text.slice(0, index);
+      if (language === 'sh') await this.#type(block);
+      else if (language === 'console') await this.#compare(block);
+      else if (language === 'js') writeFileSync(this.#fileNamedIn(before), withFewerTrials(block));
+      else if (language === 'diff') this.#change(block, this.#fileNamedIn(before));
       // A `ts` block is part of an example that the page runs, and a `text` block is a drawing.
       else expect(language).to.be.oneOf(['ts', 'text']);
     }
@@ -94,17 +91,14 @@ export class GuideReader {
     rmSync(this.#home, { recursive: true, force: true });
   }
 
-  /** Types the lines of a block; the last one may have to fail, where the page shows how. */
-  async #type(block: string, isLastToFail: boolean): Promise<void> {
-    const lines = block.trimEnd().split('\n');
-    for (const [index, line] of lines.entries()) {
+  async #type(block: string): Promise<void> {
+    for (const line of block.trimEnd().split('\n')) {
       const [, folder] = /^cd (\S+)$/.exec(line) ?? [];
       if (folder !== undefined) this.#folder = join(this.#folder, folder);
       else if (STARTS_CLUSTER.test(line)) await this.#start(line);
       else {
-        this.#last = await this.#run(line);
-        const isToFail = isLastToFail && index === lines.length - 1;
-        expect(this.#last.status === 0, `${line}: ${this.#last.text}`).to.equal(!isToFail);
+        const { status, text } = await this.#run(line);
+        expect(status, `${line}: ${text}`).to.equal(0);
       }
     }
   }
@@ -117,14 +111,16 @@ export class GuideReader {
     }
   }
 
-  /** In the file that was named last before the block. */
-  #change(diff: string, before: string): void {
-    const file = [...before.matchAll(/`([\w-]+(?:\.test)?\.js)`/g)].at(-1)?.[1] ?? '';
-    const path = join(this.#folder, file);
+  /** Returns the path of the file that the text names last. */
+  #fileNamedIn(text: string): string {
+    return join(this.#folder, [...text.matchAll(/`([\w-]+(?:\.test)?\.js)`/g)].at(-1)?.[1] ?? '');
+  }
+
+  #change(diff: string, path: string): void {
     const side = (other: string): string =>
       diff.replace(/^(.)(.*\n)/gm, (_, mark: string, line: string) => (mark === other ? '' : line));
     const parts = readFileSync(path, 'utf8').split(side('+'));
-    expect(parts, `${file} has these lines once:\n${side('+')}`).to.have.length(2);
+    expect(parts, `${path} has these lines once:\n${side('+')}`).to.have.length(2);
     writeFileSync(path, withFewerTrials(parts.join(side('-'))));
   }
 
@@ -182,11 +178,3 @@ export class GuideReader {
 }
 
 const BLOCK = /^```(\w*)\n(.*?)^```$/gms;
-
-/** The lines of a story without what another run tells differently: names, numbers, updates, times. */
-const shape = (text: string): string[] =>
-  text
-    .split('\n')
-    .map((line) => line.trim())
-    .filter((line) => line !== '' && !/^\d+\.\d+ s /.test(line))
-    .map((line) => line.replace(/(?:\w+ )?\{.*\}|^none$/, 'VALUES').replace(/\d+/g, 'N'));
