@@ -36,8 +36,9 @@ const ORDERINGS = ['causal', 'forced'] as const;
 /** What one mark adds to each table. */
 type Units = Readonly<Record<Ordering, number>>;
 
-/** The tables that the next version converts to tens. In edition 3, a primary with the old build would add ones to them. */
-const convertedIn = (edition: Edition): readonly Ordering[] => (edition < 3 ? ORDERINGS : []);
+/** The tables that the next version converts to tens. A merged table cannot be converted. */
+const convertedIn = (edition: Edition): readonly Ordering[] =>
+  edition < 3 ? ORDERINGS : ['forced'];
 
 function unitsOf(edition: Edition, isNext: boolean): Units {
   const unitOf = (ordering: Ordering): number =>
@@ -61,11 +62,13 @@ function work(_: Database, { ms, at }: Mark): undefined {
   spend((machine) => ((at ?? machine) === machine ? (ms ?? Number.POSITIVE_INFINITY) : 0));
 }
 
+/** The log converts the forced marks under any build (rule N7). So their unit follows from the column that the same migration adds. */
 function marksIn(db: Database, prefix: string, units: Units): MarksAnswer['marks'] {
+  const forcedUnit = 'note' in (db.get('SELECT * FROM forced_marks LIMIT 1') ?? {}) ? 10 : 1;
   const rows = db.all<{ key: string; n: number; unit: number }>(
     `SELECT * FROM (SELECT key, n, ? AS unit FROM causal_marks UNION ALL SELECT key, n, ? FROM forced_marks)
      WHERE key GLOB ? ORDER BY key`,
-    [units.causal, units.forced, `${prefix}*`],
+    [units.causal, forcedUnit, `${prefix}*`],
   );
   return Object.fromEntries(rows.map(({ key, n, unit }) => [key, n / unit]));
 }
