@@ -3,6 +3,7 @@
 import { FatalError } from '../../base/errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { FileColumn } from '../merged/file-columns.js';
+import { readSpareNames } from '../spare/storage.js';
 import { readNote, writeNote } from '../sql/schema-notes.js';
 import type { Identities } from './identities.js';
 
@@ -11,6 +12,9 @@ const STORED_SCOPES = 'hearsay_file_scopes';
 
 /** A table's identity, which survives a rename, the name of its scope, and the length of that scope's `by`. */
 export type ScopeOfTable = readonly [identity: string, scope: string, length: number];
+
+const storedIn = (db: StateDatabase): readonly ScopeOfTable[] =>
+  (readNote(db, STORED_SCOPES) ?? []) as readonly ScopeOfTable[];
 
 export class FileScopes {
   readonly #byTable = new Map<string, ScopeOfTable>();
@@ -36,10 +40,14 @@ export class FileScopes {
   }
 
   expectKept(db: StateDatabase): void {
-    this.expectSame((readNote(db, STORED_SCOPES) ?? []) as readonly ScopeOfTable[]);
+    this.expectSame(storedIn(db));
   }
 
   note(db: StateDatabase): void {
-    writeNote(db, STORED_SCOPES, this.all);
+    const [own, spare] = [this.all, readSpareNames(db)];
+    const hidden = storedIn(db).filter(
+      ([table]) => spare.has(table) && !own.some(([each]) => each === table),
+    );
+    writeNote(db, STORED_SCOPES, [...own, ...hidden]);
   }
 }

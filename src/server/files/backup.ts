@@ -16,8 +16,6 @@ import { type Ask, hashIn, isFileId, listFiles, readPiece, sizeIn } from './piec
 
 export type Files = Iterable<readonly [id: string, content: ByteSource]>;
 
-export const restoredFolderIn = (data: string): string => join(data, 'initial-files');
-
 /** Appends each file as a line with its id, and then its bytes. Rejects rather than store a wrong file. */
 export async function spoolFiles(
   ask: Ask,

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { type FileColumn, isHashNamed, namedFiles } from '../../engine/merged/file-columns.js';
+import { hasSpareNames, isHashSpare, spareFileHashes } from '../../engine/spare/file-hashes.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { FilesContext } from '../replica/components.js';
 import { hashIn } from './pieces.js';
@@ -11,11 +12,15 @@ const TIME_SHARE = 0.01;
 
 export class NamedFiles {
   ids: ReadonlySet<string> = new Set();
+  /** The contents that spare values name. Their ids would need the scope, which this build may lack. */
+  spareHashes: ReadonlySet<string> = new Set();
   /** The files that have lost their last row, until the sweeper has seen them. */
   readonly released = new Set<string>();
   readonly #context: FilesContext;
   readonly #columns: readonly FileColumn[];
   #isStale = true;
+  /** Any write may have changed a spare value. */
+  #hasWrites = false;
   #restsUntilMs = 0;
   #reading: Promise<void> = Promise.resolve();
 
@@ -27,11 +32,21 @@ export class NamedFiles {
     context.database.onMergedWrite = (table, key) => {
       onMergedWrite?.(table, key);
       this.#isStale ||= tables.has(table);
+      this.#hasWrites = true;
     };
   }
 
   get isDue(): boolean {
-    return this.#isStale && this.#context.loop.nowMs() >= this.#restsUntilMs;
+    return this.#context.loop.nowMs() >= this.#restsUntilMs && !this.#isCurrent();
+  }
+
+  #isCurrent(): boolean {
+    const { loop, service, database } = this.#context;
+    if (this.#isStale || !this.#hasWrites) return !this.#isStale;
+    if (loop.isStopped || !service.settle()) return false;
+    this.#hasWrites = false;
+    this.#isStale ||= hasSpareNames(database);
+    return !this.#isStale;
   }
 
   /** Resolves once `ids` covers all earlier writes. */
@@ -43,31 +58,37 @@ export class NamedFiles {
   /** Whether a row of any scope may name this content. */
   mayBeNamed(id: string): boolean {
     const { loop, service, database } = this.#context;
-    return loop.isStopped || !service.settle() || isHashNamed(database, this.#columns, hashIn(id));
+    if (loop.isStopped || !service.settle()) return true;
+    return isHashNamed(database, this.#columns, hashIn(id)) || isHashSpare(database, hashIn(id));
   }
 
   async #read(): Promise<void> {
     const { loop, service, database, scheduler } = this.#context;
-    if (!loop.isStopped && service.settle() && !this.#isStale) return;
-    this.#isStale = false;
-    const ids = new Set<string>();
+    if (!loop.isStopped && service.settle() && this.#isCurrent()) return;
+    this.#isStale = this.#hasWrites = false;
+    const [ids, spareHashes] = [new Set<string>(), new Set<string>()];
     let spentMs = 0;
-    try {
-      for (const pages = namedFiles(database, this.#columns); ; await pause(scheduler, 1)) {
+    const read = async (pages: Generator<string[]>, into: Set<string>): Promise<void> => {
+      for (; ; await pause(scheduler, 1)) {
         if (loop.isStopped) throw new HearsayError('UNAVAILABLE', 'this replica is stopping');
         if (!service.settle()) continue;
         const beganMs = scheduler.monotonicMs();
         const page = pages.next();
         if (page.done === true) break;
-        for (const id of page.value) ids.add(id);
+        for (const id of page.value) into.add(id);
         spentMs += scheduler.monotonicMs() - beganMs;
       }
+    };
+    try {
+      await read(namedFiles(database, this.#columns), ids);
+      await read(spareFileHashes(database), spareHashes);
     } catch (error) {
       this.#isStale = true;
       throw error;
     }
     for (const id of this.ids) if (!ids.has(id)) this.released.add(id);
     this.ids = ids;
+    this.spareHashes = spareHashes;
     this.#restsUntilMs = loop.nowMs() + spentMs / TIME_SHARE;
   }
 }

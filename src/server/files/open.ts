@@ -9,9 +9,10 @@ import { ifMissing, writeFileAtomically } from '../../platform/files/atomic-file
 import { attempt } from '../../platform/files/remedies.js';
 import type { FilesContext, FilesPart } from '../replica/components.js';
 import type { ReplicaOptions } from '../shared/options.js';
-import { filesOfFolder, restoredFolderIn, storeFiles } from './backup.js';
+import { filesOfFolder, storeFiles } from './backup.js';
 import { bucketAccessOf } from './bucket.js';
 import { FileFolder, idsInFolder } from './folder.js';
+import { restoredFolderIn } from './locations.js';
 import { folderOfReplica } from './pieces.js';
 import { ReplicaFiles } from './replica-files.js';
 import { digestOf } from '../../base/digest.js';

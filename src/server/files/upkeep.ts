@@ -7,7 +7,7 @@ import { thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FilesContext } from '../replica/components.js';
 import type { NamedFiles } from './named-files.js';
-import { type Ask, listFiles, NO_BYTES, readPiece, requestOf, sizeIn } from './pieces.js';
+import { type Ask, hashIn, listFiles, NO_BYTES, readPiece, requestOf, sizeIn } from './pieces.js';
 import type { Shelf } from './shelf.js';
 import { HOUR_MS, sweep } from './sweeper.js';
 
@@ -39,6 +39,7 @@ export class Upkeep {
   #peers = '';
   #connectedAtMs = 0;
   #isFetching = false;
+  #seeksSpare = false;
 
   constructor(context: FilesContext, init: UpkeepInit) {
     this.#context = context;
@@ -91,6 +92,7 @@ export class Upkeep {
       this.#sought = new Set();
       if (shelf.bucket) for (const id of shelf.folder.ids) this.wanted.add(id);
       due.search = nowMs + SEARCH_MS;
+      this.#seeksSpare = true;
     }
     if (this.#sought !== named.ids)
       for (const id of named.ids)
@@ -98,6 +100,7 @@ export class Upkeep {
     this.#sought = named.ids;
     // One failing file must not hold back the others.
     const failures: unknown[] = [];
+    if (this.#seeksSpare) await this.#seekSpare().catch((error: unknown) => (failures[0] = error));
     for (const id of [...this.wanted]) {
       if (this.#context.loop.isStopped) return;
       // An offer that arrives meanwhile adds the file again.
@@ -109,6 +112,14 @@ export class Upkeep {
       this.#isFetching = false;
     }
     if (failures.length > 0) throw failures[0];
+  }
+
+  /** Only the other members' lists have the ids of the files that spare values name. */
+  async #seekSpare(): Promise<void> {
+    const { shelf, named, ask } = this.#init;
+    for (const id of named.spareHashes.size === 0 ? [] : await listFiles(ask))
+      if (!shelf.ids.has(id) && named.spareHashes.has(hashIn(id))) this.wanted.add(id);
+    this.#seeksSpare = false;
   }
 
   async #fetch(id: string): Promise<void> {
@@ -153,7 +164,8 @@ export class Upkeep {
     await named.refresh();
     const released = [...named.released];
     await sweep(shelf, {
-      isInUse: (id) => named.ids.has(id) || named.released.has(id),
+      isInUse: (id) =>
+        named.ids.has(id) || named.released.has(id) || named.spareHashes.has(hashIn(id)),
       isNamedNow: (id) => named.mayBeNamed(id),
       isPaused: this.#context.mayLackUpdates(),
     });

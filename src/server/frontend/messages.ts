@@ -48,7 +48,7 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'control':
       return parts.operators.onRequest(link, message);
     case 'get-backup':
-      if (parts.files === undefined || parts.links.supports(link, 'files'))
+      if (!hasFileColumn(parts) || parts.links.supports(link, 'files'))
         return parts.operators.onRequest(link, message);
       return refuse(
         parts,
@@ -76,13 +76,16 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
   }
 }
 
+const hasFileColumn = ({ service }: FrontendParts): boolean =>
+  service.recording?.fileScopes != null;
+
 async function onFileRequest(
   parts: FrontendParts,
   link: LinkId,
   request: MessageOf<'client-file' | 'stored-file'>,
 ): Promise<void> {
   try {
-    if (parts.files === undefined)
+    if (parts.files === undefined || (request.kind === 'client-file' && !hasFileColumn(parts)))
       throw new HearsayError('INVALID', `${parts.service.name} has no file column`);
     if (request.kind === 'client-file') parts.clients.expectRate(link, parts.loop.nowMs());
     const reply = await parts.files().answer(request, parts.clients.senderAt(link));

@@ -73,8 +73,9 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     waitsFor,
   );
   let started: FrontendFiles | undefined;
+  // After a rollback, a backup needs the files that spare values name (rule N14).
   const files =
-    fileColumnsOf(service.scopes).length === 0
+    service.edition < 3
       ? undefined
       : (): FrontendFiles =>
           (started ??= new FrontendFiles(driver.filesHost, newSessionId(components.random, '')));
@@ -116,7 +117,10 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     ...components,
     service: driver.limitedService,
     frontend: driver.here,
-    files: files && ((request) => answerFileRequest(files(), request, options.ownFiles)),
+    files:
+      files && fileColumnsOf(service.scopes).length > 0
+        ? (request) => answerFileRequest(files(), request, options.ownFiles)
+        : undefined,
     waves: new Waves(scheduler),
   });
   const releaseLimits = runsCode ? useLimits(sinks) : null;

@@ -5,6 +5,7 @@ import { warmUpSqlite } from '../../engine/sqlite/warm-up.js';
 import type { ReplicaOptions } from '../shared/options.js';
 import { type Adapters, useLimits } from './adapters.js';
 import { fileColumnsOf } from '../../engine/merged/file-columns.js';
+import { hasStoredFiles } from '../files/locations.js';
 import type { OpenFiles } from '../files/open.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 
@@ -32,7 +33,11 @@ export class Resources {
 
   async openFiles(): Promise<void> {
     const fileColumns = fileColumnsOf(this.#adapters.service.scopes);
-    if (fileColumns.length > 0) {
+    // After a rollback, only spare values may name the files, which backups still need (rule N14).
+    if (
+      fileColumns.length > 0 ||
+      (this.#adapters.service.edition > 2 && hasStoredFiles(this.#options))
+    ) {
       const { openFiles } = await import('../files/open.js');
       // oxlint-disable-next-line node/no-process-env -- The keys of S3 must not appear in a command line.
       this.files = await openFiles(this.#options, fileColumns, process.env);

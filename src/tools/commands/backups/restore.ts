@@ -28,9 +28,9 @@ import {
   type Files,
   filesOfArchive,
   filesOfSection,
-  restoredFolderIn,
   storeFiles,
 } from '../../../server/files/backup.js';
+import { restoredFolderIn } from '../../../server/files/locations.js';
 import { FileFolder } from '../../../server/files/folder.js';
 import { laterFilesNote, missingFilesNote, writing } from '../../cli/backups.js';
 

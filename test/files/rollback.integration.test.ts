@@ -1,0 +1,81 @@
+/** A rollback hides a file column, and loses none of its files (rule N14). */
+
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { z } from 'zod';
+import { inputOfService } from '../../src/engine/contract/define.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { defineService, describeFile } from '../../src/index.js';
+import { NamedFiles } from '../../src/server/files/named-files.js';
+import { RealScheduler } from '../../src/platform/runtime/system.js';
+import type { FilesContext } from '../../src/server/replica/components.js';
+import { bodyOf, build, Replica } from '../engine/spare/builds.js';
+import { runCommand } from '../tools/cli/run-command.js';
+import { service as photos } from './photos-service.js';
+import {
+  add,
+  cleanUp,
+  closedLater,
+  expectStored,
+  newFolder,
+  photo,
+  start,
+  untilAllHave,
+} from './support.js';
+
+const barred = { key: { team: z.string() } };
+const WITHOUT = defineService({
+  name: 'photos',
+  edition: 3,
+  tables: { barred },
+  queries: {},
+  updates: {},
+});
+const WITH = defineService({ ...inputOfService(photos), version: 2, migrations: { 2: '' } });
+
+describe('the files of an undone release', function () {
+  this.timeout(120_000);
+  afterEach(cleanUp);
+
+  it('reach a member that lacks them, a backup, and the next release', async () => {
+    const [dataDir, restored, backup] = [newFolder(), newFolder(), join(newFolder(), 'backup')];
+    await (await start({ service: WITHOUT, dataDir, replicas: 2 })).cluster.close();
+    const forward = await start({ service: WITH, dataDir, replicas: 2 });
+    const blob = await add(forward.ann);
+    await forward.cluster.close();
+    rmSync(join(dataDir, 'rm-2.files', 'whole'), { recursive: true });
+    const back = await start({ service: WITHOUT, dataDir, replicas: 2 });
+    await untilAllHave(back.ann, 1);
+    expect(await runCommand('backup', backup, '--frontend', back.url)).to.include({ status: 0 });
+    expect(await runCommand('restore', backup, '--data', restored)).to.include({ status: 0 });
+    await expectStored((await start({ service: WITH, dataDir: restored, replicas: 1 })).ann, blob);
+  });
+
+  it('count as named for the sweep, until their rows are removed', async () => {
+    const database = closedLater(await openSqlDatabase({ edition: 3 }));
+    const later = build(
+      { barred, photos: { key: { id: z.int() }, columns: { image: z.string() } } },
+      '',
+    );
+    const { engine } = new Replica(database, build({ barred }));
+    const loop = { isStopped: false, nowMs: () => 0 };
+    const context = {
+      database,
+      loop,
+      scheduler: new RealScheduler(),
+      service: { settle: () => true },
+    };
+    const named = new NamedFiles(context as unknown as FilesContext, []);
+    const image = await describeFile(photo(10));
+    const isNamed = async () => {
+      await named.refresh();
+      return [named.spareHashes.has(image.hash), named.mayBeNamed(`${image.hash}-`)];
+    };
+    expect(await isNamed()).to.deep.equal([false, false]);
+    engine.apply(bodyOf(later, 1, ['put', 'photos', { id: 1, image: JSON.stringify(image) }]));
+    expect(await isNamed()).to.deep.equal([true, true]);
+    engine.apply(bodyOf(later, 2, ['remove', 'photos', { id: 1 }]));
+    expect(await isNamed()).to.deep.equal([false, false]);
+  });
+});
