@@ -111,6 +111,25 @@ describe('a forced update without a result at the deadline', () => {
     });
   }
 
+  it('names the missing primary if a majority answers', () => {
+    const { frontend } = forcing({ timeoutMs: 1000 });
+    expect(reply(frontend.wait(1050), 'failed').message).to.include('have no common primary');
+  });
+
+  for (const up of [
+    [1, 2, 3],
+    [1, 2],
+  ]) {
+    it(`blames a slow primary and no majority, if ${up.length} of 3 replicas follow it`, () => {
+      const frontend = new TestFrontend({ up });
+      for (const number of up) frontend.hears(number, 1);
+      frontend.forced({ timeoutMs: 1000 });
+      expect(reply(frontend.wait(1050), 'failed').message).to.match(
+        /^the primary rm-1 did not finish/,
+      );
+    });
+  }
+
   it('returns the error in which a replica names missing dependencies', () => {
     const { frontend, first, second } = forcing({ timeoutMs: 1000 });
     frontend.declines(first, 'UNAVAILABLE');

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
+import { spend } from '../../lab/sim/simulated-watchdog.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { expectRest } from './crowd.js';
 import { World } from './world.js';
@@ -28,8 +29,9 @@ const bank = ({
     updates: {
       pay: {
         ordering: 'forced',
-        args: z.object({ count: z.int().default(1) }),
-        apply(db, { count }, { id }) {
+        args: z.object({ count: z.int().default(1), ms: z.int().default(0) }),
+        apply(db, { count, ms }, { id }) {
+          spend(() => ms);
           const sql = `INSERT INTO payments /* ${'long '.repeat(200)} */ VALUES (?, ?)`;
           for (let n = 0; n < count; n++) db.run(sql, [`${id} ${n}`, 5 * factor]);
           return null;
@@ -43,12 +45,13 @@ describe('a release with forced SQL', function () {
   let world: World;
   afterEach(() => world.close());
 
-  async function begin(service: Service): Promise<void> {
+  async function begin(service: Service, branches = 0): Promise<void> {
     world = new World({
       seed: 1,
       service,
       replicas: 3,
       frontends: 1,
+      branches,
       members: 'founded',
       trace: false,
     });
@@ -94,6 +97,16 @@ describe('a release with forced SQL', function () {
       .that.includes('migration 2 has changed rows');
   });
 
+  it('warns at a branch that expects converted rows before the members', async () => {
+    await begin(bank({}), 1);
+    for (const branch of world.branches) {
+      await world.until(branch.shutDown());
+      branch.service = bank({ factor: 100, migration: TO_CENTS });
+      await world.until(branch.start());
+    }
+    expect(log()).to.include('this branch may misread');
+  });
+
   it('changes the indexes of all members at once, also back', async () => {
     await begin(bank({}));
     await release(bank({ index: INDEX }), 'rm-3');
@@ -127,6 +140,14 @@ describe('a release with forced SQL', function () {
     await begin(bank({}));
     await pay({ count: 500 });
     expect(await valuesOf('SELECT count(*) FROM payments')).to.deep.equal([500, 500, 500]);
+  });
+
+  it('does not blame `applyMs` for the limit of a trial', async () => {
+    await begin(bank({}));
+    for (const host of world.replicas) host.codeTakesTime = true;
+    expect(await pay({ ms: 3000 }))
+      .to.have.property('message')
+      .that.includes('2000 ms for a forced update, which applyMs cannot raise');
   });
 
   it('replays no call of the adoption after a crash', async () => {

@@ -152,7 +152,7 @@ function expectExtension(
     if (old !== undefined) {
       assert(
         type === old.type && fallback === old.fallback && isNotNull <= old.isNotNull,
-        `${table}.${name} cannot change its type or default: add a new column, or restore the old declaration and put the new default into \`args\``,
+        `${table}.${name} cannot change its type or default: add a new column, or restore the old declaration and let \`apply\` write the new value`,
       );
       continue;
     }

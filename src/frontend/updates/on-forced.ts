@@ -5,6 +5,7 @@
  */
 
 import { FORCED_NEEDS } from '../../compat/wording.js';
+import { majorityIn } from '../../log/membership.js';
 import { reasonOf } from '../../base/errors.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
@@ -106,8 +107,31 @@ function reportedPrimary(state: FrontendState, nowMs: number): Replica['primary'
 export const whyNoPrimary = (state: FrontendState, nowMs: number): string | null =>
   reportedPrimary(state, nowMs) === null ? describeNeed({ state, nowMs }) : null;
 
-const describeNeed = (turn: Pick<Turn, 'state' | 'nowMs'>): string =>
-  `${FORCED_NEEDS} ${majorityWords(turn.state)} that reach each other; ${describeReach(turn)}`;
+function describeNeed(turn: Pick<Turn, 'state' | 'nowMs'>): string {
+  const need = `${FORCED_NEEDS} ${majorityWords(turn.state)} that reach each other; ${describeReach(turn)}`;
+  return isMajority(turn, () => true) ? `${need}; ${NO_PRIMARY}` : need;
+}
+
+const NO_PRIMARY =
+  'the members that answer here have no common primary: retry after the election, or check the links between them';
+
+/** Whether a majority of the members answer, and satisfy the condition. */
+function isMajority(
+  { state, nowMs }: Pick<Turn, 'state' | 'nowMs'>,
+  condition: (member: Replica) => boolean,
+): boolean {
+  const answering = [...state.replicas.values()].filter(
+    (each) =>
+      each.link !== null &&
+      isMember(state, each) &&
+      !isSilent(each, nowMs) &&
+      each.status.value !== 'OFFLINE',
+  );
+  return (
+    state.known !== null &&
+    answering.filter(condition).length >= majorityIn(state.known.configuration)
+  );
+}
 
 const SLOW_LINK =
   'the voting members did not answer this branch in time; its link may be slow or broken';
@@ -227,14 +251,10 @@ export function tickForced(turn: Turn, pending: PendingForced): void {
   advanceForced(turn, pending);
 }
 
-/** Explains a timeout although every member answers and reports a primary, or returns null. */
-function slowPrimary({ state, nowMs }: Turn, { declined }: PendingForced): string | null {
-  const primary = primaryOf(state, nowMs);
-  const members = [...state.replicas.values()].filter((replica) => isMember(state, replica));
-  if (
-    primary === null ||
-    members.some((each) => each.link === null || each.primary === null || isSilent(each, nowMs))
-  )
+/** Explains a timeout although a majority answers and follows the primary, or returns null. */
+function slowPrimary(turn: Turn, { declined }: PendingForced): string | null {
+  const primary = primaryOf(turn.state, turn.nowMs);
+  if (primary === null || !isMajority(turn, (each) => each.primary?.name === primary.name))
     return null;
   const detail = declined.get(primary.name)?.message ?? 'it may be busy';
   return `the primary ${primary.name} did not finish the update in time (${detail}); retry, or allow a longer timeout`;

@@ -77,6 +77,20 @@ describe('a rollback', () => {
     expect(replica.start(FIRST).start(SECOND).rows).to.have.nested.property('0.0.note', ODD);
   });
 
+  it('advises the missed rollback to a replica that has skipped the reused version', () => {
+    for (const tables of [{ sales: sales() }, { sales: sales({ note }) }])
+      expect(() =>
+        new Replica(database, FIRST).start(SECOND).start(build(tables, '', '')),
+      ).to.throw('if the stored version 2 was undone, first start version 1 here once');
+  });
+
+  it('advises `apply` for another default', () => {
+    const later = build({ sales: sales({ note: z.string().default('none') }), cards }, '', '');
+    expect(() => new Replica(database, SECOND).start(later)).to.throw(
+      'let `apply` write the new value',
+    );
+  });
+
   for (const [tables, words] of [
     [{ sales: sales({ note: z.string().default('none') }) }, "sales.note with the default ''"],
     [{ cards: { key, columns: { name: z.int() } } }, 'cards.name with another type'],

@@ -145,7 +145,7 @@ export class Migrations {
     upgradeRecentWrites(db);
     for (const table of this.#merged.values()) dropFrozenDefaults(db, table);
     const endRelease = this.releases?.begin(db, written);
-    this.#runSteps(db, written);
+    this.#runSteps(db, written, this.#ifUndone(db, written));
     const apart = this.logged?.settle(db) ?? null;
     const isOwn: TableFilter = (table) => apart?.has(table) !== true;
     const schema = apart === null ? this.#schema : this.#causalSchema;
@@ -169,7 +169,7 @@ export class Migrations {
     this.#foreignKeys.enable(db);
   }
 
-  #runSteps(db: StateDatabase, written: number): void {
+  #runSteps(db: StateDatabase, written: number, ifUndone: string): void {
     const { logged } = this;
     const since = logged?.firstVersionFor(db, written) ?? this.#version;
     let local: LocalPart | undefined;
@@ -182,15 +182,15 @@ export class Migrations {
     for (let to = written + 1; to <= this.#version; to++) {
       if (to > since) local ??= logged?.localPartIn(db, since);
       const statements = local?.statementsOf(to) ?? this.#steps.get(to) ?? [];
-      this.#migrating(to, () => run.step(statements, to === this.#version));
+      this.#migrating(to, () => run.step(statements, to === this.#version), ifUndone);
     }
   }
 
-  #migrating(to: number, work: () => void): void {
+  #migrating(to: number, work: () => void, note = ''): void {
     try {
       work();
     } catch (cause) {
-      throw failedMigration(this.#service, to, cause);
+      throw failedMigration(this.#service, to, cause, note);
     }
   }
 
@@ -209,6 +209,7 @@ export class Migrations {
     ].join('\n');
     const version = this.#version;
     const proposal = this.#propose(db);
+    const ifUndone = this.#ifUndone(db, written);
     if (written < version) {
       const missing =
         'literal' in proposal
@@ -216,14 +217,10 @@ export class Migrations {
           : '';
       throw new FatalError(
         `the migrations of ${this.#service} from version ${written} to ${version} do not produce the tables of ` +
-          `its schema; the data are unchanged: fix the migrations, then start again${missing}\n${differences}${proposal.warning}`,
+          `its schema; the data are unchanged: fix the migrations, then start again${missing}\n${differences}${proposal.warning}${ifUndone}`,
       );
     }
     const next = Math.max(written, version) + 1;
-    const ifUndone =
-      this.releases !== null && written === version && floorIn(db, written).version < version
-        ? `\nif the stored version ${version} was undone, first start version ${version - 1} here once`
-        : '';
     const entry = `${next}: ${'literal' in proposal ? proposal.literal : "'…'"}`;
     const migration =
       this.#steps.size === 0 ? `\`migrations: { ${entry} }\`` : `\`${entry}\` in \`migrations\``;
@@ -231,6 +228,15 @@ export class Migrations {
       `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
         `tables requires \`version: ${next}\` and ${migration}${obstacleOf(proposal)}\n${differences}${proposal.warning}${ifUndone}`,
     );
+  }
+
+  /** A replica that has missed a rollback still has the undone tables. The proposed drops would delete their values. */
+  #ifUndone(db: StateDatabase, written: number): string {
+    return this.releases !== null &&
+      written <= this.#version &&
+      floorIn(db, written).version < written
+      ? `\nif the stored version ${written} was undone, first start version ${written - 1} here once`
+      : '';
   }
 
   /** Returns a migration from the stored tables to the schema, after trying it, or the reason why it fails. */
@@ -257,9 +263,14 @@ export class Migrations {
 export const notedIn = (db: StateDatabase): number =>
   db.get<{ user_version: number }>('PRAGMA user_version')?.user_version ?? 0;
 
-export const failedMigration = (service: string, version: number, cause: unknown): FatalError =>
+export const failedMigration = (
+  service: string,
+  version: number,
+  cause: unknown,
+  note = '',
+): FatalError =>
   new FatalError(
     `the migration of ${service} to version ${version} failed: ${thrownText(cause)}; the data are ` +
-      'unchanged: fix the migration, then start again',
+      `unchanged: fix the migration, then start again${note}`,
     { cause },
   );

@@ -18,6 +18,7 @@ import type { ReplicaComponents, ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
 import type { Rollout } from '../rollout.js';
 import { clusterSupports } from '../../../compat/capabilities.js';
+import { meaningOf } from '../../../engine/sql/schema.js';
 import { progressIn } from '../../../engine/sql/migrations/forced/progress.js';
 
 /** The answer to the request goes nowhere, because this replica executes the entry itself. */
@@ -139,7 +140,7 @@ export class Migrator implements DriverPart {
   /** A branch submits nothing, and keeps serving until the entry arrives. */
   #review(): void {
     this.#reviewRun();
-    if (this.#context.init.branch === true) return;
+    if (this.#context.init.branch === true) return this.#warnOfEarlyBranch();
     this.#pending = this.#wanted(false);
     if (this.#pending !== null) checkArguments(this.#pending);
     this.#submitted = null;
@@ -160,6 +161,19 @@ export class Migrator implements DriverPart {
       this.#warn(
         `CHANGED ROWS: migration ${this.converted} has written rows, which the queries and checks of earlier versions may misread; ` +
           'upgrade every replica now, and next time convert into a new column, or rename the column',
+      );
+  }
+
+  /** No statement can be explained before the earlier ones have run, so the verb decides. */
+  #warnOfEarlyBranch(): void {
+    const [version] =
+      this.#wanted(false)?.statements.find(([, , sql]) =>
+        /^(?:update|insert|replace|delete|with) /.test(meaningOf(sql)),
+      ) ?? [];
+    if (version !== undefined)
+      this.#warn(
+        `CHANGED ROWS: migration ${version} writes rows, and this branch may misread them until a member has run it; ` +
+          'upgrade the members now, and keep the link up',
       );
   }
 
