@@ -4,29 +4,34 @@ import type { Random } from '../../../src/base/random.js';
 import type { PreparedUpdate } from '../../../src/client/api.js';
 import type { ClientHost } from '../client-host.js';
 import type { World } from '../world.js';
-import type { Call, Ledger } from './ledger.js';
+import { type Call, isRefusalOfSeat, type Ledger } from './ledger.js';
 import { USUAL_SIZE } from './till-service.js';
 
 /** Outlasts a whole rollout. */
 const PATIENT_MS = 60_000;
 const HASTY_MS = 3000;
 const ITEMS = [' Tea ', ' Tea ', 'Cake', 'milk'];
+const FORCED = ['book', 'reserve'] as const;
 /** The prepared calls that are sent once more at the end. */
 const LAST_RETRIES = 6;
-/** An upgraded branch refuses a new argument until it has dialled again, and has heard of the members' upgrade (rules I). */
+/** Before edition 3, an upgraded branch refuses a new argument until it has dialled again, and has heard of the members' upgrade (rules I). */
 const SALE_ATTEMPTS = 15;
 
 interface Till {
   readonly host: ClientHost;
   readonly sites: readonly string[];
-  isBusy: boolean;
+  work: Promise<void> | null;
+  lastSale?: string;
 }
 
 export class Callers {
+  /** The sites that are down for long. Nobody calls them. */
+  readonly #closed = new Set<string>();
   readonly #world: World;
   readonly #ledger: Ledger;
   readonly #random: Random;
   readonly #hasForced: boolean;
+  readonly #isEdition3: boolean;
   readonly #members: readonly string[];
   /** With few seats, a unique index meets duplicates. */
   readonly #seats: number;
@@ -34,10 +39,11 @@ export class Callers {
   readonly #prepared: { readonly call: Call; readonly update: PreparedUpdate }[] = [];
   readonly #work: Promise<unknown>[] = [];
 
-  constructor(world: World, ledger: Ledger, hasForced: boolean) {
+  constructor(world: World, ledger: Ledger, hasForced: boolean, isEdition3: boolean) {
     this.#world = world;
     this.#ledger = ledger;
     this.#hasForced = hasForced;
+    this.#isEdition3 = isEdition3;
     this.#random = world.random.child('callers');
     this.#seats = this.#random.pick([10, 60, 1000]);
     this.#members = world.replicas.map(({ name }) => name);
@@ -50,28 +56,64 @@ export class Callers {
   fire(): void {
     const random = this.#random;
     for (const till of this.#tills)
-      if (!till.isBusy && random.chance(1, 2)) this.#work.push(this.#update(till));
+      if (
+        till.work === null &&
+        !till.sites.every((site) => this.#closed.has(site)) &&
+        random.chance(1, 2)
+      )
+        this.#work.push((till.work = this.#update(till)));
     if (random.chance(1, 3)) this.#work.push(this.#prepare());
     if (this.#prepared.length === 0 || !random.chance(1, 3)) return;
     const { call, update } = random.pick(this.#prepared.slice(-3));
-    this.#work.push(this.#send(call, update, random.pick(this.#world.sites).name));
+    this.#work.push(this.#send(call, update, random.pick(this.#openSites)));
+  }
+
+  get #openSites(): string[] {
+    return this.#world.sites.flatMap(({ name }) => (this.#closed.has(name) ? [] : name));
+  }
+
+  /** Resolves once the till of this site has ended its last call. */
+  async close(site: string): Promise<void> {
+    this.#closed.add(site);
+    await this.#tills.find(({ sites }) => sites.join() === site)?.work;
+  }
+
+  reopen(site: string): void {
+    this.#closed.delete(site);
+  }
+
+  /** Describes each open site that fails a call at its first attempt. Call this between faults. */
+  async expectProgress(includesForced: boolean): Promise<string[]> {
+    const calls = this.#openSites.flatMap((site) => [
+      this.expectCallAt(site),
+      ...(includesForced && this.#hasForced && this.#members.includes(site)
+        ? [this.expectCallAt(site, this.#random.pick(FORCED))]
+        : []),
+    ]);
+    return (await Promise.all(calls)).flat();
   }
 
   async finish(): Promise<void> {
     await Promise.all(this.#work);
   }
 
-  /** Describes the failure if this site does not acknowledge a sale. */
-  async expectSaleAt(site: string, attempts = SALE_ATTEMPTS): Promise<string[]> {
-    const { call, args } = this.#newCall('sell', USUAL_SIZE, false);
+  /** Describes the failure if this site does not answer a call. */
+  async expectCallAt(
+    site: string,
+    operation: Call['operation'] = 'sell',
+    attempts = this.#isEdition3 ? 1 : SALE_ATTEMPTS,
+  ): Promise<string[]> {
+    const { call, args } = this.#newCall(operation, USUAL_SIZE, false);
     const { host, sites } = this.#newTill([site], 15_000);
-    const error = await this.#ledger.attempt(call, sites, host.client.update('sell', args));
+    const error = await this.#ledger.attempt(call, sites, host.client.update(operation, args));
     host.vanish();
     if (error?.code === 'VERSION' && attempts > 1) {
       await this.#world.pause(1000);
-      return this.expectSaleAt(site, attempts - 1);
+      return this.expectCallAt(site, operation, attempts - 1);
     }
-    return error === null ? [] : [`STOPPED: ${site} does not sell: ${error.message}`];
+    return error === null || isRefusalOfSeat(error)
+      ? []
+      : [`STOPPED: ${site} does not ${operation}: ${error.message}`];
   }
 
   /** Repeats calls that all sites have executed. An error would invite the caller to make a second call. */
@@ -90,13 +132,21 @@ export class Callers {
 
   async #update(till: Till): Promise<void> {
     const { call, args } = this.#drawCall(till.sites, true);
-    till.isBusy = true;
-    await this.#ledger.attempt(call, till.sites, till.host.client.update(call.operation, args));
-    till.isBusy = false;
+    const given = {
+      ...args,
+      ...(call.operation === 'reserve' && till.lastSale && { after: till.lastSale }),
+    };
+    const error = await this.#ledger.attempt(
+      call,
+      till.sites,
+      till.host.client.update(call.operation, given),
+    );
+    if (error === null && call.operation === 'sell') till.lastSale = call.id;
+    till.work = null;
   }
 
   async #prepare(): Promise<void> {
-    const { name } = this.#random.pick(this.#world.sites);
+    const name = this.#random.pick(this.#openSites);
     const { host, sites } = this.#newTill([name], HASTY_MS);
     const { call, args } = this.#drawCall(sites, false);
     const sending = host.client.ready().then(async () => {
@@ -124,14 +174,15 @@ export class Callers {
   #drawCall(sites: readonly string[], isPatient: boolean) {
     const random = this.#random;
     const mayBook = this.#hasForced && sites.every((site) => this.#members.includes(site));
-    const operation = mayBook && random.chance(1, 3) ? 'book' : 'sell';
+    const isForced = mayBook && random.chance(1, 3);
+    const operation = !isForced ? 'sell' : this.#isEdition3 ? random.pick(FORCED) : 'book';
     return this.#newCall(operation, USUAL_SIZE + random.pick([0, 0, 0, 0, 0, 1, 1, 2]), isPatient);
   }
 
   #newCall(operation: Call['operation'], size: number, isPatient: boolean) {
     const id = `${operation}-${this.#ledger.calls.length + 1}`;
     const item = this.#random.pick(ITEMS);
-    const isOrdinary = isPatient && operation === 'sell' && size === USUAL_SIZE;
+    const isOrdinary = isPatient && size === USUAL_SIZE;
     const call: Call = {
       id,
       operation,
@@ -153,6 +204,6 @@ export class Callers {
     // A client would learn of the other front ends.
     for (const { name } of world.sites)
       if (!sites.includes(name)) world.network.cut(host.name, name, { breakAfterMs: 0 });
-    return { host, sites, isBusy: false };
+    return { host, sites, work: null };
   }
 }

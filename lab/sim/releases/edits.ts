@@ -9,9 +9,14 @@ interface Edit {
   readonly changesEffects?: true;
   readonly isForced?: true;
   readonly repeats?: true;
+  /** Adds a name, and fills it. An earlier build of edition 3 keeps those values as spare values. */
+  readonly addsValues?: true;
+  readonly needsEdition3?: true;
 }
 
 export const UNIQUE_SEATS = 'CREATE UNIQUE INDEX seats ON bookings (seat)';
+
+const ADDITION = { migration: () => '', addsValues: true, needsEdition3: true } as const;
 
 const TABLE = {
   trim: {},
@@ -25,7 +30,7 @@ const TABLE = {
   'default-field': { migration: () => '', changesEffects: true },
   price: { changesEffects: true, repeats: true },
   'new-column': { migration: () => '' },
-  'filled-column': { migration: () => '', changesEffects: true },
+  'filled-column': { migration: () => '', changesEffects: true, addsValues: true },
   'rename-column': { migration: (sales) => `ALTER TABLE ${sales} RENAME COLUMN item TO article` },
   'rename-counter': { migration: () => 'ALTER TABLE tallies RENAME COLUMN cents TO amount' },
   'rename-table': { migration: () => 'ALTER TABLE sales RENAME TO receipts' },
@@ -38,20 +43,36 @@ const TABLE = {
       'ALTER TABLE bookings ADD COLUMN block INTEGER; UPDATE bookings SET block = seat / 10',
   },
   'unique-index': { isForced: true, changesEffects: true, migration: () => UNIQUE_SEATS },
+  'new-table': ADDITION,
+  'new-counter': ADDITION,
+  'forced-table': { ...ADDITION, isForced: true },
+  'deposit-column': { ...ADDITION, isForced: true },
 } satisfies Record<string, Edit>;
 
 export type EditName = keyof typeof TABLE;
 const EDITS: Readonly<Record<EditName, Edit>> = TABLE;
+
+/** Whether an edit needs no SQL. It then waits for no replica, and can be undone (rules N14, N15). */
+export const isAdditive = (edit: EditName): boolean => !EDITS[edit].migration?.('');
+
+export const addsValues = (edit: EditName): boolean => EDITS[edit].addsValues === true;
 
 /** One state of the service's code. */
 export class Build {
   /** All edits since the first build. */
   readonly edits: readonly EditName[];
   readonly migrations: readonly string[];
+  readonly #parent: Build | undefined;
 
-  constructor(edits: readonly EditName[] = [], migrations: readonly string[] = []) {
+  constructor(edits: readonly EditName[] = [], migrations: readonly string[] = [], parent?: Build) {
     this.edits = edits;
     this.migrations = migrations;
+    this.#parent = parent;
+  }
+
+  /** This build, and all the builds that it stems from, newest first. */
+  get lineage(): Build[] {
+    return [this, ...(this.#parent?.lineage ?? [])];
   }
 
   has(edit: EditName): boolean {
@@ -81,22 +102,30 @@ export class Build {
       return EDITS[edit].migration?.(names.sales) ?? [];
     });
     const migration = steps.length === 0 ? [] : [steps.filter((sql) => sql !== '').join('; ')];
-    return new Build([...this.edits, ...edits], [...this.migrations, ...migration]);
+    return new Build([...this.edits, ...edits], [...this.migrations, ...migration], this);
   }
 }
 
-/** Draws two or three releases, each with up to three edits. */
-export function drawReleases(random: Random, hasForced: boolean): EditName[][] {
+/** Draws two or three releases, each with up to three edits. In edition 3, at least half of the releases only add. */
+export function drawReleases(
+  random: Random,
+  hasForced: boolean,
+  isEdition3: boolean,
+): EditName[][] {
   let open = (Object.keys(EDITS) as EditName[]).filter(
-    (edit) => hasForced || !EDITS[edit].isForced,
+    (edit) => (hasForced || !EDITS[edit].isForced) && (isEdition3 || !EDITS[edit].needsEdition3),
   );
-  const draw = (): EditName => {
-    const forced = open.filter((edit) => EDITS[edit].isForced);
-    const edit = random.pick(hasForced && random.chance(1, 6) ? forced : open);
+  const draw = (among: (edit: EditName) => boolean): EditName => {
+    const all = open.some(among) ? open.filter(among) : open;
+    const forced = all.filter((edit) => EDITS[edit].isForced);
+    const edit = random.pick(forced.length > 0 && random.chance(1, 6) ? forced : all);
     if (!EDITS[edit].repeats) open = open.filter((each) => each !== edit);
     return edit;
   };
-  return Array.from({ length: random.pick([2, 2, 2, 3]) }, () =>
-    Array.from({ length: 1 + random.below(3) }, draw),
-  );
+  return Array.from({ length: random.pick([2, 2, 2, 3]) }, () => {
+    const onlyAdds = isEdition3 && random.chance(1, 2);
+    return Array.from({ length: 1 + random.below(3) }, (_, at) =>
+      draw(onlyAdds ? (at === 0 ? addsValues : isAdditive) : () => true),
+    );
+  });
 }

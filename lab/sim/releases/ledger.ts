@@ -6,10 +6,10 @@ import type { Effect } from './till-service.js';
 
 export interface Call {
   readonly id: string;
-  readonly operation: 'sell' | 'book';
+  readonly operation: 'sell' | 'book' | 'reserve';
   readonly item: string;
-  /** A sale that every build accepts, from a client that outwaits every fault. */
-  readonly isOrdinary: boolean;
+  /** A call that every build accepts, from a client that outwaits every fault. A forced call must meet no migration with SQL. */
+  isOrdinary: boolean;
   /** The builds of the front ends that the call could reach. With one build, it has no reason for a second body. */
   readonly builds: Set<Build>;
   /** One entry for each acknowledgement. */
@@ -22,6 +22,10 @@ export function outcomeOf({ results, errors }: Call): 'done' | 'refused' | 'unkn
   return errors.every(({ definite }) => definite) ? 'refused' : 'unknown';
 }
 
+/** The service refuses a seat that is taken or not for sale, with or without a release. */
+export const isRefusalOfSeat = ({ code, message }: HearsayError): boolean =>
+  code === 'REFUSED' && message.includes('seat');
+
 export class Ledger {
   readonly calls: Call[] = [];
   /** The states that the sites had before their stops. */
@@ -31,6 +35,7 @@ export class Ledger {
   readonly #builds = new Map<string, Build>();
   readonly #open = new Set<{ readonly call: Call; readonly sites: readonly string[] }>();
   readonly #first: Build;
+  #isMigrating = false;
 
   constructor(first: Build) {
     this.#first = first;
@@ -39,6 +44,16 @@ export class Ledger {
 
   buildAt(site: string): Build {
     return this.#builds.get(site) ?? this.#first;
+  }
+
+  /** Whether a release with SQL has reached only some members. */
+  set isMigrating(isMigrating: boolean) {
+    this.#isMigrating = isMigrating;
+    for (const { call } of this.#open) this.#excuse(call);
+  }
+
+  #excuse(call: Call): void {
+    if (this.#isMigrating && call.operation !== 'sell') call.isOrdinary = false;
   }
 
   onStart(site: string, build: Build): void {
@@ -56,6 +71,7 @@ export class Ledger {
     const attempt = { call, sites };
     for (const site of sites) call.builds.add(this.buildAt(site));
     this.#open.add(attempt);
+    this.#excuse(call);
     try {
       call.results.push((await answer).result);
       return null;

@@ -14,6 +14,7 @@ import { Callers } from './callers.js';
 import { Build, drawReleases, type EditName } from './edits.js';
 import { Ledger, outcomeOf } from './ledger.js';
 import { Rollout } from './rollout.js';
+import { Team } from './team.js';
 import { tillService } from './till-service.js';
 import { Verdict } from './verdict.js';
 
@@ -52,7 +53,7 @@ class Play {
   readonly #services = new Map<Build, Service>();
   readonly #violations: string[] = [];
   readonly #outcomes: string[] = [];
-  /** The newest build that a member runs. */
+  /** The build that the members should run. */
   #newest = new Build();
   readonly #ledger = new Ledger(this.#newest);
 
@@ -65,7 +66,7 @@ class Play {
       {
         ...{ seed, trace, branches: 1, frontends: 0, serves: true },
         service: this.#serviceOf(this.#newest),
-        replicas: this.#random.pick([1, 2, 2, 3, 3]),
+        replicas: this.#random.pick(options.edition > 2 ? [1, 2, 3, 3, 3] : [1, 2, 2, 3, 3]),
         snapshotEvery: this.#random.pick([10, 1000]),
         ...(usesPages && { usesPages: () => true }),
       },
@@ -78,13 +79,13 @@ class Play {
     const {
       edition,
       forced = false,
-      releases = drawReleases(this.#random.child('edits'), forced),
+      releases = drawReleases(this.#random.child('edits'), forced, edition > 2),
     } = this.#options;
     // Loading SQLite takes real time, for which virtual time does not wait.
     (await openSqlDatabase({ edition })).close();
     (await openPages(new MemoryDisk(), edition)).close();
     await world.start();
-    const callers = new Callers(world, this.#ledger, forced);
+    const callers = new Callers(world, this.#ledger, forced, edition > 2);
     const rollout = new Rollout(world, this.#ledger, callers, (build) => this.#serviceOf(build));
     try {
       await world.until(this.#release(releases, rollout, callers));
@@ -122,31 +123,23 @@ class Play {
     rollout: Rollout,
     callers: Callers,
   ): Promise<void> {
-    const { replicas, branches } = this.#world;
-    let behind = 0;
-    const upgradeBranch = async (): Promise<void> => {
-      if (behind === 0) return;
-      for (const { name } of branches) this.#violations.push(...(await callers.expectSaleAt(name)));
-      if (behind > 1) this.#outcomes.push('branches two or more releases behind');
-      behind = 0;
-      await rollout.upgrade(branches, this.#newest);
-    };
-    await rollout.trade();
-    for (const edits of releases) {
-      const build = this.#newest.with(edits);
-      const upgraded = await rollout.upgrade(replicas, build);
-      const isComplete = upgraded === replicas.length;
+    const [world, ledger] = [this.#world, this.#ledger];
+    const { replicas, branches } = world;
+    const isEdition3 = this.#options.edition > 2;
+    const team = new Team(
+      { world, ledger, callers, rollout, isEdition3, random: this.#random },
+      this.#newest,
+    );
+    try {
+      await team.play(releases);
+    } finally {
+      this.#newest = team.current;
+      this.#violations.push(...team.violations);
       this.#outcomes.push(
-        `rollouts ${isComplete ? 'complete' : upgraded === 0 ? 'refused' : 'refused halfway'}`,
+        ...team.outcomes,
+        ...[...rollout.reached].map((what) => `seeds with ${what}`),
       );
-      // The team drops a release that no member has accepted.
-      if (upgraded === 0) continue;
-      this.#newest = build;
-      behind++;
-      if (!isComplete) break;
-      if (this.#random.chance(1, 3)) await upgradeBranch();
     }
-    await upgradeBranch();
     await callers.finish();
     const isUpgraded = ({ name }: ReplicaHost): boolean =>
       this.#ledger.buildAt(name) === this.#newest;

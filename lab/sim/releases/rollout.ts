@@ -3,6 +3,7 @@
 import { FatalError } from '../../../src/base/errors.js';
 import type { Random } from '../../../src/base/random.js';
 import type { Service } from '../../../src/engine/contract/define.js';
+import { spareReportOf } from '../../../src/engine/spare/summary.js';
 import { between } from '../../faults/partitions.js';
 import { CONVERGENCE_MS } from '../liveness.js';
 import type { ReplicaHost } from '../replica-host.js';
@@ -18,6 +19,10 @@ const CALL_MS = 15;
 export class Rollout {
   /** The message of each refused start. */
   readonly refusals: string[] = [];
+  /** The rare situations that this run has reached. */
+  readonly reached = new Set<string>();
+  /** The sites that are down for long, and the branches without their link. */
+  readonly #away = new Set<ReplicaHost>();
   readonly #world: World;
   readonly #ledger: Ledger;
   readonly #callers: Callers;
@@ -37,14 +42,15 @@ export class Rollout {
     this.#random = world.random.child('rollout');
   }
 
-  /** Upgrades these sites in any order until a start is refused. Resolves with the number of upgraded sites. */
+  /** Gives these sites the build, in any order, until a start is refused. Resolves with the number of sites that have it. */
   async upgrade(sites: readonly ReplicaHost[], build: Build): Promise<number> {
     const random = this.#random;
-    const waiting = [...sites];
+    const waiting = sites.filter(({ name }) => this.#ledger.buildAt(name) !== build);
     while (waiting.length > 0) {
       const site = random.pick(waiting);
-      const cut = random.chance(1, 3) ? this.#cutOff(random.pick(this.#world.sites)) : null;
+      const cut = random.chance(1, 3) ? this.#cutOff(random.pick(this.#present)) : null;
       await this.#stop(site, random.chance(1, 2));
+      await this.#leaveUndone(site, build);
       const [isStarted] = await Promise.all([
         this.#startOrReturn(site, build),
         random.chance(1, 6) ? this.#killBeside(site) : null,
@@ -55,6 +61,40 @@ export class Rollout {
       waiting.splice(waiting.indexOf(site), 1);
     }
     return sites.length - waiting.length;
+  }
+
+  get #present(): ReplicaHost[] {
+    return this.#world.sites.filter((site) => !this.#away.has(site));
+  }
+
+  /** Takes a site away. The returned function brings it back, with the build that it had last. */
+  async takeAway(site: ReplicaHost, how: 'down' | 'offline'): Promise<() => Promise<void>> {
+    this.#away.add(site);
+    if (how === 'offline') {
+      const mend = this.#cut(site);
+      return async () => {
+        mend();
+        this.#away.delete(site);
+      };
+    }
+    await this.#callers.close(site.name);
+    await this.#stop(site, this.#random.chance(1, 2));
+    return async () => {
+      await this.#start(site, this.#ledger.buildAt(site.name));
+      this.#away.delete(site);
+      this.#callers.reopen(site.name);
+    };
+  }
+
+  /** A site that has missed a rollback first starts the earlier build once, as the refusal of its start advises (rule N15). */
+  async #leaveUndone(site: ReplicaHost, build: Build): Promise<void> {
+    const own = this.#ledger.buildAt(site.name);
+    const common = own.lineage.find((each) => build.lineage.includes(each));
+    if (common === undefined || common === own || common === build) return;
+    this.reached.add('a site that has missed a rollback');
+    await this.#start(site, common);
+    await this.trade();
+    await this.#stop(site, false);
   }
 
   /** Gives a branch that cannot migrate an empty disk, once it has had time to hand in its updates. */
@@ -81,8 +121,9 @@ export class Rollout {
     if (database !== null)
       this.#ledger.past.push({
         site: name,
-        effects: effectsIn(database, this.#ledger.buildAt(name)),
+        effects: effectsIn(database, this.#ledger.buildAt(name), site.service.edition),
       });
+    if (database !== null && spareReportOf(database) !== null) this.reached.add('spare values');
     this.#world.note(`${name} ${isKill ? 'is killed' : 'stops'}`);
     await (isKill ? site.crash() : site.shutDown());
     await this.#world.pause(this.#random.below(200));
@@ -124,7 +165,8 @@ export class Rollout {
 
   /** Kills the primary, or else any other site, while this site starts and migrates. */
   async #killBeside(starting: ReplicaHost): Promise<void> {
-    const others = this.#world.sites.filter((site) => site !== starting);
+    const others = this.#present.filter((site) => site !== starting);
+    if (others.length === 0) return;
     await this.#world.pause(this.#random.below(4 * CALL_MS));
     const primary = others.find(({ driver }) => driver?.report(false).role === 'primary');
     const victim = primary ?? this.#random.pick(others);
@@ -132,14 +174,28 @@ export class Rollout {
     await this.#start(victim, this.#ledger.buildAt(victim.name));
   }
 
-  async #cutOff({ name }: ReplicaHost): Promise<void> {
+  async #cutOff(site: ReplicaHost): Promise<void> {
+    const mend = this.#cut(site);
+    await this.#world.pause(500 + this.#random.below(2000));
+    mend();
+  }
+
+  /** Returns the function that ends this cut. */
+  #cut(site: ReplicaHost): () => void {
     const world = this.#world;
-    const others = world.sites.map((site) => site.name).filter((other) => other !== name);
-    const links = between([name], others);
+    const { name } = site;
+    const others = (this.#away.has(site) ? world.sites : this.#present).filter(
+      (other) => other !== site,
+    );
+    const links = between(
+      [name],
+      others.map((other) => other.name),
+    );
     world.note(`${name} is cut off`);
     for (const [from, to] of links) world.network.cut(from, to, { breakAfterMs: 0 });
-    await world.pause(500 + this.#random.below(2000));
-    for (const [from, to] of links) world.network.mend(from, to);
-    world.note(`${name} is connected again`);
+    return () => {
+      for (const [from, to] of links) world.network.mend(from, to);
+      world.note(`${name} is connected again`);
+    };
   }
 }

@@ -7,6 +7,7 @@ import { defineService, type Service } from '../../../src/engine/contract/define
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { type Build, UNIQUE_SEATS } from './edits.js';
+import { reservationsIn, reservationTablesOf, reserve } from './reservations.js';
 
 /** Every build accepts this size. Some builds accept up to two sizes more. */
 export const USUAL_SIZE = 1;
@@ -54,10 +55,11 @@ function tablesOf(
   };
   return {
     [sales]: { key, columns },
-    tallies: { key, counters: ['runs', cents] },
+    tallies: { key, counters: ['runs', cents, ...(build.has('new-counter') ? ['bonus'] : [])] },
     // Two bodies of one call may add to different rows here.
     totals: { key: { item: z.string() }, counters: ['runs'] },
     ...(!build.has('drop-table') && { drafts: { key } }),
+    ...(build.has('new-table') && { cards: { key, columns: { points: z.int() } } }),
   };
 }
 
@@ -66,10 +68,16 @@ const bookingsOf = (build: Build): string =>
     cents INTEGER NOT NULL${build.has('forced-column') ? ', block INTEGER' : ''}) WITHOUT ROWID;
   ${build.has('unique-index') ? UNIQUE_SEATS : ''}`;
 
-export const taxOf = (build: Build): number => (build.has('filled-column') ? 19 : 0);
+/** The values that a sale writes to the names which edits add. */
+export const addedValuesOf = (build: Build) => ({
+  tax: build.has('filled-column') ? 19 : 0,
+  bonus: build.has('new-counter') ? 3 : 0,
+  points: build.has('new-table') ? 5 : 0,
+});
 
 export function tillService(build: Build, edition: Service['edition']): Service {
   const { names } = build;
+  const { tax, bonus, points } = addedValuesOf(build);
   const args = argumentsOf(build);
   // Like a team's code, this relies on its declared defaults.
   const unitsOf = ({ quantity, parcels }: z.output<typeof args>): number =>
@@ -80,7 +88,7 @@ export function tillService(build: Build, edition: Service['edition']): Service 
     version: build.migrations.length + 1,
     migrations: Object.fromEntries(build.migrations.map((sql, index) => [index + 2, sql])),
     edition,
-    tables: tablesOf(build),
+    tables: { ...tablesOf(build), ...(edition > 2 && reservationTablesOf(build)) },
     schema: { forced: bookingsOf(build) },
     queries: {},
     updates: {
@@ -95,7 +103,7 @@ export function tillService(build: Build, edition: Service['edition']): Service 
             [names.item]: item,
             details: { note },
             ...(!build.has('drop-column') && { till: 'front' }),
-            ...(build.has('filled-column') && { tax: taxOf(build) }),
+            ...(build.has('filled-column') && { tax }),
           });
           db.ensure('tallies', { call });
           db.add(
@@ -103,6 +111,8 @@ export function tillService(build: Build, edition: Service['edition']): Service 
             { call },
             { runs: 1, [names.cents]: build.priceBy('price') * unitsOf(sale) },
           );
+          if (build.has('new-counter')) db.add('tallies', { call }, { bonus });
+          if (build.has('new-table')) db.put('cards', { call, points });
           db.ensure('totals', { item });
           db.add('totals', { item }, { runs: 1 });
           if (!build.has('drop-table')) db.put('drafts', { call });
@@ -125,26 +135,51 @@ export function tillService(build: Build, edition: Service['edition']): Service 
           return cents;
         },
       },
+      ...(edition > 2 && {
+        reserve: {
+          about: 'Reserves a seat in a declared table, and returns what it has stored',
+          ordering: 'forced' as const,
+          args: args.extend({ after: z.string().optional() }),
+          apply: (db: Database, reservation: z.output<typeof args>) =>
+            reserve(db, build, reservation, build.priceBy('forced-price') * unitsOf(reservation)),
+        },
+      }),
     },
   });
   return { ...service, codeDigest: digestOf(build.edits.join()) };
 }
 
-/** What one call has left in a state, under the names of the first build. */
+/** What one call has left in a state, under the names of the first build. The values that a build hides are absent. */
 export interface Effect {
   readonly call: string;
   readonly runs: number;
   readonly cents: number;
   readonly item: string | null;
-  readonly tax: number | null;
+  readonly tax?: number | null;
+  readonly bonus?: number;
+  readonly points?: number;
+  readonly deposit?: number;
+  readonly voucher?: number | null;
 }
 
-export function effectsIn(database: Database, build: Build): Map<string, Effect> {
+export function effectsIn(database: Database, build: Build, edition: number): Map<string, Effect> {
   const { sales, item, cents } = build.names;
-  const effects = database.all<Effect>(`
-    SELECT call, runs, ${cents} AS cents, ${item} AS item, ${build.has('filled-column') ? 'tax' : '0 AS tax'}
-      FROM tallies LEFT JOIN ${sales} USING (call)
-    UNION ALL SELECT call, count(*), sum(cents), min(item), 0 FROM bookings GROUP BY call ORDER BY call`);
+  const added = [
+    build.has('filled-column') ? ', tax' : '',
+    build.has('new-counter') ? ', bonus' : '',
+    build.has('new-table')
+      ? ', (SELECT total(points) FROM cards WHERE call = tallies.call) AS points'
+      : '',
+  ];
+  const effects = [
+    ...database.all<Effect>(
+      `SELECT call, runs, ${cents} AS cents, ${item} AS item${added.join('')} FROM tallies LEFT JOIN ${sales} USING (call) ORDER BY call`,
+    ),
+    ...database.all<Effect>(
+      'SELECT call, count(*) AS runs, sum(cents) AS cents, min(item) AS item FROM bookings GROUP BY call ORDER BY call',
+    ),
+    ...(edition > 2 ? reservationsIn(database, build) : []),
+  ];
   return new Map(effects.map((effect) => [effect.call, effect]));
 }
 

@@ -8,8 +8,9 @@ import { assert } from '../../../src/base/assert.js';
 import type { ReplicaHost } from '../replica-host.js';
 import type { World } from '../world.js';
 import type { Build } from './edits.js';
-import { type Call, type Ledger, outcomeOf } from './ledger.js';
-import { type Effect, effectsIn, itemSchemaOf, surplusIn, taxOf } from './till-service.js';
+import { type Call, isRefusalOfSeat, type Ledger, outcomeOf } from './ledger.js';
+import { anomaliesIn } from './reservations.js';
+import { addedValuesOf, type Effect, effectsIn, itemSchemaOf, surplusIn } from './till-service.js';
 
 /** The log lines that report a deviation. */
 const REPORTS = {
@@ -20,6 +21,12 @@ const REPORTS = {
 };
 
 type Report = keyof typeof REPORTS;
+
+/** Whether the values are equal that both have. */
+const agree = (one: object, other: object): boolean =>
+  Object.entries(one).every(
+    ([name, value]) => !(name in other) || isDeepStrictEqual(value, Reflect.get(other, name)),
+  );
 
 export class Verdict {
   readonly violations: string[] = [];
@@ -40,7 +47,8 @@ export class Verdict {
     this.#judgePast();
     this.#judgeEquality();
     for (const { id, isOrdinary, errors } of isStrict ? ledger.calls : [])
-      if (isOrdinary && errors[0]) this.violations.push(`FAILED CALL: ${id}: ${errors[0].message}`);
+      if (isOrdinary && errors[0] && !isRefusalOfSeat(errors[0]))
+        this.violations.push(`FAILED CALL: ${id}: ${errors[0].message}`);
   }
 
   isExecutedEverywhere({ id }: Call): boolean {
@@ -57,9 +65,12 @@ export class Verdict {
   }
 
   #judgeSite(site: ReplicaHost): void {
-    const { name, database } = site;
+    const { name, database, service } = site;
     assert(database !== null, `${name} does not run`);
-    const effects = effectsIn(database, this.#ledger.buildAt(name));
+    const build = this.#ledger.buildAt(name);
+    const effects = effectsIn(database, build, service.edition);
+    for (const rows of service.edition > 2 ? anomaliesIn(database, build) : [])
+      this.violations.push(`NOT SERIAL: ${name} has rows in ${rows}`);
     this.#states.set(name, effects);
     for (const call of this.#ledger.calls) {
       const effect = effects.get(call.id);
@@ -96,21 +107,26 @@ export class Verdict {
   /** Whether the values are those of one build that the call has met, or those that the caller was told. */
   #isRight({ operation, item, builds, results }: Call, effect: Effect): boolean {
     const isExact = this.#isStrict || !this.#newest.changesEffects;
+    if (operation === 'reserve')
+      return results.every((told) => agree(Object(told) as object, effect));
     if (operation === 'book')
       return !isExact || results.every((cents) => cents === null || cents === effect.cents);
     // Before edition 3, a front end may leave the parse to a replica of another build (rule A24).
-    return [...(this.#isStrict ? builds : this.#ledger.allBuilds)].some(
-      (build) =>
-        effect.item === itemSchemaOf(build).parse(item) &&
-        (!isExact || (effect.cents === build.priceBy('price') && effect.tax === taxOf(build))),
-    );
+    const possible = [...(this.#isStrict ? builds : this.#ledger.allBuilds)];
+    return possible.some((build) => {
+      const values = { cents: build.priceBy('price'), ...addedValuesOf(build) };
+      // The row of a second body stays, if the winning body does not write that key (rule N3).
+      if (effect.points)
+        values.points = Math.max(...possible.map((each) => addedValuesOf(each).points));
+      return effect.item === itemSchemaOf(build).parse(item) && (!isExact || agree(values, effect));
+    });
   }
 
   #judgePast(): void {
     for (const { site, effects } of this.#ledger.past) {
       for (const { id, operation, builds } of this.#ledger.calls) {
         const [before, now] = [effects.get(id), this.#states.get(site)?.get(id)];
-        if (before === undefined || isDeepStrictEqual(before, now)) continue;
+        if (before === undefined || (now !== undefined && agree(before, now))) continue;
         // A second body may have arrived since.
         if (now !== undefined && operation === 'sell' && builds.size > 1) continue;
         const text = `PAST CHANGED: ${site} had ${JSON.stringify(before)}, and has ${JSON.stringify(now)}`;
@@ -124,7 +140,12 @@ export class Verdict {
     // A refused start may have left two versions, whose hashes no replica can compare.
     const isMixed = new Set(sites.map(({ service }) => service.version)).size > 1;
     const states = sites.map((site) =>
-      isMixed ? JSON.stringify([...(this.#states.get(site.name) ?? [])]) : site.stateHash(),
+      isMixed
+        ? JSON.stringify(
+            [...(this.#states.get(site.name)?.values() ?? [])],
+            ['call', 'runs', 'cents', 'item'],
+          )
+        : site.stateHash(),
     );
     const other = sites.find((_, index) => states[index] !== states[0]);
     if (other === undefined) return;
