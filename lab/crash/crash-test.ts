@@ -15,13 +15,14 @@ import {
   memberWithFiles,
   migratingMember,
   recordingMember,
+  undoingMember,
 } from './replica-subjects.js';
 import { type Counts, type Finding, Search } from './search.js';
 import { offlineStore, onlineStore } from './store-subjects.js';
 import type { Subject } from './subject.js';
 
 export const SUBJECTS: readonly Subject[] = [
-  ...[loneMember, memberOfThree, branch, migratingMember, recordingMember].flatMap(
+  ...[loneMember, memberOfThree, branch, migratingMember, recordingMember, undoingMember].flatMap(
     (subjectWith) => [subjectWith('memory'), subjectWith('disk')],
   ),
   memberWithFiles(),

@@ -106,6 +106,31 @@ export const recordingMember = (state: State): Subject => ({
   ],
 });
 
+/** A lone member that undoes a release, and then makes it again (rules N14, N15). After each crash, both builds must start. */
+export function undoingMember(state: State): Subject {
+  const run = (name: string, version: 6 | 7, work: Phase['work']): Phase =>
+    alone(name, { state, service: ownService(version) }, work);
+  const phase = (name: string, version: 6 | 7, work: Phase['work']): Phase => ({
+    ...run(name, version, work),
+    async verify(stage, ledger) {
+      for (const each of [6, 7] as const) {
+        await run(name, each, work).verify(stage, ledger);
+        await stage.stop('SIGKILL');
+      }
+    },
+  });
+  return {
+    name: `rollback-${state}`,
+    weight: 1,
+    phases: [
+      run('version 6', 6, sellAndStop),
+      phase('release', 7, (stage) => sellBoth(stage, 60)),
+      phase('rollback', 6, sellAndStop),
+      phase('second release', 7, sellAndStop),
+    ],
+  };
+}
+
 /** A lone member, whose folder has the only copy of each file. */
 export const memberWithFiles = (): Subject => ({
   name: 'files',

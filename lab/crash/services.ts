@@ -4,8 +4,8 @@ import { receiptOf, RECEIPTS_TEXT } from './receipts.js';
 
 export type SaleKind = 'small' | 'large' | 'forced';
 
-/** Versions 1 and 2 have edition 2. Versions 3 and 4 have edition 3, and begin with new data. Version 5 has files. */
-export const VERSIONS = [1, 2, 3, 4, 5] as const;
+/** Versions 1 and 2 have edition 2. Versions 3 and 4 have edition 3, and begin with new data. Version 5 has files. Version 7 only adds to version 6. */
+export const VERSIONS = [1, 2, 3, 4, 5, 6, 7] as const;
 export type Version = (typeof VERSIONS)[number];
 
 export interface Call {
@@ -99,9 +99,31 @@ export default defineService({
 });
 `;
 
-export const serviceText = (version: Version): string =>
-  version === RECEIPTS.name
-    ? RECEIPTS_TEXT
-    : version <= 2
-      ? callingText(version)
-      : recordingText(version);
+/** Version 7 repeats each sale in a new column, counter and table. If a rollback loses or doubles one of those values, `times` is not 1. */
+const addingText = (version: Version): string => `import { defineService } from 'hearsay';
+import { z } from 'zod';
+const [isLater, key, flag] = [${version === 7}, { id: z.string() }, z.int().default(0)];
+const sale = (ordering) => ({
+  about: 'Sells', ordering, args: z.object({ ...key, padding: z.string() }),
+  apply(db, { id }) {
+    db.put('sales', { id, ...(isLater && { isLater: 1, tax: 1 }) });
+    db.add('sales', { id }, { times: 1, ...(isLater && { bonus: 1 }) });
+    if (isLater) db.put('cards', { id });
+  },
+});
+const times = isLater ? 'iif(tax = isLater AND bonus = isLater AND (id IN cards) = isLater, times, -1)' : 'times';
+export default defineService({
+  name: 'sales', version: ${version}, edition: 3, migrations: isLater ? { 7: '' } : {},
+  tables: {
+    sales: { key, columns: { isLater: flag, ...(isLater && { tax: flag }) }, counters: isLater ? ['times', 'bonus'] : ['times'] },
+    ...(isLater && { cards: { key } }),
+  },
+  queries: { sales: { about: 'Lists', args: z.object({ shop: z.string() }), run: (db) => db.all('SELECT id, ' + times + ' AS times FROM sales') } },
+  updates: { sell: sale('causal'), order: sale('forced') },
+});
+`;
+
+export function serviceText(version: Version): string {
+  if (version === RECEIPTS.name) return RECEIPTS_TEXT;
+  return (version <= 2 ? callingText : version <= 4 ? recordingText : addingText)(version);
+}
