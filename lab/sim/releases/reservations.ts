@@ -4,7 +4,6 @@ import { z } from 'zod';
 import type { MergedDatabase, TableDefinitions } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { Build } from './edits.js';
-import type { Effect } from './till-service.js';
 
 const [key, number] = [{ call: z.string() }, z.int()];
 
@@ -29,6 +28,14 @@ interface Reservation {
   readonly after?: string | undefined;
 }
 
+interface Charge {
+  readonly cents: number;
+  readonly deposit?: number;
+  readonly voucher?: number | null;
+}
+
+type Row = Charge & { readonly call: string; readonly runs: number; readonly item: string };
+
 const countOf = (db: Database, from: string, ...values: string[]): number =>
   Number(db.get(`SELECT count(*) AS n FROM ${from}`, values)?.['n']);
 
@@ -37,7 +44,7 @@ export function reserve(
   build: Build,
   { call, item, seat, after }: Reservation,
   cents: number,
-): Pick<Effect, 'cents' | 'deposit' | 'voucher'> {
+): Charge {
   const tables = db as MergedDatabase<TableDefinitions>;
   const sawSale = after === undefined ? 1 : countOf(db, 'tallies WHERE call = ?', after);
   const deposit = build.has('deposit-column') ? 7 : 0;
@@ -56,12 +63,12 @@ export function reserve(
   return { cents, deposit, voucher };
 }
 
-export function reservationsIn(db: Database, build: Build): Effect[] {
+export function reservationsIn(db: Database, build: Build): Row[] {
   const deposit = build.has('deposit-column') ? ', deposit' : '';
   const voucher = build.has('forced-table')
     ? ', (SELECT rank FROM vouchers WHERE call = reservations.call) AS voucher'
     : '';
-  return db.all<Effect>(
+  return db.all<Row>(
     `SELECT call, 1 AS runs, cents, item${deposit}${voucher} FROM reservations ORDER BY call`,
   );
 }

@@ -158,8 +158,6 @@ export interface Effect {
   readonly tax?: number | null;
   readonly bonus?: number;
   readonly points?: number;
-  readonly deposit?: number;
-  readonly voucher?: number | null;
 }
 
 export function effectsIn(database: Database, build: Build, edition: number): Map<string, Effect> {
