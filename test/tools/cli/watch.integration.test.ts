@@ -16,6 +16,7 @@ interface Edit {
   readonly top?: string;
   readonly header?: string;
   readonly columns?: string;
+  readonly tables?: string;
 }
 
 const sourceOf = ({
@@ -23,6 +24,7 @@ const sourceOf = ({
   top = '',
   header = 'version: 1',
   columns = '',
+  tables = '',
 }: Edit): string => `${top}
 import { defineService } from 'hearsay';
 import { z } from 'zod';
@@ -30,7 +32,7 @@ import { STEP } from './step.js';
 const plain = { about: '', anonymous: true, args: z.object({}) };
 export default defineService({
   name: 'tally', edition: ${edition}, ${header},
-  claims: z.object({ role: z.string().default('none') }), tables: { causal: { key: { k: z.int() }, counters: ['n'] } },
+  claims: z.object({ role: z.string().default('none') }), tables: { causal: { key: { k: z.int() }, counters: ['n'] }${tables} },
   schema: { forced: 'CREATE TABLE forced (k INTEGER PRIMARY KEY, n INTEGER${columns}) WITHOUT ROWID' },
   queries: {
     step: { ...plain, run: (): number => STEP },
@@ -302,6 +304,26 @@ describe('hearsay up --watch', () => {
     for (const update of ['add', 'append']) await client.update(update, {});
     expect(await ask('sums')).to.deep.equal([11, 310]);
     await expectEqualReplicas();
+  });
+
+  it('undoes a version that only adds, and reuses its number', async () => {
+    const sql = 'ALTER TABLE forced ADD COLUMN m TEXT; UPDATE forced SET n = n * 100';
+    const second = {
+      edition: 3,
+      columns: ', m TEXT',
+      header: `version: 2, migrations: { 2: '${sql}' }`,
+    };
+    const adding = (table: string): Edit => ({
+      ...second,
+      header: `version: 3, migrations: { 2: '${sql}', 3: '' }`,
+      tables: `, ${table}: { key: { k: z.int() } }`,
+    });
+    await edit(adding('cards'), /^reloaded tally, version 3/m);
+    await client.update('add', {});
+    await edit(second, /^reloaded tally, version 2/m);
+    await edit(adding('gifts'), /^reloaded tally, version 3/m);
+    await edit({ edition: 3 }, /because migration 2 has SQL[^]*keeps running/);
+    expect(await ask('sums')).to.deep.equal([21, 310]);
   });
 
   it('needs a service file and a data folder', async () => {
