@@ -73,6 +73,14 @@ export async function storyOf(init: StoryInit): Promise<string> {
 const paragraphs = (...parts: readonly (readonly string[])[]): string =>
   parts.map((lines) => lines.join('\n')).join('\n\n');
 
+/** The kit decides a forced update on the state of its dependencies, so those must include what it has read (rule N10). */
+const withForcedReads = (history: History): History =>
+  history.map((update, number) =>
+    update.ordering === 'forced'
+      ? { ...update, after: new Set(history.slice(0, number).keys()) }
+      : update,
+  );
+
 /** Both orders of all updates that either had executed: what one lacked would have come later. */
 function caseOf(updates: StoryInit['updates'], one: Sight, other: Sight): Case {
   const ids = [...new Set([...one.executed, ...other.executed].map(({ id }) => id))];
@@ -81,7 +89,7 @@ function caseOf(updates: StoryInit['updates'], one: Sight, other: Sight): Case {
     const own = executed.map(({ id }) => numbers.get(id) ?? 0);
     return [...own, ...[...numbers.values()].filter((number) => !own.includes(number))];
   };
-  const history = ids.flatMap((id) => updates.get(id) ?? []);
+  const history = withForcedReads(ids.flatMap((id) => updates.get(id) ?? []));
   return { history, first: orderOf(one), second: orderOf(other) };
 }
 
@@ -90,7 +98,7 @@ function renumbered({ history, first, second }: Case): Case {
   const left = [...first];
   const numbered = (order: Order): Order => order.map((number) => left.indexOf(number));
   return {
-    history: left.flatMap((number) => history[number] ?? []),
+    history: withForcedReads(left.flatMap((number) => history[number] ?? [])),
     first: numbered(first),
     second: numbered(second),
   };

@@ -21,6 +21,16 @@ describe('simulate with transactions', () => {
   it('does not blame the service for a run that the primary discards', async () => {
     expect((await playService(library, { makeUpdate }, 1)).updates).to.be.above(10);
   }).timeout(60_000);
+
+  it('names the promise that a reading update breaks', async () => {
+    const promises = {
+      'nothing is lent': (ask: (query: string, args: object, user: string) => unknown) =>
+        (ask('loans', {}, 'ann') as unknown[]).length === 0,
+    };
+    expect(await playService(library, { makeUpdate, promises }, 1).catch(String)).to.match(
+      /nothing is lent\n\n +#1 +price .*\n +#2 +lend .*\n\n/,
+    );
+  }).timeout(60_000);
 });
 
 describe('checkConvergence with transactions', function () {
