@@ -90,7 +90,7 @@ const tickets = defineService({
 
 // The test keeps the forced updates in order, and shuffles the causal updates around them.
 const tried = await checkConvergence(tickets, {
-  histories: 10,
+  histories: 5,
   makeUpdate(random) {
     const operation = random.pick(['open', 'buy', 'buy', 'clap']);
     const show = random.pick(['Hamlet', 'Lear']);

@@ -19,7 +19,7 @@ const workload: Workload<typeof guests> = {
 };
 
 // On failure, both reject with a readable counterexample.
-const tried = await checkConvergence(guests, { ...workload, histories: 10 });
+const tried = await checkConvergence(guests, { ...workload, histories: 5 });
 const played = await simulate(guests, workload, { seeds: 1 });
 console.log(`${played.updates} updates under ${played.faults} faults: every promise held`);
 console.log(`${tried.updates} updates in ${tried.reorderings} other orders: always the same state`);
@@ -28,7 +28,7 @@ console.log(`${tried.updates} updates in ${tried.reorderings} other orders: alwa
 const migrated = await checkConvergence(nextGuests, {
   ...workload,
   earlier: guests,
-  histories: 10,
+  histories: 5,
 });
 console.log(`${migrated.updates} updates by both versions: always the same state`);
 

@@ -134,7 +134,7 @@ async function captureTerminal() {
     './launch.sh 2 4 42 --ephemeral',
   );
   try {
-    await type([], /cluster started/);
+    await type([], /Send an update and watch/);
     await type(['Enter', '1', 'Enter'], /3\.99/);
     await type(
       ['Escape', ...Array(10).fill('Down'), 'Enter', '1', 'Down', '4', '.', '5', 'Enter'],
