@@ -122,7 +122,11 @@ describe('docs/coding/backfills.md', () => {
       },
       async use<Result>(work: (client: Client) => Promise<Result>): Promise<Result> {
         const client = await connect(url, { user: 'ann' });
-        return work(client).finally(() => client.close());
+        try {
+          return await work(client);
+        } finally {
+          await client.close();
+        }
       },
     };
   }
