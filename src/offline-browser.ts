@@ -14,7 +14,14 @@ import { countIn } from './offline/storage/unsent.js';
 import type { Service } from './engine/contract/define.js';
 
 export { withFiles } from './files/indexed-db.js';
-export { addFile, discardFile, watchFile } from './files/of-store.js';
+export {
+  addFile,
+  discardFile,
+  fileUrl,
+  keepFile,
+  releaseFile,
+  watchFile,
+} from './files/of-store.js';
 export * from './offline/exports.js';
 
 /**

@@ -50,7 +50,7 @@ export const ERROR_CODES = {
    */
   OVERLOADED: { definite: false, retriable: true, exitStatus: 3 },
   /**
-   * The update is more than 24 hours old, or its large result was dropped, so its outcome is unknown.
+   * The update is more than 24 hours old, or its large result was dropped, so its outcome is unknown. Or a file was erased.
    * Remedy: Read the state.
    */
   EXPIRED: { definite: false, retriable: false, exitStatus: 1 },

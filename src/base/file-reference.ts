@@ -21,13 +21,26 @@ export type FileGrant = FileReference & { readonly id: string };
 export const FILE_MARK = 'x-hearsay-file';
 export const FILE_HASH = /^[\da-f]{64}$/;
 
+const INERT_TYPES = [
+  '(?:image|audio|video)/[\\w.-]+',
+  'text/(?:plain|csv|tab-separated-values|markdown)',
+  'application/(?:pdf|json|zip|msword|vnd\\.ms-(?:excel|powerpoint))',
+  'application/vnd\\.(?:openxmlformats-officedocument|oasis\\.opendocument)\\.[a-z.]+',
+];
+const INERT_TYPE = new RegExp(`^(?:${INERT_TYPES.join('|')})$`);
+
 /** Returns a type under which a browser runs no upload as a page, script or style. No type with `+xml` passes. */
 export const inertType = (type: string): string =>
-  /^(?:(?:image|audio|video)\/[\w.-]+|application\/pdf)$/.test(type)
-    ? type
-    : 'application/octet-stream';
+  INERT_TYPE.test(type) ? type : 'application/octet-stream';
 
-/** Takes `scope`, `key`, `hash` and optionally `bytes`. Returns a FileGrant, or null if no row of the scope names the file. */
+/** How long the URL of a file counts by default. */
+export const FILE_URL_MS = 3_600_000;
+
+/**
+ * Takes `scope`, `key`, `hash` and optionally `bytes`, and returns a FileGrant, or null if no row of the scope names the
+ * file. With `movesOf`, an update's id, it returns the ids of each target and source (rule P3). With `unnamedOf`, a list of
+ * hashes, it returns those that the caller's scopes do not name (rule P8).
+ */
 export const FILE: OperationDescription = {
   name: '!file',
   kind: 'query',

@@ -101,6 +101,12 @@ export const LIMITS = {
   fileQuotaBytes: 64 * 1024 * 1024 * 1024,
   /** A file that no row names. It outlasts `storeMemoryMs`, because an absent store may name it again. Beyond: it is deleted. */
   unnamedFileMs: 110 * 24 * 3_600_000,
+  /** Moves of files that a replica remembers until their front end asks. Beyond: the oldest bytes do not follow their row. */
+  recentFileMoves: 20_000,
+  /** Moved files whose bytes have not arrived. Beyond: the oldest need a new upload. */
+  openFileMoves: 100_000,
+  /** The lifetime of a file's URL. Beyond: INVALID. */
+  fileUrlMs: 12 * 3_600_000,
   /** A pause in an upload. Beyond: the upload begins again. */
   partialFileMs: 7 * 24 * 3_600_000,
   /** Default duration of a branch's history, which refills a restored office (rule L6). Beyond: the oldest is dropped. */
@@ -149,7 +155,7 @@ export const LIMITS = {
   storedRowBytes: 256 * 1024 * 1024,
   /** Spans of the times that a store's calls had, which a corrected clock skips. Beyond: close spans are joined. */
   callTimeSpans: 128,
-  /** Sent and downloaded files on a device. Beyond: the oldest are deleted. */
+  /** Sent and downloaded files on a device, apart from kept and open files. Beyond: the least recently used are deleted. */
   cachedFileBytes: 256 * 1024 * 1024,
   /** Scopes that one tab watches. Beyond: it asks for further scopes once a minute. */
   watchedScopes: 2048,
@@ -319,6 +325,10 @@ export const LIMITS = {
   filePieces: 8,
   /** Pieces that wait there. Beyond: OVERLOADED. */
   waitingFilePieces: 256,
+  /** Paused downloads from S3 that a member keeps open. Beyond: the oldest needs a new request. */
+  openObjects: 32,
+  /** Files whose rows a device asks for at once. Beyond: it asks again. */
+  reviewedFiles: 200,
   /** Out-of-order records in memory. Beyond: fetched later. */
   earlyRecords: 20_000,
   /**

@@ -337,6 +337,8 @@ export interface BackupClient extends PageClient {
   readonly isAtBranch?: boolean;
   /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. */
   snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
+  /** `frontend` as a URL of HTTP. */
+  readonly httpUrl: string | null;
   /** Sends one request for a piece of a file. */
   askFile(request: ClientFile | StoredFile): Promise<FileReply>;
   /** Like `changes`, but yields whole batches, with all that a replay needs. */

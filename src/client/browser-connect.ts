@@ -3,7 +3,7 @@
 import { HearsayError } from '../base/errors.js';
 import { RealScheduler, SystemRandom } from '../platform/runtime/system.js';
 import type { Service } from '../engine/contract/define.js';
-import { webSocketUrl } from '../platform/transport/address.js';
+import { schemeOf, webSocketUrl } from '../platform/transport/address.js';
 import { BrowserTransport, type BrowserWebSocket } from '../platform/transport/browser.js';
 import type { ClientOf, ConnectInput, PageClient } from './api.js';
 import { openClient } from './client.js';
@@ -35,6 +35,7 @@ export function networkFor(where: string | URL | readonly (string | URL)[]): {
     scheduler,
     random: new SystemRandom(),
     transport: withPings(new BrowserTransport((url) => new WebSocket(url), tls), scheduler),
+    usesTls: (address: string) => tls.always || schemeOf(address, tls.byDefault) === 'wss',
   };
   return { components, addresses: urls };
 }

@@ -152,6 +152,10 @@ export class SessionClient implements ConsoleClient, BackupClient {
     return this.#connection.frontend?.name ?? null;
   }
 
+  get httpUrl(): string | null {
+    return this.#connection.httpUrl;
+  }
+
   get frontend(): string | null {
     return this.#connection.address;
   }

@@ -6,7 +6,7 @@ import { dnsNameIn } from '../platform/discovery/place.js';
 import type { Transport } from '../platform/ports/transport.js';
 import { RealScheduler, SystemRandom } from '../platform/runtime/system.js';
 import type { Service } from '../engine/contract/define.js';
-import { webSocketUrl } from '../platform/transport/address.js';
+import { schemeOf, webSocketUrl } from '../platform/transport/address.js';
 import { bunTransport, IS_BUN } from '../platform/transport/bun.js';
 import { SharedTransport } from '../platform/transport/shared.js';
 import type { TlsAccess } from '../platform/transport/tls.js';
@@ -67,6 +67,7 @@ export function networkFor(
     scheduler: new RealScheduler(),
     random: new SystemRandom(),
     transport: transportFor(urls, options),
+    usesTls: (address: string) => schemeOf(address, tlsOf(urls, options) !== null) === 'wss',
   };
   const [place = ''] = urls;
   if (!PLACE.test(place)) return { components, addresses: urls };

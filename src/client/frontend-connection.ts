@@ -48,6 +48,8 @@ export interface ClientComponents {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly transport: Transport;
+  /** Whether the transport dials this address with TLS. @default only for `wss://` */
+  readonly usesTls?: (address: string) => boolean;
   /** Finds front ends in addition to the given addresses. Closed with the client. */
   readonly discovery?: Discovery;
 }
@@ -148,6 +150,14 @@ export class FrontendConnection {
   /** The address in use, or null while there is no connection. */
   get address(): string | null {
     return this.#address;
+  }
+
+  /** The address in use, as a URL of HTTP without a closing slash. */
+  get httpUrl(): string | null {
+    const address = this.#address;
+    if (address === null) return null;
+    const usesTls = this.#components.usesTls?.(address) ?? address.startsWith('wss://');
+    return `${usesTls ? 'https' : 'http'}://${withoutScheme(address)}`;
   }
 
   /** When the client sent its latest hello. */

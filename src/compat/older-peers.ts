@@ -8,6 +8,7 @@ import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { tableOf } from '../base/rows/range-names.js';
 import type { Failed, FrontendHello, Hello, Message } from '../wire/messages.js';
+import type { ClientFile, StoredFile } from '../wire/messages/files.js';
 import { NEWEST_PROTOCOL } from '../wire/versions.js';
 import { type Capability, supports } from './capabilities.js';
 import { withReleasedProbes } from './probes.js';
@@ -61,6 +62,8 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
   if (kind === 'set-credential' && lacks('credentials')) return refuse('enrol or revoke a branch');
   if ((kind === 'client-file' || kind === 'stored-file') && lacks('files'))
     return refuse('use files');
+  if ((kind === 'client-file' || kind === 'stored-file') && lacks(capabilityFor(request.action)))
+    return refuse('erase files, or get their URLs');
   if (kind === 'get-changes' && lacks('history')) return refuse('read changes');
   if (kind === 'get-failed-updates' && lacks('failedUpdates')) return refuse('list failed updates');
   if (kind === 'unsettled' && lacks('unsettledUpdates')) return refuse('list unsettled updates');
@@ -94,6 +97,10 @@ function replicaReply(request: Message, name: Name, lacks: Lacks): Message | nul
   const asksForLock = kind === 'snapshot-turn' && request.step === 'ask';
   return asksForLock && lacks('snapshotLock') ? { ...request, step: 'grant', name } : null;
 }
+
+/** What a peer needs for a request about files. */
+export const capabilityFor = (action: (ClientFile | StoredFile)['action']): Capability =>
+  ['read', 'write', 'list', 'offer', 'missing'].includes(action) ? 'files' : 'fileNotes';
 
 export const noStoredUpdates = (name: Name): string =>
   `upgrade the front end ${name} to send stored updates`;

@@ -90,6 +90,9 @@ class TabRows implements DeviceRows {
     return (context.link.frontend?.cluster.serviceVersion[1] ?? 0) > service.version;
   }
 
+  readonly fileWritesOf: DeviceRows['fileWritesOf'] = (update) =>
+    this.#device.service.fileWritesOf(update, this.#device.context.options.user);
+
   query(operation: string, args: Arguments, remote: LiveQuery): LiveQuery {
     const { service, context } = this.#device;
     let call: LocalCall | null;

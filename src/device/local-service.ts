@@ -27,6 +27,8 @@ import { copyArguments } from '../wire/arguments.js';
 import { GroupSchema } from './group-schema.js';
 import { Group, partNamesIn, scopeNameOf } from './group.js';
 import type { StoredCall } from '../offline/log/state.js';
+import type { FileWrite } from '../offline/stored-rows.js';
+import { fileWritesIn } from './prediction/file-writes.js';
 import { FixedInputs } from './prediction/fixed-inputs.js';
 import { LocalUpdate } from './prediction/local-update.js';
 import { NO_WRITES, type Recording } from './prediction/prediction.js';
@@ -155,6 +157,10 @@ export class LocalService {
     if (recording === undefined)
       this.#asCalled.set(update, (recording = this.#predictWith(update, user)));
     return recording;
+  }
+
+  fileWritesOf(update: QueuedUpdate, user: string): FileWrite[] {
+    return fileWritesIn(this.predict(update, user).writes, this.#scopes.values());
   }
 
   #predictWith(update: QueuedUpdate, user: string, stamp?: Stamp, args?: Arguments): Recording {

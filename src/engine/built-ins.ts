@@ -11,7 +11,8 @@ import { DISCARD, RETRY } from '../wire/failed-updates.js';
 import { type ForcedMigration, MIGRATE } from '../wire/forced-migration.js';
 import type { Arguments, QueryCall } from '../wire/messages.js';
 import type { Service } from './contract/define.js';
-import { answerFile } from './merged/file-columns.js';
+import type { FileMoves } from './merged/file-moves.js';
+import { answerFile } from './merged/file-query.js';
 import type { ScopeServer } from './scopes/scope-server.js';
 import { answerSql } from './sql/read-only-sql.js';
 
@@ -19,6 +20,7 @@ interface Reader {
   readonly service: Service;
   readonly database: StateDatabase;
   readonly scopes: ScopeServer | undefined;
+  readonly fileMoves: FileMoves | undefined;
 }
 
 interface Writer {
@@ -44,8 +46,8 @@ const TABLE: Record<string, Rights & Handler> = {
   },
   [FILE.name]: {
     ...{ kind: 'query', caller: 'user', description: FILE },
-    answer: ({ service, database }, call, claims) =>
-      answerFile(service.scopes, database, call, claims),
+    answer: ({ service, database, fileMoves }, call, claims) =>
+      answerFile({ scopes: service.scopes, db: database, moves: fileMoves }, call, claims),
   },
   [SQL.name]: {
     ...{ kind: 'query', caller: 'operator', description: SQL },

@@ -107,12 +107,17 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
 
   /** Executes a causal update, or keeps it as failed (rule A19). Throws FatalError if the machine fails. */
   apply(body: UpdateBody): void {
+    this.#reader.fileMoves?.beforeUpdate();
     this.#writer.applyCausal(body);
+    this.#reader.fileMoves?.afterUpdate(body);
   }
 
   /** Executes a forced update. An error of the service becomes its result. Throws FatalError if the machine fails. */
   applyForced(body: UpdateBody): ForcedResult {
-    return this.#writer.applyForced(body);
+    this.#reader.fileMoves?.beforeUpdate();
+    const result = this.#writer.applyForced(body);
+    this.#reader.fileMoves?.afterUpdate(body);
+    return result;
   }
 
   /** Returns the outcomes of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */

@@ -10,7 +10,7 @@ export interface WithFiles {
 
 export interface FileState {
   /**
-   * `unsent`: only this device has the bytes. `awaited`: their device has not sent them yet. `offline`: this device lacks
+   * `unsent`: the bytes are not durable in this scope yet. `awaited`: their device has not sent them yet. `offline`: this device lacks
    * them, and reaches no front end. `none`: the hook has no reference.
    */
   readonly state: 'none' | 'loading' | 'unsent' | 'ready' | 'awaited' | 'offline' | 'failed';
@@ -32,8 +32,16 @@ export interface ScopedFile {
 export interface FilesStatus {
   /** The files that are not durable in the cluster yet, oldest first. */
   readonly unsent: readonly (ScopedFile & { readonly error: HearsayError | null })[];
-  /** The added files that no row of their scope names, such as a replaced photo. The device keeps them for 110 days. */
+  /** The added files that no row of their scope names, such as a replaced photo. The device keeps them for up to 110 days. */
   readonly unattached: readonly ScopedFile[];
+  /** The files of `keepFile`. Absent if there are none. */
+  readonly kept?: readonly ScopedFile[];
+}
+
+export interface FileUrlOptions {
+  /** The URL counts at least so long, and at most a quarter longer. @default 1 hour */
+  readonly validMs?: number;
+  readonly signal?: AbortSignal;
 }
 
 export interface TransferOptions {

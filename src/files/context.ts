@@ -4,16 +4,23 @@ import type { HearsayError } from '../base/errors.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { HeldFiles } from './held-files.js';
 import type { Channel } from './pieces.js';
+import type { QueuedFiles } from './queued-files.js';
 
 export interface FilesContext extends Pick<Channel, 'user' | 'ask'> {
   readonly scheduler: Scheduler;
   readonly held: HeldFiles;
+  readonly queued: QueuedFiles;
+  /** Returns the hashes that no row of the user's scopes names, after all the store's done updates. Null if that is unsure. */
+  readonly unnamedOf: (hashes: readonly string[]) => Promise<readonly string[] | null>;
   /** Opens the connection for files, if the store is online. Returns whether that connection is up. */
   readonly connect: () => boolean;
   readonly clusterId: () => string | null;
   readonly isOnline: () => boolean;
   readonly isClosed: () => boolean;
-  readonly onChange: () => void;
+  /** Called when the upload of a file has changed. */
+  readonly onChange: (hash: string) => void;
+  /** Called when a transfer needs another attempt. */
+  readonly onWaiting: () => void;
 }
 
 /** The attempts at one file's transfer. */

@@ -1,7 +1,7 @@
 /** A Node program's files, in a folder beside its store's log. That log's lock keeps other processes out. */
 
 import { existsSync } from 'node:fs';
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { digestOf } from '../base/digest.js';
 import { jsonIn } from '../base/or-else.js';
@@ -32,7 +32,8 @@ const openStorage = (folder: string): FileStorage => {
         const path = join(folder, `${name}.json`);
         const text = await readFile(path, 'utf8').catch(ifMissing(null));
         const held = jsonIn(text ?? '') as HeldFile | undefined;
-        if (held?.name === name) all.push(held);
+        if (held?.name === name)
+          all.push(held.isSent ? { ...held, atMs: (await stat(path)).mtimeMs } : held);
         // A crash has interrupted an addition or a deletion.
         else if (text === null || name.startsWith('cached')) await remove(name);
         else throw new Error(`${path} is damaged: move ${name} away, and add that file again`);
@@ -46,6 +47,11 @@ const openStorage = (folder: string): FileStorage => {
       if (blob !== undefined)
         await writeFileAtomically(path, [new Uint8Array(await blob.arrayBuffer())]);
       await writeFileAtomically(`${path}.json`, [Buffer.from(JSON.stringify(held))]);
+    },
+    // The time of a record's file needs no sync.
+    async touch(all) {
+      for (const { name, atMs } of all)
+        await utimes(join(folder, `${name}.json`), atMs / 1000, atMs / 1000);
     },
     delete: remove,
     alone: (_, work) => work(),

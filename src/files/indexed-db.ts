@@ -56,6 +56,11 @@ const openStorage: OpenFileStorage = (storage, user, onChange) => {
         if (blob !== undefined) entries.put(new Blob([blob]), `blob ${held.name}`);
         return [];
       }),
+    touch: (all) =>
+      change((entries) => {
+        for (const held of all) entries.put(JSON.stringify(held), `record ${held.name}`);
+        return [];
+      }),
     delete: (name) =>
       change((entries) => {
         for (const part of ['record', 'blob']) entries.delete(under(`${part} ${name}`));

@@ -1,9 +1,9 @@
-/** Adds, watches and discards a store's files. These are no methods, because programs implement `Store` themselves. */
+/** Adds, watches, keeps and discards a store's files. These are no methods, because programs implement `Store` themselves. */
 
 import { HearsayError } from '../base/errors.js';
 import type { FileReference, ScopeKey } from '../base/file-reference.js';
 import type { Operations, Readable, Store } from '../offline/api.js';
-import type { FileState } from './api.js';
+import type { FileState, FileUrlOptions, TransferOptions } from './api.js';
 import type { StoreFiles } from './store-files.js';
 
 /**
@@ -37,6 +37,41 @@ export async function discardFile<Known extends Operations>(
   key: ScopeKey,
 ): Promise<void> {
   return filesOf(store).discard({ file, scope, key });
+}
+
+/**
+ * Loads a file, and keeps it on the device for offline use, until `releaseFile`, a logout, or the removal of its last row.
+ * Resolves once the device has the file, and waits meanwhile for a network. Rejects with HearsayError.
+ */
+export async function keepFile<Known extends Operations>(
+  store: Store<Known>,
+  file: FileReference,
+  scope: string,
+  key: ScopeKey,
+  options: TransferOptions = {},
+): Promise<void> {
+  return filesOf(store).keep({ file, scope, key }, options);
+}
+
+/** Returns a kept file to the cache, which may then evict it. */
+export async function releaseFile<Known extends Operations>(
+  store: Store<Known>,
+  file: FileReference,
+  scope: string,
+  key: ScopeKey,
+): Promise<void> {
+  return filesOf(store).release({ file, scope, key });
+}
+
+/** Returns a short-lived URL of one file, for `<video>` or a link. It needs a network. Anybody who has the URL can read the file. */
+export async function fileUrl<Known extends Operations>(
+  store: Store<Known>,
+  file: FileReference,
+  scope: string,
+  key: ScopeKey,
+  options: FileUrlOptions = {},
+): Promise<string> {
+  return filesOf(store).url({ file, scope, key }, options);
 }
 
 function filesOf(store: object): StoreFiles {

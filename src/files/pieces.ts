@@ -7,10 +7,8 @@ import { LIMITS } from '../base/limits.js';
 import { show } from '../base/text/phrases.js';
 import type { ClientFile, FileReply } from '../wire/messages/files.js';
 import type { ScopedFile } from './api.js';
+import { FIRST_PIECE_BYTES, Pace, PIECE_MS } from './pace.js';
 
-/** A piece takes about this long, so on a thin link it neither times out nor delays an update for longer. */
-const PIECE_MS = 250;
-const FIRST_PIECE_BYTES = 16 * 1024;
 const HASHED_BYTES = 16 * 1024 * 1024;
 
 export interface Channel {
@@ -19,6 +17,9 @@ export interface Channel {
   readonly ask: (request: ClientFile) => Promise<FileReply>;
   readonly onProgress: (share: number) => void;
 }
+
+/** No other failure of a transfer has this code (rule P4). */
+export const isErased = (error: HearsayError): boolean => error.code === 'EXPIRED';
 
 /** Returns a checked copy. Throws HearsayError INVALID. */
 export function scopedFile({ file, scope, key }: ScopedFile): ScopedFile {
@@ -97,11 +98,17 @@ export async function sendFile(
       'INVALID',
       `the file has ${blob.size} bytes instead of ${target.file.bytes}: add it again`,
     );
+  let mayHaveForeignStart: boolean | undefined;
   for (let offset = 0; ; ) {
     const content = await bytesAt(blob, offset, size.bytes);
-    const reply = await size.timed(
-      ask(requestFor(user, target, { action: 'write', offset, content })),
-    );
+    const request = requestFor(user, target, { action: 'write', offset, content });
+    const reply = await size.timed(ask(request)).catch((error: HearsayError) => {
+      if (error.code !== 'INVALID' || mayHaveForeignStart !== true) throw error;
+      // The cluster has discarded another sender's wrong beginning.
+      mayHaveForeignStart = false;
+      return { outcome: 'partial', offset: 0 } as const;
+    });
+    mayHaveForeignStart ??= reply.offset > 0;
     if (reply.outcome === 'unnamed') return reply.outcome;
     onProgress(blob.size === 0 ? 1 : reply.offset / blob.size);
     if (reply.outcome === 'done') return reply.outcome;
@@ -113,15 +120,15 @@ export async function sendFile(
 export async function receiveFile(
   { user, ask, onProgress }: Channel,
   source: ScopedFile,
-  pieces: Blob[] = [],
+  pieces: Blob[],
+  pace = new Pace(),
 ): Promise<Blob | 'missing' | 'unnamed'> {
   const { hash, bytes, type } = source.file;
-  const size = new PieceSize();
   for (let offset = new Blob(pieces).size; ; ) {
-    const length = size.bytes;
-    const { outcome, content } = await size.timed(
-      ask(requestFor(user, source, { offset, length })),
-    );
+    const { outcome, content, length } = await pace.run(bytes - offset, async (wanted) => ({
+      ...(await ask(requestFor(user, source, { offset, length: wanted }))),
+      length: wanted,
+    }));
     if (outcome === 'missing' || outcome === 'unnamed') return outcome;
     if (outcome === 'busy') continue;
     pieces.push(new Blob([new Uint8Array(content)]));

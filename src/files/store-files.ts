@@ -1,28 +1,43 @@
 /** The files of one tab's store. They use a second connection, so that no update waits behind a piece. */
 
 import { HearsayError } from '../base/errors.js';
-import type { FileReference, ScopeKey } from '../base/file-reference.js';
+import { FILE, type FileReference, type ScopeKey } from '../base/file-reference.js';
+import type { SessionId } from '../base/ids.js';
 import { makeProxySafe } from '../base/proxy-safe.js';
 import { errorOf } from '../client/link.js';
-import type { Readable, StoreOptions } from '../offline/api.js';
+import type { QueuedUpdate, Readable, StoreOptions } from '../offline/api.js';
 import { isConnected, type TabContext } from '../offline/context.js';
 import { StoreLink } from '../offline/link.js';
 import { Readables } from '../offline/readables.js';
+import type { FileWrite } from '../offline/stored-rows.js';
 import type { ClientComponents } from '../client/frontend-connection.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
-import type { MessageOf } from '../wire/messages.js';
-import type { FilesStatus, FileState, ScopedFile, WithFiles } from './api.js';
+import type { Answered, MessageOf } from '../wire/messages.js';
+import type {
+  FilesStatus,
+  FileState,
+  FileUrlOptions,
+  ScopedFile,
+  TransferOptions,
+  WithFiles,
+} from './api.js';
 import type { FilesContext } from './context.js';
 import { HeldFiles, isErasable, nameOf, type OpenFileStorage } from './held-files.js';
 import { scopedFile } from './pieces.js';
-import { describeFile } from './transfer.js';
-import { type Queues, Uploads } from './uploads.js';
+import { QueuedFiles, type Queues } from './queued-files.js';
+import { Review } from './review.js';
+import { describeFile, urlOf } from './transfer.js';
+import { Uploads } from './uploads.js';
 import { Views } from './views.js';
 
 /** A burst of changes shares one look at the files. Waiting transfers and cached files get regular looks. */
 const SOON_MS = 50;
 const WAITING_MS = 500;
 const IDLE_MS = 10_000;
+/** A burst of changes in another tab shares one reading of the list. */
+const REFRESH_MS = 100;
+/** How often an open file counts as used again, for other tabs and after a crash. */
+const OPEN_USE_MS = 600_000;
 
 export interface FilesHost {
   readonly components: ClientComponents;
@@ -30,6 +45,7 @@ export interface FilesHost {
   readonly context: TabContext;
   readonly options: StoreOptions;
   readonly queues: Queues;
+  readonly fileWritesOf: (update: QueuedUpdate) => readonly FileWrite[];
   readonly onStatus: () => void;
 }
 
@@ -43,21 +59,30 @@ export class StoreFiles {
   readonly #host: FilesHost;
   readonly #held: HeldFiles;
   readonly #views: Views;
-  readonly #readables = new Readables();
+  readonly #review: Review;
+  readonly #context: FilesContext;
+  /** The files that pending updates move, by name. */
+  #moving = new Map<string, ScopedFile>();
+  #wasOnline = false;
+  #openUseAtMs: number;
   readonly #timers = new Map<number, TimerHandle>();
   #link: StoreLink | null = null;
   #isClosed = false;
 
   constructor(host: FilesHost, openStorage: OpenFileStorage) {
     const { scheduler, options } = host.context;
-    const onChange = (): void => this.#onChange();
-    const storage = openStorage(host.options.storage, options.user, () => {
-      if (!this.#isClosed) this.#held.refresh().catch(() => {});
-    });
+    const onChange = (hash?: string): void => this.#onChange(hash);
+    const storage = openStorage(host.options.storage, options.user, () =>
+      this.#later(REFRESH_MS, () => void this.#held.refresh().catch(() => {})),
+    );
     this.#host = host;
-    this.#held = new HeldFiles(storage, onChange);
+    this.#held = new HeldFiles({ storage, onChange, wallMs: () => scheduler.wallMs() });
+    this.#openUseAtMs = scheduler.monotonicMs();
     const context: FilesContext = {
       ...{ scheduler, onChange, user: options.user, held: this.#held },
+      queued: new QueuedFiles(host.queues, host.fileWritesOf),
+      unnamedOf: (hashes) => this.#unnamedOf(hashes),
+      onWaiting: () => this.advance(WAITING_MS),
       connect: () => this.#connect(),
       clusterId: () => host.context.journal.state.clusterId,
       isOnline: () => isConnected(host.context),
@@ -73,8 +98,10 @@ export class StoreFiles {
         return reply;
       },
     };
-    this.uploads = new Uploads(context, host.queues);
+    this.#context = context;
+    this.uploads = new Uploads(context);
     this.#views = new Views(context);
+    this.#review = new Review(context, this.#views);
     makeProxySafe(this);
   }
 
@@ -107,10 +134,62 @@ export class StoreFiles {
   watch(given: ScopedFile): Readable<FileState> {
     const source = scopedFile(given);
     const name = nameOf(source);
-    return this.#readables.of(
-      () => this.#views.stateOf(name, source, this.uploads.attemptsAt(name)),
-      () => this.#views.subscribe(source),
-    );
+    const readables = new Readables();
+    const read = (): FileState => {
+      const isUnsent = this.#held.get(name) !== undefined || this.#moving.has(name);
+      const upload = isUnsent ? (this.uploads.attemptsAt(name) ?? {}) : undefined;
+      return this.#views.stateOf(name, source.file.hash, upload);
+    };
+    return readables.of(read, () => {
+      this.advance();
+      return this.#views.subscribe(source, () => readables.notify());
+    });
+  }
+
+  async keep(given: ScopedFile, { onProgress, signal }: TransferOptions): Promise<void> {
+    const source = scopedFile(given);
+    const { get } = this.watch(source);
+    let wake = (): void => {};
+    const onChange = (): void => wake();
+    const stop = this.#views.subscribe(source, onChange);
+    signal?.addEventListener('abort', onChange);
+    this.advance();
+    try {
+      for (; ; await new Promise<void>((resolve) => (wake = resolve))) {
+        this.#expectOpen();
+        signal?.throwIfAborted();
+        const { blob, progress, error } = get();
+        if (blob) return await this.#held.keep(source, blob, this.#context.clusterId());
+        if (error?.retriable === false) throw error;
+        if (progress !== null) onProgress?.(progress);
+      }
+    } finally {
+      signal?.removeEventListener('abort', onChange);
+      stop();
+    }
+  }
+
+  async release(given: ScopedFile): Promise<void> {
+    this.#expectOpen();
+    for (const each of this.#held.copiesOf(scopedFile(given).file.hash))
+      if (each.isKept) await this.#held.mark(each, { isKept: undefined });
+  }
+
+  url(source: ScopedFile, options: FileUrlOptions): Promise<string> {
+    this.#expectOpen();
+    return urlOf(this.#context, () => this.#link?.httpUrl ?? null, source, options);
+  }
+
+  async onUpdate(args: object): Promise<void> {
+    if (this.#context.queued.hashesIn([{ args }]).size === 0) return;
+    await this.uploads.onUpdate(args);
+    this.#findMoves();
+  }
+
+  /** For an update that finds the device full. */
+  async makeRoom(): Promise<void> {
+    await this.#held.refresh();
+    await this.#held.makeRoom(true);
   }
 
   discard(given: ScopedFile): Promise<void> {
@@ -125,15 +204,29 @@ export class StoreFiles {
   }
 
   advance(afterMs = SOON_MS): void {
+    this.#later(afterMs, () => {
+      const { scheduler, isOnline } = this.#context;
+      void this.uploads.advance();
+      this.#views.advance();
+      this.#review.advance();
+      this.#findMoves();
+      if (this.#wasOnline !== isOnline()) this.#views.onChange();
+      this.#wasOnline = isOnline();
+      const countsOpen = scheduler.monotonicMs() - this.#openUseAtMs >= OPEN_USE_MS;
+      if (countsOpen) this.#openUseAtMs = scheduler.monotonicMs();
+      void this.#held.storeUses(countsOpen);
+      const isSending = this.#held.unsent.length > 0 && isOnline();
+      if (isSending || this.#views.isWaiting) this.advance(WAITING_MS);
+      else if (!this.#held.isEmpty) this.advance(IDLE_MS);
+    });
+  }
+
+  /** Each delay has one kind of work, and at most one timer. */
+  #later(afterMs: number, work: () => void): void {
     if (this.#isClosed || this.#timers.has(afterMs)) return;
     const timer = this.#host.context.scheduler.after(afterMs, () => {
       this.#timers.delete(afterMs);
-      void this.uploads.advance();
-      this.#views.advance();
-      this.#readables.notify();
-      const isSending = this.#held.unsent.length > 0 && isConnected(this.#host.context);
-      if (isSending || this.#views.isWaiting) this.advance(WAITING_MS);
-      else if (this.#held.all.length > 0) this.advance(IDLE_MS);
+      work();
     });
     this.#timers.set(afterMs, timer);
   }
@@ -142,10 +235,9 @@ export class StoreFiles {
     this.#isClosed = true;
     for (const timer of this.#timers.values()) timer.cancel();
     this.#views.close();
-    this.#readables.notify();
     await this.#link?.close();
     try {
-      if (isErased) await this.erase();
+      await (isErased ? this.erase() : this.#held.storeUses(true));
     } finally {
       await this.#held.close();
     }
@@ -155,23 +247,58 @@ export class StoreFiles {
     if (this.#isClosed) throw new HearsayError('UNAVAILABLE', 'the store is closed: open it again');
   }
 
-  #onChange(): void {
-    const { status } = this.uploads;
-    const isSame = (one: readonly Listed[], other: readonly Listed[]): boolean =>
-      one.length === other.length &&
-      one.every(
-        ({ file, error }, at) =>
-          file === other[at]?.file && error?.message === other[at].error?.message,
-      );
-    if (
-      !isSame(status.unsent, this.status.unsent) ||
-      !isSame(status.unattached, this.status.unattached)
-    ) {
-      this.status = status;
-      this.#host.onStatus();
-    }
-    this.#readables.notify();
+  #onChange(hash?: string): void {
+    this.#renewStatus();
+    this.#views.onChange(hash);
     this.advance();
+  }
+
+  #findMoves(): void {
+    const before = this.#moving;
+    const moves = this.#context.queued.moving(this.#held);
+    this.#moving = new Map(moves.map((each) => [nameOf(scopedFile(each)), each]));
+    for (const [name, { file }] of [...before, ...this.#moving])
+      if (before.has(name) !== this.#moving.has(name)) this.#views.onChange(file.hash);
+    if (before.size + this.#moving.size > 0) this.#renewStatus();
+  }
+
+  #renewStatus(): void {
+    const { unsent: held, kept } = this.#held;
+    const plain = ({ file, scope, key }: ScopedFile): ScopedFile => ({ file, scope, key });
+    const unsent = [
+      ...held
+        .filter(({ unnamedAtMs }) => unnamedAtMs === undefined)
+        .map(({ file, scope, key, name }) => ({
+          file,
+          scope,
+          key,
+          error: this.uploads.attemptsAt(name)?.error ?? null,
+        })),
+      ...[...this.#moving.values()].map((each) => ({ ...each, error: null })),
+    ];
+    const unattached = held.filter(({ unnamedAtMs }) => unnamedAtMs !== undefined).map(plain);
+    const status = { unsent, unattached, ...(kept.length > 0 && { kept: kept.map(plain) }) };
+    const lists = ['unsent', 'unattached', 'kept'] as const;
+    if (lists.every((list) => isSame(status[list], this.status[list]))) return;
+    this.status = status;
+    this.#host.onStatus();
+  }
+
+  /** A branch answers no fresh query by default, so its word counts. A replica of 0.6.0 rejects the question. */
+  async #unnamedOf(hashes: readonly string[]): Promise<readonly string[] | null> {
+    const { journal, options, awaitsLossCheck } = this.#host.context;
+    if (!this.#connect() || this.#link === null || awaitsLossCheck()) return null;
+    const { past, session, clusterId } = journal.state;
+    const isAtBranch = this.#link.frontend?.isAtBranch === true;
+    const reply = await this.#link.ask<Answered>((requestId) => ({
+      ...{ kind: 'client-query', requestId, session: session as SessionId, ...past },
+      ...{ consistency: 'auto', operation: FILE.name, args: { unnamedOf: hashes } },
+      ...{ user: options.user, timeoutMs: options.timeoutMs },
+    }));
+    if (reply.kind === 'failed') return reply.code === 'INVALID' ? [] : null;
+    const isSure =
+      (isAtBranch || reply.guarantee === 'fresh') && clusterId === journal.state.clusterId;
+    return isSure ? (reply.value as string[]) : null;
   }
 
   #connect(): boolean {
@@ -182,7 +309,7 @@ export class StoreFiles {
         ...this.#host,
         options: { ...options, user: context.options.user, timeoutMs: context.options.timeoutMs },
         ownClusterId: () => context.journal.state.clusterId,
-        onHello: () => this.#views.onConnection(),
+        onHello: () => this.#review.onConnection(),
         onChange: () => this.advance(),
         onAnswerChanged: () => {},
       });
@@ -195,3 +322,10 @@ export class StoreFiles {
 }
 
 type Listed = ScopedFile & { readonly error?: HearsayError | null };
+
+const isSame = (one: readonly Listed[] = [], other: readonly Listed[] = []): boolean =>
+  one.length === other.length &&
+  one.every(
+    ({ file, error }, at) =>
+      file === other[at]?.file && error?.message === other[at].error?.message,
+  );

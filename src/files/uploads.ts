@@ -1,48 +1,26 @@
 /** Sends a device's files, one at a time and each after its update. A file that fails holds back no other file. */
 
+import type { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import type { FilesStatus } from './api.js';
+import type { QueuedUpdate } from '../offline/api.js';
 import { Attempts, type FilesContext } from './context.js';
 import { failureOf, type HeldFile } from './held-files.js';
-import { requestFor, sendFile } from './pieces.js';
+import { isErased, requestFor, sendFile } from './pieces.js';
 
 const FAILED_PAUSE_MS = 15_000;
 const UNNAMED_PAUSE_MS = 300_000;
 
-/** The arguments of the store's updates. */
-export type Queues = () => Readonly<
-  Record<'pending' | 'failed', readonly { readonly args: unknown; readonly isLost?: true }[]>
->;
-
 export class Uploads {
   readonly #context: FilesContext;
-  readonly #queues: Queues;
   readonly #attempts = new Map<string, Attempts>();
-  readonly #hashes = new WeakMap<object, readonly string[]>();
   /** A retry waits for the copy that an earlier call has begun. */
   readonly #reclaimed = new Map<string, Promise<unknown>>();
+  /** The updates whose files `onDropped` has counted. */
+  readonly #dropped = new Set<string>();
   #isRunning = false;
 
-  constructor(context: FilesContext, queues: Queues) {
+  constructor(context: FilesContext) {
     this.#context = context;
-    this.#queues = queues;
-  }
-
-  get status(): FilesStatus {
-    const { unsent } = this.#context.held;
-    return {
-      unsent: unsent
-        .filter(({ unnamedAtMs }) => unnamedAtMs === undefined)
-        .map(({ file, scope, key, name }) => ({
-          file,
-          scope,
-          key,
-          error: this.attemptsAt(name)?.error ?? null,
-        })),
-      unattached: unsent
-        .filter(({ unnamedAtMs }) => unnamedAtMs !== undefined)
-        .map(({ file, scope, key }) => ({ file, scope, key })),
-    };
   }
 
   attemptsAt(name: string): Attempts | undefined {
@@ -50,15 +28,43 @@ export class Uploads {
   }
 
   /** Forgets what the cluster has said of a new update's files. It may delete a cached file before the update arrives. */
-  async onUpdate(args: unknown): Promise<void> {
+  async onUpdate(args: object): Promise<void> {
     const { held } = this.#context;
-    const hashes = this.#hashesIn([{ args }]);
-    if (hashes.size === 0) return;
-    for (const each of held.all.filter(({ file }) => hashes.has(file.hash))) {
-      const wasTried = this.#attempts.delete(each.name);
-      if (wasTried || each.clusterId || each.unnamedAtMs !== undefined)
-        await held.mark(each, { unnamedAtMs: undefined, clusterId: null }).catch(() => {});
+    for (const each of this.#copiesIn(args)) {
+      this.#attempts.delete(each.name);
+      const change = ({ isSent, uses = 0 }: HeldFile) =>
+        isSent
+          ? { clusterId: null }
+          : { uses: uses + 1, unnamedAtMs: undefined, isReleased: undefined };
+      if (!each.isSent || each.clusterId) await held.mark(each, change).catch(() => {});
     }
+  }
+
+  /** Returns a queued update, unless it has failed and may have taken effect. */
+  withoutEffect(id: string): QueuedUpdate | undefined {
+    const { pending, failed } = this.#context.queued.lists();
+    return [...pending, ...failed.filter(({ outcome }) => outcome === 'refused')].find(
+      (each) => each.id === id,
+    );
+  }
+
+  /** Releases the files that only a withdrawn or dismissed update has needed (rule P8). */
+  async onDropped(update: QueuedUpdate | undefined): Promise<void> {
+    const { held, scheduler } = this.#context;
+    if (update === undefined || this.withoutEffect(update.id) || this.#dropped.has(update.id))
+      return;
+    const unused = { uses: 0, unnamedAtMs: scheduler.wallMs(), isReleased: true } as const;
+    for (const each of this.#copiesIn(update.args).filter(({ isSent }) => !isSent)) {
+      this.#dropped.add(update.id);
+      await held
+        .mark(each, ({ uses }) => (uses === 1 ? unused : { uses: uses && uses - 1 }))
+        .catch(() => {});
+    }
+  }
+
+  #copiesIn(args: object): HeldFile[] {
+    const { held, queued } = this.#context;
+    return [...queued.hashesIn([{ args }])].flatMap((hash) => held.copiesOf(hash));
   }
 
   async advance(): Promise<void> {
@@ -72,10 +78,10 @@ export class Uploads {
 
   /** A restore that has lost an update has lost its files too, so their cached copies become unsent again. */
   async reclaim(): Promise<void> {
-    const { held } = this.#context;
-    const lost = this.#hashesIn(this.#queues().failed.filter(({ isLost }) => isLost));
-    for (const each of held.all) {
-      if (!each.isSent || !lost.has(each.file.hash)) continue;
+    const { held, queued } = this.#context;
+    const lost = queued.hashesIn(queued.lists().failed.filter(({ isLost }) => isLost));
+    for (const each of [...lost].flatMap((hash) => held.copiesOf(hash))) {
+      if (!each.isSent) continue;
       const copying =
         this.#reclaimed.get(each.name) ??
         this.#makeUnsent(each).catch(() => this.#reclaimed.delete(each.name));
@@ -92,38 +98,31 @@ export class Uploads {
 
   /** Asks whether the cluster has a cached file. Without a row the question stays open, because a refill may bring one. */
   async #confirm(each: HeldFile): Promise<void> {
-    const { held, ask, user, isClosed } = this.#context;
+    const { held, ask, user, unnamedOf, isClosed } = this.#context;
     const clusterId = this.#context.clusterId();
     const { outcome } = await ask(requestFor(user, each, { action: 'write' }));
-    if (outcome === 'unnamed' || isClosed()) return;
-    if (outcome !== 'done') await this.#makeUnsent(each);
+    // Without a cluster's id, the device's own update has raised the question, and that update may have moved the row.
+    if (outcome === 'unnamed' && (each.clusterId || (await unnamedOf([])) === null)) return;
+    if (isClosed()) return;
+    if (outcome !== 'done' && outcome !== 'unnamed') await this.#makeUnsent(each);
     await held.mark(each, { clusterId });
   }
 
   #next(): HeldFile | undefined {
-    const { held, scheduler, connect, clusterId } = this.#context;
+    const { held, queued, scheduler, connect, clusterId, isOnline } = this.#context;
+    if (!isOnline()) return undefined;
     const dueMs = ({ name }: HeldFile): number => this.#attempts.get(name)?.dueMs ?? 0;
-    const unconfirmed = held.all.filter((each) => each.isSent && each.clusterId !== clusterId());
+    const unconfirmed = held.all.filter(
+      (each) => each.isSent && each.part === undefined && each.clusterId !== clusterId(),
+    );
     const due = [...held.unsent, ...unconfirmed].filter(
       (each) => dueMs(each) <= scheduler.monotonicMs(),
     );
     if (due.length === 0 || !connect()) return undefined;
-    const pending = this.#hashesIn(this.#queues().pending);
+    const pending = queued.hashesIn(queued.lists().pending);
     return due
       .sort((one, other) => dueMs(one) - dueMs(other))
       .find(({ file }) => !pending.has(file.hash));
-  }
-
-  /** A match only postpones an upload or keeps a file. The cluster decides whether a row names the file. */
-  #hashesIn(updates: readonly { readonly args: unknown }[]): Set<string> {
-    return new Set(
-      updates.flatMap(({ args }) => {
-        const hashes =
-          this.#hashes.get(args as object) ?? JSON.stringify(args).match(/\b[\da-f]{64}\b/g) ?? [];
-        this.#hashes.set(args as object, hashes);
-        return hashes;
-      }),
-    );
   }
 
   async #attempt(each: HeldFile): Promise<void> {
@@ -137,6 +136,8 @@ export class Uploads {
       attempts.error = null;
     } catch (error) {
       attempts.error = connect() ? failureOf(error) : null;
+      if (isErased(failureOf(error)) || hasExpired(each, scheduler.wallMs(), failureOf(error)))
+        await held.delete(({ name }) => name === each.name).catch(() => {});
     }
     // After a cut, the interrupted file continues first.
     if (connect())
@@ -144,31 +145,45 @@ export class Uploads {
         scheduler.monotonicMs(),
         !each.isSent && each.unnamedAtMs === undefined ? FAILED_PAUSE_MS : UNNAMED_PAUSE_MS,
       );
-    onChange();
+    onChange(each.file.hash);
   }
 
   async #send(each: HeldFile, attempts: Attempts): Promise<void> {
-    const { held, scheduler, onChange, isClosed } = this.#context;
+    const { held, onChange, isClosed } = this.#context;
     const blob = await held.storage.read(each.name);
     // Another tab has sent the file.
     if (blob === undefined) return held.refresh();
     const onProgress = (share: number): void => {
       attempts.progress = share;
-      onChange();
+      onChange(each.file.hash);
     };
     const clusterId = this.#context.clusterId();
     const outcome = await sendFile({ ...this.#context, onProgress }, each, blob);
     if (isClosed()) return;
-    const nowMs = scheduler.wallMs();
-    if (outcome === 'done') await held.cache(each, blob, nowMs, clusterId);
-    else {
-      const { pending, failed } = this.#queues();
-      const isOutdated = this.#attempts.get(each.name) !== attempts;
-      if (isOutdated || this.#hashesIn([...pending, ...failed]).has(each.file.hash)) return;
-      if (each.unnamedAtMs === undefined) return held.mark(each, { unnamedAtMs: nowMs });
-      if (nowMs - each.unnamedAtMs < LIMITS.unnamedFileMs) return;
-    }
+    if (outcome === 'done') await held.cache(each, blob, clusterId);
+    else if (await this.#keepsUnnamed(each, attempts)) return;
     if (!isClosed()) await held.delete(({ name }) => name === each.name);
     this.#attempts.delete(each.name);
   }
+
+  /** Marks a file that no row names. Returns false once the device has kept it long enough. */
+  async #keepsUnnamed(each: HeldFile, attempts: Attempts): Promise<boolean> {
+    const { held, queued, scheduler, unnamedOf, isClosed } = this.#context;
+    const { hash } = each.file;
+    // A file without an update may belong to a form that is still open.
+    const isReleased =
+      !each.isReleased && Boolean(each.uses) && (await unnamedOf([hash]))?.length === 1;
+    const isOutdated = this.#attempts.get(each.name) !== attempts;
+    if (isOutdated || isClosed() || queued.hashes.has(hash)) return true;
+    const { unnamedAtMs = scheduler.wallMs() } = each;
+    if (isReleased) await held.mark(each, { unnamedAtMs, isReleased });
+    else if (each.unnamedAtMs === undefined) await held.mark(each, { unnamedAtMs });
+    return scheduler.wallMs() - unnamedAtMs < LIMITS.unnamedFileMs;
+  }
 }
+
+/** Whether a released file of a refused scope has been kept long enough. */
+const hasExpired = (held: HeldFile, nowMs: number, { code }: HearsayError): boolean =>
+  code === 'UNAUTHORIZED' &&
+  held.isReleased === true &&
+  nowMs - (held.unnamedAtMs ?? nowMs) >= LIMITS.unnamedFileMs;

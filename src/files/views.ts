@@ -1,51 +1,70 @@
-/** Loads the files that have subscribers, from the device or else from the cluster. */
+/**
+ * Loads the files that have subscribers, from the device or else from the cluster. A gallery has thousands, so the work for
+ * one file never depends on their number.
+ */
 
 import type { HearsayError } from '../base/errors.js';
 import { inertType } from '../base/file-reference.js';
+import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { FileState, ScopedFile } from './api.js';
 import { Attempts, type FilesContext } from './context.js';
-import { failureOf, nameOf, scopeOf } from './held-files.js';
-import { hashOf, receiveFile, requestFor } from './pieces.js';
+import { failureOf, type HeldFile, nameOf, scopeOf } from './held-files.js';
+import { Pace } from './pace.js';
+import { hashOf, isErased, receiveFile } from './pieces.js';
 
-const LOADS = 3;
+const READS = 4;
+const DOWNLOADS = 8;
 const AWAITED_PAUSE_MS = 10_000;
-/** How often a connected device asks whether it may still hold its cached files. */
-const REVIEW_MS = 600_000;
+/** Subscribers hear of changes once a frame, so that a page renders many files together. */
+const FRAME_MS = 16;
+/** A download is stored in parts of this size, and continues after the last part. */
+const PART_BYTES = 4 * 1024 * 1024;
 
 interface View {
   readonly source: ScopedFile;
   readonly attempts: Attempts;
   readonly pieces: Blob[];
-  subscribers: number;
+  readonly subscribers: Set<() => void>;
   isAwaited: boolean;
   shown: Pick<FileState, 'blob' | 'url'> | null;
 }
 
+/** The views that wait for one kind of load, oldest first. */
+class Lane {
+  readonly waiting = new Set<View>();
+  running = 0;
+}
+
 export class Views {
   readonly #context: FilesContext;
-  readonly #views = new Map<string, View>();
-  readonly #reading = new Set<View>();
-  readonly #downloading = new Set<View>();
-  #reviewAtMs = 0;
+  /** By hash, and then by name. */
+  readonly #views = new Map<string, Map<string, View>>();
+  /** The views that show nothing, and wait for their next attempt. */
+  readonly #resting = new Set<View>();
+  readonly #reads = new Lane();
+  /** Slow downloads must not delay a photo that the device has. */
+  readonly #downloads = new Lane();
+  readonly #pace = new Pace();
+  readonly #changed = new Set<View>();
+  #frame: TimerHandle | null = null;
 
   constructor(context: FilesContext) {
     this.#context = context;
   }
 
   get isWaiting(): boolean {
-    return [...this.#views.values()].some(({ shown }) => shown === null);
+    return this.#resting.size + this.#downloads.waiting.size > 0;
   }
 
-  stateOf(name: string, { file }: ScopedFile, upload: Attempts | undefined): FileState {
+  /** `upload` is absent unless the file is unsent. */
+  stateOf(name: string, hash: string, upload: Partial<Attempts> | undefined): FileState {
     const { held, isOnline } = this.#context;
-    const { shown, attempts, isAwaited } = this.#views.get(name) ?? {};
-    const isUnsent = held.all.some((each) => each.name === name);
-    const { progress = null, error = null } = (isUnsent && shown ? upload : attempts) ?? {};
-    if (shown) return { state: isUnsent ? 'unsent' : 'ready', ...shown, progress, error };
-    const isHeld = held.all.some((each) => each.file.hash === file.hash);
+    const { shown, attempts, isAwaited } = this.#views.get(hash)?.get(name) ?? {};
+    const { progress = null, error = null } = (upload && shown ? upload : attempts) ?? {};
+    if (shown) return { state: upload ? 'unsent' : 'ready', ...shown, progress, error };
     const remote = isOnline() ? (isAwaited === true ? 'awaited' : 'loading') : 'offline';
     return {
-      state: error === null ? (isHeld ? 'loading' : remote) : 'failed',
+      state: error === null ? (held.copiesOf(hash).length > 0 ? 'loading' : remote) : 'failed',
       blob: undefined,
       url: undefined,
       progress,
@@ -53,131 +72,182 @@ export class Views {
     };
   }
 
-  subscribe(source: ScopedFile): () => void {
-    const name = nameOf(source);
-    const view = this.#views.get(name) ?? {
-      source,
-      attempts: new Attempts(),
-      pieces: [],
-      subscribers: 0,
-      isAwaited: false,
-      shown: null,
-    };
-    this.#views.set(name, view);
-    view.subscribers++;
-    queueMicrotask(() => this.#start(view));
+  subscribe(source: ScopedFile, onChange: () => void): () => void {
+    const [name, { hash }] = [nameOf(source), source.file];
+    const siblings = this.#views.get(hash) ?? new Map<string, View>();
+    const view = siblings.get(name) ?? this.#newView(source);
+    this.#views.set(hash, siblings.set(name, view));
+    view.subscribers.add(onChange);
+    const close = this.#context.held.open(hash);
     return () => {
-      if (--view.subscribers > 0) return;
-      this.#views.delete(name);
+      close();
+      view.subscribers.delete(onChange);
+      if (view.subscribers.size > 0) return;
+      siblings.delete(name);
+      if (siblings.size === 0) this.#views.delete(hash);
+      for (const set of [this.#resting, this.#reads.waiting, this.#downloads.waiting])
+        set.delete(view);
       hide(view);
     };
   }
 
+  /** Starts the attempts that are due. */
   advance(): void {
-    for (const view of this.#views.values()) this.#start(view);
-    void this.#review();
+    const nowMs = this.#context.scheduler.monotonicMs();
+    for (const view of this.#resting) if (view.attempts.dueMs <= nowMs) this.#enqueue(view);
+    this.#startLoads();
   }
 
-  /** The rights may have changed while the device was away. */
-  onConnection(): void {
-    this.#reviewAtMs = 0;
+  /** Without a hash, any file may have changed. */
+  onChange(hash?: string): void {
+    const groups = hash === undefined ? this.#views.values() : [this.#views.get(hash)];
+    for (const siblings of groups)
+      for (const view of siblings?.values() ?? []) {
+        this.#changed.add(view);
+        // The device may have got the file meanwhile.
+        if (this.#downloads.waiting.has(view) && this.#copyOf(view)) this.#enqueue(view);
+      }
+    if (this.#changed.size > 0 && !this.#context.isClosed())
+      this.#frame ??= this.#context.scheduler.after(FRAME_MS, () => this.#notify());
   }
 
   close(): void {
-    for (const view of this.#views.values()) hide(view);
+    for (const siblings of this.#views.values()) for (const view of siblings.values()) hide(view);
+    this.onChange();
+    this.#frame?.cancel();
+    this.#notify();
   }
 
-  #start(view: View): void {
-    const { held, scheduler, connect, onChange, isClosed } = this.#context;
-    const { attempts, source } = view;
-    if (view.shown !== null || view.subscribers === 0 || isClosed()) return;
-    if (
-      this.#reading.has(view) ||
-      this.#downloading.has(view) ||
-      attempts.dueMs > scheduler.monotonicMs()
-    )
-      return;
-    const own = held.all.find(({ file }) => file.hash === source.file.hash);
-    // Slow downloads must not delay a photo that the device has.
-    const running = own === undefined ? this.#downloading : this.#reading;
-    if (running.size >= LOADS || (own === undefined && !connect())) return;
-    running.add(view);
-    void this.#load(view, own?.name).then(() => {
-      running.delete(view);
-      attempts.postpone(scheduler.monotonicMs(), AWAITED_PAUSE_MS);
-      onChange();
-      this.advance();
-    });
+  /** A refused scope loses its downloads, and an erased file all its copies. */
+  async onFailure(source: ScopedFile, error: HearsayError): Promise<void> {
+    const { held, isClosed } = this.#context;
+    if ((error.code !== 'UNAUTHORIZED' && !isErased(error)) || isClosed()) return;
+    const isGone = (each: ScopedFile): boolean =>
+      isErased(error) ? each.file.hash === source.file.hash : scopeOf(each) === scopeOf(source);
+    await held.delete((each) => (each.isSent || isErased(error)) && isGone(each)).catch(() => {});
+    for (const siblings of this.#views.values())
+      for (const [name, view] of siblings) {
+        if (view.shown === null || !isGone(view.source) || held.get(name)) continue;
+        hide(view);
+        view.attempts.error = error;
+        this.#resting.add(view);
+        this.onChange(view.source.file.hash);
+      }
   }
 
-  async #load(view: View, own: string | undefined): Promise<void> {
-    const { attempts, source } = view;
-    try {
-      const found = await (own === undefined ? this.#download(view) : this.#read(own, source));
-      attempts.error = null;
-      if (found === undefined || view.subscribers === 0 || this.#context.isClosed()) return;
-      const blob = new Blob([found], { type: inertType(source.file.type) });
-      view.shown = { blob, url: URL.createObjectURL(blob) };
-    } catch (error) {
-      attempts.error = own !== undefined || this.#context.connect() ? failureOf(error) : null;
-      await this.#onFailure(source, failureOf(error));
+  #newView(source: ScopedFile): View {
+    const view: View = {
+      ...{ source, attempts: new Attempts(), pieces: [], subscribers: new Set() },
+      ...{ isAwaited: false, shown: null },
+    };
+    this.#enqueue(view);
+    queueMicrotask(() => this.#startLoads());
+    return view;
+  }
+
+  #notify(): void {
+    const views = [...this.#changed];
+    this.#frame = null;
+    this.#changed.clear();
+    for (const { subscribers } of views) for (const onChange of subscribers) onChange();
+  }
+
+  #copyOf({ source }: View): HeldFile | undefined {
+    return this.#context.held.copiesOf(source.file.hash)[0];
+  }
+
+  #enqueue(view: View): void {
+    this.#resting.delete(view);
+    this.#downloads.waiting.delete(view);
+    (this.#copyOf(view) ? this.#reads : this.#downloads).waiting.add(view);
+  }
+
+  #startLoads(): void {
+    const { connect, isClosed } = this.#context;
+    if (isClosed()) return;
+    for (const view of this.#reads.waiting) {
+      if (this.#reads.running >= READS) break;
+      void this.#load(view, this.#reads);
+    }
+    for (const view of this.#downloads.waiting) {
+      if (this.#downloads.running >= DOWNLOADS || !connect()) break;
+      void this.#load(view, this.#downloads);
     }
   }
 
-  async #read(name: string, { file }: ScopedFile): Promise<Blob | undefined> {
+  async #load(view: View, lane: Lane): Promise<void> {
+    const { scheduler, connect, isClosed, onWaiting } = this.#context;
+    const { attempts, source } = view;
+    const isRead = lane === this.#reads;
+    lane.waiting.delete(view);
+    lane.running++;
+    try {
+      const found = await (isRead ? this.#read(view) : this.#download(view));
+      attempts.error = null;
+      if (found !== undefined && view.subscribers.size > 0 && !isClosed()) {
+        const blob = new Blob([found], { type: inertType(source.file.type) });
+        view.shown = { blob, url: URL.createObjectURL(blob) };
+      }
+    } catch (error) {
+      attempts.error = isRead || connect() ? failureOf(error) : null;
+      await this.onFailure(source, failureOf(error));
+    }
+    lane.running--;
+    attempts.postpone(scheduler.monotonicMs(), AWAITED_PAUSE_MS);
+    if (view.shown === null && view.subscribers.size > 0) {
+      this.#resting.add(view);
+      onWaiting();
+    }
+    this.onChange(source.file.hash);
+    this.#startLoads();
+  }
+
+  async #read(view: View): Promise<Blob | undefined> {
     const { held } = this.#context;
-    const blob = await held.storage.read(name);
+    const copy = this.#copyOf(view);
+    if (copy === undefined) return undefined;
+    const blob = await held.storage.read(copy.name);
     if (blob === undefined) await held.refresh();
-    else if ((await hashOf(blob).catch(() => '')) === file.hash) return blob;
-    else if (held.unsent.some((each) => each.name === name))
-      throw new Error('an unsent file is damaged, so add it again');
-    else await held.delete((each) => each.isSent && each.name === name);
+    else if ((await hashOf(blob).catch(() => '')) === copy.file.hash) return blob;
+    else if (!copy.isSent) throw new Error('an unsent file is damaged, so add it again');
+    else await held.delete(({ name }) => name === copy.name);
     return undefined;
   }
 
   async #download(view: View): Promise<Blob | undefined> {
-    const { held, scheduler, onChange, isClosed } = this.#context;
+    const { held, isClosed } = this.#context;
+    const { source, pieces } = view;
+    const clusterId = this.#context.clusterId();
+    if (pieces.length === 0) pieces.push(...(await held.partsOf(source)));
+    let storedBytes = held.partBytesOf(source);
     const onProgress = (share: number): void => {
-      if (view.subscribers === 0) throw new Error('the file has lost its subscribers');
+      const isLeft = view.subscribers.size === 0;
+      const bytes = Math.round(share * source.file.bytes);
+      if (share < 1 && bytes - storedBytes >= PART_BYTES && !isClosed()) {
+        void held.cachePart(source, storedBytes, new Blob(pieces).slice(storedBytes), clusterId);
+        storedBytes = bytes;
+      }
+      if (isLeft) throw new Error('the file has lost its subscribers');
       view.isAwaited = false;
       view.attempts.progress = share;
-      onChange();
+      this.onChange(source.file.hash);
     };
-    const clusterId = this.#context.clusterId();
-    const result = await receiveFile({ ...this.#context, onProgress }, view.source, view.pieces);
-    view.isAwaited = typeof result === 'string';
-    if (typeof result === 'string' || isClosed()) return undefined;
-    await held.cache(view.source, result, scheduler.wallMs(), clusterId);
-    // A stored blob needs no memory.
-    return (await held.storage.read(nameOf(view.source, true))) ?? result;
-  }
-
-  /** Asks for an empty piece in each cached scope. */
-  async #review(): Promise<void> {
-    const { held, scheduler, connect, ask, user } = this.#context;
-    if (scheduler.monotonicMs() < this.#reviewAtMs) return;
-    const cached = held.all.filter(({ isSent }) => isSent);
-    if (cached.length === 0 || !connect()) return;
-    this.#reviewAtMs = scheduler.monotonicMs() + REVIEW_MS;
-    for (const each of new Map(cached.map((one) => [scopeOf(one), one])).values())
-      await ask(requestFor(user, each)).catch((error: HearsayError) => {
-        if (error.retriable) this.#reviewAtMs = scheduler.monotonicMs() + AWAITED_PAUSE_MS;
-        return this.#onFailure(each, error);
-      });
-  }
-
-  /** A refused scope loses its downloads. */
-  async #onFailure(source: ScopedFile, error: HearsayError): Promise<void> {
-    const { held, isClosed } = this.#context;
-    if (error.code !== 'UNAUTHORIZED' || isClosed()) return;
-    const isRefused = (each: ScopedFile): boolean => scopeOf(each) === scopeOf(source);
-    await held.delete((each) => each.isSent && isRefused(each)).catch(() => {});
-    for (const [name, view] of this.#views) {
-      if (!isRefused(view.source) || held.all.some((each) => each.name === name)) continue;
-      hide(view);
-      view.attempts.error = error;
+    try {
+      const result = await receiveFile(
+        { ...this.#context, onProgress },
+        source,
+        pieces,
+        this.#pace,
+      );
+      view.isAwaited = typeof result === 'string';
+      if (typeof result === 'string' || isClosed()) return undefined;
+      await held.cache(source, result, clusterId);
+      // A stored blob needs no memory.
+      return (await held.storage.read(nameOf(source, true))) ?? result;
+    } finally {
+      // The file is whole, or has failed its verification.
+      if (storedBytes > 0 && pieces.length === 0 && !isClosed()) await held.deleteParts(source);
     }
-    this.#context.onChange();
   }
 }
 

@@ -103,7 +103,7 @@ export interface Unsent {
   readonly users: number;
   readonly pending: number;
   readonly failed: number;
-  /** Absent if no file is unsent. */
+  /** The unsent and unattached files that a logout leaves. Absent if there are none. */
   readonly files?: number;
 }
 

@@ -25,4 +25,11 @@ export type {
   WaitingUpdate,
 } from './api.js';
 export type { FileReference, ScopeKey } from '../base/file-reference.js';
-export type { FilesStatus, FileState, ScopedFile, WithFiles } from '../files/api.js';
+export type {
+  FilesStatus,
+  FileState,
+  FileUrlOptions,
+  ScopedFile,
+  TransferOptions,
+  WithFiles,
+} from '../files/api.js';

@@ -62,6 +62,11 @@ export class StoreLink {
     return connection?.address == null ? null : connection.frontend;
   }
 
+  /** The URL of the front end in use, or null. */
+  get httpUrl(): string | null {
+    return this.#link?.connection.httpUrl ?? null;
+  }
+
   /** Counts the connections. A watch ends with its connection. */
   get connections(): number {
     return this.#connections;

@@ -221,12 +221,13 @@ export class OfflineStore implements Store {
       context: this.#context,
       options: this.#options,
       queues: () => this.#lists.of(journal.state),
+      fileWritesOf: (update) => this.#rows?.fileWritesOf(update) ?? [],
       onStatus: () => this.#readables.notify(),
     };
     const files = (await this.#options.files?.open(host as never)) as StoreFiles;
     this.#files = files;
     journal.makeRoom = async () =>
-      void (await Promise.allSettled([files.erase(), this.#rows?.makeRoom()]));
+      void (await Promise.allSettled([files.makeRoom(), this.#rows?.makeRoom()]));
   }
 
   /** For `addFile` and its siblings. */
@@ -314,7 +315,7 @@ export class OfflineStore implements Store {
       // A controlled input loses its cursor and later keys unless its value changes within the event.
       this.#readables.notifyWithinCall();
       const id = (await stored) as string;
-      if (this.#files !== undefined) await this.#files.uploads.onUpdate(args);
+      if (this.#files !== undefined) await this.#files.onUpdate(args);
       return id;
     } catch (error) {
       throw error instanceof HearsayError && error.definite ? error : mayBeStored(error);
@@ -337,7 +338,10 @@ export class OfflineStore implements Store {
   async withdraw(id: string): Promise<boolean> {
     expectId('withdraw', id);
     this.#expectOpen();
-    return (await this.#context.journal.append({ kind: 'withdraw', id })) === true;
+    const dropped = this.#files?.uploads.withoutEffect(id);
+    const isWithdrawn = (await this.#context.journal.append({ kind: 'withdraw', id })) === true;
+    if (isWithdrawn) await this.#files?.uploads.onDropped(dropped);
+    return isWithdrawn;
   }
 
   async retry<Result>(id: UpdateId<Result>): Promise<UpdateId<Result> | null> {
@@ -365,7 +369,9 @@ export class OfflineStore implements Store {
   async dismiss(id: string): Promise<void> {
     expectId('dismiss', id);
     this.#expectOpen();
+    const dropped = this.#files?.uploads.withoutEffect(id);
     await this.#context.journal.append({ kind: 'dismiss', id });
+    await this.#files?.uploads.onDropped(dropped);
   }
 
   async erase({ updates = false }: { readonly updates?: boolean } = {}): Promise<void> {

@@ -2,10 +2,11 @@
 
 import type { StoredCall } from './log/state.js';
 import type { HearsayError } from '../base/errors.js';
+import type { FileReference, ScopeKey } from '../base/file-reference.js';
 import type { SharedLog } from '../platform/ports/shared-log.js';
 import type { TextStore } from '../platform/ports/text-store.js';
 import type { Arguments } from '../wire/arguments.js';
-import type { QueryState, StoreOptions } from './api.js';
+import type { QueryState, QueuedUpdate, StoreOptions } from './api.js';
 import type { TabContext } from './context.js';
 import type { UpdateJudge } from './sending/update-judge.js';
 import type { Watches } from './watches.js';
@@ -66,6 +67,13 @@ export interface DeviceHost {
   readonly files: RowFiles;
 }
 
+/** A predicted write to a file column. `file` is null if the write removes the row, or empties the column. */
+export interface FileWrite {
+  readonly scope: string;
+  readonly key: ScopeKey;
+  readonly file: FileReference | null;
+}
+
 /** The part of one tab that holds rows. */
 export interface DeviceRows {
   readonly updates: UpdateJudge;
@@ -76,6 +84,7 @@ export interface DeviceRows {
   query(operation: string, args: Arguments, remote: LiveQuery): LiveQuery;
   /** Returns a call with the inputs that the device fixes. Throws HearsayError INVALID if a key of edition 3 would not be final. */
   complete(operation: string, args: Arguments): StoredCall;
+  fileWritesOf(update: QueuedUpdate): readonly FileWrite[];
   advance(): void;
   /** Deletes the stored rows, and stores none from now on. */
   erase(): Promise<void>;

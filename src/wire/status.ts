@@ -187,6 +187,8 @@ export interface FilesReport {
   readonly missing: number;
   /** Damaged files that the replica has found since its start. */
   readonly damaged: number;
+  /** Requests to the object store that have failed since the start. Release 0.6.0 does not report them. */
+  readonly storeFailures?: number;
   /** The member has not yet asked the other members for all missing files. */
   readonly isCopying: boolean;
   /** Why the member cannot copy, list or delete files. */

@@ -41,7 +41,10 @@ describe("the README's examples", () => {
   }
 
   before(() => {
-    const [service = '', program = '', transaction = '', app = ''] = blocks('README.md', '(?:js|tsx)');
+    const [service = '', program = '', transaction = '', app = ''] = blocks(
+      'README.md',
+      '(?:js|tsx)',
+    );
     project = new ProjectCopy([]);
     project.write('package.json', '{ "type": "module" }');
     project.write('likes.js', service.replace('updates: {', `updates: {${transaction}`));

@@ -1,29 +1,16 @@
 /** Photos in Chromium. `PHOTOS=200` makes this the large trial. */
 
-import { once } from 'node:events';
 import { readdirSync, rmSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { build } from 'esbuild';
-import { type BrowserContext, chromium, type Page } from 'playwright-core';
+import type { BrowserContext, Page } from 'playwright-core';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 import { type ClusterOptions, downloadFile, type FileReference } from '../../src/index.js';
 import { runCommand } from '../tools/cli/run-command.js';
-import { ARGUMENTS, headlessPath } from '../tools/page/browser.js';
-import {
-  ANN,
-  cleanUp,
-  closedLater,
-  hasRclone,
-  newFolder,
-  start,
-  startS3,
-  untilAllHave,
-} from './support.js';
+import { headlessPath } from '../tools/page/browser.js';
+import { newDevice, servePage } from './browser.js';
+import { ANN, cleanUp, hasRclone, newFolder, start, startS3, untilAllHave } from './support.js';
 
 const PHOTOS = Number(process.env['PHOTOS'] ?? 6);
 const PATIENCE_MS = 150_000 + 3000 * PHOTOS;
@@ -52,27 +39,6 @@ window.when = async (image, test, use = () => {}) => {
 window.shownHash = (image) => when(image, ({ url }) => url, async ({ url }) =>
   [...new Uint8Array(await crypto.subtle.digest('SHA-256', await (await fetch(url)).arrayBuffer()))]);`;
 
-/** A profile on disk, because a private one keeps IndexedDB in memory. */
-const newDevice = async (): Promise<BrowserContext> =>
-  closedLater(
-    await chromium.launchPersistentContext(newFolder(), {
-      executablePath: headlessPath ?? '',
-      args: ARGUMENTS,
-    }),
-  );
-
-async function servePage(): Promise<string> {
-  const stdin = { contents: SCRIPT, resolveDir: fileURLToPath(new URL('.', import.meta.url)) };
-  const { outputFiles } = await build({ stdin, bundle: true, write: false });
-  const server = createServer(({ url }, response) =>
-    response
-      .setHeader('Connection', 'close')
-      .end(url === '/' ? '<!doctype html><script src="page.js"></script>' : outputFiles[0]?.text),
-  );
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return `http://127.0.0.1:${(closedLater(server).address() as AddressInfo).port}`;
-}
-
 async function openTab(device: BrowserContext, site: string, frontend: string): Promise<Page> {
   const page = await device.newPage();
   await page.goto(site);
@@ -91,7 +57,7 @@ async function expectShown(page: Page, images: readonly FileReference[]): Promis
 
 async function survive(options: Partial<ClusterOptions>): Promise<void> {
   const { cluster, url, ann, dataDir } = await start(options);
-  const [site, device] = [await servePage(), await newDevice()];
+  const [site, device] = [await servePage(SCRIPT), await newDevice()];
   await cluster.kill('fe-1');
   const killed = await openTab(device, site, url);
   const images: FileReference[] = [];
@@ -147,7 +113,7 @@ describe('photos in a browser', function () {
 
   it('are erased by a store that is open without them', async () => {
     const url = `ws://127.0.0.1:${await reservePort()}`;
-    const tab = await openTab(await newDevice(), await servePage(), url);
+    const tab = await openTab(await newDevice(), await servePage(SCRIPT), url);
     await tab.evaluate("take('roof')");
     for (const updates of [false, true]) {
       await tab.evaluate(`eraseWithoutFiles('${url}', { updates: ${updates} })`);
@@ -159,7 +125,7 @@ describe('photos in a browser', function () {
   });
 
   it('are rejected by a full device, which keeps the earlier ones', async () => {
-    const [origin, device] = [await servePage(), await newDevice()];
+    const [origin, device] = [await servePage(SCRIPT), await newDevice()];
     const session = await device.newCDPSession(await device.newPage());
     await session.send('Storage.overrideQuotaForOrigin', { origin, quotaSize: 5e6 });
     const tab = await openTab(device, origin, origin);

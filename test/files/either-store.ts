@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { until } from '../../lab/processes/until.js';
 import {
+  type Client,
   type ClusterOptions,
   connect,
   describeFile,
@@ -18,6 +19,7 @@ import {
   ANN,
   attach,
   closedLater,
+  copiesIn,
   expectSame,
   expectStored,
   failureOf,
@@ -28,7 +30,10 @@ import {
 } from './support.js';
 
 export const urlOf = (frontend: string, hash: string, team = 'ann', user = team): string =>
-  `${frontend.replace('ws', 'http')}/v1/files/ofTeam/${hash}?user=${user}&args={"team":"${team}"}`;
+  `${frontend.replace('ws', 'http')}/v1/files/ofTeam/${hash}?user=${user}&args=${encodeURIComponent(JSON.stringify({ team }))}`;
+
+export const userAt = async (url: string, user: string) =>
+  closedLater(await connect(url, { user }));
 
 export const storeAt = async (url: string, storage = newFolder()) =>
   closedLater(await openStore(url, { storage, user: 'ann', files: withFiles() }));
@@ -60,6 +65,8 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
     const put = (body: Blob, offset = 0) =>
       fetch(address, { method: 'PUT', body, headers: { 'Upload-Offset': `${offset}` } });
     expect((await put(photo(page.size))).status).to.equal(400);
+    expect((await put(photo(900_000))).status).to.equal(202);
+    expect((await put(page.slice(0, 5))).status).to.equal(202);
     expect((await put(photo(2), page.size - 1)).status).to.equal(413);
     expect((await put(page.slice(9), 9)).status).to.equal(409);
     expect(await (await put(page.slice(0, 70))).json()).to.deep.equal({
@@ -72,10 +79,75 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
     await expectSame(whole, page);
     expect(Object.fromEntries(whole.headers)).to.include({
       'content-type': 'application/octet-stream',
-      'content-disposition': "attachment; filename*=UTF-8''a%22%0D%0AX%3A%20%27%C3%BC.html",
+      'content-disposition': `attachment; filename="a___X_ __.html"; filename*=UTF-8''a%22%0D%0AX%3A%20%27%C3%BC.html`,
       'x-content-type-options': 'nosniff',
     });
     await expectSame(await fetch(address, { headers: { Range: 'bytes=5-9' } }), page.slice(5, 10));
+  });
+
+  it('lets the bytes follow a row, but only for a caller who may read them', async () => {
+    const { url, ann } = await alone();
+    const [blob, bob, eve] = [await add(ann), await userAt(url, 'bob'), await userAt(url, 'eve')];
+    const image = await describeFile(blob);
+    const row = { team: 'ann', id: image.hash, image };
+    const read = (client: Client, team: string) => downloadFile(client, image, 'ofTeam', { team });
+    await eve.update('attach', { ...row, team: 'ann+eve' });
+    await eve.update('copyStored', { team: 'ann', id: row.id, to: 'eve' });
+    // Ann's edit of the planted row brings no file into it.
+    await ann.update('attach', { ...row, team: 'ann+eve' });
+    await ann.update('move', { ...row, to: 'ann+bob' });
+    await expectSame(await read(bob, 'ann+bob'), blob);
+    await bob.update('copyStored', { team: 'ann+bob', id: row.id, to: 'bob' });
+    await expectSame(await read(bob, 'bob'), blob);
+    await untilAllHave(ann, 3);
+    for (const team of ['eve', 'ann+eve'])
+      expect((await fetch(urlOf(url, image.hash, team, 'eve'))).status).to.equal(503);
+  });
+
+  it('erases a file at all members, also at an absent one, and never stores it again', async () => {
+    const options = await optionsOf();
+    const { cluster, url, ann, dataDir } = await start(options);
+    const [blob, other] = [await add(ann), await add(ann)];
+    const image = await describeFile(blob);
+    const erase = (...words: string[]) =>
+      runCommand('erase', ...words, '--frontend', url, '--json');
+    await untilAllHave(ann, 2);
+    expect((await erase(image.hash)).stdout).to.include('a row of the scope ofTeam');
+    await ann.update('attach', { team: 'ann', id: image.hash, image: null });
+    await cluster.kill('rm-3');
+    expect(JSON.parse((await erase('--list')).stdout)).to.deep.equal({
+      files: [{ hash: image.hash, bytes: blob.size }],
+    });
+    expect(JSON.parse((await erase(image.hash)).stdout)).to.deep.include({
+      freedBytes: blob.size,
+      absent: ['rm-3'],
+    });
+    await cluster.start('rm-3');
+    await untilAllHave(ann, 1);
+    expect((await ann.status()).members[2]?.files?.bytes).to.equal(other.size);
+    expect(await copiesIn(dataDir, blob)).to.deep.equal([]);
+    await attach(ann, blob);
+    expect(await failureOf(uploadFile(ann, blob, ...ANN))).to.match(/^EXPIRED.*erased/);
+    const [folder, restored] = [newFolder(), newFolder()];
+    const backup = join(folder, 'backup');
+    expect(await runCommand('backup', backup, '--require-files', '--frontend', url)).to.include({
+      status: 0,
+    });
+    expect(await copiesIn(folder, blob)).to.deep.equal([]);
+    await runCommand('restore', backup, '--data', restored);
+    const second = await start({ ...options, replicas: 1, dataDir: restored });
+    expect(await failureOf(uploadFile(second.ann, blob, ...ANN))).to.include('erased');
+
+    await second.ann.update('attach', {
+      team: 'ann',
+      id: (await describeFile(other)).hash,
+      image: null,
+    });
+    await runCommand('erase', (await describeFile(other)).hash, '--frontend', second.url);
+    expect(await copiesIn(restored, other)).to.deep.equal([]);
+    await second.cluster.kill('rm-1');
+    await second.cluster.start('rm-1');
+    await untilAllHave(second.ann, 0);
   });
 
   it('keeps offline files across a logout, and keeps a file beyond the quota', async () => {

@@ -6,7 +6,7 @@ import { addFile, countUnsent, discardFile, openStore, watchFile } from '../../s
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 import { connectForCommand } from '../../src/client/connect.js';
-import { createToken, startCluster, uploadFile } from '../../src/index.js';
+import { createToken, describeFile, fileUrl, startCluster, uploadFile } from '../../src/index.js';
 import { requestOf } from '../../src/server/files/pieces.js';
 import { storeAt, testEitherStore, urlOf } from './either-store.js';
 import { service } from './photos-service.js';
@@ -133,7 +133,7 @@ describe("files in members' folders", function () {
     expect(isCached()).to.equal(false);
   });
 
-  it("follow the token's user, and are listed only for an operator", async () => {
+  it("follow the token's user, are listed only for an operator, and have URLs without a token", async () => {
     const keyFile = join(newFolder(), 'token.key');
     writeFileSync(keyFile, randomBytes(32).toString('base64url'), { mode: 0o600 });
     const [url = ''] = closedLater(
@@ -149,5 +149,35 @@ describe("files in members' folders", function () {
       (await fetch(address, bearing(await createToken({ keyFile, user: 'eve' })))).status,
     ).to.equal(403);
     expect(await failureOf(ann.askFile(requestOf('list', '')))).to.include('role admin');
+
+    const image = await describeFile(body);
+    const link = await fileUrl(ann, image, ...ANN);
+    const part = await fetch(link, { headers: { Range: 'bytes=5-9', Origin: 'http://localhost' } });
+    await expectSame(part, body.slice(5, 10));
+    expect(link).not.to.include(token.split('.')[2]);
+    expect(part.headers.get('cache-control')).to.match(/^private, max-age=\d{4}, immutable$/);
+    expect(part.headers.get('access-control-expose-headers')).to.include('Content-Range');
+    const known = { headers: { 'If-None-Match': part.headers.get('etag') ?? '' } };
+    expect((await fetch(link, known)).status).to.equal(304);
+    const other = await describeFile(await add(ann));
+    for (const wrong of [
+      link.replace(image.hash, other.hash),
+      link.replace('ticket=W', 'ticket=X'),
+    ])
+      expect((await fetch(wrong)).status).to.equal(403);
+    expect((await fetch(link, { method: 'PUT', body })).status).to.equal(400);
+    expect((await fetch(link, { headers: { Origin: 'http://other.example' } })).status).to.equal(
+      403,
+    );
+    const linking = async (user: string) =>
+      fetch(address.replace('?user=ann', '/url?validMs=1'), {
+        method: 'POST',
+        ...bearing(await createToken({ keyFile, user })),
+      });
+    expect((await linking('eve')).status).to.equal(403);
+    const { path } = (await (await linking('ann')).json()) as { path: string };
+    await until('the expiry', async () =>
+      (await (await fetch(new URL(path, link))).text()).includes('has expired'),
+    );
   });
 });

@@ -6,7 +6,7 @@ import { addFile, watchFile } from '../../src/offline-node.js';
 import { z } from 'zod';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
-import { connect, defineService, describeFile, file } from '../../src/index.js';
+import { connect, defineService, describeFile, downloadFile, file } from '../../src/index.js';
 import { HearsayProcess } from '../tools/cli/hearsay-process.js';
 import { runCommand } from '../tools/cli/run-command.js';
 import { storeAt, urlOf } from './either-store.js';
@@ -16,6 +16,7 @@ import {
   attach,
   cleanUp,
   closedLater,
+  copiesIn,
   expectSame,
   expectStored,
   failureOf,
@@ -138,6 +139,33 @@ describe('operating a cluster with files', function () {
       async () => (await restored.ann.status()).members[0]?.files?.count === 2,
     );
     await expectStored(restored.ann, ofBranch, ofDevice);
+  });
+
+  it('moves a file at a branch that is cut off, and erases it from caches and archives', async () => {
+    const data = newFolder();
+    let office = await serve('office', ['--init', '--keep-history', '1h'], data);
+    const shop = await serve('shop', ['--branch', '--join', office.listen]);
+    const blob = await add(shop.ann);
+    const image = await describeFile(blob);
+    await office.kill();
+    await shop.ann.update('move', { team: 'ann', id: image.hash, image, to: 'ann+bob' });
+    await expectSame(await downloadFile(shop.ann, image, 'ofTeam', { team: 'ann+bob' }), blob);
+    office = await serve('office', ['--init', '--keep-history', '1h'], data, office.listen);
+    await untilAllHave(office.ann, 2);
+    const archive = newFolder();
+    const archiver = new HearsayProcess('archive', archive, '--frontend', office.url);
+    const untilCopies = (folder: string, count: number) =>
+      until(`${count} copies`, async () => (await copiesIn(folder, blob)).length === count, 200);
+    await untilCopies(archive, 2);
+    await office.ann.update('attach', { team: 'ann+bob', id: image.hash, image: null });
+    const erase = (url: string) => runCommand('erase', image.hash, '--frontend', url);
+    expect((await erase(shop.url)).stderr).to.include('operates only that branch');
+    await untilCopies(shop.folder, 1);
+    expect((await erase(office.url)).stdout).to.include('is erased, which frees');
+    for (const folder of [data, shop.folder, archive]) await untilCopies(folder, 0);
+    archiver.kill('SIGTERM');
+    await archiver.ended;
+    expect(await runCommand('verify', archive, '--require-files')).to.include({ status: 0 });
   });
 
   it('needs a second zone for a durable file, also at a branch', async () => {

@@ -7,17 +7,20 @@ import { z } from 'zod';
 import { LIMITS } from '../../src/base/limits.js';
 import { fileColumnsOf, namedFiles } from '../../src/engine/merged/file-columns.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { QueuedFiles } from '../../src/files/queued-files.js';
 import { Uploads } from '../../src/files/uploads.js';
 import { defineService, describeFile, file } from '../../src/index.js';
-import { Bucket, bucketAccessOf } from '../../src/server/files/bucket.js';
+import { bucketAccessOf } from '../../src/server/files/s3/access.js';
+import { Bucket } from '../../src/server/files/s3/bucket.js';
 import { FileFolder } from '../../src/server/files/folder.js';
+import { FileNotes } from '../../src/server/files/notes.js';
 import { Shelf } from '../../src/server/files/shelf.js';
 import { HOUR_MS, sweep } from '../../src/server/files/sweeper.js';
 import { service } from './photos-service.js';
 import { cleanUp, closedLater, failureOf, keysFor, newFolder } from './support.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';
 import { Holders } from '../../src/server/files/holders.js';
-import { replyOf, requestOf } from '../../src/server/files/pieces.js';
+import { listFiles, moveOf, pageOf, replyOf, requestOf } from '../../src/server/files/pieces.js';
 import type { Message } from '../../src/wire/messages.js';
 
 const { hash } = await describeFile(new Blob([]));
@@ -63,6 +66,20 @@ describe('a file column', () => {
   });
 });
 
+describe('a listing', () => {
+  it('has pages that fit into a message', async () => {
+    const moves = Array.from({ length: 5000 }, (_, n) =>
+      moveOf(`${`${n}`.padStart(64, '0')}-${'0'.repeat(32)}-${LIMITS.fileBytes}`, idOf(1)),
+    );
+    const listed = await listFiles(async ({ id }) => {
+      const page = pageOf(moves, id);
+      expect(page.content.length).to.be.at.most(LIMITS.filePieceBytes);
+      return page;
+    });
+    expect(listed).to.deep.equal(moves);
+  });
+});
+
 describe('an upload', () => {
   /** Each member's link is its index in `zones`. */
   function among(zones: (string | null)[], ranking: number[]) {
@@ -102,14 +119,16 @@ describe('the cached file of a lost update', () => {
   it('is unsent once any call that reclaims it has resolved', async () => {
     const added: unknown[] = [];
     const held = {
-      all: [{ name: 'cached', isSent: true, file: { hash } }],
+      copiesOf: () => [{ name: 'cached', isSent: true, file: { hash } }],
       storage: { read: () => setImmediate(new Blob([])) },
       add: async (each: unknown) => void added.push(each),
     };
-    const uploads = new Uploads({ held, isClosed: () => false } as never, () => ({
-      pending: [],
-      failed: [{ args: { hash }, isLost: true }],
-    }));
+    const failed = [{ args: { hash }, isLost: true }] as never;
+    const queued = new QueuedFiles(
+      () => ({ pending: [], failed }),
+      () => [],
+    );
+    const uploads = new Uploads({ held, queued, isClosed: () => false } as never);
     await Promise.race([uploads.reclaim(), uploads.reclaim()]);
     expect(added).to.have.length(1);
   });
@@ -124,6 +143,7 @@ describe('the sweeper of files', function () {
     const folder = await FileFolder.open(newFolder());
     const shelf = new Shelf({
       folder,
+      notes: await FileNotes.open(folder.path),
       bucket: null,
       quotaBytes: 1,
       spareBytes: () => 1,

@@ -1,10 +1,10 @@
-/** Photos of teams. A user belongs to the team of the same name, unless `bar` has run. */
+/** Photos of teams. A user belongs to each team whose name lists that user, as in `ann+bob`, unless `bar` has run. */
 
 import { z } from 'zod';
 import { defineService, file } from '../../src/index.js';
 
 const [team, id] = [z.string(), z.string()];
-const image = file({ maxBytes: 600e6, types: ['image/*', 'text/html'] });
+const image = file({ maxBytes: 600e6, types: ['image/*', 'video/*', 'text/html'] });
 
 export const service = defineService({
   name: 'photos',
@@ -20,7 +20,8 @@ export const service = defineService({
       tables: ['photos'],
       queries: ['photos'],
       allow: (db, args, { user }) =>
-        user === args.team && !db.get('SELECT 1 FROM barred WHERE team = ?', [user]),
+        args.team.split('+').includes(user) &&
+        !db.get('SELECT 1 FROM barred WHERE team = ?', [user]),
     },
   },
   queries: {
@@ -40,6 +41,29 @@ export const service = defineService({
       ordering: 'causal',
       args: z.object({ team, id, image: image.nullable() }),
       apply: (db, row) => db.put('photos', row),
+    },
+    move: {
+      about: 'Moves a photo to another team',
+      ordering: 'causal',
+      args: z.object({ team, id, image, to: team }),
+      apply(db, { to, ...row }) {
+        db.remove('photos', { team: row.team, id: row.id });
+        db.put('photos', { ...row, team: to });
+      },
+    },
+    copyStored: {
+      about: 'Copies the photo that a row has',
+      ordering: 'forced',
+      args: z.object({ team, id, to: team }),
+      apply(db, { to, ...key }) {
+        const sql = 'SELECT image FROM photos WHERE team = ? AND id = ?';
+        const row = db.get<{ image: string }>(sql, [key.team, key.id]);
+        db.put('photos', {
+          team: to,
+          id: key.id,
+          image: image.parse(JSON.parse(row?.image ?? '')),
+        });
+      },
     },
     bar: {
       about: 'Bars a team',

@@ -2,7 +2,8 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { until } from '../../lab/processes/until.js';
-import { Bucket, bucketAccessOf } from '../../src/server/files/bucket.js';
+import { bucketAccessOf } from '../../src/server/files/s3/access.js';
+import { Bucket } from '../../src/server/files/s3/bucket.js';
 import { testEitherStore } from './either-store.js';
 import {
   add,
@@ -47,10 +48,9 @@ describe('files in an S3 server', function () {
     const access = bucketAccessOf((await startS3(folder)).fileStore, process.env);
     const { signal } = new AbortController();
     const bucket = new Bucket(access, 'c', signal);
+    const wrong = bucketAccessOf('s3://photos', { ...process.env, AWS_SECRET_ACCESS_KEY: 'wrong' });
     await bucket.remove(ids.pop() ?? '');
     expect((await bucket.list()).sort()).to.deep.equal(ids);
-    expect(
-      await failureOf(new Bucket({ ...access, secretAccessKey: 'wrong' }, 'c', signal).list()),
-    ).to.include('403');
+    expect(await failureOf(new Bucket(wrong, 'c', signal).list())).to.include('403');
   });
 });

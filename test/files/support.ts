@@ -2,12 +2,15 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { type AddressInfo, connect as dial, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
+import { orElse } from '../../src/base/or-else.js';
 import {
   type Client,
   type ClusterOptions,
@@ -87,6 +90,46 @@ export const untilAllHave = (client: Client, count: number): Promise<void> =>
     async () => (await client.status()).members.every(({ files }) => files?.count === count),
     100,
   );
+
+/** Returns the paths below a folder whose content has the beginning of a blob. */
+export async function copiesIn(folder: string, blob: Blob): Promise<string[]> {
+  const sample = Buffer.from(await blob.slice(0, 64).arrayBuffer());
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    orElse(() => readFileSync(join(folder, name)).includes(sample), false),
+  );
+}
+
+/** A device's way to a front end, which counts its bytes and can be cut. */
+export async function relayTo(frontend: string) {
+  const sockets = new Set<Socket>();
+  const server = createServer({ noDelay: true }, (near) => {
+    if (!relay.isUp) return void near.destroy();
+    const far = dial({ host: '127.0.0.1', port: Number(new URL(relay.to).port), noDelay: true });
+    for (const [from, to, count] of [
+      [near, far, 'up'],
+      [far, near, 'down'],
+    ] as const) {
+      sockets.add(from);
+      from.on('error', () => {}).pipe(to);
+      from.on('close', () => sockets.delete(from) && to.destroy());
+      from.on('data', ({ length }: Buffer) => {
+        relay[count] += length;
+        if (relay.down > relay.cutsAfter) relay.set(false);
+      });
+    }
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const relay = {
+    ...{ to: frontend, isUp: true, up: 0, down: 0, cutsAfter: Infinity },
+    url: `ws://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    set(isUp: boolean): void {
+      Object.assign(relay, { isUp, cutsAfter: Infinity });
+      if (!isUp) for (const socket of sockets) socket.destroy();
+    },
+    close: (): unknown => (relay.set(false), server.close()),
+  };
+  return closedLater(relay);
+}
 
 export const keysFor = (port: number) => ({
   AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${port}`,

@@ -595,14 +595,14 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   }),
   'client-file': of('client-file', {
     requestId,
-    action: fc.constantFrom('read', 'write'),
+    action: fc.constantFrom('read', 'write', 'url'),
     user: fc.string(),
     file: someArguments,
     ...filePiece,
   }),
   'stored-file': of('stored-file', {
     requestId,
-    action: fc.constantFrom('read', 'write', 'list', 'offer'),
+    action: fc.constantFrom('read', 'write', 'list', 'offer', 'move', 'erase'),
     id: fc.string(),
     ...filePiece,
   }),

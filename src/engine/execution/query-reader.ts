@@ -8,6 +8,8 @@ import { NOW } from '../../base/operation-description.js';
 import { isProbe } from '../../compat/probes.js';
 import { formOfRequest } from '../../log/update-form.js';
 import { BUILT_INS } from '../built-ins.js';
+import { fileColumnsOf } from '../merged/file-columns.js';
+import { FileMoves } from '../merged/file-moves.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Outcome, QueryCall } from '../../wire/messages.js';
@@ -34,6 +36,8 @@ const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
 export class QueryReader {
   readonly shared = new SharedRuns();
   readonly scopes: ScopeServer | undefined;
+  /** Undefined if the service has no file column. */
+  readonly fileMoves: FileMoves | undefined;
   readonly #service: Service;
   readonly #database: StateDatabase;
   readonly #problems: Pick<ProblemLog, 'tellFault'>;
@@ -55,6 +59,8 @@ export class QueryReader {
     this.#supervisor = supervisor;
     this.#bodies = bodies;
     this.scopes = service.scopes && new ScopeServer(service.scopes, database, scopeHost);
+    const fileColumns = fileColumnsOf(service.scopes);
+    this.fileMoves = fileColumns.length === 0 ? undefined : new FileMoves(database, fileColumns);
     this.#rounded = new RoundedIntegers(database, (message) =>
       // Service code is on the stack, and the log's timer is not its leftover.
       runAs(null, () => shielded(() => problems.tellFault('reading an integer', message))),
@@ -98,7 +104,8 @@ export class QueryReader {
     if (precondition !== null) return this.#check(query, precondition, claims);
     const builtIn = BUILT_INS.get(operation);
     if (builtIn?.kind !== 'query') return { kind: 'value', value: this.#answer(query, claims) };
-    const reader = { service: this.#service, database: this.#database, scopes: this.scopes };
+    const { scopes, fileMoves } = this;
+    const reader = { service: this.#service, database: this.#database, scopes, fileMoves };
     return { kind: 'value', value: builtIn.answer(reader, query, claims) };
   }
 

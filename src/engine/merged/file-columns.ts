@@ -1,18 +1,17 @@
 /** Finds the files that a service's rows name. */
 
 import { assert } from '../../base/assert.js';
-import type { Claims } from '../../base/claims.js';
 import { digestOf } from '../../base/digest.js';
-import { HearsayError } from '../../base/errors.js';
 import { FILE_HASH, type FileGrant, type FileReference } from '../../base/file-reference.js';
 import { jsonIn } from '../../base/or-else.js';
-import { alternatives, show } from '../../base/text/phrases.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import type { Scope } from './scope.js';
 import { listOf } from './table.js';
 import type { MergedTables } from './tables.js';
 
 const PAGE_ROWS = 250;
+/** A search for the rows of one file ends after so many in each column. */
+export const NAMING_ROWS = 256;
 
 export interface FileColumn {
   readonly scope: Scope;
@@ -20,18 +19,17 @@ export interface FileColumn {
   readonly column: string;
 }
 
-interface Scopes {
-  readonly byName: ReadonlyMap<string, Scope>;
-  admit(
-    db: Database,
-    scope: Scope,
-    prefix: readonly SqlValue[],
-    user: string,
-    claims?: Claims,
-  ): void;
+/** A scope with the values of its key. */
+export interface Place {
+  readonly scope: Scope;
+  readonly prefix: readonly SqlValue[];
 }
 
-export const fileColumnsOf = (scopes: Pick<Scopes, 'byName'> | undefined): FileColumn[] =>
+interface Scopes {
+  readonly byName: ReadonlyMap<string, Scope>;
+}
+
+export const fileColumnsOf = (scopes: Scopes | undefined): FileColumn[] =>
   [...(scopes?.byName.values() ?? [])].flatMap((scope) =>
     scope.tables.flatMap(({ table }) =>
       table.columns.flatMap(({ isFile, name }) =>
@@ -59,65 +57,59 @@ export function checkFileColumns(
   }
 }
 
-/** Returns null for a value that the column held before it became a file column. */
-function grantOf(scope: Scope, [stored, ...prefix]: readonly SqlValue[]): FileGrant | null {
+/** Returns null for NULL, and for a value that the column held before it became a file column. */
+export function referenceIn(stored: unknown): FileReference | null {
   const reference = Object(jsonIn(String(stored))) as FileReference;
   const { hash, bytes } = reference;
-  if (!FILE_HASH.test(hash) || !Number.isSafeInteger(bytes) || bytes < 0) return null;
-  return Object.assign(reference, {
-    id: `${hash}-${digestOf(JSON.stringify([scope.name, prefix]))}-${bytes}`,
-  });
+  return FILE_HASH.test(hash) && Number.isSafeInteger(bytes) && bytes >= 0 ? reference : null;
 }
 
-function rowNaming(
+export const fileIdOf = (
+  { hash, bytes }: Pick<FileReference, 'hash' | 'bytes'>,
+  { scope, prefix }: Place,
+): string => `${hash}-${digestOf(JSON.stringify([scope.name, prefix]))}-${bytes}`;
+
+function grantOf(scope: Scope, [stored, ...prefix]: readonly SqlValue[]): FileGrant | null {
+  const reference = referenceIn(stored);
+  return reference && Object.assign(reference, { id: fileIdOf(reference, { scope, prefix }) });
+}
+
+function rowsNaming(
   db: Database,
   { scope, table, column }: FileColumn,
   { hash, bytes }: { readonly hash: string; readonly bytes?: unknown },
   prefix: readonly SqlValue[],
-): SqlValue[] | undefined {
+  limit: number,
+): SqlValue[][] {
   const start = `{"hash":"${hash}",${typeof bytes === 'number' ? `"bytes":${bytes},` : ''}`;
   // The plus makes SQLite use the column's index, and not read the whole scope.
   const terms = prefix.map((_, at) => ` AND +"${scope.by[at]}" = ?`).join('');
-  const row = db.get(
-    `SELECT ${listOf([column, ...scope.by])} FROM "${table}" WHERE "${column}" > ? AND "${column}" < ?${terms} LIMIT 1`,
+  const rows = db.all(
+    `SELECT ${listOf([column, ...scope.by])} FROM "${table}" WHERE "${column}" > ? AND "${column}" < ?${terms} LIMIT ${limit}`,
     [start, `${start}~`, ...prefix],
   );
-  return row && Object.values(row);
+  return rows.map((row) => Object.values(row));
 }
 
-/** Answers the query `!file`. Throws HearsayError UNAUTHORIZED if the caller may not hold the scope. */
-export function answerFile(
-  scopes: Scopes | undefined,
+/** Returns undefined unless a row with this prefix names the file. */
+export function grantIn(
   db: Database,
-  { args, user }: { readonly args: Readonly<Record<string, unknown>>; readonly user: string },
-  claims: Claims | undefined,
-): FileGrant | null {
-  const { scope: name, key, hash, bytes } = args;
-  const all = fileColumnsOf(scopes);
-  const columns = all.filter(({ scope }) => scope.name === name);
-  const scope = columns[0]?.scope;
-  if (scopes === undefined || scope === undefined) {
-    const choice = alternatives(String(name), [...new Set(all.map((each) => each.scope.name))]);
-    throw new HearsayError('INVALID', `no scope ${show(name)} has a file column; ${choice}`);
-  }
-  if (typeof hash !== 'string' || !FILE_HASH.test(hash))
-    throw new HearsayError(
-      'INVALID',
-      `a file's hash is its SHA-256 in lower-case hex, not ${show(hash)}`,
-    );
-  const prefix = scope.prefixOf(
-    scope.by.map((each): unknown => Reflect.get(Object(key) as object, each)),
-  );
-  scopes.admit(db, scope, prefix, user, claims);
-  for (const column of columns) {
-    const row = rowNaming(db, column, { hash, bytes }, prefix);
-    if (row !== undefined) return grantOf(scope, row);
-  }
-  return null;
+  column: FileColumn,
+  file: { readonly hash: string; readonly bytes?: unknown },
+  prefix: readonly SqlValue[],
+): FileGrant | null | undefined {
+  const [row] = rowsNaming(db, column, file, prefix, 1);
+  return row && grantOf(column.scope, row);
 }
 
-export const isHashNamed = (db: Database, columns: readonly FileColumn[], hash: string): boolean =>
-  columns.some((column) => rowNaming(db, column, { hash }, []) !== undefined);
+/** Returns the place of each row that names this content. */
+export const placesNaming = (db: Database, columns: readonly FileColumn[], hash: string): Place[] =>
+  columns.flatMap((column) =>
+    rowsNaming(db, column, { hash }, [], NAMING_ROWS).map(([, ...prefix]) => ({
+      scope: column.scope,
+      prefix,
+    })),
+  );
 
 /** Yields the ids of all named files in pages. The state may change between two pages. */
 export function* namedFiles(db: Database, columns: readonly FileColumn[]): Generator<string[]> {

@@ -48,7 +48,7 @@ export type CheckedContent =
  */
 export async function writeFileAtomically(
   name: string,
-  parts: Iterable<ByteSource>,
+  parts: Parts,
   finalHeader?: () => Uint8Array,
 ): Promise<void> {
   // This also rejects a loop of links.
@@ -87,9 +87,16 @@ export async function renameWithRetries(from: string, to: string): Promise<void>
   }
 }
 
-async function writePieces(file: FileHandle, parts: Iterable<ByteSource>): Promise<void> {
+/** Sources in their order, which may still be arriving. */
+export type Parts = Iterable<ByteSource> | AsyncIterable<ByteSource>;
+
+export async function* streamOf(parts: Parts): AsyncGenerator<Uint8Array> {
+  for await (const part of parts) yield* piecesOf([part]);
+}
+
+async function writePieces(file: FileHandle, parts: Parts): Promise<void> {
   let unflushed = 0;
-  for (const piece of piecesOf(parts)) {
+  for await (const piece of streamOf(parts)) {
     await file.writeFile(piece);
     unflushed += piece.length;
     if (unflushed < FLUSH_BYTES) continue;

@@ -1,56 +1,34 @@
 /** Copies a cluster's files into a backup or an archive, and out again. */
 
-import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ByteSource, type OnProgress, rangeOf, type Spool } from '../../base/byte-source.js';
-import { HearsayError } from '../../base/errors.js';
+import { type ByteSource, rangeOf } from '../../base/byte-source.js';
+import { HearsayError, thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { jsonIn } from '../../base/or-else.js';
 import { ifMissing, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { fileBytes } from '../../platform/files/file-bytes.js';
-import type { BackupHeader, FilesSummary } from '../storage/backup-file.js';
+import type { BackupHeader, FilesSummary, LackingFile } from '../storage/backup-file.js';
 import { verifiedSums, wholePathIn } from './checksums.js';
 import type { FileFolder } from './folder.js';
+import { FileNotes, type NoteLists } from './notes.js';
 import { type Ask, hashIn, isFileId, listFiles, readPiece, sizeIn } from './pieces.js';
 
 export type Files = Iterable<readonly [id: string, content: ByteSource]>;
 
-/** Appends each file as a line with its id, and then its bytes. Rejects rather than store a wrong file. */
-export async function spoolFiles(
-  ask: Ask,
-  spool: Spool,
-  onProgress: OnProgress,
-): Promise<FilesSummary> {
-  const summary = { count: 0, bytes: 0, missing: 0 };
-  const ids = await listFiles(ask);
-  for (const id of ids) {
-    let piece = await readPiece(ask, id, 0);
-    if (piece === null) {
-      summary.missing++;
-      continue;
-    }
-    spool.append(Buffer.from(`${id}\n`));
-    const hash = createHash('sha256');
-    for (let offset = 0; piece !== null; ) {
-      spool.append(piece);
-      hash.update(piece);
-      offset += piece.length;
-      piece = offset < sizeIn(id) ? await readPiece(ask, id, offset) : null;
-    }
-    if (hash.digest('hex') !== hashIn(id))
-      throw new HearsayError(
-        'UNAVAILABLE',
-        `the file ${id} arrived damaged: try again, and else replace or delete it in the object store`,
-      );
-    summary.bytes += sizeIn(id);
-    onProgress(`${++summary.count} of ${ids.length}`);
+/** Returns no notes if the front end runs release 0.6.0, whose cluster has none. */
+export async function listNotes(ask: Ask): Promise<NoteLists> {
+  try {
+    return { erased: await listFiles(ask, 'erased'), moves: await listFiles(ask, 'moves') };
+  } catch (error) {
+    if (error instanceof HearsayError && error.code === 'VERSION') return { erased: [], moves: [] };
+    throw error;
   }
-  return summary;
 }
 
-/** Reads what `spoolFiles` has written. */
-export function* filesOfSection(section: ByteSource): Files {
+/** Reads what `FileStream` has written. It skips the files that failed halfway. */
+export function* filesOfSection(section: ByteSource, lacking: readonly LackingFile[] = []): Files {
+  const skipped = new Set(lacking.map(({ id }) => id));
   for (let at = 0; at < section.length; ) {
     const [id = ''] = Buffer.from(section.subarray(at, at + 128))
       .toString('latin1')
@@ -62,7 +40,7 @@ export function* filesOfSection(section: ByteSource): Files {
       );
     const start = at + id.length + 1;
     at = start + sizeIn(id);
-    yield [id, rangeOf(section, start, at)];
+    if (!skipped.has(id)) yield [id, rangeOf(section, start, at)];
   }
 }
 
@@ -95,21 +73,26 @@ interface Manifest {
 export const archivedFolderIn = (archive: string): string => join(archive, 'files');
 const manifestIn = (archive: string): string => join(archive, 'files.json');
 
-/** Copies the listed files that an archive lacks, until the signal. Returns how many it still lacks. */
+/** Copies the listed files that an archive lacks, until the signal, and deletes the erased files. Returns how many it still lacks. */
 export async function archiveFiles(
   {
     ask,
     archive,
     folder,
+    notes,
     signal,
-  }: { ask: Ask; archive: string; folder: FileFolder; signal: AbortSignal },
+  }: { ask: Ask; archive: string; folder: FileFolder; notes: FileNotes; signal: AbortSignal },
   listed: readonly string[],
   listedAt: string,
 ): Promise<number> {
-  const lacking = (): string[] => listed.filter((id) => !folder.ids.has(id));
+  const { erased, moves } = await listNotes(ask);
+  await notes.add({ erased, moves });
+  const open = new Set(moves);
+  for (const [move] of notes.moves) if (!open.has(move)) await notes.close(move);
+  const lacking = (): string[] => listed.filter((id) => !folder.ids.has(id) && !notes.isErased(id));
   const note = async (): Promise<void> => {
     const text = JSON.stringify({
-      ids: [...folder.ids],
+      ids: [...folder.ids].filter((id) => !notes.isErased(id)),
       listedAt,
       missing: lacking().length,
     } satisfies Manifest);
@@ -117,14 +100,15 @@ export async function archiveFiles(
       await writeFileAtomically(manifestIn(archive), [Buffer.from(text)]);
   };
   await note();
-  const failures: unknown[] = [];
+  for (const id of await folder.allIds()) if (notes.isErased(id)) await folder.remove(id);
+  const failures: string[] = [];
   for (const id of lacking()) {
     await folder
       .fill(id, async (offset) => (signal.aborted ? null : readPiece(ask, id, offset)))
-      .catch((error: unknown) => failures.push(error));
+      .catch((error: unknown) => failures.push(`${hashIn(id)}: ${thrownText(error)}`));
   }
   await note();
-  if (failures.length > 0) throw failures[0];
+  if (failures.length > 0) throw new HearsayError('UNAVAILABLE', `the file ${failures[0]}`);
   return lacking().length;
 }
 
@@ -132,7 +116,7 @@ export async function archiveFiles(
 export async function filesOfArchive(
   archive: string,
   base: BackupHeader,
-): Promise<{ summary: FilesSummary; files: Files } | null> {
+): Promise<{ summary: FilesSummary; files: Files; notes: NoteLists } | null> {
   const text = await readFile(manifestIn(archive), 'utf8').catch(ifMissing(null));
   if (text === null && base.hasArchivedFiles !== true) return null;
   const damage = (path: string): HearsayError =>
@@ -150,5 +134,6 @@ export async function filesOfArchive(
   return {
     summary: { count: ids.length, bytes, missing, listedAt },
     files: filesOfFolder(folder, ids),
+    notes: (await FileNotes.open(folder)).lists,
   };
 }

@@ -3,7 +3,7 @@
  * verified and its bytes are synced. So no crash leaves a wrong file there.
  */
 
-import { mkdir, open, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import {
@@ -70,18 +70,27 @@ export class FileFolder {
     return this.ids.has(id) ? sizeIn(id) : (this.#partial.get(id) ?? 0);
   }
 
-  /** Stores the new part of a piece, unless that leaves a gap. Returns how many bytes the file has now. */
+  /**
+   * Stores the new part of a piece, unless that leaves a gap. A piece that contradicts the received bytes replaces them, and
+   * all after them. Returns how many bytes the file has now.
+   */
   append(id: string, offset: number, content: Uint8Array): Promise<number> {
     return this.#inTurn(id, async () => {
-      const held = this.received(id);
+      let held = this.received(id);
       const end = offset + content.length;
       if (end > sizeIn(id))
         throw new HearsayError(
           'TOO_LARGE',
           `the file is longer than the ${sizeIn(id)} bytes that its row states`,
         );
-      if (offset > held || end <= held) return held;
+      if (offset > held || this.ids.has(id)) return held;
       try {
+        const overlap = content.subarray(0, held - offset);
+        if (overlap.length > 0 && !(await hasBytes(this.#partialPath(id), offset, overlap))) {
+          await truncate(this.#partialPath(id), offset);
+          held = offset;
+        }
+        if (end <= held) return held;
         const syncs = Math.floor(end / SYNC_BYTES) > Math.floor(held / SYNC_BYTES);
         await appendTo(this.#partialPath(id), content.subarray(held - offset), syncs);
       } catch (error) {
@@ -150,7 +159,14 @@ export class FileFolder {
       this.ids.delete(id);
       for (const part of ['sums', 'whole', 'damaged'])
         await rm(join(this.path, part, id), { force: true });
+      await this.#dropPartial(id);
     });
+  }
+
+  /** Returns the ids of the whole, unfinished and damaged files. */
+  async allIds(): Promise<string[]> {
+    const damaged = await readdir(join(this.path, 'damaged')).catch(ifMissing([]));
+    return [...this.ids, ...this.#partial.keys(), ...damaged.filter(isFileId)];
   }
 
   /** Deletes the unfinished files that have not grown since this time. Their senders still have the bytes. */
@@ -189,6 +205,16 @@ export class FileFolder {
     } finally {
       if (this.#turns.get(id) === turn) this.#turns.delete(id);
     }
+  }
+}
+
+async function hasBytes(path: string, offset: number, bytes: Uint8Array): Promise<boolean> {
+  const file = await open(path);
+  try {
+    const { buffer } = await file.read(Buffer.alloc(bytes.length), 0, bytes.length, offset);
+    return buffer.equals(bytes);
+  } finally {
+    await file.close();
   }
 }
 

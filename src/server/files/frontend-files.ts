@@ -6,26 +6,42 @@ import { FILE, type FileGrant } from '../../base/file-reference.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { RequestEnd } from '../../base/request-signal.js';
+import { fileIdOf } from '../../engine/merged/file-columns.js';
+import { placeIn } from '../../engine/merged/file-query.js';
+import type { Scope } from '../../engine/merged/scope.js';
+import type { Past } from '../../timestamp/past.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Arguments } from '../../wire/messages.js';
+import type { Arguments, ClientUpdate } from '../../wire/messages.js';
 import type { ClientFile, FileReply, StoredFile } from '../../wire/messages/files.js';
 import type { Sender } from '../frontend/admission.js';
 import type { FilesHost, FilesPart } from '../frontend/files-part.js';
+import { FollowedUpdates } from './followed-updates.js';
 import { Holders } from './holders.js';
-import { type Ask, replyOf, requestOf } from './pieces.js';
+import { type Ask, isFileId, moveOf, replyOf, requestOf, sendMoves } from './pieces.js';
+import type { Tickets } from './tickets.js';
 
 const GRANT_MS = 8000;
 
+interface FrontendFilesInit {
+  readonly session: SessionId;
+  readonly scopes: ReadonlyMap<string, Scope> | undefined;
+  readonly tickets: Tickets;
+}
+
 export class FrontendFiles implements FilesPart {
   readonly holders: Holders;
+  readonly updates: FollowedUpdates;
+  readonly tickets: Tickets;
   readonly #host: FilesHost;
-  readonly #session: SessionId;
+  readonly #init: FrontendFilesInit;
   readonly #waiting: (() => void)[] = [];
   #running = 0;
 
-  constructor(host: FilesHost, session: SessionId) {
+  constructor(host: FilesHost, init: FrontendFilesInit) {
     this.#host = host;
-    this.#session = session;
+    this.#init = init;
+    this.tickets = init.tickets;
+    this.updates = new FollowedUpdates(host.scheduler, (...update) => this.#follow(...update));
     const replicasFor: FilesHost['replicasFor'] = (id) => {
       const links = host.replicasFor(id).filter((link) => host.links.supports(link, 'files'));
       if (links.length > 0) return links;
@@ -43,36 +59,69 @@ export class FrontendFiles implements FilesPart {
   /** The driver has checked that only an operator sends `stored-file`. */
   answer(request: ClientFile | StoredFile, sender: Sender): Promise<FileReply> {
     if (request.kind === 'stored-file') return this.ask(request);
+    const { action, file, user } = request;
     return this.#inTurn(async () => {
-      const grant = await this.grant(request.file, request.user, sender);
-      return grant === null
-        ? replyOf('unnamed')
-        : this.holders.ask(requestOf(request.action, grant.id, request));
+      const grant = await this.grant(file, user, sender);
+      if (action === 'url') {
+        if (grant === null) return replyOf('unnamed');
+        const { path } = this.tickets.linkTo(String(file['scope']), grant, request.length);
+        return replyOf('done', { content: Buffer.from(path) });
+      }
+      const id = grant?.id ?? (action === 'write' ? await this.#awaitedSource(file) : null);
+      return id === null ? replyOf('unnamed') : this.holders.ask(requestOf(action, id, request));
     });
   }
 
   /** Returns null if no row of the scope names the file. Rejects with UNAUTHORIZED if the user may not hold the scope. */
   async grant(args: Arguments, user: string, sender: Partial<Sender>): Promise<FileGrant | null> {
+    const { scope, key = null, hash, bytes = null } = args;
+    const own = { scope: scope ?? null, key, hash: hash ?? null, bytes };
+    return ((await this.#query(own, user, sender)) ?? null) as FileGrant | null;
+  }
+
+  /** Returns the id of a file whose row has moved on before its upload, or null. The caller may hold the scope. */
+  async #awaitedSource({ scope: name, key, hash, bytes }: Arguments): Promise<string | null> {
+    const scope = this.#init.scopes?.get(name as string);
+    if (scope === undefined || typeof bytes !== 'number') return null;
+    const id = fileIdOf({ hash: hash as string, bytes }, placeIn(scope, key));
+    if (!isFileId(id)) return null;
+    return (await this.holders.ask(requestOf('is-source', id))).outcome === 'done' ? id : null;
+  }
+
+  async #follow({ session, n, user }: ClientUpdate, sender: Sender, past?: Past): Promise<void> {
+    const pairs = await this.#query({ movesOf: `${session}:${n}` }, user, sender, past);
+    const moves = (pairs as [target: string, source: string][]).map((pair) => moveOf(...pair));
+    await sendMoves(this.holders.ask, moves);
+  }
+
+  /** With a `past`, any replica that has it may answer. */
+  async #query(
+    args: Arguments,
+    user: string,
+    sender: Partial<Sender>,
+    past?: Past,
+  ): Promise<unknown> {
     const { zero } = VectorTimestamp;
     const answer = await this.#host.here.ask(
       {
         kind: 'client-query',
         requestId: 1,
-        session: this.#session,
-        prev: zero,
-        alternative: zero,
-        consistency: 'auto',
+        session: this.#init.session,
+        prev: past?.prev ?? zero,
+        alternative: past?.alternative ?? zero,
+        consistency: past ? 'causal' : 'auto',
         operation: FILE.name,
         args,
         user,
         timeoutMs: GRANT_MS,
+        acceptsOneCopy: past !== undefined,
       },
       new RequestEnd(),
       sender,
     );
     if (answer.kind === 'failed') throw new HearsayError(answer.code, answer.message);
     assert(answer.kind === 'answered', `a query was answered with ${answer.kind}`);
-    return (answer.value ?? null) as FileGrant | null;
+    return answer.value;
   }
 
   /** Updates share the links to the replicas, so only a few pieces travel at a time. */

@@ -1,16 +1,17 @@
 /** Passes a request for a file to the replicas that hold files. Front ends, branches and repairing members use it. */
 
 import { HearsayError } from '../../base/errors.js';
+import { capabilityFor } from '../../compat/older-peers.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { Questions } from '../../platform/runtime/questions.js';
 import type { MessageOf } from '../../wire/messages.js';
 import type { FileReply, StoredFile } from '../../wire/messages/files.js';
 import type { FilesHost } from '../frontend/files-part.js';
-import { type Ask, idsIn, pageOf, replyOf } from './pieces.js';
+import { type Ask, isErasedError, linesIn, pageOf, replyOf } from './pieces.js';
 
 const ANSWER_MS = 30_000;
-const REMEMBERED_UPLOADS = 10_000;
+const REMEMBERED_TRANSFERS = 10_000;
 
 interface HoldersInit extends Pick<FilesHost, 'replicasFor' | 'zones'> {
   readonly links: Pick<Links, 'send' | 'supports' | 'zoneOf'>;
@@ -21,6 +22,8 @@ export class Holders {
   readonly #init: HoldersInit;
   /** The members that have the beginning of each upload. A short overload must not move the upload to other members. */
   readonly #uploads = new Map<string, LinkId[]>();
+  /** The replica that has served each download. It may have the object open in S3. */
+  readonly #downloads = new Map<string, LinkId>();
   /** By link, so that no peer can answer for another. */
   readonly #questions = new Map<LinkId, Questions<FileReply>>();
 
@@ -28,12 +31,25 @@ export class Holders {
     this.#init = init;
   }
 
-  readonly ask: Ask = (request) => {
-    const links = this.#init
-      .replicasFor(request.id)
-      .filter((link) => this.#init.links.supports(link, 'files'));
-    if (request.action === 'write') return this.#write(links, request);
-    return request.action === 'read' ? this.#read(links, request) : this.#askAll(links, request);
+  readonly ask: Ask = async (request) => {
+    const { action, id } = request;
+    const all = this.#init.replicasFor(id);
+    const links = all.filter((link) => this.#init.links.supports(link, capabilityFor(action)));
+    if ((action === 'erasable' || action === 'erase') && links.length < all.length)
+      throw new HearsayError('VERSION', 'upgrade all members before you erase a file');
+    switch (action) {
+      case 'write':
+        return this.#write(links, request);
+      case 'read':
+      case 'is-source':
+        return this.#read(links, request);
+      case 'move':
+        return this.#askAny(links, request);
+      case 'erase':
+        return this.#erase(links, request);
+      default:
+        return this.#askAll(links, request);
+    }
   };
 
   onReply(link: LinkId, reply: MessageOf<'file-reply' | 'file-error'>): void {
@@ -51,7 +67,7 @@ export class Holders {
   async #write(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
     const replies: FileReply[] = [];
     let error: HearsayError | undefined;
-    if (this.#uploads.size >= REMEMBERED_UPLOADS) this.#uploads.clear();
+    if (this.#uploads.size >= REMEMBERED_TRANSFERS) this.#uploads.clear();
     const begun = this.#uploads.get(request.id)?.filter((link) => links.includes(link)) ?? [];
     const answering: LinkId[] = [];
     const untried = [...new Set([...begun, ...links])];
@@ -62,6 +78,7 @@ export class Holders {
       untried.splice(untried.indexOf(link), 1);
       const reply = await this.#askOne(link, request);
       if (reply instanceof HearsayError) {
+        if (isErasedError(reply)) throw reply;
         // Wrong bytes must also reach the other member that has their beginning, which then discards it.
         if (error?.code !== 'INVALID') error = reply;
         continue;
@@ -109,24 +126,48 @@ export class Holders {
 
   async #read(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
     let error: HearsayError | null = null;
-    for (const link of links) {
+    const earlier = links.filter((link) => link === this.#downloads.get(request.id));
+    for (const link of new Set([...earlier, ...links])) {
       const reply = await this.#askOne(link, request);
+      if (isErasedError(reply)) throw reply;
       if (reply instanceof HearsayError) error = reply;
-      else if (reply.outcome !== 'missing') return reply;
+      else if (reply.outcome !== 'missing') {
+        if (this.#downloads.size >= REMEMBERED_TRANSFERS) this.#downloads.clear();
+        this.#downloads.set(request.id, link);
+        return reply;
+      }
     }
     if (error !== null) throw error;
     return replyOf('missing');
   }
 
+  /** Asks all replicas, and resolves with the first success. */
+  async #askAny(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
+    const replies = links.map(async (link) => {
+      const reply = await this.#askOne(link, request);
+      if (reply instanceof HearsayError) throw reply;
+      return reply;
+    });
+    return Promise.any(replies).catch(({ errors: [error] }: AggregateError) => {
+      throw error ?? new HearsayError('UNAVAILABLE', 'no member that can move files is connected');
+    });
+  }
+
+  /** An erasure must outlive the loss of one member, like an upload. */
+  async #erase(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
+    if (links.length >= Math.min(2, this.#init.zones().length)) return this.#askAll(links, request);
+    throw new HearsayError('UNAVAILABLE', 'an erasure needs two members: see hearsay status');
+  }
+
   /** Merges the members' listings. */
   async #askAll(links: readonly LinkId[], request: StoredFile): Promise<FileReply> {
-    const ids = new Set<string>();
+    const lines: string[] = [];
     for (const reply of await Promise.all(links.map((link) => this.#askOne(link, request)))) {
       if (reply instanceof HearsayError) throw reply;
       if (reply.outcome === 'busy') return reply;
-      for (const id of idsIn(reply)) ids.add(id);
+      lines.push(...linesIn(reply));
     }
-    return pageOf([...ids].sort());
+    return pageOf(lines);
   }
 
   #askOne(link: LinkId, request: StoredFile): Promise<FileReply | HearsayError> {

@@ -1,8 +1,8 @@
-/** Answers `/v1/files/SCOPE/HASH?args=KEY`: downloads with ranges, and uploads that resume. */
+/** Answers `/v1/files/SCOPE/HASH?args=KEY`: downloads with ranges, uploads that resume, and URLs that need no token. */
 
 import { createHash } from 'node:crypto';
 import { HearsayError } from '../../base/errors.js';
-import { type FileGrant, inertType } from '../../base/file-reference.js';
+import { FILE_URL_MS, type FileGrant, inertType } from '../../base/file-reference.js';
 import { LIMITS } from '../../base/limits.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
 import { errorAnswer, jsonAnswer } from '../http/answers.js';
@@ -32,23 +32,36 @@ export async function answerFileRequest(
   folder: string | undefined,
 ): Promise<HttpAnswer> {
   const { method, path, query } = request;
-  const [, scope, hash] = /^\/v1\/files\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
+  const [, scope, hash = '', link] = /^\/v1\/files\/([^/]+)\/([^/]+)(\/url)?$/.exec(path) ?? [];
   if (scope === undefined) return invalid('the path of a file is /v1/files/SCOPE/HASH', 404);
+  if (link && method !== 'POST')
+    return invalid(`${path} takes POST, not ${method}`, 405, { Allow: 'POST' });
   if (!METHODS.includes(method))
     return invalid(`a file takes GET or PUT, not ${method}`, 405, { Allow: METHODS.join(', ') });
-  const options = readOptions(query, ['args', 'user']);
+  const isDownload = !method.startsWith('P');
+  const further = link ? (['validMs'] as const) : isDownload ? (['ticket'] as const) : [];
+  const options = readOptions(query, ['args', 'user', ...further]);
+  const ask: Ask = async (piece) => {
+    expectOpen(request);
+    return files.ask(piece);
+  };
+  if (options.ticket !== null) {
+    // A ticket replaces only the token, whose refusal has a code.
+    if (request.objectionCode === undefined) userOf(request, '');
+    const { grant, leftS } = files.tickets.read(options.ticket, scope, hash);
+    expectRoom(request);
+    return download({ ask, request, folder }, grant, `max-age=${Math.floor(leftS)}, immutable`);
+  }
   const user = userOf(request, options.user);
   expectRoom(request);
   const grant = await files.grant({ scope, key: argumentsIn(options.args), hash }, user, request);
   if (grant === null)
     return invalid('no row of this scope names the file: send the update first', 404);
-  const ask: Ask = async (piece) => {
-    expectOpen(request);
-    return files.ask(piece);
-  };
-  return method.startsWith('P')
-    ? upload(ask, grant, request)
-    : download(ask, grant, request, folder);
+  if (link) return jsonAnswer(files.tickets.linkTo(scope, grant, options.validMs ?? FILE_URL_MS));
+  // A browser asks again before each use, so the right is checked each time.
+  return isDownload
+    ? download({ ask, request, folder }, grant, 'no-cache')
+    : upload(ask, grant, request);
 }
 
 async function upload(
@@ -107,22 +120,44 @@ async function* inPieces(body: HttpRequest['body']): AsyncGenerator<Uint8Array> 
   }
 }
 
-async function download(
-  ask: Ask,
-  grant: FileGrant,
-  request: HttpRequest,
-  folder: string | undefined,
-): Promise<HttpAnswer> {
-  const { id, bytes, type, hash, name = hash } = grant;
-  const range = rangeIn(String(request.headers['range']), bytes);
-  const [start, end] = range ?? [0, bytes];
-  if (range !== null && start >= end)
-    return invalid(`the file has ${bytes} bytes`, 416, { 'Content-Range': `bytes */${bytes}` });
-  if ((await readPiece(ask, id, 0, 0)) === null) throw awaited();
+interface Download {
+  readonly ask: Ask;
+  readonly request: HttpRequest;
+  readonly folder: string | undefined;
+}
+
+/** Older programs read only `filename`, which must be plain ASCII. */
+function dispositionOf(name: string): string {
   const encoded = encodeURIComponent(name.toWellFormed()).replace(
     /['()*]/g,
     (sign) => `%${sign.charCodeAt(0).toString(16)}`,
   );
+  const plain = name.replace(/^\.|[^\w .,()+-]/g, '_');
+  return `attachment; filename="${plain}"; filename*=UTF-8''${encoded}`;
+}
+
+async function download(
+  { ask, request, folder }: Download,
+  grant: FileGrant,
+  caching: string,
+): Promise<HttpAnswer> {
+  const { id, bytes, type, hash, name = hash } = grant;
+  const tag = `"${hash}"`;
+  const { 'if-range': ifRange = tag, 'if-none-match': known = '' } = request.headers;
+  const range = ifRange === tag ? rangeIn(String(request.headers['range']), bytes) : null;
+  const [start, end] = range ?? [0, bytes];
+  if (range !== null && start >= end)
+    return invalid(`the file has ${bytes} bytes`, 416, { 'Content-Range': `bytes */${bytes}` });
+  if ((await readPiece(ask, id, 0, 0)) === null) throw awaited();
+  const contentType = inertType(type);
+  const cache = { ETag: tag, 'Cache-Control': `private, ${caching}` };
+  if (String(known).includes(tag))
+    return {
+      status: 304,
+      contentType,
+      body: '',
+      headers: { ...cache, 'Content-Length': String(bytes) },
+    };
   async function* content(): AsyncGenerator<Uint8Array> {
     let sent = 0;
     for await (const piece of folder === undefined ? [] : checkedPieces(folder, id, start, end)) {
@@ -139,12 +174,13 @@ async function download(
   }
   return {
     status: range === null ? 200 : 206,
-    contentType: inertType(type),
+    contentType,
     body: '',
     content: content(),
     headers: {
+      ...cache,
       'Content-Length': String(end - start),
-      'Content-Disposition': `attachment; filename*=UTF-8''${encoded}`,
+      'Content-Disposition': dispositionOf(name),
       'Content-Security-Policy': "default-src 'none'; sandbox",
       'X-Content-Type-Options': 'nosniff',
       'Accept-Ranges': 'bytes',

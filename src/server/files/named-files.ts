@@ -1,7 +1,7 @@
 /** Knows which files a replica's rows name. It reads the file columns again after a write to their tables, in slices. */
 
 import { HearsayError } from '../../base/errors.js';
-import { type FileColumn, isHashNamed, namedFiles } from '../../engine/merged/file-columns.js';
+import { type FileColumn, namedFiles, placesNaming } from '../../engine/merged/file-columns.js';
 import { hasSpareNames, isHashSpare, spareFileHashes } from '../../engine/spare/file-hashes.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { FilesContext } from '../replica/components.js';
@@ -57,9 +57,16 @@ export class NamedFiles {
 
   /** Whether a row of any scope may name this content. */
   mayBeNamed(id: string): boolean {
-    const { loop, service, database } = this.#context;
-    if (loop.isStopped || !service.settle()) return true;
-    return isHashNamed(database, this.#columns, hashIn(id)) || isHashSpare(database, hashIn(id));
+    const { loop, service } = this.#context;
+    return loop.isStopped || !service.settle() || this.userOf(hashIn(id)) !== null;
+  }
+
+  /** Describes a row that names this content, or returns null. The state must be settled. */
+  userOf(hash: string): string | null {
+    const { database } = this.#context;
+    const [place] = placesNaming(database, this.#columns, hash);
+    if (place) return `a row of the scope ${place.scope.name} ${JSON.stringify(place.prefix)}`;
+    return isHashSpare(database, hash) ? "a value of another build's column" : null;
   }
 
   async #read(): Promise<void> {

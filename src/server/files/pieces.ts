@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
+import { FILE_HASH } from '../../base/file-reference.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FileReply, StoredFile } from '../../wire/messages/files.js';
 
@@ -11,6 +12,26 @@ export const NO_BYTES: Uint8Array = new Uint8Array(0);
 export const isFileId = (text: string): boolean => /^[\da-f]{64}-[\da-f]{32}-\d{1,10}$/.test(text);
 export const hashIn = (id: string): string => id.slice(0, 64);
 export const sizeIn = (id: string): number => Number(id.slice(98));
+
+/** A move is the id of its target, a dot, and the digest of its source's scope. */
+export const moveOf = (target: string, source: string): string =>
+  `${target}.${source.slice(65, 97)}`;
+export const targetIn = (move: string): string => move.slice(0, -33);
+export const sourceIn = (move: string): string =>
+  `${hashIn(move)}-${move.slice(-32)}-${sizeIn(targetIn(move))}`;
+export const isMove = (text: string): boolean =>
+  /\.[\da-f]{32}$/.test(text) && isFileId(targetIn(text));
+
+/** No other failure of a request for a file has this code. */
+export const erasedError = (): HearsayError =>
+  new HearsayError(
+    'EXPIRED',
+    'an operator has erased this file, and the cluster stores it no more',
+  );
+export const isErasedError = (
+  error: unknown,
+): error is HearsayError & { readonly code: 'EXPIRED' } =>
+  error instanceof HearsayError && error.code === 'EXPIRED';
 
 export const folderOfReplica = (data: string, name: string): string => join(data, `${name}.files`);
 
@@ -31,29 +52,48 @@ export const replyOf = (
   { offset = 0, suffices = false, content = NO_BYTES }: Partial<FileReply> = {},
 ): FileReply => ({ kind: 'file-reply', outcome, offset, suffices, content });
 
-const PAGE_IDS = 4000;
+/** So many of the longest lines, which are moves, fit into one piece. */
+const PAGE_LINES = 1800;
 
-/** Returns the first page of sorted ids. An empty page ends a listing. */
-export const pageOf = (ids: readonly string[]): FileReply =>
-  replyOf('done', { content: Buffer.from(ids.slice(0, PAGE_IDS).join('\n')) });
+/** Returns the first page of the lines after `after`, sorted. An empty page ends a listing. */
+export function pageOf(lines: Iterable<string>, after = ''): FileReply {
+  const page = [...new Set(lines)].filter((line) => line > after).sort();
+  return replyOf('done', { content: Buffer.from(page.slice(0, PAGE_LINES).join('\n')) });
+}
 
-export const idsIn = ({ content }: FileReply): string[] =>
-  Buffer.from(content).toString().split('\n').filter(isFileId);
+export const linesIn = ({ content }: Pick<FileReply, 'content'>): string[] =>
+  Buffer.from(content)
+    .toString()
+    .split('\n')
+    .filter((line) => isFileId(line) || isMove(line) || FILE_HASH.test(line));
+
+export async function sendMoves(ask: Ask, moves: readonly string[]): Promise<void> {
+  for (let at = 0; at < moves.length; at += PAGE_LINES) {
+    const content = Buffer.from(moves.slice(at, at + PAGE_LINES).join('\n'));
+    await ask(requestOf('move', '', { content }));
+  }
+}
 
 /** Repeats a request while the replica is busy. Each such reply has already waited. */
-async function settled(ask: Ask, request: StoredFile): Promise<FileReply> {
+export async function settled(ask: Ask, request: StoredFile): Promise<FileReply> {
   for (;;) {
     const reply = await ask(request);
     if (reply.outcome !== 'busy') return reply;
   }
 }
 
-export async function listFiles(ask: Ask, action: 'list' | 'missing' = 'list'): Promise<string[]> {
-  const ids: string[] = [];
+/**
+ * `list` has the stored or named ids, `missing` the named ids that are not stored, and `unnamed` the reverse. `erased` has
+ * hashes, and `moves` the open moves.
+ */
+export type Listing = 'list' | 'missing' | 'unnamed' | 'erased' | 'moves';
+
+export async function listFiles(ask: Ask, listing: Listing = 'list'): Promise<string[]> {
+  const lines: string[] = [];
   for (;;) {
-    const page = idsIn(await settled(ask, requestOf(action, ids.at(-1) ?? '')));
-    if (page.length === 0) return ids;
-    ids.push(...page);
+    const page = linesIn(await settled(ask, requestOf(listing, lines.at(-1) ?? '')));
+    if (page.length === 0) return lines;
+    lines.push(...page);
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { HearsayError, thrownText } from '../../base/errors.js';
+import { FILE_HASH } from '../../base/file-reference.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FileColumn } from '../../engine/merged/file-columns.js';
 import type { LinkId } from '../../platform/runtime/links.js';
@@ -10,11 +11,23 @@ import type { Message } from '../../wire/messages.js';
 import type { FileReply, StoredFile } from '../../wire/messages/files.js';
 import type { FilesReport } from '../../wire/status.js';
 import { FILE_KINDS } from '../replica/files-part.js';
-import { Bucket, type BucketAccess } from './bucket.js';
 import type { FileFolder } from './folder.js';
 import { Holders } from './holders.js';
 import { NamedFiles } from './named-files.js';
-import { idsIn, isFileId, pageOf, replyOf, requestOf, sizeIn } from './pieces.js';
+import type { FileNotes } from './notes.js';
+import {
+  erasedError,
+  hashIn,
+  isFileId,
+  linesIn,
+  type Listing,
+  pageOf,
+  replyOf,
+  requestOf,
+  sizeIn,
+} from './pieces.js';
+import type { BucketAccess } from './s3/access.js';
+import { Bucket } from './s3/bucket.js';
 import { Shelf } from './shelf.js';
 import { Upkeep } from './upkeep.js';
 import type { FilesContext, FilesPart } from '../replica/components.js';
@@ -22,8 +35,14 @@ import type { FilesContext, FilesPart } from '../replica/components.js';
 /** Longer work, such as hashing a large file, continues after a reply that makes the sender ask again. */
 const PATIENCE_MS = 1500;
 
+/** The id of a request that needs no reply. */
+const NO_REPLY = 0;
+
 interface FilesInit {
   readonly folder: FileFolder;
+  readonly notes: FileNotes;
+  /** Deletes erased files from the copy that a restore has left. */
+  readonly eraseRestored: () => Promise<void>;
   readonly access: BucketAccess | null;
   readonly columns: readonly FileColumn[];
 }
@@ -37,21 +56,24 @@ export class ReplicaFiles implements FilesPart {
   readonly #named: NamedFiles;
   readonly #upkeep: Upkeep;
   readonly #isBranch: boolean;
+  readonly #eraseRestored: () => Promise<void>;
   /** The zone in each member's latest hello. */
   readonly #zones = new Map<string, string | null>();
   readonly #jobs = new Map<string, Promise<boolean>>();
   readonly #stopped = new AbortController();
   #damaged = 0;
 
-  constructor(context: FilesContext, { folder, access, columns }: FilesInit) {
+  constructor(context: FilesContext, files: FilesInit) {
+    const { folder, notes, access, columns } = files;
     const { init, sink, spareBytes } = context;
     const { signal } = this.#stopped;
     setMaxListeners(0, signal);
     this.#context = context;
     this.#isBranch = init.branch === true;
+    this.#eraseRestored = files.eraseRestored;
     this.#quotaBytes = init.fileQuotaBytes ?? LIMITS.fileQuotaBytes;
     this.#shelf = new Shelf({
-      ...{ folder, spareBytes, quotaBytes: this.#quotaBytes },
+      ...{ folder, notes, spareBytes, quotaBytes: this.#quotaBytes },
       bucket: access && new Bucket(access, init.cluster.clusterId, signal),
       onDamage: (id) => {
         sink.say(
@@ -72,7 +94,11 @@ export class ReplicaFiles implements FilesPart {
     });
     this.#named = new NamedFiles(context, columns);
     const parts = { shelf: this.#shelf, named: this.#named, ask: this.#members.ask };
-    this.#upkeep = new Upkeep(context, { ...parts, keep: (id) => this.#keep(id) });
+    this.#upkeep = new Upkeep(context, {
+      ...parts,
+      keep: (id) => this.#keep(id),
+      erase: (hashes) => this.#erase(hashes),
+    });
   }
 
   readonly report = (): FilesReport => {
@@ -84,6 +110,7 @@ export class ReplicaFiles implements FilesPart {
       quotaBytes: this.#quotaBytes,
       missing: this.#missing().length,
       damaged: this.#damaged,
+      storeFailures: this.#shelf.bucket?.failures ?? 0,
       isCopying,
       error,
     };
@@ -95,12 +122,13 @@ export class ReplicaFiles implements FilesPart {
     if (message.kind !== 'stored-file') return;
     const { links } = this.#context;
     const { requestId } = message;
+    const send = (reply: Message): void => void (requestId === NO_REPLY || links.send(link, reply));
     this.#answer(message).then(
-      (reply) => links.send(link, { ...reply, requestId }),
+      (reply) => send({ ...reply, requestId }),
       (error: unknown) => {
         const { code, message: text } =
           error instanceof HearsayError ? error : this.#diskFailure(error);
-        links.send(link, { kind: 'file-error', requestId, code, message: text });
+        send({ kind: 'file-error', requestId, code, message: text });
       },
     );
   }
@@ -134,39 +162,95 @@ export class ReplicaFiles implements FilesPart {
   }
 
   #missing(): string[] {
-    return this.#isBranch ? [] : [...this.#named.ids].filter((id) => !this.#shelf.ids.has(id));
+    const { ids, notes } = this.#shelf;
+    return this.#isBranch
+      ? []
+      : [...this.#named.ids].filter((id) => !ids.has(id) && !notes.isErased(id));
   }
 
   async #answer(request: StoredFile): Promise<FileReply> {
     const { action, id } = request;
-    if (action === 'list') return this.#list(request);
-    if (action === 'missing')
-      return pageOf(
-        this.#missing()
-          .filter((each) => each > id)
-          .sort(),
-      );
+    const { notes } = this.#shelf;
+    switch (action) {
+      case 'list':
+      case 'missing':
+      case 'unnamed':
+      case 'erased':
+      case 'moves':
+        return this.#list(action, request);
+      case 'move':
+        await notes.add({ moves: linesIn(request) });
+        return replyOf('done');
+      case 'erasable':
+      case 'erase':
+        if (!FILE_HASH.test(id)) throw new HearsayError('INVALID', "this is not a file's hash");
+        return action === 'erase' ? this.#eraseBriefly(id) : this.#copiesOfUnnamed(id);
+      default:
+        return this.#answerForId(request);
+    }
+  }
+
+  async #answerForId(request: StoredFile): Promise<FileReply> {
+    const { action, id } = request;
+    const { notes } = this.#shelf;
     if (!isFileId(id)) throw new HearsayError('INVALID', 'this is not the id of a file');
+    if (notes.isErased(id)) throw erasedError();
     if (action === 'read') return this.#read(request);
     if (action === 'write') return this.#isBranch ? this.#forward(request) : this.#write(request);
+    if (action === 'is-source') {
+      if (notes.isSource(id)) return replyOf('done');
+      return this.#isBranch ? this.#members.ask(request) : replyOf('missing');
+    }
     if (!this.#isBranch && !this.#shelf.ids.has(id)) this.#upkeep.wanted.add(id);
     return replyOf('done');
   }
 
+  /** A moved file is read from its source until the copy exists. */
   async #read(request: StoredFile): Promise<FileReply> {
-    const { id, offset, length } = request;
-    const { folder, bucket } = this.#shelf;
-    const start = Math.min(offset, sizeIn(id));
-    const end = Math.min(start + Math.min(length, LIMITS.filePieceBytes), sizeIn(id));
-    if (folder.ids.has(id)) {
-      const content = await folder.read(id, start, end);
+    const { offset, length } = request;
+    const shelf = this.#shelf;
+    const size = sizeIn(request.id);
+    const start = Math.min(offset, size);
+    const end = Math.min(start + Math.min(length, LIMITS.filePieceBytes), size);
+    const ids = [request.id, ...shelf.notes.sourcesOf(request.id)];
+    for (const id of new Set([...ids.filter((each) => shelf.ids.has(each)), ...ids])) {
+      const isOnDisk = shelf.folder.ids.has(id);
+      const content = await shelf.read(id, start, end);
       if (content !== null) return replyOf('done', { content });
-      await this.#briefly(this.#job(`verify ${id}`, () => this.#shelf.isIntact(id)));
+      if (!isOnDisk) continue;
+      await this.#briefly(this.#job(`verify ${id}`, () => shelf.isIntact(id)));
       return replyOf('busy');
     }
-    const content = (await bucket?.read(id, start, end - start)) ?? null;
-    if (content !== null) return replyOf('done', { content });
     return this.#isBranch ? this.#forward(request) : replyOf('missing');
+  }
+
+  /** Lists the stored files with this hash. Throws HearsayError REFUSED if a row names one. */
+  #copiesOfUnnamed(hash: string): FileReply {
+    const { loop, service } = this.#context;
+    if (loop.isStopped || !service.settle())
+      throw new HearsayError('UNAVAILABLE', 'a member is catching up: try again');
+    const user = this.#named.userOf(hash);
+    if (user === null) return pageOf([...this.#shelf.ids].filter((id) => id.startsWith(hash)));
+    throw new HearsayError('REFUSED', `${user} names the file ${hash}: remove that row first`);
+  }
+
+  async #eraseBriefly(hash: string): Promise<FileReply> {
+    const erasure = this.#job(`erase ${hash}`, () => this.#erase([hash]).then(() => true));
+    return replyOf((await this.#briefly(erasure)) === null ? 'busy' : 'done');
+  }
+
+  async #erase(hashes: readonly string[]): Promise<void> {
+    const { notes } = this.#shelf;
+    const { state, links } = this.#context;
+    const news = hashes.filter((hash) => !notes.erased.has(hash));
+    await notes.add({ erased: news });
+    // A peer that misses this finds the erasure by its next search.
+    for (const { link } of this.#isBranch ? [] : state.peers.values())
+      if (link !== null && links.supports(link, 'fileNotes'))
+        for (const hash of news)
+          links.send(link, { ...requestOf('erase', hash), requestId: NO_REPLY });
+    await this.#eraseRestored();
+    await this.#shelf.removeErased(hashes);
   }
 
   async #write({ id, offset, content }: StoredFile): Promise<FileReply> {
@@ -176,6 +260,7 @@ export class ReplicaFiles implements FilesPart {
     const suffices = shelf.bucket !== null || state.membership.configuration.members.length === 1;
     const done = replyOf('done', { offset: sizeIn(id), suffices });
     this.#named.released.add(id);
+    await shelf.bucket?.expectListable(id);
     if (shelf.folder.received(id) === 0 && (await shelf.isInBucket(id))) return done;
     const shortage = shelf.shortageFor(id);
     if (shortage !== null) throw shortage;
@@ -216,19 +301,29 @@ export class ReplicaFiles implements FilesPart {
       await folder.remove(oldest);
     }
     if ((await folder.append(id, offset, content)) === sizeIn(id)) await folder.finish(id);
+    if (shelf.notes.isErased(id)) await folder.remove(id);
   }
 
-  /** Lists named files too, so that a backup learns what it lacks. */
-  async #list(request: StoredFile): Promise<FileReply> {
+  async #list(listing: Listing, request: StoredFile): Promise<FileReply> {
     const refresh = (): Promise<boolean> => this.#named.refresh().then(() => true);
-    if (request.id === '' && (await this.#briefly(this.#job('list', refresh))) === null)
+    const readsRows = request.id === '' && (listing === 'list' || listing === 'unnamed');
+    if (readsRows && (await this.#briefly(this.#job('list', refresh))) === null)
       return replyOf('busy');
-    const further = this.#isBranch ? await this.#members.ask(request) : replyOf('done');
+    const asksMembers = this.#isBranch && listing !== 'missing';
+    const further = asksMembers ? await this.#members.ask(request) : replyOf('done');
     if (further.outcome === 'busy') return further;
-    const ids = new Set(idsIn(further));
-    for (const known of [this.#named.ids, this.#shelf.ids])
-      for (const id of known) if (id > request.id) ids.add(id);
-    return pageOf([...ids].sort());
+    return pageOf([...linesIn(further), ...this.#linesOf(listing)], request.id);
+  }
+
+  #linesOf(listing: Listing): readonly string[] {
+    const { ids, notes } = this.#shelf;
+    if (listing === 'erased' || listing === 'moves') return notes.lists[listing];
+    if (listing === 'missing') return this.#missing();
+    const { ids: named, spareHashes } = this.#named;
+    const isUnnamed = (id: string): boolean => !named.has(id) && !spareHashes.has(hashIn(id));
+    // With the named files, a backup learns what it lacks.
+    const all = listing === 'list' ? [...named, ...ids] : [...ids].filter(isUnnamed);
+    return all.filter((id) => !notes.isErased(id));
   }
 
   /** Joins the running work of this name, or starts it. */

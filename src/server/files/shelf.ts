@@ -3,16 +3,18 @@
 import { describeBytes } from '../../base/bytes.js';
 import { HearsayError } from '../../base/errors.js';
 import { statIfExists } from '../../platform/files/atomic-file.js';
-import type { Bucket } from './bucket.js';
 import { wholePathIn } from './checksums.js';
 import { type FileFolder, FileSet } from './folder.js';
-import { sizeIn } from './pieces.js';
+import type { FileNotes } from './notes.js';
+import { erasedError, sizeIn } from './pieces.js';
+import type { Bucket } from './s3/bucket.js';
 
 /** So many verified files are remembered, because a sender repeats its last write until both members are done. */
 const VERIFIED_FILES = 1000;
 
 interface ShelfInit {
   readonly folder: FileFolder;
+  readonly notes: FileNotes;
   readonly bucket: Bucket | null;
   readonly quotaBytes: number;
   /** The space on the disk that the rows can spare. */
@@ -22,6 +24,7 @@ interface ShelfInit {
 
 export class Shelf {
   readonly folder: FileFolder;
+  readonly notes: FileNotes;
   readonly bucket: Bucket | null;
   readonly #init: ShelfInit;
   readonly #inBucket = new FileSet();
@@ -31,6 +34,7 @@ export class Shelf {
   constructor(init: ShelfInit) {
     this.#init = init;
     this.folder = init.folder;
+    this.notes = init.notes;
     this.bucket = init.bucket;
   }
 
@@ -73,8 +77,21 @@ export class Shelf {
     return false;
   }
 
+  /** Returns one piece, or null if the file is absent or needs a verification. */
+  async read(id: string, start: number, end: number): Promise<Uint8Array | null> {
+    if (this.folder.ids.has(id)) return this.folder.read(id, start, end);
+    return (await this.bucket?.read(id, start, end - start)) ?? null;
+  }
+
   /** Moves a fully received file to its final place. Returns false if the folder's copy was damaged. */
   async keep(id: string): Promise<boolean> {
+    const isKept = !this.notes.isErased(id) && (await this.#keep(id));
+    if (!this.notes.isErased(id)) return isKept;
+    await this.remove(id);
+    throw erasedError();
+  }
+
+  async #keep(id: string): Promise<boolean> {
     const { folder, bucket } = this;
     const path = wholePathIn(folder.path, id);
     const changedMs = async (): Promise<number> =>
@@ -85,6 +102,7 @@ export class Shelf {
     if (this.#verified.size >= VERIFIED_FILES) this.forgetVerified();
     this.#verified.set(id, await changedMs());
     if (bucket === null) return true;
+    await bucket.expectListable(id);
     if (!(await bucket.has(id))) await bucket.put(id, path);
     this.#inBucket.add(id);
     await folder.remove(id);
@@ -99,6 +117,17 @@ export class Shelf {
     await this.bucket?.remove(id);
     this.#inBucket.delete(id);
     await this.folder.remove(id);
+  }
+
+  /** Deletes the erased files that this replica knows of. For each of `hashes`, it also searches the bucket. */
+  async removeErased(hashes: readonly string[] = []): Promise<void> {
+    if (this.notes.erased.size === 0) return;
+    // A failing bucket must not keep the copies on the disk.
+    for (const id of await this.folder.allIds())
+      if (this.notes.isErased(id)) await this.folder.remove(id);
+    for (const hash of hashes)
+      for (const id of (await this.bucket?.list(hash)) ?? []) this.#inBucket.add(id);
+    for (const id of this.#inBucket) if (this.notes.isErased(id)) await this.remove(id);
   }
 
   async listBucket(): Promise<void> {

@@ -6,8 +6,18 @@
 import { thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FilesContext } from '../replica/components.js';
+import { Mover } from './mover.js';
 import type { NamedFiles } from './named-files.js';
-import { type Ask, hashIn, listFiles, NO_BYTES, readPiece, requestOf, sizeIn } from './pieces.js';
+import {
+  type Ask,
+  hashIn,
+  isErasedError,
+  listFiles,
+  NO_BYTES,
+  readPiece,
+  requestOf,
+  sizeIn,
+} from './pieces.js';
 import type { Shelf } from './shelf.js';
 import { HOUR_MS, sweep } from './sweeper.js';
 
@@ -24,6 +34,8 @@ interface UpkeepInit {
   readonly named: NamedFiles;
   readonly ask: Ask;
   readonly keep: (id: string) => Promise<unknown>;
+  /** Notes erasures, and deletes their files. */
+  readonly erase: (hashes: readonly string[]) => Promise<void>;
 }
 
 export class Upkeep {
@@ -33,7 +45,8 @@ export class Upkeep {
   error: string | null = null;
   readonly #context: FilesContext;
   readonly #init: UpkeepInit;
-  readonly #dueMs: Record<'round' | 'search' | 'listing' | 'hour', number>;
+  readonly #mover: Mover;
+  readonly #dueMs: Record<'round' | 'erasures' | 'search' | 'listing' | 'hour', number>;
   /** The named files that the latest search has covered. */
   #sought: ReadonlySet<string> = new Set();
   #peers = '';
@@ -44,7 +57,9 @@ export class Upkeep {
   constructor(context: FilesContext, init: UpkeepInit) {
     this.#context = context;
     this.#init = init;
-    this.#dueMs = { round: 0, search: 0, listing: 0, hour: context.loop.nowMs() + HOUR_MS };
+    this.#mover = new Mover(context, init);
+    const hour = context.loop.nowMs() + HOUR_MS;
+    this.#dueMs = { round: 0, erasures: 0, search: 0, listing: 0, hour };
   }
 
   /** Whether the first round is still reading the rows, or files wait to be fetched. */
@@ -58,6 +73,7 @@ export class Upkeep {
     if (loop.nowMs() < this.#dueMs.round) return;
     if (peers !== this.#peers) {
       this.#dueMs.search = 0;
+      this.#dueMs.erasures = 0;
       this.#connectedAtMs = loop.nowMs();
     }
     this.#peers = peers;
@@ -78,18 +94,43 @@ export class Upkeep {
     const { shelf, named } = this.#init;
     const due = this.#dueMs;
     const isBranch = this.#context.init.branch === true;
+    // One failure must not hold back the other work.
+    const failures: unknown[] = [];
+    const note = (error: unknown): void => void (isErasedError(error) || failures.push(error));
+    if (nowMs >= due.erasures) await this.#learnErasures(nowMs).catch(note);
     if (named.isDue && !isBranch) await named.refresh();
     if (nowMs >= due.listing) {
       await shelf.listBucket();
+      await shelf.removeErased();
       due.listing = nowMs + 24 * HOUR_MS;
     }
     if (nowMs >= due.hour) {
       due.hour = nowMs + HOUR_MS;
       await this.#eachHour();
     }
-    if (isBranch) return nowMs >= due.search ? this.#refill(nowMs) : undefined;
+    if (!isBranch) {
+      await this.#mover.copy().catch(note);
+      await this.#fetchAll(nowMs).catch(note);
+    } else {
+      if (this.#peers !== '') await this.#mover.passOn().catch(note);
+      if (nowMs >= due.search) await this.#refill(nowMs).catch(note);
+    }
+    if (failures.length > 0) throw failures[0];
+  }
+
+  async #learnErasures(nowMs: number): Promise<void> {
+    const { shelf, ask, erase } = this.#init;
+    const hashes = await listFiles(ask, 'erased');
+    await erase(hashes.filter((hash) => !shelf.notes.erased.has(hash)));
+    this.#dueMs.erasures = nowMs + SEARCH_MS;
+  }
+
+  async #fetchAll(nowMs: number): Promise<void> {
+    const { shelf, named } = this.#init;
+    const due = this.#dueMs;
     if (nowMs >= due.search) {
       this.#sought = new Set();
+      for (const id of this.#mover.sources) if (!shelf.ids.has(id)) this.wanted.add(id);
       if (shelf.bucket) for (const id of shelf.folder.ids) this.wanted.add(id);
       due.search = nowMs + SEARCH_MS;
       this.#seeksSpare = true;
@@ -106,6 +147,7 @@ export class Upkeep {
       // An offer that arrives meanwhile adds the file again.
       this.#isFetching = this.wanted.delete(id);
       await this.#fetch(id).catch((error: unknown) => {
+        if (isErasedError(error)) return void (due.erasures = 0);
         this.wanted.add(id);
         failures[0] = error;
       });
@@ -124,6 +166,7 @@ export class Upkeep {
 
   async #fetch(id: string): Promise<void> {
     const { shelf, ask, keep } = this.#init;
+    if (shelf.notes.isErased(id)) return;
     if (!shelf.folder.ids.has(id)) {
       if ((await shelf.isInBucket(id)) || (await readPiece(ask, id, 0, 0)) === null) return;
       // The cluster has accepted this file, so the quota does not apply.
@@ -131,7 +174,7 @@ export class Upkeep {
       if (shortage !== null) throw shortage;
       if (!(await shelf.folder.fill(id, (offset) => readPiece(ask, id, offset)))) return;
     }
-    if (shelf.bucket) await keep(id);
+    if (shelf.bucket || shelf.notes.isErased(id)) await keep(id);
   }
 
   /** Sends the cached files that no member has, as after a restore. */
@@ -165,12 +208,16 @@ export class Upkeep {
     const released = [...named.released];
     await sweep(shelf, {
       isInUse: (id) =>
-        named.ids.has(id) || named.released.has(id) || named.spareHashes.has(hashIn(id)),
+        named.ids.has(id) ||
+        named.released.has(id) ||
+        named.spareHashes.has(hashIn(id)) ||
+        shelf.notes.isSource(id),
       isNamedNow: (id) => named.mayBeNamed(id),
       isPaused: this.#context.mayLackUpdates(),
     });
     for (const id of released) named.released.delete(id);
     await shelf.folder.dropAbandoned(wallMs - LIMITS.partialFileMs);
+    await this.#mover.dropAbandoned();
     shelf.forgetVerified();
     const part = Math.floor(wallMs / HOUR_MS) % SCRUB_HOURS;
     for (const id of shelf.folder.ids)

@@ -206,6 +206,7 @@ export class FrontendDriver {
     this.#parts.eventLog.stop();
     this.#parts.problems.close();
     this.#parts.lookups.close();
+    this.#parts.files?.().updates.close();
     this.here.close();
     this.#parts.callers.stop();
     this.#parts.live.close();

@@ -2,9 +2,9 @@
 
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
-import type { MessageOf } from '../../wire/messages.js';
+import type { ClientUpdate, MessageOf } from '../../wire/messages.js';
 import type { FileReply } from '../../wire/messages/files.js';
-import type { Sender } from './admission.js';
+import type { ClientAnswer, Sender } from './admission.js';
 import type { LocalClients } from './local-clients.js';
 
 export interface FilesHost {
@@ -20,6 +20,13 @@ export interface FilesHost {
 export interface FilesPart {
   /** Rejects with HearsayError. */
   answer(request: MessageOf<'client-file' | 'stored-file'>, sender: Sender): Promise<FileReply>;
+  readonly updates: {
+    onUpdate(client: LinkId, request: ClientUpdate, sender: Sender, isForced: boolean): void;
+    /** Calls `send` once the bytes of moved files are sure to follow their rows. */
+    onAnswer(client: LinkId, answer: ClientAnswer, send: () => void): void;
+    onClientGone(client: LinkId): void;
+    close(): void;
+  };
   readonly holders: {
     onReply(link: LinkId, reply: MessageOf<'file-reply' | 'file-error'>): void;
     onLinkDown(link: LinkId): void;

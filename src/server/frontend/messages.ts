@@ -88,6 +88,8 @@ async function onFileRequest(
     if (parts.files === undefined || (request.kind === 'client-file' && !hasFileColumn(parts)))
       throw new HearsayError('INVALID', `${parts.service.name} has no file column`);
     if (request.kind === 'client-file') parts.clients.expectRate(link, parts.loop.nowMs());
+    if (['erasable', 'erase'].includes(request.action) && parts.state.self.isAtBranch === true)
+      throw otherSiteRefusal();
     const reply = await parts.files().answer(request, parts.clients.senderAt(link));
     parts.links.send(link, { ...reply, requestId: request.requestId });
   } catch (error) {
@@ -167,6 +169,7 @@ export function onRequest(
       parts.differences.onRequest(client, request);
       return parts.live.ask(client, request, request.watch);
     case 'client-update':
+      parts.files?.().updates.onUpdate(client, request, sender, operation.ordering === 'forced');
       return parts.updates.add(
         client,
         parts.init.minZones === 2 ? { ...request, durability: 'two-zones' } : request,

@@ -108,21 +108,26 @@ interface FrontendCore {
 export type FrontendParts = ReturnType<typeof partsOf>;
 
 export function partsOf(components: FrontendComponents, init: FrontendInit, core: FrontendCore) {
-  const { service, meter } = components;
+  const { service, meter, files } = components;
   const { loop, links, rollout } = core;
   const callers = new Callers(links);
   const differences = new Differences();
   const forget = (client: LinkId): void => {
     callers.delete(client);
     meter?.forget(client);
+    files?.().updates.onClientGone(client);
   };
-  /** Ends a request of a client. */
-  const answer = (client: LinkId, message: ClientAnswer): void => {
+  const send = (client: LinkId, message: ClientAnswer): void => {
     meter?.end(client, message, loop.nowMs());
     const caller = callers.get(client);
     if (caller?.kind !== 'socket') forget(client);
     caller?.answer(differences.shorten(client, message));
   };
+  /** Ends a request of a client. */
+  const answer: typeof send =
+    files === undefined
+      ? send
+      : (client, message) => files().updates.onAnswer(client, message, () => send(client, message));
   const run: FrontendLookupsInit['run'] = (client, request) =>
     loop.handle({ kind: 'client-query', client, request, nowMs: loop.nowMs() });
   const explain = rollout.explain.bind(rollout);

@@ -249,7 +249,7 @@ export function openApiOf(service: Service): Json {
       },
     };
   }
-  if (fileColumnsOf(service.scopes).length > 0) paths['/v1/files/{scope}/{hash}'] = fileRoute();
+  if (fileColumnsOf(service.scopes).length > 0) Object.assign(paths, fileRoutes());
   return {
     openapi: '3.1.0',
     info: { title: `hearsay: ${service.name}`, version: String(service.version) },
@@ -332,16 +332,17 @@ function hoistDefinitions(
   return { schema: rewritten(root), definitions };
 }
 
-function fileRoute(): Json {
+function fileRoutes(): Record<string, Json> {
   const schema = { type: 'string' };
   const content = { '*/*': {} };
   const failed = { default: ref('responses', 'Error') };
-  return {
-    parameters: [
-      ...['scope', 'hash'].map((name) => ({ name, in: 'path', required: true, schema })),
-      { name: 'args', in: 'query', description: "The scope's key, as JSON.", schema },
-      ref('parameters', 'user'),
-    ],
+  const parameters = [
+    ...['scope', 'hash'].map((name) => ({ name, in: 'path', required: true, schema })),
+    { name: 'args', in: 'query', description: "The scope's key, as JSON.", schema },
+    ref('parameters', 'user'),
+  ];
+  const file = {
+    parameters,
     get: {
       operationId: 'download',
       summary: 'A file that a row of the scope names',
@@ -359,4 +360,11 @@ function fileRoute(): Json {
       },
     },
   };
+  const post = {
+    operationId: 'fileUrl',
+    summary: 'A short-lived path to such a file, which needs no token',
+    parameters: [{ name: 'validMs', in: 'query', schema: { type: 'integer' } }],
+    responses: { 200: { description: '`path` counts until `untilMs`.' }, ...failed },
+  };
+  return { '/v1/files/{scope}/{hash}': file, '/v1/files/{scope}/{hash}/url': { parameters, post } };
 }

@@ -26,6 +26,10 @@ export interface HttpOptions {
   readonly follow: boolean;
   /** Adds an update's id to its answer. */
   readonly withId: boolean;
+  /** Opens one file without a token. */
+  readonly ticket: string | null;
+  /** The lifetime of a file's URL. */
+  readonly validMs: number | null;
 }
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
@@ -56,6 +60,8 @@ export function readOptions(query: string, allowed: readonly (keyof HttpOptions)
     after: given.after ?? null,
     follow: isTrue('follow', given.follow),
     withId: isTrue('withId', given.withId),
+    ticket: given.ticket ?? null,
+    validMs: whole('validMs', given.validMs, LIMITS.fileUrlMs),
   };
 }
 

@@ -42,17 +42,17 @@ const NO_KEYS: TokenKeys = { keys: [], revoked: [] };
 export function openAccess(
   options: Options,
   init: AccessInit,
-): { readonly transport: Transport; readonly gate: TokenGate | null } {
+): Keyed & { readonly gate: TokenGate | null } {
   const { scheduler, guards, ca, onProblem } = init;
   const { transport: keyed, tokenKeys } = openKeyed(options, init);
   const transport = options.wrapTransport?.(keyed) ?? keyed;
   const wanted = !guards && 'identityProvider' in options ? options.identityProvider : null;
-  if (tokenKeyOf(options) === null && wanted === null) return { transport, gate: null };
+  if (tokenKeyOf(options) === null && wanted === null) return { transport, tokenKeys, gate: null };
   const kept = options.keptKeys?.provider;
   const provider = wanted && new IdentityProvider({ ...wanted, ca, kept }, scheduler, onProblem);
   const keys = provider === null ? tokenKeys : () => ({ ...tokenKeys(), provider });
   const gate = new TokenGate({ inner: transport, scheduler, keys, asksConnections: !guards });
-  return { transport: gate, gate };
+  return { transport: gate, tokenKeys, gate };
 }
 
 function openKeyed(options: Options, init: AccessInit): Keyed {

@@ -24,6 +24,7 @@ import { fileColumnsOf } from '../../engine/merged/file-columns.js';
 import { newSessionId } from '../../base/session-owner.js';
 import { FrontendFiles } from '../files/frontend-files.js';
 import { answerFileRequest } from '../files/http.js';
+import { Tickets } from '../files/tickets.js';
 
 /** Starts a front end; resolves once it serves. Rejects with FatalError or HearsayError. */
 export async function runFrontend(options: FrontendOptions): Promise<Running> {
@@ -78,7 +79,11 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     service.edition < 3
       ? undefined
       : (): FrontendFiles =>
-          (started ??= new FrontendFiles(driver.filesHost, newSessionId(components.random, '')));
+          (started ??= new FrontendFiles(driver.filesHost, {
+            session: newSessionId(components.random, ''),
+            scopes: service.scopes?.byName,
+            tickets: new Tickets(scheduler, () => adapters.tokenKeys().keys),
+          }));
   const driver: FrontendDriver = new FrontendDriver(
     {
       ...components,

@@ -47,7 +47,7 @@ const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = 
 export function isAllowedFromBranch(message: Message, from: Hello['role']): boolean {
   // These requests of operators and members travel as updates.
   if ('operation' in message && isBuiltInUpdate(message.operation)) return false;
-  if (message.kind === 'stored-file' && message.action === 'offer') return false;
+  if (message.kind === 'stored-file' && ['offer', 'erase'].includes(message.action)) return false;
   return ALLOWED_FROM[from].has(message.kind);
 }
 

@@ -48,9 +48,9 @@ const ofHistory =
     history === null ? [] : [{ labels: {}, value: value(history) }];
 
 const ofFiles =
-  (key: 'count' | 'bytes' | 'quotaBytes' | 'missing' | 'damaged') =>
+  (key: 'count' | 'bytes' | 'quotaBytes' | 'missing' | 'damaged' | 'storeFailures') =>
   ({ figures: { files } }: ReplicaReading): readonly Sample[] =>
-    files === undefined ? [] : [{ labels: {}, value: files[key] }];
+    files === undefined ? [] : [{ labels: {}, value: files[key] ?? 0 }];
 
 /** Served only if the service has a file column. */
 export const FILE_METRICS: readonly Metric<ReplicaReading>[] = [
@@ -70,6 +70,11 @@ export const FILE_METRICS: readonly Metric<ReplicaReading>[] = [
     'hearsay_files_damaged_total',
     'Damaged files that this replica has found.',
     ofFiles('damaged'),
+  ),
+  counter(
+    'hearsay_files_store_failures_total',
+    'Requests to the object store that have failed after all their attempts.',
+    ofFiles('storeFailures'),
   ),
 ];
 

@@ -5,8 +5,10 @@ import { thrownText } from '../../base/errors.js';
 import type { BackupClient } from '../../client/api.js';
 import { archivedFolderIn, archiveFiles } from '../../server/files/backup.js';
 import { FileFolder } from '../../server/files/folder.js';
+import { FileNotes } from '../../server/files/notes.js';
 import { listFiles } from '../../server/files/pieces.js';
-import { hasFiles, missingFilesNote } from '../cli/backups.js';
+import { missingFilesNote } from '../cli/backup-files.js';
+import { hasFiles } from '../cli/backups.js';
 
 const CONNECTING_MS = 200;
 const ROUND_MS = 2000;
@@ -23,6 +25,7 @@ export async function copyFiles(
   signal: AbortSignal,
 ): Promise<void> {
   let folder: FileFolder | null = null;
+  let notes: FileNotes | null = null;
   let hasAny = false;
   let logged = '';
   while (!signal.aborted) {
@@ -32,11 +35,16 @@ export async function copyFiles(
       if (client?.frontend == null) [warning, pauseMs] = [logged, CONNECTING_MS];
       else if ((hasAny ||= hasFiles(await client.status()))) {
         folder ??= await FileFolder.open(archivedFolderIn(archive));
+        notes ??= await FileNotes.open(folder.path);
         const ask = client.askFile.bind(client);
         const listedAt = new Date().toISOString();
         const listed = await listFiles(ask);
         pauseMs = Math.max(ROUND_MS, listed.length * PAUSE_PER_FILE_MS);
-        const missing = await archiveFiles({ ask, archive, folder, signal }, listed, listedAt);
+        const missing = await archiveFiles(
+          { ask, archive, folder, notes, signal },
+          listed,
+          listedAt,
+        );
         if (missing > 0) warning = missingFilesNote(missing);
       } else pauseMs = WITHOUT_FILES_MS;
     } catch (error) {

@@ -4,7 +4,7 @@
  * all acknowledged updates.
  */
 
-import { type ByteSource, concatenated, type OnProgress } from '../../base/byte-source.js';
+import type { ByteSource, OnProgress } from '../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
 import { printable, printableJson } from '../../base/text/printable.js';
@@ -37,9 +37,7 @@ import { reasonOf } from '../../platform/files/remedies.js';
 import { inputStream, isStdin } from './streams.js';
 import type { Surroundings } from './surroundings.js';
 import type { Transfer } from './transfer.js';
-import { describeBytes } from '../../base/bytes.js';
-import { spoolFiles } from '../../server/files/backup.js';
-import type { Ask } from '../../server/files/pieces.js';
+import { fileCountLine, fileNoteLines, hasAllFiles } from './backup-files.js';
 
 /** How long to retry while no replica is up to date or the donor fails. */
 const PATIENCE_MS = 60_000;
@@ -61,47 +59,6 @@ export interface TakenBackup {
 
 export const hasFiles = (status: ClusterStatus): boolean =>
   replicasOf(status).some(({ files }) => files !== undefined);
-
-export const laterFilesNote = (listedAt: string): string =>
-  `the archive lacks any files that were added after ${listedAt}`;
-
-export const missingFilesNote = (count: number): string =>
-  `this copy lacks ${count} of the files that rows name: their devices have not sent them, or no member with a copy was reached`;
-
-/** Downloads the cluster's files, if it has any. Returns the header, and all that follows it in a backup. */
-export async function withFilesOf(
-  client: BackupClient,
-  taken: TakenBackup,
-  scheduler: Scheduler,
-  transfer: Transfer,
-): Promise<{ readonly header: BackupHeader; readonly body: ByteSource }> {
-  const { header, snapshot } = taken;
-  if (taken.hasFiles !== true) return { header, body: snapshot };
-  const ask: Ask = async (request) => {
-    for (
-      const untilMs = scheduler.monotonicMs() + PATIENCE_MS;
-      ;
-      await pause(scheduler, AGAIN_MS)
-    ) {
-      try {
-        return await client.askFile(request);
-      } catch (error) {
-        if (
-          !(error instanceof HearsayError && error.retriable) ||
-          scheduler.monotonicMs() >= untilMs
-        )
-          throw error;
-      }
-    }
-  };
-  const spool = transfer.newSpool();
-  const summary = await spoolFiles(ask, spool, transfer.progressOf('downloading files'));
-  if (summary.missing > 0) transfer.warn(`warning: ${missingFilesNote(summary.missing)}`);
-  return {
-    header: { ...header, files: { ...summary, sectionBytes: spool.length } },
-    body: concatenated([snapshot, spool]),
-  };
-}
 
 /** The updates that were acknowledged when an attempt began. */
 interface Attempt extends Pick<BackupHeader, 'takenAt' | 'guarantee'> {
@@ -283,6 +240,13 @@ export async function loadBackup(
   return decodeBackup(spool, inputName(file), onChecked);
 }
 
+type ReportedFiles = FilesSummary & { readonly isComplete: boolean };
+
+export function reportOf(files: FilesSummary & { readonly sectionBytes?: number }): ReportedFiles {
+  const { sectionBytes: _, ...summary } = files;
+  return { ...summary, isComplete: hasAllFiles(files) };
+}
+
 export interface BackupContent extends Pick<BackupHeader, 'awaited'> {
   readonly service: string;
   readonly takenAt: string;
@@ -294,7 +258,7 @@ export interface BackupContent extends Pick<BackupHeader, 'awaited'> {
   readonly cursor: string;
   /** Number of sessions that the backup remembers to deduplicate retries. */
   readonly sessions: number;
-  readonly files?: FilesSummary;
+  readonly files?: ReportedFiles;
   /** Number of rows by table. */
   readonly rows: Readonly<Record<string, number>>;
 }
@@ -316,7 +280,7 @@ export async function contentOf(
     sessions: new Set(known).size,
     rows,
     ...(awaited && { awaited }),
-    ...(files && { files: { count: files.count, bytes: files.bytes, missing: files.missing } }),
+    ...(files && { files: reportOf(files) }),
   };
 }
 
@@ -379,7 +343,7 @@ export function shown(title: string, content: BackupContent, json: boolean): str
     `  service  ${service}`,
     `  taken    ${takenAt}, of ${replica} in cluster ${clusterId}`,
     `  rows     ${all}${counts.length > 1 ? ` (${each})` : ''}`,
-    ...(files ? [`  files    ${files.count} (${describeBytes(files.bytes)})`] : []),
+    ...(files ? [fileCountLine(files)] : []),
     `  sessions ${sessions}`,
     `  sha256   ${hash}`,
     `  cursor   ${content.cursor}`,
@@ -388,9 +352,7 @@ export function shown(title: string, content: BackupContent, json: boolean): str
     lines.push('  too few replicas answered to know whether the last updates are in it');
   }
   for (const name of content.awaited ?? []) lines.push(`  ${absenceNote(name)}`);
-  if (files?.listedAt) lines.push(`  ${laterFilesNote(files.listedAt)}`);
-  if (files?.missing) lines.push(`  ${missingFilesNote(files.missing)}`);
-  return lines.map(printable).join('\n');
+  return [...lines, ...(files ? fileNoteLines(files) : [])].map(printable).join('\n');
 }
 
 /** Runs `write`, and adds the file's name to a system error. */

@@ -4,9 +4,9 @@ import { createReadStream, createWriteStream, fstatSync, readSync, statSync } fr
 import { devNull } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { type ByteSource, piecesOf } from '../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
+import { type Parts, streamOf } from '../../platform/files/atomic-file.js';
 import type { Surroundings } from './surroundings.js';
 
 export const isStdin = (file: string): boolean => ['-', '/dev/stdin', '/dev/fd/0'].includes(file);
@@ -17,7 +17,7 @@ export const isStdout = (file: string): boolean =>
 export interface OutputStream {
   readonly name: string;
   /** Rejects with FatalError unless every byte was written, also if the reader has gone. */
-  write(parts: readonly ByteSource[]): Promise<void>;
+  write(parts: Parts): Promise<void>;
 }
 
 /** Returns the stream that `file` names, or null for any other path. */
@@ -72,23 +72,23 @@ export function isPipeOrDevice(file: string): boolean {
 
 const named = (
   name: string,
-  write: (slices: Iterable<Uint8Array>) => Promise<void>,
+  write: (slices: AsyncIterable<Uint8Array>) => Promise<void>,
 ): OutputStream => ({
   name,
   write: (parts) =>
-    write(piecesOf(parts)).catch((cause: unknown) => {
+    write(streamOf(parts)).catch((cause: unknown) => {
       throw new FatalError(`cannot write ${name}: ${thrownText(cause)}`, { cause });
     }),
 });
 
-async function writeAll(stdout: Writable, slices: Iterable<Uint8Array>): Promise<void> {
+async function writeAll(stdout: Writable, slices: AsyncIterable<Uint8Array>): Promise<void> {
   const fd = 'fd' in stdout && typeof stdout.fd === 'number' ? stdout.fd : null;
   if (fd !== null && wasClosed(fd)) throw new Error('it is closed');
   if (fd !== null && fstatSync(fd).isFile()) {
     // Node's own stdout ignores a short write to a file, as on a full disk.
     return pipeline(slices, createWriteStream('', { fd, autoClose: false }));
   }
-  for (const slice of slices) {
+  for await (const slice of slices) {
     await new Promise<void>((resolve, reject) => {
       stdout.write(slice, (error) => (error ? reject(error) : resolve()));
     });

@@ -17,6 +17,7 @@ export const COMMANDS: Commands = {
   recover: async () => (await import('./members/recover.js')).recoverCommand,
   failed: async () => (await import('./failed.js')).failedCommand,
   unsettled: async () => (await import('./unsettled.js')).unsettledCommand,
+  erase: async () => (await import('./erase.js')).eraseCommand,
   changes: async () => (await import('./changes.js')).changesCommand,
   log: async () => (await import('./log.js')).logCommand,
   trace: async () => (await import('./trace.js')).traceCommand,

@@ -9,23 +9,26 @@ const piece = { offset: whole(), length: whole(), content };
 const added = { since: 10 };
 
 export const FILE_MESSAGES = {
-  /** `file` has the arguments of the query `!file`. */
+  /** `file` has the arguments of the query `!file`. For `url`, since protocol 11, `length` is the lifetime in ms. */
   'client-file': message(
     210,
     'client > frontend',
-    { requestId, action: oneOf(['read', 'write']), user: text(), file: args, ...piece },
+    { requestId, action: oneOf(['read', 'write', 'url']), user: text(), file: args, ...piece },
     added,
   ),
   /**
-   * Names a file by its id, so a client must be an operator. `list` returns the stored or named ids after `id`, and
-   * `missing` the named ids that are not stored.
+   * Names a file by its id, so a client must be an operator. A listing returns the lines after `id`.
    */
   'stored-file': message(
     211,
     ['client > frontend', 'frontend > replica', 'replica > replica'],
     {
       requestId,
-      action: oneOf(['read', 'write', 'list', 'offer', 'missing']),
+      action: oneOf([
+        ...(['read', 'write', 'list', 'offer', 'missing'] as const),
+        // Since protocol 11.
+        ...(['move', 'moves', 'is-source', 'unnamed', 'erasable', 'erase', 'erased'] as const),
+      ]),
       id: text(),
       ...piece,
     },

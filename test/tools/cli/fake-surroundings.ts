@@ -99,6 +99,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     service: 'fake',
     operations: [operation('get', 'query', 'string'), operation('set', 'update', 'json')],
     frontend: 'ws://127.0.0.1:7100',
+    httpUrl: 'http://127.0.0.1:7100',
     query: async (_name, args) => ({ value: args ?? null, guarantee: 'fresh', timestamp }),
     watchQuery: () => {
       throw new Error('nothing is watched here');

@@ -23,6 +23,9 @@ const NOT_FOUND = plain(404, 'there is no such path');
 const ONLY_GET = plain(405, 'only GET and HEAD are answered here');
 const FAILED = plain(500, 'the request failed; see the log of this process');
 
+const EXPOSED = 'Hearsay-Timestamp, Retry-After, WWW-Authenticate';
+const EXPOSED_OF_FILE = `${EXPOSED}, Accept-Ranges, Content-Disposition, Content-Range, ETag`;
+
 /** The pause between life signs in a stream. Some proxies close a connection after half a minute of silence. */
 const LIFE_MS = 15_000;
 
@@ -213,7 +216,9 @@ export class HttpConnection {
     if (this.#isClosing) headers['Connection'] = 'close';
     if (origin !== null) {
       headers['Access-Control-Allow-Origin'] = origin;
-      headers['Access-Control-Expose-Headers'] = 'Hearsay-Timestamp, Retry-After, WWW-Authenticate';
+      headers['Access-Control-Expose-Headers'] = answer.headers?.['ETag']
+        ? EXPOSED_OF_FILE
+        : EXPOSED;
       headers['Vary'] = 'Origin';
     }
     return response.writeHead(answer.status, headers);

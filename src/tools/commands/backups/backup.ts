@@ -1,55 +1,98 @@
-import { withProgress } from '../../../base/byte-source.js';
-import { argument } from '../../../platform/flags/options.js';
+import { type ByteSource, withProgress } from '../../../base/byte-source.js';
+import { printable } from '../../../base/text/printable.js';
+import { argument, toggle } from '../../../platform/flags/options.js';
+import { FileStream } from '../../../server/files/backup-stream.js';
 import {
+  type BackupHeader,
   encodeBackup,
   expectReplaceable,
+  streamBackup,
+  summaryOf,
   writeBackup,
 } from '../../../server/storage/backup-file.js';
 import {
+  hasAllFiles,
+  hasFailed,
+  LACKS_FILES,
+  lackNotes,
+  REQUIRE_FILES,
+} from '../../cli/backup-files.js';
+import {
   BACKUP_OPTIONS,
   contentOf,
+  reportOf,
   shown,
   takeBackup,
-  withFilesOf,
   writing,
 } from '../../cli/backups.js';
 import { command, JSON_OUTPUT } from '../../cli/command.js';
 import { CLUSTER, printAnswer } from '../../cli/reach.js';
-import { binaryOutputStream, reportingBeside } from '../../cli/streams.js';
+import { binaryOutputStream, type OutputStream, reportingBeside } from '../../cli/streams.js';
 import { transferring } from '../../cli/transfer.js';
+
+const LEFT_OUT = { count: 0, bytes: 0, missing: 0, isLeftOut: true, sectionBytes: 0 } as const;
 
 export const backupCommand = command({
   about: 'writes a consistent snapshot of a running cluster to a file',
-  notes: ['If FILE is an earlier backup, it is replaced once the new backup is complete.'],
+  notes: [
+    'If FILE is an earlier backup, it is replaced once the new backup is complete.',
+    `If a stored file cannot be read, the backup is written without it, and the exit status is ${LACKS_FILES}.`,
+  ],
   options: {
     file: argument('FILE', 'the file to write, or - for standard output').required(),
+    withFiles: toggle('--no-files', 'save only the rows, without the bytes of file columns'),
+    requireFiles: REQUIRE_FILES,
     cluster: CLUSTER,
     json: JSON_OUTPUT,
   },
 
-  run({ file, cluster, json }, surroundings) {
+  async run({ file, withFiles, requireFiles, cluster, json }, surroundings) {
+    const { scheduler } = surroundings;
     const stream = binaryOutputStream(file, surroundings);
     const reporting = reportingBeside(file, surroundings);
-    return printAnswer({ cluster, options: BACKUP_OPTIONS, json }, reporting, (client) =>
-      transferring(stream === null ? file : null, surroundings, async (transfer) => {
-        if (stream === null) await writing(file, () => expectReplaceable(file));
-        const taken = await takeBackup(client, surroundings.scheduler, transfer);
-        const { header, body } = await withFilesOf(client, taken, surroundings.scheduler, transfer);
-        // An unreadable state must fail here, before it replaces a good backup.
-        const content = await contentOf({ header, snapshot: taken.snapshot, hash: '' }, transfer);
-        const reporting = withProgress(body, transfer.progressOf('writing'));
-        const report = (title: string, hash: string): string =>
-          shown(title, { ...content, hash }, json);
-        if (stream === null) {
-          return report(
-            `${file} is written`,
-            await writing(file, () => writeBackup(file, header, reporting)),
-          );
-        }
-        const { parts, hash } = await encodeBackup(header, reporting);
-        await stream.write(parts);
-        return report(`the backup is written to ${stream.name}`, hash);
-      }),
+    let statusOfFiles = 0;
+    const status = await printAnswer(
+      { cluster, options: BACKUP_OPTIONS, json },
+      reporting,
+      (client) =>
+        transferring(stream === null ? file : null, surroundings, async (transfer) => {
+          if (stream === null) await writing(file, () => expectReplaceable(file));
+          const { snapshot, hasFiles, ...taken } = await takeBackup(client, scheduler, transfer);
+          const header = { ...taken.header, ...(hasFiles && !withFiles && { files: LEFT_OUT }) };
+          // An unreadable state must fail here, before it replaces a good backup.
+          const content = await contentOf({ header, snapshot, hash: '' }, transfer);
+          const rows = withProgress(snapshot, transfer.progressOf('writing'));
+          const onProgress = transfer.progressOf('downloading files');
+          const streamed =
+            hasFiles && withFiles
+              ? new FileStream(client.askFile.bind(client), scheduler, onProgress)
+              : undefined;
+          const hash = await (stream === null
+            ? writing(file, () => writeBackup(file, header, rows, streamed))
+            : pipeBackup(stream, header, rows, streamed));
+          const files = streamed ? summaryOf(streamed.list) : header.files;
+          for (const note of streamed && files ? lackNotes(files) : [])
+            transfer.warn(printable(`warning: ${note}`));
+          if (files && (requireFiles ? !hasAllFiles(files) : hasFailed(files)))
+            statusOfFiles = LACKS_FILES;
+          const title = stream ? `the backup is written to ${stream.name}` : `${file} is written`;
+          return shown(title, { ...content, hash, ...(files && { files: reportOf(files) }) }, json);
+        }),
     );
+    return status || statusOfFiles;
   },
 });
+
+/** Returns the backup's hash. */
+async function pipeBackup(
+  stream: OutputStream,
+  header: BackupHeader,
+  snapshot: ByteSource,
+  files: FileStream | undefined,
+): Promise<string> {
+  const backup = files
+    ? streamBackup(header, snapshot, files)
+    : await encodeBackup(header, snapshot);
+  await stream.write(backup.parts);
+  return backup.hash;
+}

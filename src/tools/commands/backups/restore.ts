@@ -32,7 +32,9 @@ import {
 } from '../../../server/files/backup.js';
 import { restoredFolderIn } from '../../../server/files/locations.js';
 import { FileFolder } from '../../../server/files/folder.js';
-import { laterFilesNote, missingFilesNote, writing } from '../../cli/backups.js';
+import { FileNotes, type NoteLists } from '../../../server/files/notes.js';
+import { lackNotes, laterFilesNote } from '../../cli/backup-files.js';
+import { writing } from '../../cli/backups.js';
 
 /** Length of the suffix that distinguishes clusters restored from the same backup. */
 const CLUSTER_NONCE = 16;
@@ -107,19 +109,28 @@ export const restoreCommand = command({
   },
 });
 
+interface RestoredFiles {
+  readonly files: Files;
+  readonly notes: NoteLists | undefined;
+}
+
 async function filesOf(
   source: string,
-  { header, fileSection }: Backup,
+  { header, fileSection, fileList }: Backup,
   transfer: Transfer,
-): Promise<Files | undefined> {
+): Promise<RestoredFiles | undefined> {
   const isArchive = source !== '-' && isFolder(source);
   if (!isArchive && header.hasArchivedFiles === true)
     transfer.warn("warning: this backup has no files; restore its archive's folder to get them");
   const archived = isArchive ? await filesOfArchive(source, header) : null;
-  const { missing = 0, listedAt } = archived?.summary ?? header.files ?? {};
-  if (listedAt !== undefined) transfer.warn(printable(laterFilesNote(listedAt)));
-  if (missing > 0) transfer.warn(`warning: ${missingFilesNote(missing)}`);
-  return archived?.files ?? (fileSection && filesOfSection(fileSection));
+  const summary = archived?.summary ?? header.files;
+  if (summary?.listedAt !== undefined) transfer.warn(printable(laterFilesNote(summary.listedAt)));
+  for (const note of summary ? lackNotes(summary) : [])
+    transfer.warn(printable(`warning: ${note}`));
+  return (
+    archived ??
+    (fileSection && { files: filesOfSection(fileSection, fileList?.lacking), notes: fileList })
+  );
 }
 
 function describeBranches(branches: readonly string[], takenAt: string, refill: boolean): string {
@@ -135,7 +146,7 @@ function describeBranches(branches: readonly string[], takenAt: string, refill: 
 /** Returns the names of the backup's branches. */
 async function restore(
   { header, snapshot, hash }: Backup,
-  files: Files | undefined,
+  files: RestoredFiles | undefined,
   data: string,
   refill: boolean,
   random: Random,
@@ -153,9 +164,11 @@ async function restore(
     const restored = restoredFrom(header, state, refill);
     // The files come first, so that an interrupted restore leaves no state without them.
     if (files !== undefined)
-      await writing(data, async () =>
-        storeFiles(files, await FileFolder.open(restoredFolderIn(data))),
-      );
+      await writing(data, async () => {
+        const folder = await FileFolder.open(restoredFolderIn(data));
+        await storeFiles(files.files, folder);
+        await (await FileNotes.open(folder.path)).add(files.notes ?? {});
+      });
     await writeInitialState(data, { service, schemaHash, stateHash, database, restored });
     await nameCluster(
       data,

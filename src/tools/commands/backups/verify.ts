@@ -3,47 +3,62 @@ import { argument } from '../../../platform/flags/options.js';
 import { isFolder } from '../../archive/archive-folder.js';
 import { countUpdates, openArchive } from '../../archive/archive.js';
 import { describeTime, isoTime } from '../../archive/point-in-time.js';
-import { contentOf, inputName, loadBackup, shown } from '../../cli/backups.js';
+import { LACKS_FILES, REQUIRE_FILES } from '../../cli/backup-files.js';
+import {
+  type BackupContent,
+  contentOf,
+  inputName,
+  loadBackup,
+  reportOf,
+  shown,
+} from '../../cli/backups.js';
 import { command, JSON_OUTPUT } from '../../cli/command.js';
 import { type Transfer, transferring } from '../../cli/transfer.js';
 import { filesOfArchive } from '../../../server/files/backup.js';
 
 export const verifyCommand = command({
   about: 'checks that a backup or an archive is intact and shows what it contains',
-  notes: ['Exit status: 0 if the backup can be restored, 2 if not.'],
+  notes: [
+    'Exit status: 0 if the backup can be restored, 2 if not. With --require-files, 1 if it lacks files.',
+  ],
   options: {
     file: argument(
       'FILE',
       'the file to verify, the folder of an archive, or - for standard input',
     ).required(),
+    requireFiles: REQUIRE_FILES,
     json: JSON_OUTPUT,
   },
 
-  async run({ file, json }, surroundings) {
-    const text = await transferring(null, surroundings, async (transfer) => {
+  async run({ file, requireFiles, json }, surroundings) {
+    const { text, files } = await transferring(null, surroundings, async (transfer) => {
       if (file !== '-' && isFolder(file)) return verifyArchive(file, json, transfer);
       const content = await contentOf(await loadBackup(file, surroundings, transfer), transfer);
-      return shown(`${inputName(file)} is whole`, content, json);
+      return { ...content, text: shown(`${inputName(file)} is whole`, content, json) };
     });
     surroundings.stdout.write(`${text}\n`);
-    return 0;
+    return requireFiles && files?.isComplete === false ? LACKS_FILES : 0;
   },
 });
 
-async function verifyArchive(folder: string, json: boolean, transfer: Transfer): Promise<string> {
+async function verifyArchive(
+  folder: string,
+  json: boolean,
+  transfer: Transfer,
+): Promise<BackupContent & { readonly text: string }> {
   const archive = await openArchive(folder, transfer);
   const archived = await filesOfArchive(folder, archive.backup.header);
   const content = {
     ...(await contentOf(archive.backup, transfer)),
-    ...(archived && { files: archived.summary }),
+    ...(archived && { files: reportOf(archived.summary) }),
   };
   const updates = await countUpdates(archive, transfer);
   const [fromMs, untilMs] = [archive.earliestMs, archive.index.completeMs];
-  if (json)
-    return printableJson({ ...content, updates, from: isoTime(fromMs), until: isoTime(untilMs) });
-  return [
+  const range = { updates, from: isoTime(fromMs), until: isoTime(untilMs) };
+  const lines = [
     shown(`the archive in ${folder} is whole, and begins with this backup`, content, false),
     `  updates  ${updates} after the backup`,
     `  restores any time from ${describeTime(fromMs)} to ${describeTime(untilMs)}`,
-  ].join('\n');
+  ];
+  return { ...content, text: json ? printableJson({ ...content, ...range }) : lines.join('\n') };
 }

@@ -1,0 +1,24 @@
+/** Finds the files in the predicted writes of an update. */
+
+import type { FileReference } from '../../base/file-reference.js';
+import { jsonIn } from '../../base/or-else.js';
+import type { ScopePrefix } from '../../base/rows/rows-query.js';
+import type { Scope } from '../../engine/merged/scope.js';
+import type { FileWrite } from '../../offline/stored-rows.js';
+import type { Prediction } from './prediction.js';
+
+export const fileWritesIn = (writes: Prediction, scopes: Iterable<Scope>): FileWrite[] =>
+  [...scopes].flatMap((scope) =>
+    scope.tables.flatMap(({ table }) =>
+      writes.flatMap(({ table: written, method, key, values }) => {
+        if (written !== table.name || key.length < scope.by.length) return [];
+        return table.columns
+          .filter(({ isFile, name }) => isFile && (name in values || method.startsWith('remove')))
+          .map(({ name }) => ({
+            scope: scope.name,
+            key: scope.fieldsOf(key as ScopePrefix),
+            file: (jsonIn(String(values[name])) ?? null) as FileReference | null,
+          }));
+      }),
+    ),
+  );
