@@ -319,3 +319,39 @@ groups:
           description: >-
             The replica cannot move to its disk what a member lacks. Free space, or bring the member back: at twice
             the limit, replicas accept no updates.
+
+      - alert: HearsayFilesNearQuota
+        expr: max by (job) (hearsay_files_bytes / hearsay_files_quota_bytes) > 0.9
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The files take {{ $value | humanizePercentage }} of their quota
+          description: At the quota, uploads fail, and devices keep their files. Raise --file-quota, or use `hearsay erase`.
+
+      # A file that all members lack is normally still on its device.
+      - alert: HearsayFilesNotCopied
+        expr: hearsay_files_missing - on (job) group_left min by (job) (hearsay_files_missing) > 0
+        for: 20m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.process }} lacks {{ $value }} files that another member has'
+          description: '`hearsay status` shows why the member cannot copy them.'
+
+      - alert: HearsayFilesDamaged
+        expr: increase(hearsay_files_damaged_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.process }} has found damaged files'
+          description: The replica fetches them again from the members. Check its disk.
+
+      - alert: HearsayObjectStoreFails
+        expr: increase(hearsay_files_store_failures_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: Requests of {{ $labels.process }} to the object store fail
+          description: Uploads and downloads fail, and devices keep their files. Check the store, --files and the AWS variables.

@@ -70,7 +70,8 @@ spec:
                 --listen "$any:7200" --advertise "$POD_NAME.$replicas:7200" \
                 --client-listen "$any:7100" --client-advertise "$POD_NAME.$replicas:7100" "$@"
             - sh
-          args: [--service=kv, --data=/data, --quota=400MiB, --replace, --stay-retired]
+          # Every pod stores every file. For more files, enlarge the volume too, or add --files=s3://BUCKET.
+          args: [--service=kv, --data=/data, --quota=400MiB, --file-quota=5GiB, --replace, --stay-retired]
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -79,7 +80,7 @@ spec:
             - name: POD_IPS
               valueFrom: { fieldRef: { fieldPath: status.podIPs } }
             - { name: HEARSAY_CLUSTER_KEY, value: /etc/hearsay/cluster.key }
-            # A large backup needs a temporary file, and only the volume is writable.
+            # A backup needs a temporary file for its rows, and only the volume is writable.
             - { name: TMPDIR, value: /data }
           ports: [{ name: hearsay, containerPort: 7200 }, { name: client, containerPort: 7100 }]
           # A large state takes its time to load.

@@ -94,6 +94,28 @@ interface Case {
 
 const CASES: readonly Case[] = [
   { when: 'all is well', but: {}, fires: [] },
+  ...Object.entries({
+    HearsayFilesNearQuota: { bytes: '95x40', quota_bytes: '100x40' },
+    HearsayFilesDamaged: { damaged_total: '0x9 1x30' },
+    HearsayObjectStoreFails: { store_failures_total: '0+1x40' },
+  }).map(([alert, series]) => ({
+    when: `the files call for ${alert}`,
+    but: Object.fromEntries(
+      Object.entries(series).map(([name, values]) => [
+        of(`hearsay_files_${name}`, 'process="rm-1"'),
+        values,
+      ]),
+    ),
+    fires: [alert],
+  })),
+  ...['3x40', '4x40'].map((values) => ({
+    when: `one member lacks 3 files, and another ${values}`,
+    but: {
+      [of('hearsay_files_missing', 'process="rm-1"')]: '3x40',
+      [of('hearsay_files_missing', 'process="rm-2"')]: values,
+    },
+    fires: values === '3x40' ? [] : ['HearsayFilesNotCopied'],
+  })),
   {
     when: 'a replica keeps a failed update',
     but: { [of('hearsay_failed_updates', 'process="rm-1"')]: '1x40' },

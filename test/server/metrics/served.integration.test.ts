@@ -139,8 +139,8 @@ describe('metrics of real processes', () => {
 
   it('are what the alert rules ask for', async () => {
     const served = new Set((await texts()).flatMap(servedIn));
-    // This cluster has no branches and no scopes. tools/page/branches and device/node check their metrics.
-    const named = read('deploy/alerts.yml').match(/\bhearsay_(?!branch_|scope_)\w+/g) ?? [];
+    // This cluster has no branches, scopes or files. tools/page/branches, device/node and files/bucket check their metrics.
+    const named = read('deploy/alerts.yml').match(/\bhearsay_(?!branch_|scope_|files)\w+/g) ?? [];
     expect(named).to.have.length.above(7);
     expect([...served]).to.include.members(named);
   });
