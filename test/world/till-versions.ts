@@ -23,6 +23,7 @@ function till(version: number, isExtended: boolean): Service {
   } as const;
   return defineService({
     name: 'till',
+    edition: 1,
     version,
     migrations: version > 1 ? { 2: '' } : {},
     schema: {
