@@ -99,6 +99,7 @@ export function tableMethods(
       migrations.logged?.settle(db);
       migrations.releases?.found(db);
       edition.note(db);
+      recording?.found(db);
       recording?.note(db);
       foreignKeys.enable(db);
       // Run each statement on the empty tables, so that a mistake shows at once.

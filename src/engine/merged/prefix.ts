@@ -27,7 +27,7 @@ export function removePrefix(db: Database, table: RowStore, prefix: RowKey, stam
 }
 
 /** A trial counts every deleted row, which takes several times as long as deleting it. */
-const TRIAL_ROWS = 1000;
+export const TRIAL_ROWS = 1000;
 
 /** Stands in for `removePrefix` in a trial, which is undone. Frees enough to show that the state shrinks. */
 export function tryRemovePrefix(

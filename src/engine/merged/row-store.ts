@@ -35,5 +35,7 @@ export interface RowStore {
   /** Deletes `count` rows under `prefix` if there are more, and returns whether it has. */
   deleteSome(db: Database, prefix: RowKey, count: number): boolean;
   count(db: Database, key: RowKey, counter: string): bigint;
+  /** Does nothing if the row is missing. */
+  increase(db: Database, key: RowKey, counter: string, amount: number): void;
   setCount(db: Database, key: RowKey, counter: string, count: bigint): void;
 }

@@ -82,9 +82,7 @@ export class MergedRow {
     const counts = stamp >= this.#writes.last('create');
     for (const [counter, amount] of amounts) {
       this.#writes.append(stamp, 'add', counter, amount);
-      if (!counts) continue;
-      const count = this.#table.count(this.#db, this.#key, counter);
-      this.#table.setCount(this.#db, this.#key, counter, count + BigInt(amount));
+      if (counts) this.#table.increase(this.#db, this.#key, counter, amount);
     }
   }
 
@@ -94,8 +92,7 @@ export class MergedRow {
     if (amount === undefined) return;
     this.#writes.dropAt(stamp, 'add', counter);
     if (stamp < this.#writes.last('create')) return;
-    const count = this.#table.count(this.#db, this.#key, counter);
-    this.#table.setCount(this.#db, this.#key, counter, count - BigInt(amount as number));
+    this.#table.increase(this.#db, this.#key, counter, -(amount as number));
   }
 
   remove(stamp: string): void {

@@ -45,6 +45,8 @@ export class MergedTable implements RowStore {
   readonly mayCount: boolean;
   /** In edition 3, returns the table together with the spare values that a database has for it, if any (rule N14). */
   widenedIn: ((db: Database) => RowStore | undefined) | undefined;
+  /** For a forced table, returns whether a database writes it without merging (rule N17). */
+  isPlainIn: ((db: Database) => boolean) | undefined;
   readonly key: readonly Column[];
   readonly columns: readonly Column[];
   readonly counters: readonly string[];
@@ -70,6 +72,7 @@ export class MergedTable implements RowStore {
   readonly #has: string;
   /** By column. A new text for each run would be hashed to find its prepared statement. */
   readonly #setters = new Map<string, string>();
+  readonly #adders = new Map<string, string>();
 
   /** Throws InvariantError for a malformed definition, or a constraint that needs ordering. */
   constructor(name: string, definition: TableDefinition) {
@@ -279,6 +282,18 @@ export class MergedTable implements RowStore {
   count(db: Database, key: RowKey, counter: string): bigint {
     const sql = `SELECT CAST("${counter}" AS TEXT) AS count FROM "${this.name}" ${this.#where}`;
     return BigInt(db.get<{ count: string }>(sql, key)?.count ?? 0);
+  }
+
+  increase(db: Database, key: RowKey, counter: string, amount: number): void {
+    let sql = this.#adders.get(counter);
+    if (sql === undefined) {
+      const sum = `"${counter}" + CAST(?1 AS INTEGER)`;
+      sql = `UPDATE "${this.name}" SET "${counter}" = ${sum} ${this.#where} AND typeof(${sum}) = 'integer'`;
+      this.#adders.set(counter, sql);
+    }
+    // The row is missing, or the sum has more than 64 bits.
+    if (db.run(sql, [amount, ...key]) === 0)
+      this.setCount(db, key, counter, this.count(db, key, counter) + BigInt(amount));
   }
 
   /** Wraps at 64 bits. SQLite would switch to floating point, whose sums depend on their order. */

@@ -1,7 +1,7 @@
 /** A validated write to a merged table, as data. */
 
 import type { Database, SqlValue, StatementDatabase } from '../../platform/ports/database.js';
-import { removePrefix, tryRemovePrefix } from './prefix.js';
+import { removePrefix, TRIAL_ROWS, tryRemovePrefix } from './prefix.js';
 import { MergedRow } from './row.js';
 import type { RowStore, RowValues } from './row-store.js';
 import type { MergedTable, RowKey } from './table.js';
@@ -52,4 +52,25 @@ export function mergeWrite(
   else if (write.method === 'patch') row.patch(stamp, write.changes);
   else if (write.method === 'add') row.add(stamp, write.changes);
   else row.remove(stamp);
+}
+
+/** Runs a write that follows all other writes of its table, so that no later merge needs its time (rule N17). */
+export function writePlainly(db: Database, write: StoreWrite, isMeasuring = false): void {
+  const { table, key } = write;
+  switch (write.method) {
+    case 'put':
+    case 'ensure':
+      if (write.method === 'put' || !table.has(db, key)) table.upsert(db, key, write.values);
+      return;
+    case 'patch':
+      for (const [column, value] of write.changes) table.set(db, key, column, value);
+      return;
+    case 'add':
+      for (const [counter, amount] of write.changes) table.increase(db, key, counter, amount);
+      return;
+    case 'remove':
+      return table.delete(db, key);
+    case 'removeAll':
+      if (!isMeasuring || !table.deleteSome(db, key, TRIAL_ROWS)) table.deleteUnder(db, key, []);
+  }
 }

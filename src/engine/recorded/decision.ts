@@ -61,8 +61,16 @@ export function encodeDecision(...[result, statements, writes, after]: LoggedDec
   return JSON.stringify([result, after ? { statements, after } : statements, writes]);
 }
 
-/** Only the primary makes this text, and the members trust each other. */
+/** The queue and the engine look at each decision in turn. */
+let lastDecoded: { readonly text: string; readonly decision: LoggedDecision } | undefined;
+
 export function decodeDecision(text: string): LoggedDecision {
+  if (lastDecoded?.text !== text) lastDecoded = { text, decision: parseDecision(text) };
+  return lastDecoded.decision;
+}
+
+/** Only the primary makes this text, and the members trust each other. */
+function parseDecision(text: string): LoggedDecision {
   const [result, sql, writes] = JSON.parse(text) as [
     ForcedResult,
     Extended | LoggedStatement[],

@@ -12,7 +12,7 @@ import type { Arguments, Schemas, ServiceInput, Update } from '../contract/contr
 import type { FileColumn } from '../merged/file-columns.js';
 import { movesIn } from '../merged/moved-names.js';
 import type { MergedTables } from '../merged/tables.js';
-import { announce, type MergedWrite, mergeWrite } from '../merged/write.js';
+import { announce, type MergedWrite, mergeWrite, writePlainly } from '../merged/write.js';
 import { noteAdditions, retractRivals } from './additions.js';
 import { missingInCall } from '../calls/call-check.js';
 import { decodeWrites, encodeWrites, type LoggedWrite } from './format.js';
@@ -20,6 +20,7 @@ import { FileScopes } from './file-scopes.js';
 import { Identities } from './identities.js';
 import { unstorableIn, type WriteLayout, writeLayoutOf } from './layout.js';
 import { missingIn, needsIn } from './needed-rows.js';
+import { PlainTables } from './plain-tables.js';
 import { writesOf } from './recorder.js';
 import type { TriedUpdate } from './trial-state.js';
 import { refusalOfDuplicate, type UniqueList } from '../merged/unique.js';
@@ -97,6 +98,8 @@ export interface Recording {
   afterCall(db: StatementDatabase, body: UpdateBody): void;
   /** Throws FatalError if logged writes or stored files would mean something else than they did for these data. */
   expectData(db: StateDatabase): void;
+  /** Readies new data, before `note`. */
+  found(db: StateDatabase): void;
   /** Stores what `expectData` compares. Call it whenever a database has got new data. */
   note(db: StateDatabase): void;
 }
@@ -125,6 +128,7 @@ export function recordingOf(
   const translation = new Translation(tables, identities);
   const layout = writeLayoutOf(tables, identities);
   const spare = new SpareWrites(layout, translation);
+  const plain = new PlainTables(tables, identities);
   const fileScopes = fileColumns.length === 0 ? null : new FileScopes(fileColumns, identities);
 
   /** The forced tables may belong to another version, so logged statements have a guard that follows the data. */
@@ -163,10 +167,20 @@ export function recordingOf(
       );
     if (part !== null)
       throw new HearsayError('INVALID', `version ${version} of the service cannot store ${part}`);
+    // A front end has no data, so its build may have lost a table's `ordering`.
+    const forced =
+      into instanceof ImmediateWrites && writes.find(({ table }) => plain.has(db, table));
+    if (forced)
+      throw new HearsayError(
+        'INVALID',
+        `only forced updates can write ${forced.table}: restore its \`ordering: 'forced'\` at all front ends`,
+      );
     for (const logged of writes) {
       const write = spare.toRun(db, logged);
       if (write !== null) announce(db, write);
-      into.add((stamp) => write && mergeWrite(db, write, stamp, db.isMeasuring));
+      if (!plain.has(db, logged.table))
+        into.add((stamp) => write && mergeWrite(db, write, stamp, db.isMeasuring));
+      else if (write !== null) writePlainly(db, write, db.isMeasuring);
     }
     return writes;
   }
@@ -247,13 +261,14 @@ export function recordingOf(
     },
 
     replayDecision(db, body, [, statements, text]) {
-      replayGuardOf(db).lend(db, 'apply-forced', body.operation, (guarded) =>
-        repeatStatements(guarded, statements),
-      );
+      if (statements.length > 0)
+        replayGuardOf(db).lend(db, 'apply-forced', body.operation, (guarded) =>
+          repeatStatements(guarded, statements),
+        );
       if (text === null) return;
       const writes = new ForcedWrites();
       schedule(db, text, body.args, writes);
-      writes.run(db, stampText(body.stamp, body.session, body.digest));
+      if (!writes.isEmpty) writes.run(db, stampText(body.stamp, body.session, body.digest));
     },
 
     pendingMigration: (db, logsIndexes) => migrations.pendingIn(db, logsIndexes),
@@ -271,11 +286,14 @@ export function recordingOf(
 
     expectData(db) {
       identities.expectKept(db);
+      plain.expectKept(db);
       fileScopes?.expectKept(db);
     },
+    found: (db) => plain.found(db),
     note(db) {
       replayGuards.delete(db);
       spare.reload(db);
+      plain.reload(db);
       identities.note(db);
       fileScopes?.note(db);
     },

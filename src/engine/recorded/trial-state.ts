@@ -8,7 +8,7 @@ import type { StatementDatabase } from '../../platform/ports/database.js';
 import { compareStamps, type Stamp, stampText } from '../../timestamp/stamp.js';
 import type { UpdateBody } from '../../log/record.js';
 import { duplicateAfter, mayDuplicate, type UniqueList } from '../merged/unique.js';
-import { type MergedWrite, mergeWrite, widened } from '../merged/write.js';
+import { type MergedWrite, mergeWrite, widened, writePlainly } from '../merged/write.js';
 import { ForcedWrites } from '../merged/write-schedule.js';
 import { writerOf } from './decision.js';
 import { missingIn, needsIn } from './needed-rows.js';
@@ -30,9 +30,16 @@ export class TrialState {
 
   run({ stamp, session, digest }: Writer, writes: readonly MergedWrite[]): void {
     const forced = new ForcedWrites();
-    for (const write of writes)
-      forced.add((at) => mergeWrite(this.db, widened(this.db, write), at));
-    forced.run(this.db, stampText(stamp, session, digest));
+    for (const write of writes) {
+      const whole = widened(this.db, write);
+      if (this.isPlain(write)) writePlainly(this.db, whole);
+      else forced.add((at) => mergeWrite(this.db, whole, at));
+    }
+    if (!forced.isEmpty) forced.run(this.db, stampText(stamp, session, digest));
+  }
+
+  isPlain({ table }: MergedWrite): boolean {
+    return table.isPlainIn?.(this.db) === true;
   }
 
   runLater(writer: Writer, writes: readonly MergedWrite[]): void {
@@ -74,7 +81,10 @@ export class TriedUpdate {
   /** The stamp that the writes must directly follow, if the update's own stamp could lose to a row that it has seen. */
   get after(): Stamp | undefined {
     const { latest } = this.#trial;
-    return this.restsOnState && compareStamps(latest, this.#body.stamp) >= 0 ? latest : undefined;
+    const mayLose = this.restsOnState && compareStamps(latest, this.#body.stamp) >= 0;
+    return mayLose && !this.writes.every((write) => this.#trial.isPlain(write))
+      ? latest
+      : undefined;
   }
 
   /** Makes the tables show all writes so far. Throws if the update may not read a causal table yet. */

@@ -104,6 +104,10 @@ export class WideTable implements RowStore {
     return BigInt(String(this.#rows(db).get(key)?.[counter] ?? 0));
   }
 
+  increase(db: Database, key: RowKey, counter: string, amount: number): void {
+    this.setCount(db, key, counter, this.count(db, key, counter) + BigInt(amount));
+  }
+
   setCount(db: Database, key: RowKey, counter: string, count: bigint): void {
     this.set(db, key, counter, String(BigInt.asIntN(64, count)));
   }

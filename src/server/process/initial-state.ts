@@ -16,6 +16,7 @@ import type { Source } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/contract/define.js';
 import { fillTables } from '../../engine/contract/fill-tables.js';
 import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
+import { plainTablesIn } from '../../engine/recorded/plain-tables.js';
 import { filesOfFolder, findImportFiles } from '../storage/import/find.js';
 import { RowTracer } from '../storage/import/row-tracer.js';
 import { importSourceOf, sourceOf } from '../storage/import/source.js';
@@ -191,12 +192,18 @@ async function readKept(service: Service, data: string): Promise<InitialState | 
   }
 }
 
+/** Listed members create their data separately, and must agree on the plain tables too (rule N17). */
+function initialHashOf(service: Service, database: Database): string {
+  const [hash, plain] = [service.stateHash(database), plainTablesIn(database)];
+  return plain.length === 0 ? hash : digestOf([hash, ...plain].join());
+}
+
 /** The hash that a stored state has under the current version of the service. */
 const hashNow = (service: Service, state: InitialState): Promise<string> =>
   inDatabase(service.edition, (database) => {
     database.load(wholeOf(state.database));
     service.bringForward(database);
-    return service.stateHash(database);
+    return initialHashOf(service, database);
   });
 
 /** Imports a state. Returns `kept` if that was built from the same files. */
@@ -270,7 +277,7 @@ const build = (
     return {
       service: service.name,
       schemaHash: service.schemaHash,
-      stateHash: service.stateHash(database),
+      stateHash: initialHashOf(service, database),
       database: database.export(),
     };
   });

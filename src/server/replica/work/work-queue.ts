@@ -7,8 +7,9 @@
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { storeOf } from '../../../base/session-owner.js';
+import { decodeDecision } from '../../../engine/recorded/decision.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
-import { isRecorded } from '../../../log/update-form.js';
+import { formOfBody, isRecorded } from '../../../log/update-form.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
@@ -36,8 +37,14 @@ export const REPLAY_MARGIN = 8;
 /** A larger batch saves little, and would delay the requests behind it. */
 const DEFERRED_UPDATES = 64;
 
+function isDecisionWithoutSql(body: UpdateBody): boolean {
+  const form = formOfBody(body);
+  return form.kind === 'decision' && decodeDecision(form.decision)[1].length === 0;
+}
+
 function runsServiceCode(work: Work): boolean {
   if (work.kind === 'apply') return !isRecorded(work.body);
+  if (work.kind === 'execute') return !isDecisionWithoutSql(work.body);
   return work.kind === 'read' ? !isRowCheck(work.query) : work.kind !== 'send';
 }
 
