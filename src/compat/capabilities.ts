@@ -74,6 +74,7 @@ const CAPABILITIES = {
     sharedTexts: 'next', // a decision holds a repeated SQL text once (N6)
     loggedIndexes: 'next', // the indexes of `schema.forced` change through the log (N7)
     primaryParses: 'next', // only the primary must know a forced operation (N16)
+    entryBatches: 'next', // an unread backup gets entries in batches (B15)
     transactions: 'next', // a forced update reads declared tables, and a declared table is forced (N10)
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;

@@ -25,6 +25,7 @@ import { send, wakeBy } from './gossip/turn.js';
 import { confirmedSeq, hearConfirmation } from './members/seal.js';
 import type { MemberPeer } from './members/state.js';
 import { primaryHeard, standingOf } from './order/follow.js';
+import { prepareBeforeHeartbeat } from './order/prepare.js';
 import { HEARTBEAT_MS, QUIET_HEARTBEAT_MS } from './order/timing.js';
 import { onStanding, probePrimary } from './order/failure-detector.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';
@@ -60,9 +61,10 @@ function heartbeatFor(turn: ReplicaTurn, link: LinkId): Heartbeat {
 
 export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
   const { state } = turn;
+  const peer = state.peerByLink.get(link);
+  if (peer !== undefined) prepareBeforeHeartbeat(turn, peer);
   const heartbeat = heartbeatFor(turn, link);
   state.lastHeartbeats.set(link, heartbeat);
-  const peer = state.peerByLink.get(link);
   if (peer !== undefined) peer.branchLink.heartbeatAtMs = turn.nowMs;
   send(turn, link, heartbeat);
   const latest = stampToExceed(state);

@@ -6,6 +6,8 @@
 
 import { unreachable } from '../base/assert.js';
 import { NOW } from '../base/operation-description.js';
+import { orderedIn } from '../log/forced-log.js';
+import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { ForcedMessage } from '../wire/messages/forced.js';
 import type { Fetched } from '../wire/messages.js';
 import { summariseBranches } from './gossip/branches/branch-summary.js';
@@ -110,6 +112,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       const deadlineMs = nowMs + request.timeoutMs;
       if (event.ordering === 'forced')
         return onForcedRequest(turn, { ...event, objection, deadlineMs });
+      noteDependent(turn, request);
       const offers = [{ body, objection, mayBeStored, callDigestOf: event.callDigestOf }];
       return onUpdates(turn, { link, request, offers, wallMs, deadlineMs });
     }
@@ -117,6 +120,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       const { link, request, offers, wallMs } = event;
       if (!isTaken(turn, link, request.requestId, 'update')) return;
       const deadlineMs = nowMs + request.timeoutMs;
+      noteDependent(turn, request);
       return onUpdates(turn, { link, request, offers, wallMs, deadlineMs });
     }
     case 'forward':
@@ -192,6 +196,11 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     default:
       return unreachable(event);
   }
+}
+
+/** A request that needs an unexecuted forced update ends the batches, as a reader does (rule B15). */
+function noteDependent(turn: ReplicaTurn, { prev }: { readonly prev: VectorTimestamp }): void {
+  if (orderedIn(prev) > turn.state.forced.executed) onReader(turn);
 }
 
 /** Messages about records and queries: the layers above gossip have no part in them. */
@@ -315,6 +324,7 @@ function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
       const isPlain = precondition === null && operation !== NOW.name;
       const what = isPlain ? 'query' : 'update';
       if (message.collect || !isRowCheck(message)) onReader(turn);
+      else noteDependent(turn, message);
       if (isTaken(turn, link, message.requestId, what)) onQueryArrival(turn, link, message);
       return;
     }

@@ -160,6 +160,7 @@ function onPeerStart(
 ): void {
   peer.stateDueAtMs = Number.NEGATIVE_INFINITY;
   peer.sentEntries = turn.state.forced.durable.op;
+  peer.sentCommit = turn.state.forced.log.commit;
   if (peer.origin !== origin) {
     forgetVotesOf(turn, peer.name);
     onPrimaryGone(turn, peer.name);

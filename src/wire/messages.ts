@@ -383,7 +383,7 @@ export const MESSAGES = {
     more: since(5, optional(list(offeredUpdate, LIMITS.groupUpdates - 1))),
     /** As in `client-update`. A group omits it, because a rejected update of a group comes again alone (rule A6). */
     isStored: since(8, optional(flag)),
-    /** The front end answers only once both holders have the update, so its gossip may wait (rule A48). */
+    /** The front end awaits both holders, so gossip may wait (rule A48). For a forced update, the primary has the other copy (rule B15). */
     isPaired: since(9, optional(flag)),
     made,
     trial,

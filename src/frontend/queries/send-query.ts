@@ -10,7 +10,7 @@ import type { Query } from '../../wire/messages.js';
 import { cancelOutstanding } from '../cancels.js';
 import { type Cast, castOf } from './executor.js';
 import { mayBlockExecutors, mayBlockReplicas } from './long-queries.js';
-import { primaryOf } from '../updates/on-forced.js';
+import { primaryOf } from '../primary.js';
 import { callOf, soughtBy } from './query-groups.js';
 import { burstOf } from '../updates/dry-run-followers.js';
 import { candidates } from '../routing.js';

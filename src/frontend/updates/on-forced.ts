@@ -10,10 +10,10 @@ import { reasonOf } from '../../base/errors.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { asShown } from '../../compat/stored-errors.js';
-import { isLater } from '../../timestamp/ballot.js';
 import type { ForcedAnswered } from '../../wire/messages/forced.js';
 import type { Answer, ClientUpdate, Declined } from '../../wire/messages.js';
 import { isAtBranch, ownBranchOf } from '../branch.js';
+import { primaryOf, reportedPrimary } from '../primary.js';
 import { ASK_AGAIN_MS, awaited, candidates, forgiveDeclined, isSilent } from '../routing.js';
 import { sendUpdate } from './send-update.js';
 import { askToHold, canServe } from '../queries/sharing.js';
@@ -85,24 +85,6 @@ function askMore(turn: Turn, pending: PendingForced, count: number): void {
   sendUpdate(turn, pending, asked, `forced, ${hint}`);
 }
 
-/** Returns the primary of the latest view that a replica reports, if that primary can be asked. */
-export function primaryOf(state: FrontendState, nowMs: number): Replica | null {
-  const latest = reportedPrimary(state, nowMs);
-  const replica = latest === null ? undefined : state.replicas.get(latest.name);
-  if (replica === undefined || replica.link === null || isSilent(replica, nowMs)) return null;
-  if (!isMember(state, replica)) return null;
-  return replica.status.value === 'OFFLINE' ? null : replica;
-}
-
-function reportedPrimary(state: FrontendState, nowMs: number): Replica['primary'] {
-  let latest: Replica['primary'] = null;
-  for (const { link, primary, lastHeardMs } of state.replicas.values()) {
-    if (link === null || primary === null || nowMs - lastHeardMs > HINT_MS) continue;
-    if (latest === null || isLater(primary.view, latest.view)) latest = primary;
-  }
-  return latest;
-}
-
 /** Explains why a forced update would have to wait, or returns null if a replica reports a primary. */
 export const whyNoPrimary = (state: FrontendState, nowMs: number): string | null =>
   reportedPrimary(state, nowMs) === null ? describeNeed({ state, nowMs }) : null;
@@ -135,9 +117,6 @@ function isMajority(
 
 const SLOW_LINK =
   'the voting members did not answer this branch in time; its link may be slow or broken';
-
-/** How long a replica's report of the primary stays valid. */
-const HINT_MS = 2000;
 
 export function onForcedAnswered(
   turn: Turn,

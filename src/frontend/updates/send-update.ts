@@ -7,6 +7,7 @@ import { TimestampBuilder } from '../../timestamp/vector-timestamp.js';
 import { fieldsOf } from '../../log/update-form.js';
 import type { OfferedUpdate } from '../../wire/log-fields.js';
 import { isAtBranch } from '../branch.js';
+import { primaryOf } from '../primary.js';
 import { mayForward } from './bursts.js';
 import { leadOf } from './copies.js';
 import {
@@ -62,7 +63,7 @@ export function sendUpdate(
       : request.isStored === true
         ? { isStored: true }
         : {}),
-    ...(asked.length > 1 && !pending.wasSent && awaitsTwoCopies(turn, pending)
+    ...(asked.length > 1 && !pending.wasSent && isPair(turn, pending, asked)
       ? { isPaired: true }
       : {}),
   } as const;
@@ -92,8 +93,16 @@ function offerOf(request: CheckedUpdate): OfferedUpdate {
   return { session, n, stamp, operation, args, user, follows, made };
 }
 
-const awaitsTwoCopies = ({ state }: Turn, pending: PendingUpdate | PendingForced): boolean =>
-  pending.kind === 'update' && leadOf(pending).durability !== 'one-copy' && !isAtBranch(state);
+/** Whether the front end awaits both copies of a causal update (rule A48), or gives the primary its own copy (rule B15). */
+function isPair(
+  { state, nowMs }: Turn,
+  pending: PendingUpdate | PendingForced,
+  asked: readonly Replica[],
+): boolean {
+  if (isAtBranch(state)) return false;
+  if (pending.kind === 'forced') return asked[0] === primaryOf(state, nowMs);
+  return leadOf(pending).durability !== 'one-copy';
+}
 
 /** Returns to their clients the updates that may not be forwarded. False if no update is left. */
 function keepsAnyUpdate(turn: Turn, pending: PendingUpdate | PendingForced): boolean {

@@ -33,7 +33,12 @@ export type ReplicaEffect =
    * Write a transition of the forced log, as a whole; a `durable` event follows. Records and
    * transitions reach the disk in the order of these effects.
    */
-  | { readonly kind: 'persist'; readonly transition: ForcedTransition }
+  | {
+      readonly kind: 'persist';
+      readonly transition: ForcedTransition;
+      /** No request waits for the write (rule B15). */
+      readonly mayLinger: boolean;
+    }
   /** Execute a causal update on the service's state. */
   | {
       readonly kind: 'apply';

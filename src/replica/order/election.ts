@@ -181,6 +181,7 @@ function beginView(turn: OrderTurn): void {
   for (const peer of state.membersAndLearners.values()) {
     peer.match = 0;
     peer.sentEntries = log.op;
+    peer.sentCommit = log.commit;
     peer.answeredAtMs = nowMs;
   }
   const place = { seq: log.op + 1, born: log.view, committed: log.commit };

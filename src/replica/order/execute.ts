@@ -14,6 +14,8 @@ import type { ForcedAnswer, ForcedResult } from '../../log/results-table.js';
 import { laterStamp } from '../../timestamp/stamp.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Ticket } from '../gossip/state.js';
+import { wakeBy } from '../gossip/turn.js';
+import { mayExecutionWait } from './batches.js';
 import { answerPending, readyAll } from './pending.js';
 import type { OrderState, OrderTurn } from './state.js';
 import { bringIntoForce } from './write-log.js';
@@ -24,15 +26,28 @@ type UpdateEntry = Extract<ForcedEntry, { kind: 'update' }>;
 const placeOf = ({ membership }: OrderState, { prev, seq }: ForcedEntry): VectorTimestamp =>
   prev.with(membership.orderAt(seq), seq);
 
+/** Whether the next entry is committed, and does not wait for further entries (rule B15). */
+function isInBatch(turn: OrderTurn): boolean {
+  const { forced, tuning } = turn.state;
+  if (forced.executed >= forced.log.commit) return false;
+  if (forced.executed < forced.batchUpTo) return true;
+  if (turn.nowMs < forced.executeAtMs && mayExecutionWait(turn)) {
+    wakeBy(turn, forced.executeAtMs);
+    return false;
+  }
+  forced.batchUpTo = forced.log.commit;
+  forced.executeAtMs = turn.nowMs + tuning.lazyPauseMs;
+  return true;
+}
+
 /** Executes the ready entries, and returns the requests that waited for them. */
 export function executeForced(turn: OrderTurn): Ticket[] {
   const { state } = turn;
   const { forced } = state;
   const woken: Ticket[] = [];
-  while (forced.executing === 0) {
+  while (forced.executing === 0 && isInBatch(turn)) {
     const entry = forced.log.at(forced.executed + 1);
-    if (entry === undefined || entry.seq > forced.log.commit) break;
-    if (!entry.prev.leq(state.value)) break;
+    if (entry === undefined || !entry.prev.leq(state.value)) break;
     if (entry.kind === 'no-op') {
       forced.executedView = entry.born;
       woken.push(...finish(turn, entry));

@@ -5,10 +5,11 @@ import type { Name } from '../../base/ids.js';
 import { numberOf } from '../../log/record.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import { isReceiving } from '../gossip/links/transfers.js';
+import { isDistant } from '../gossip/state.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { hearsPrimary, reportedPrimary } from './follow.js';
-import type { OrderState, OrderTurn, PendingForced } from './state.js';
-import { FORWARD_AGAIN_MS, RECENT_MS } from './timing.js';
+import type { OrderPeer, OrderState, OrderTurn, PendingForced } from './state.js';
+import { FORWARD_AGAIN_MS, RECENT_MS, SECOND_COPY_MS } from './timing.js';
 
 /** A replica that does not hear the primary may know one that does: one more hop. */
 const HOPS_MAX = 2;
@@ -21,6 +22,9 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
   const to = wayToPrimary(turn);
   const peer = to === null ? undefined : state.membersAndLearners.get(to);
   if (peer === undefined || peer.link === null) return;
+  const patienceMs = patienceFor(state, pending, peer);
+  if (nowMs < pending.arrivedAtMs + patienceMs)
+    return wakeBy(turn, pending.arrivedAtMs + patienceMs);
   pending.forwardedAtMs = nowMs;
   wakeBy(turn, nowMs + FORWARD_AGAIN_MS);
   // The update, or its entry, may still be in transit (rule A36).
@@ -53,6 +57,12 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
     ...(sent === undefined ? {} : { sent }),
     ...(trial === undefined ? {} : { trial }),
   });
+}
+
+/** The second copy of a request is needed only if the first copy's entry fails to arrive (rule B15). */
+function patienceFor({ forced }: OrderState, pending: PendingForced, to: OrderPeer): number {
+  if (pending.pairedWith !== to.name || isDistant(to)) return 0;
+  return forced.unexecuted.has(numberOf(pending.body)) ? FORWARD_AGAIN_MS : SECOND_COPY_MS;
 }
 
 /** Returns the primary if this replica hears it, else a peer that hears a primary. */

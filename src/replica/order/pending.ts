@@ -114,7 +114,7 @@ export function decline(
     send(turn, link, { kind: 'forwarded', session, n, digest, outcome: { code, message }, ...why });
 }
 
-function forget({ state }: Pick<OrderTurn, 'state'>, pending: PendingForced): void {
+export function forget({ state }: Pick<OrderTurn, 'state'>, pending: PendingForced): void {
   const { forced } = state;
   forced.pending.delete(pending.key);
   forced.ready.delete(pending);

@@ -10,8 +10,10 @@ import { asManyAsFit, type ForcedEntry } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { Prepare, PrepareOk } from '../../wire/messages/forced.js';
 import { isBranch } from '../gossip/branches/roles.js';
-import { send } from '../gossip/turn.js';
+import { send, wakeBy } from '../gossip/turn.js';
+import type { LinkId } from '../interface/events.js';
 import { appendEarly, owe } from './backup.js';
+import { mayPrepareWait } from './batches.js';
 import { follow } from './follow.js';
 import { heldByQuorum } from './quorum.js';
 import { askForState, shouldPullEntries } from './state-transfer.js';
@@ -20,30 +22,42 @@ import { commitTo } from './write-log.js';
 
 /** The primary sends what has become durable, and the commit number once it moves. */
 export function prepareAll(turn: OrderTurn): void {
-  const { state } = turn;
-  const { forced } = state;
-  for (const peer of state.membersAndLearners.values()) {
+  const { forced, membersAndLearners } = turn.state;
+  for (const peer of membersAndLearners.values()) {
     if (peer.link === null) continue;
-    peer.sentEntries = Math.max(peer.sentEntries, forced.durable.base);
-    if (peer.sentEntries >= forced.durable.op && !forced.commitUntold) continue;
-    if (shouldPullEntries(turn, peer, Math.max(peer.match, peer.standing?.commit ?? 0))) {
-      // A majority commits faster than this peer's link carries. The next heartbeat makes the peer catch up.
-      peer.sentEntries = forced.durable.op;
-      continue;
-    }
-    const entries = asManyAsFit(forced.durable.slice(peer.sentEntries + 1, forced.durable.op));
-    const { view, op } = forced.durable;
-    const { commit } = forced.log;
-    const after = peer.sentEntries;
-    peer.sentEntries += entries.length;
-    trace(turn, () => ({
-      event: 'prepare sent',
-      to: peer.name,
-      detail: `${describeEntries(after, entries)}, ${commit} committed, view ${view.n}`,
-    }));
-    send(turn, peer.link, { kind: 'prepare', view, after, entries, op, commit });
+    if (peer.sentEntries >= forced.durable.op && peer.sentCommit >= forced.log.commit) continue;
+    if (turn.nowMs < peer.prepareAtMs && mayPrepareWait(turn, peer)) wakeBy(turn, peer.prepareAtMs);
+    else prepare(turn, peer, peer.link);
   }
-  forced.commitUntold = false;
+}
+
+/** Sends a waiting batch. Otherwise the heartbeat's `op` would make the backup request those entries. */
+export function prepareBeforeHeartbeat(turn: OrderTurn, { name }: OrderPeer): void {
+  const { forced, membersAndLearners } = turn.state;
+  const peer = forced.role === 'primary' ? membersAndLearners.get(name) : undefined;
+  if (peer?.link != null && peer.sentEntries < forced.durable.op) prepare(turn, peer, peer.link);
+}
+
+function prepare(turn: OrderTurn, peer: OrderPeer, link: LinkId): void {
+  const { forced, tuning } = turn.state;
+  const { view, op, base } = forced.durable;
+  const { commit } = forced.log;
+  peer.sentCommit = commit;
+  if (shouldPullEntries(turn, peer, Math.max(peer.match, peer.standing?.commit ?? 0))) {
+    // A majority commits faster than this peer's link carries. The next heartbeat makes the peer catch up.
+    peer.sentEntries = op;
+    return;
+  }
+  const after = Math.max(peer.sentEntries, base);
+  const entries = asManyAsFit(forced.durable.slice(after + 1, op));
+  peer.sentEntries = after + entries.length;
+  peer.prepareAtMs = turn.nowMs + (peer.sentEntries < op ? 0 : tuning.lazyPauseMs);
+  trace(turn, () => ({
+    event: 'prepare sent',
+    to: peer.name,
+    detail: `${describeEntries(after, entries)}, ${commit} committed, view ${view.n}`,
+  }));
+  send(turn, link, { kind: 'prepare', view, after, entries, op, commit });
 }
 
 const describeEntries = (after: number, { length }: readonly ForcedEntry[]): string =>
@@ -92,7 +106,6 @@ export function commitWhatQuorumHolds(turn: OrderTurn): void {
   if (seq <= log.commit) return;
   trace(turn, () => ({ event: 'committed', detail: `up to entry ${seq}, view ${log.view.n}` }));
   commitTo(turn, seq);
-  forced.commitUntold = true;
   for (const pending of forced.blocked) forced.ready.add(pending);
   forced.blocked.clear();
 }

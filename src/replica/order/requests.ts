@@ -5,7 +5,7 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
-import { keyOf, numberOf } from '../../log/record.js';
+import { keyOf, numberOf, type UpdateBody } from '../../log/record.js';
 import type { Forward, Forwarded } from '../../wire/messages/forced.js';
 import type { Update } from '../../wire/messages.js';
 import { isBranch } from '../gossip/branches/roles.js';
@@ -19,6 +19,7 @@ import {
   answerWith,
   decline,
   declineAll,
+  forget,
   isAnotherBody,
   refuseOtherBody,
 } from './pending.js';
@@ -41,11 +42,13 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
   const { pending, ready } = state.forced;
   const key = keyOf(body);
   const earlier = pending.get(key);
-  if (earlier !== undefined) {
+  if (earlier !== undefined && isOutdatedCopy(earlier, body)) forget(turn, earlier);
+  else if (earlier !== undefined) {
     earlier.deadlineMs = Math.max(earlier.deadlineMs, deadlineMs);
     earlier.answered = Math.max(earlier.answered, request.answered);
     earlier.wallMs = Math.max(earlier.wallMs, latestWallMs(forcedRequest));
     earlier.hops = Math.min(earlier.hops, isForwarded ? request.hops : 0);
+    earlier.pairedWith = null;
     addAsker(earlier, asker);
     ready.add(earlier);
     return;
@@ -68,15 +71,24 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
     wallMs: latestWallMs(forcedRequest),
     deadlineMs,
     hops: isForwarded ? request.hops : 0,
-    askers: [asker],
+    askers: earlier?.askers ?? [],
+    pairedWith: !isForwarded && request.isPaired === true ? state.forced.primary : null,
     forwardedAtMs: Number.NEGATIVE_INFINITY,
     forwardedTo: [],
     wasForwardedTwice: false,
     tickets: [],
   };
+  addAsker(fresh, asker);
   pending.set(key, fresh);
   ready.add(fresh);
 }
+
+/** The primary has declined the first copy, and the front end has added a quorum read (rules N9, N10). */
+const isOutdatedCopy = (earlier: PendingForced, { trial }: UpdateBody): boolean =>
+  earlier.pairedWith !== null &&
+  earlier.forwardedTo.length === 0 &&
+  earlier.body.trial?.isAfterRead !== true &&
+  trial?.isAfterRead === true;
 
 const latestWallMs = ({ request, wallMs }: ForcedRequest): number =>
   request.kind === 'forward' ? Math.max(request.wallMs, wallMs) : wallMs;

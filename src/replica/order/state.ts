@@ -45,6 +45,9 @@ export class OrderPeer extends Peer {
   answeredAtMs = Number.NEGATIVE_INFINITY;
   /** Entries up to this one were sent to it on this connection, or need not be. */
   sentEntries = 0;
+  /** The commit number in the last `prepare`, and until when the next one may wait (rule B15). */
+  sentCommit = 0;
+  prepareAtMs = Number.NEGATIVE_INFINITY;
   /** Until this time, the answer to a `get-state` is awaited from it. */
   stateDueAtMs = Number.NEGATIVE_INFINITY;
 }
@@ -76,6 +79,8 @@ export interface PendingForced {
   /** How many replicas it has passed. */
   hops: number;
   readonly askers: Asker[];
+  /** The primary that has the front end's other copy, as far as this replica knows. */
+  pairedWith: Name | null;
   /** When the request was last forwarded, and all replicas that it was forwarded to, in order. */
   forwardedAtMs: number;
   readonly forwardedTo: Name[];
@@ -130,8 +135,8 @@ export class ForcedState {
   answeredOp = 0;
   /** The no-op that began this primary's view. */
   noOpSeq = 0;
-  /** The backups have not been told the commit number yet. */
-  commitUntold = false;
+  /** The last appended entry that is no decision, and so waits for no batch (rule B15). */
+  urgentUpTo = 0;
   nackedAtMs = Number.NEGATIVE_INFINITY;
   /** The handover in progress. The primary orders nothing until it ends. */
   handover: HandoverUnderWay | null = null;
@@ -149,6 +154,9 @@ export class ForcedState {
   executedView = ZERO_BALLOT;
   /** The entry that the service is executing, or 0. */
   executing = 0;
+  /** The end of the running batch of executions, and until when the next batch may wait (rule B15). */
+  batchUpTo = 0;
+  executeAtMs = Number.NEGATIVE_INFINITY;
   readonly results: ResultsTable;
   /** Updates of the log that were not executed, by session and number. */
   readonly unexecuted: Map<string, Extract<ForcedEntry, { kind: 'update' }>> = new Map();

@@ -36,6 +36,9 @@ export const PAUSE_MS = 300;
 /** The least interval between two requests for state. */
 export const STATE_PAUSE_MS = 50;
 
+/** A backup awaits the entry of a paired request this long: more than a batch takes, and well below `SECOND_OPINION_MS`. */
+export const SECOND_COPY_MS = 130;
+
 /** An unanswered request is forwarded again after this long. */
 export const FORWARD_AGAIN_MS = 500;
 

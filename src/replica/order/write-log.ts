@@ -8,11 +8,12 @@ import { type ForcedLog, type ForcedTransition, isCounted } from '../../log/forc
 import type { Configuration, MembershipChange } from '../../log/membership.js';
 import { numberOf } from '../../log/record.js';
 import { followMembership } from '../gossip/membership/closed-origins.js';
+import { isDecision, mayCommitLinger } from './batches.js';
 import { readyAll, unpark } from './pending.js';
 import type { OrderState, OrderTurn } from './state.js';
 
 /** The only way to change the log. */
-export function writeLog(turn: OrderTurn, transition: ForcedTransition): void {
+export function writeLog(turn: OrderTurn, transition: ForcedTransition, mayLinger = false): void {
   const { forced } = turn.state;
   const { log, unexecuted } = forced;
   const { keep = log.op, entries = [] } = transition;
@@ -23,12 +24,13 @@ export function writeLog(turn: OrderTurn, transition: ForcedTransition): void {
   log.apply(transition);
   for (const entry of entries) {
     if (entry.kind === 'update') unexecuted.set(numberOf(entry.body), entry);
+    if (!isDecision(entry)) forced.urgentUpTo = entry.seq;
   }
   if (transition.keep !== undefined || entries.some(({ kind }) => kind === 'change')) {
     findProposed(turn.state);
   }
   forced.underWay.push(transition);
-  turn.effects.push({ kind: 'persist', transition });
+  turn.effects.push({ kind: 'persist', transition, mayLinger });
   if (log.commit > commit) onCommit(turn, commit);
 }
 
@@ -69,7 +71,7 @@ function lookAgain(state: OrderState): void {
 export function commitTo(turn: OrderTurn, commit: number): void {
   const { log } = turn.state.forced;
   const seq = Math.min(commit, log.op);
-  if (seq > log.commit) writeLog(turn, { commit: seq });
+  if (seq > log.commit) writeLog(turn, { commit: seq }, mayCommitLinger(turn, seq));
 }
 
 /** Applies the next `count` transitions to the durable log. */

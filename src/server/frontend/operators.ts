@@ -3,7 +3,7 @@
 import { ERROR_CODES, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name, nameOf } from '../../base/ids.js';
 import { isAtBranch, ownBranchOf } from '../../frontend/branch.js';
-import { primaryOf } from '../../frontend/updates/on-forced.js';
+import { primaryOf } from '../../frontend/primary.js';
 import type { ControlProcess } from '../../platform/ports/disturbance.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';

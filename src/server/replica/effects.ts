@@ -30,7 +30,7 @@ export function perform(
         loop.flushSoon();
         break;
       case 'persist':
-        disk.writer.append({ kind: 'transition', transition: effect.transition });
+        disk.writer.append({ kind: 'transition', transition: effect.transition }, effect.mayLinger);
         loop.flushSoon();
         break;
       case 'apply':

@@ -15,17 +15,19 @@ export function noteReader({ state, nowMs }: Turn): void {
   state.readUntilMs = nowMs + state.tuning.readForMs;
 }
 
-/** Whether this end of a link allows batches. Heartbeats report that to the other end. */
-export function allowsBatches({ state, nowMs }: Turn, peer: Peer): boolean {
+export function isUnread({ state, nowMs }: Turn): boolean {
   if (nowMs < state.readUntilMs || state.tuning.lazyPauseMs === 0) return false;
   if (!state.counted || state.status.value !== 'ACTIVE') return false;
-  if (peer.isInOtherZone || isDistant(peer)) return false;
   // A branch gets all records through one member, and may have readers.
   for (const each of state.peerByLink.values()) if (isBranchLink(each)) return false;
   return true;
 }
 
-const isLazyLink = (turn: Turn, peer: Peer): boolean =>
+/** Whether this end of a link allows batches. Heartbeats report that to the other end. */
+export const allowsBatches = (turn: Turn, peer: Peer): boolean =>
+  !peer.isInOtherZone && !isDistant(peer) && isUnread(turn);
+
+export const isLazyLink = (turn: Turn, peer: Peer): boolean =>
   peer.stream.allowsBatches && allowsBatches(turn, peer);
 
 /** Whether the unsent records may wait for the next batch. */

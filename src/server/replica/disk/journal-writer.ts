@@ -26,7 +26,7 @@ export type JournalItem =
 export interface JournalWriterInit {
   readonly journal: Journal;
   readonly scheduler: Pick<Scheduler, 'after'>;
-  /** Whether a request waits for a record to be durable. Forced updates are never delayed. */
+  /** Whether a request waits for a record to be durable. */
   readonly isAwaited: () => boolean;
   /** The end of the journal at the start. */
   readonly place: JournalPlace;
@@ -60,6 +60,8 @@ export class JournalWriter {
   #place: JournalPlace;
   /** Transitions since then, durable or not. */
   #transitions: number;
+  /** The transitions up to this one are written at once. */
+  #urgentTransitions = 0;
   #isWriting = false;
   #isGroupDue = false;
   #hasFailed = false;
@@ -93,10 +95,12 @@ export class JournalWriter {
     return this.#transitions;
   }
 
-  append(item: JournalItem): void {
+  append(item: JournalItem, mayLinger = false): void {
     this.#waiting.push(item);
     this.#appended++;
-    if (item.kind === 'transition') this.#transitions++;
+    if (item.kind !== 'transition') return;
+    this.#transitions++;
+    if (!mayLinger) this.#urgentTransitions = this.#transitions;
   }
 
   /**
@@ -116,7 +120,7 @@ export class JournalWriter {
   /** Starts a write unless one is in flight: at once if a request waits for it, otherwise after a delay. */
   flush(): void {
     if (!this.#canWrite) return;
-    const hasForced = this.#transitions > this.#place.transitions;
+    const hasForced = this.#urgentTransitions > this.#place.transitions;
     if (hasForced || this.#drains.length > 0 || this.#init.isAwaited()) return this.#write();
     this.#timer ??= this.#init.scheduler.after(LINGER_MS, () => this.#write());
   }
