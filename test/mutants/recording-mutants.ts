@@ -9,6 +9,7 @@ import type * as neededRows from '../../src/engine/recorded/needed-rows.js';
 import type * as recordCall from '../../src/engine/recorded/record-call.js';
 import type * as trialState from '../../src/engine/recorded/trial-state.js';
 import type * as trial from '../../src/engine/recorded/trial.js';
+import type * as hide from '../../src/engine/spare/hide.js';
 import type * as order from '../../src/replica/order/order.js';
 import type * as rollout from '../../src/server/frontend/rollout.js';
 import type * as migrator from '../../src/server/replica/state/migrator.js';
@@ -64,9 +65,9 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     test: RELEASES,
   },
   {
-    id: 'new-column-is-logged-early',
+    id: 'incomplete-row-is-logged-early',
     rule: 'N4',
-    about: 'writes reach a replica that lacks their column',
+    about: 'a row reaches a replica that requires a further column',
     wrappers: [
       wrap<typeof signature>('src/server/shared/signatures/signature.ts', {
         unstorableAt: () => () => null,
@@ -201,5 +202,31 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
       wrap<typeof unique>('src/engine/merged/unique.ts', { duplicateAfter: () => () => null }),
     ],
     test: TRANSACTIONS,
+  },
+  {
+    id: 'addition-waits-for-members',
+    rule: 'N14',
+    about: 'a write of a new name waits until every member declares it',
+    wrappers: [
+      wrap<typeof signature>('src/server/shared/signatures/signature.ts', {
+        unstorableAt: (real) => (target, args, writes) =>
+          real({ ...target, keepsSpare: false }, args, writes),
+      }),
+    ],
+    test: RELEASES,
+  },
+  {
+    id: 'rollback-forgets-values',
+    rule: 'N15',
+    about: 'a rollback deletes the values that it should hide',
+    wrappers: [
+      wrap<typeof hide>('src/engine/spare/hide.ts', {
+        hideSurplus: (real) => (db, tables, names) => {
+          real(db, tables, names);
+          db.run('DELETE FROM hearsay_spare');
+        },
+      }),
+    ],
+    test: RELEASES,
   },
 ];

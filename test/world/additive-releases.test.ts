@@ -88,6 +88,7 @@ describe('an additive release', function () {
       frontends: 2,
       trace: false,
       snapshotEvery: 2,
+      members: 'founded',
     });
     await world.start();
     await world.run(3000);
@@ -121,6 +122,16 @@ describe('an additive release', function () {
     await expectRest(world, 20_000);
     expect(await rowsOf('sales')).to.deep.equal(['w,1,20', 'w,2,0']);
     expect(await call('issue', { ws: 'w', id: 2 })).to.include({ code: 'REFUSED' });
+  });
+
+  it('gives the spare values to a replica that joins after a rollback', async () => {
+    await run(NEW, ALL);
+    await call('sell', { ws: 'w', id: 1 });
+    await run(OLD, ALL);
+    const joiner = world.addReplica();
+    await world.until(joiner.start());
+    await run(NEW, joiner.name);
+    expect(joiner.database?.all('SELECT vatRate FROM sales')).to.deep.equal([{ vatRate: 20 }]);
   });
 
   it('can reuse the number of an undone version at an idle replica', async () => {
@@ -167,5 +178,6 @@ describe('a page that is ahead of its replicas', function () {
       await rows.agrees(sales, 'sales');
       expect(sales.at(-1)?.value).to.deep.equal(['w,1,20', 'w,2,20']);
       expect(sales.flatMap(({ value }) => value)).not.to.include('w,2,0');
+      expect(world.said.join()).not.to.include('hearsay_spare');
     }));
 });

@@ -1,5 +1,6 @@
 /** Counts the runs of watched queries that follow a whole table, and logs each such query once, with its remedy. */
 
+import { SPARE_NAMES } from '../../../engine/spare/storage.js';
 import type { WholeTableRead } from '../../../platform/ports/database.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 
@@ -23,6 +24,8 @@ export class WholeTableReads {
   }
 
   add(operation: string, { table, helpfulIndex }: WholeTableRead): void {
+    // This list changes only with a release, and no index would help.
+    if (table === SPARE_NAMES) return;
     const key = `${operation} ${table}`;
     const known = this.#counts.get(key);
     if (known !== undefined) return void known.runs++;
