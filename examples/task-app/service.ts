@@ -9,6 +9,9 @@ const title = z.string().min(1).max(200);
 const nickname = z.string().trim().toLowerCase().min(1).max(30);
 export const PHOTO_LIMITS = { maxBytes: 20e6, types: ['image/jpeg', 'image/png', 'image/webp'] };
 const photo = file(PHOTO_LIMITS);
+const thumbnail = file({ ...PHOTO_LIMITS, maxBytes: 200e3 })
+  .nullable()
+  .default(null);
 
 const { tables, kysely, all, get } = withKysely({
   tables: {
@@ -22,7 +25,7 @@ const { tables, kysely, all, get } = withKysely({
         assignee: z.string().nullable().default(null),
       },
     },
-    photos: { key: { task: id }, columns: { photo } },
+    photos: { key: { task: id }, columns: { photo, thumbnail } },
     stars: {
       key: { task: id, user: z.string() },
       columns: { starred: z.boolean() },
@@ -66,7 +69,8 @@ export const service = defineService({
             )
             .leftJoin('photos', 'photos.task', 'tasks.id')
             .leftJoin('people', 'people.user', 'tasks.assignee')
-            .select(['id', 'title', 'author', 'done', 'starred', 'photo', 'assignee', 'nickname'])
+            .select(['id', 'title', 'author', 'done', 'starred', 'assignee', 'nickname'])
+            .select(['photo', 'thumbnail'])
             .orderBy('added'),
         ),
     },
@@ -101,8 +105,14 @@ export const service = defineService({
     attach: {
       about: 'Attach a photo to a task',
       ordering: 'causal',
-      args: z.object({ id, photo }),
-      apply: (db, { id, photo }) => db.put('photos', { task: id, photo }),
+      args: z.object({ id, photo, thumbnail }),
+      apply: (db, { id, ...files }) => db.put('photos', { task: id, ...files }),
+    },
+    detach: {
+      about: "Remove a task's photo",
+      ordering: 'causal',
+      args: z.object({ id }),
+      apply: (db, { id }) => db.remove('photos', { task: id }),
     },
     remove: {
       about: 'Remove a task',

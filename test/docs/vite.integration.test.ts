@@ -209,6 +209,22 @@ describe('the application of `hearsay new --app`', () => {
     await page.waitForFunction(isShown);
   });
 
+  it('enlarges and removes a photo, on a phone', async () => {
+    const desktop = page.viewportSize() ?? { width: 0, height: 0 };
+    const fits = 'document.documentElement.scrollWidth <= innerWidth';
+    await page.setViewportSize({ width: 340, height: 640 });
+    expect(await page.evaluate('document.querySelector("li img").naturalWidth')).to.equal(160);
+    expect(await page.evaluate(fits)).to.equal(true);
+    await page.getByLabel('Enlarge the photo').click();
+    await page.waitForFunction(
+      `document.querySelector("dialog img").naturalWidth === ${desktop.width}`,
+    );
+    expect((await page.locator('dialog').boundingBox())?.width).to.be.within(280, 340);
+    await sendUpdate(page, () => page.getByText('Remove the photo').click());
+    expect(await page.locator('li img').count()).to.equal(0);
+    await page.setViewportSize(desktop);
+  });
+
   it('lets a user take a task, and marks the field of a taken nickname', async () => {
     await sendUpdate(page, () => enter('Nickname', 'Ace'));
     await sendUpdate(page, () => page.getByText('Take').click());

@@ -12,7 +12,7 @@ export function List() {
       {isMissing && (
         <li role="alert">The tasks are not on this device. Connect to download them.</li>
       )}
-      {tasks.map(({ id, title, author, done, starred, photo, assignee, nickname }) => (
+      {tasks.map(({ id, title, author, done, starred, photo, thumbnail, assignee, nickname }) => (
         <li key={id}>
           <label>
             <input type="checkbox" checked={done} onChange={() => void mark({ id, done: !done })} />
@@ -24,7 +24,7 @@ export function List() {
           ) : (
             <button onClick={() => void take({ id })}>Take</button>
           )}
-          <Photo id={id} photo={photo} />
+          <Photo id={id} photo={photo} thumbnail={thumbnail} />
           <button onClick={() => void star({ id, starred: !starred })}>
             {starred ? '★ Starred' : 'Star'}
           </button>

@@ -5,6 +5,7 @@ import { PHOTO_LIMITS } from '../service.ts';
 import { useFile, useStore } from './store.ts';
 
 const { maxBytes, types } = PHOTO_LIMITS;
+const THUMBNAIL_PIXELS = 160;
 
 /** Without this check, an unfit photo would wait on an offline device until the cluster refuses it. */
 function checkPhoto({ size, type }: File) {
@@ -13,23 +14,72 @@ function checkPhoto({ size, type }: File) {
     throw new Error(`Choose one of these types: ${types.join(', ')}.`);
 }
 
-export function Photo({ id, photo }: { id: string; photo: FileReference | null }) {
+/** Cuts a square from the photo's middle. The list then loads a few kB for each task. */
+async function thumbnailOf(photo: File): Promise<Blob> {
+  const image = await createImageBitmap(photo).catch(() => {
+    throw new Error('This photo cannot be read. Choose another one.');
+  });
+  const side = Math.min(image.width, image.height);
+  const [left, top] = [(image.width - side) / 2, (image.height - side) / 2];
+  const canvas = new OffscreenCanvas(THUMBNAIL_PIXELS, THUMBNAIL_PIXELS);
+  canvas
+    .getContext('2d')
+    ?.drawImage(image, left, top, side, side, 0, 0, canvas.width, canvas.height);
+  image.close();
+  return canvas.convertToBlob({ type: 'image/webp', quality: 0.8 });
+}
+
+function Transfer({ state, progress, error }: ReturnType<typeof useFile>) {
+  if (progress !== null) return <progress value={progress} />;
+  return state !== 'none' && state !== 'ready' && <em title={error?.message}>{state}</em>;
+}
+
+interface PhotoProps {
+  id: string;
+  photo: FileReference | null;
+  thumbnail: FileReference | null;
+}
+
+export function Photo({ id, photo, thumbnail }: PhotoProps) {
   const store = useStore();
   const input = useRef<HTMLInputElement>(null);
   const [failure, setFailure] = useState<Error | null>(null);
-  const { url, state, progress, error } = useFile(photo, 'everything', {});
+  const [isEnlarged, setEnlarged] = useState(false);
+  const small = useFile(thumbnail ?? photo, 'everything', {});
   async function attach(chosen: File | undefined) {
     if (store === null || chosen === undefined) return;
     checkPhoto(chosen);
     setFailure(null);
     // The device keeps the bytes until the cluster has them, so this works without a network.
-    await store.update('attach', { id, photo: await addFile(store, chosen, 'everything', {}) });
+    const add = (blob: Blob) => addFile(store, blob, 'everything', {});
+    // Files are sent in the order in which they were added.
+    const preview = await add(await thumbnailOf(chosen));
+    await store.update('attach', { id, thumbnail: preview, photo: await add(chosen) });
+  }
+  function detach() {
+    setEnlarged(false);
+    store?.update('detach', { id }).catch(setFailure);
   }
   return (
     <>
-      {url && <img src={url} alt={photo?.name ?? ''} height={48} />}
-      {progress !== null && <progress value={progress} />}
-      {state !== 'none' && state !== 'ready' && <em title={error?.message}>{state}</em>}
+      {photo && (
+        <button
+          className="thumbnail"
+          aria-label="Enlarge the photo"
+          onClick={() => setEnlarged(true)}
+        >
+          {small.url && <img src={small.url} alt="" />}
+        </button>
+      )}
+      <Transfer {...small} />
+      {photo && isEnlarged && (
+        <Enlarged
+          photo={photo}
+          preview={small.url}
+          onClose={() => setEnlarged(false)}
+          onRemove={detach}
+        />
+      )}
       {failure && <span role="alert">{failure.message}</span>}
       <button onClick={() => input.current?.click()}>Photo</button>
       <input
@@ -43,5 +93,31 @@ export function Photo({ id, photo }: { id: string; photo: FileReference | null }
         }}
       />
     </>
+  );
+}
+
+interface EnlargedProps {
+  photo: FileReference;
+  preview: string | undefined;
+  onClose: () => void;
+  onRemove: () => void;
+}
+
+const showModal = (dialog: HTMLDialogElement | null) => dialog?.showModal();
+
+/** Loads the whole photo, and shows its thumbnail meanwhile. */
+function Enlarged({ photo, preview, onClose, onRemove }: EnlargedProps) {
+  const large = useFile(photo, 'everything', {});
+  return (
+    <dialog ref={showModal} onClose={onClose} aria-label="Photo">
+      <img src={large.url ?? preview} alt={photo.name ?? ''} />
+      <form method="dialog">
+        <button>Close</button>
+        <button type="button" onClick={onRemove}>
+          Remove the photo
+        </button>
+        <Transfer {...large} />
+      </form>
+    </dialog>
   );
 }
