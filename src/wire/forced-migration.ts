@@ -14,6 +14,6 @@ export type ForcedMigration = {
   readonly enforcesForeignKeys: boolean;
   /** From cluster version 8: the statements of the indexes that stay. Such an entry may also have no `statements`, and then only sets the indexes of `schema`. */
   readonly indexes?: string;
-  /** From cluster version 8: a digest of the whole migration, for each version in `statements`. */
+  /** A digest of the whole migration, for each version in `statements`. Release 0.6.0 omits and ignores it, and its entries block no earlier primary. */
   readonly texts?: Readonly<Record<string, string>>;
 };

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { progressIn } from '../../../src/engine/sql/migrations/forced/progress.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 
@@ -44,6 +45,13 @@ describe('the entry that migrates forced tables', () => {
       run: () => recording.migrate(database, pending),
     };
   }
+
+  it('notes converted rows also below cluster version 8, where it lists no indexes', async () => {
+    await begin();
+    const { run } = await start(build(table('seats'), ['UPDATE seats SET n = 10 * n']));
+    expect(run()).to.equal(null);
+    expect(progressIn(database)?.converted).to.equal(2);
+  });
 
   const unique = 'CREATE UNIQUE INDEX once ON seats (n DESC) WHERE id > 0';
   const checked = ' CHECK (n > 0)';

@@ -106,7 +106,14 @@ export class LoggedMigrations {
     const progress = progressIn(db);
     if (progress === null || progress.version > version) return null;
     const statements = this.#pending(db, progress);
-    const migration = { version, statements, schema, enforcesForeignKeys: foreignKeys === true };
+    const texts = Object.fromEntries(statements.map(([of]) => [of, this.#texts[of] as string]));
+    const migration = {
+      version,
+      statements,
+      schema,
+      texts,
+      enforcesForeignKeys: foreignKeys === true,
+    };
     if (!logsIndexes) return statements.length === 0 ? null : migration;
     const forced = namesIn(progress);
     const [there, wanted] = [
@@ -116,8 +123,7 @@ export class LoggedMigrations {
     const kept = [...wanted].flatMap(([meaning, sql]) => (there.has(meaning) ? sql : []));
     if (statements.length === 0 && kept.length === there.size && kept.length === wanted.size)
       return null;
-    const texts = Object.fromEntries(statements.map(([of]) => [of, this.#texts[of] as string]));
-    return { ...migration, indexes: kept.join('\n;'), texts };
+    return { ...migration, indexes: kept.join('\n;') };
   }
 
   /** Returns the versions whose migrations had another text when these data ran them. */

@@ -77,7 +77,7 @@ function migrate(
   for (const [at, [of, , sql]] of statements.entries()) {
     const { rowWrites } = run;
     runStatement(db, run, sql);
-    if (run.rowWrites > rowWrites && migration.indexes !== undefined) converted = of;
+    if (run.rowWrites > rowWrites && migration.texts !== undefined) converted = of;
     if (statements[at + 1]?.[0] !== of) run.step([], at === statements.length - 1);
   }
   const [wanted, made] = [tablesMadeBy(schema), tablesIn(db, isForced).tables];
