@@ -120,7 +120,7 @@ export class Clerks {
   }
 
   /** Returns whether the update is done. */
-  async #judge(tag: string, call: Promise<UpdateResult<unknown>>): Promise<boolean> {
+  async #judge(tag: string, call: Promise<UpdateResult>): Promise<boolean> {
     const oracle = this.#oracle;
     const ending = await call.catch(asError);
     const expected = oracle.outcomes.get(tag);
