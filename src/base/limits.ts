@@ -101,7 +101,7 @@ export const LIMITS = {
   fileQuotaBytes: 64 * 1024 * 1024 * 1024,
   /** A file that no row names. It outlasts `storeMemoryMs`, because an absent store may name it again. Beyond: it is deleted. */
   unnamedFileMs: 110 * 24 * 3_600_000,
-  /** Moves of files that a replica remembers until their front end asks. Beyond: the oldest bytes do not follow their row. */
+  /** Moved files, and removed files, whose scopes a replica remembers. Beyond: the oldest bytes do not follow their row. */
   recentFileMoves: 20_000,
   /** Moved files whose bytes have not arrived. Beyond: the oldest need a new upload. */
   openFileMoves: 100_000,

@@ -99,7 +99,11 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
     await expectSame(await read(bob, 'ann+bob'), blob);
     await bob.update('copyStored', { team: 'ann+bob', id: row.id, to: 'bob' });
     await expectSame(await read(bob, 'bob'), blob);
-    await untilAllHave(ann, 3);
+    // An offline copy may arrive after the removal of its source.
+    await bob.update('attach', { ...row, team: 'ann+bob', image: null });
+    await ann.update('attach', { ...row, team: 'ann+cy' });
+    await expectSame(await read(ann, 'ann+cy'), blob);
+    await untilAllHave(ann, 4);
     for (const team of ['eve', 'ann+eve'])
       expect((await fetch(urlOf(url, image.hash, team, 'eve'))).status).to.equal(503);
   });

@@ -40,6 +40,8 @@ export class FileMoves {
   /** By the id of an update, oldest first. */
   readonly #latest = new Map<string, { readonly user: string; readonly moves: Move[] }>();
   #count = 0;
+  /** The places that each hash has lately left, oldest hash first. An offline copy may arrive after that. */
+  readonly #left = new Map<string, readonly Place[]>();
   /** Null between updates, so that trials leave nothing. */
   #cells: Map<string, Cell> | null = null;
 
@@ -100,14 +102,21 @@ export class FileMoves {
     return referenceIn(row?.[column]);
   }
 
+  #noteLeft(hash: string, place: Place): void {
+    const others = (this.#left.get(hash) ?? []).filter((each) => nameOf(each) !== nameOf(place));
+    this.#left.delete(hash);
+    this.#left.set(hash, [place, ...others].slice(0, SOURCES / 2));
+    const [oldest = ''] = this.#left.keys();
+    if (this.#left.size > LIMITS.recentFileMoves) this.#left.delete(oldest);
+  }
+
   #movesIn(cells: readonly Cell[]): Move[] {
     const written = cells.map((cell) => ({ cell, after: this.#fileIn(cell.column, cell.key) }));
-    const earlier = new Map<string | undefined, Place[]>();
     // A concurrent update may have removed the source's row first.
     const emptied = new Map<string, Place>();
     for (const { cell, after } of written) {
-      const places = earlier.get(cell.before?.hash) ?? [];
-      if (places.length < SOURCES) earlier.set(cell.before?.hash, [...places, placeOf(cell)]);
+      const { hash } = cell.before ?? {};
+      if (hash !== undefined && hash !== after?.hash) this.#noteLeft(hash, placeOf(cell));
       if (after === null && cell.before === null && emptied.size < SOURCES)
         emptied.set(nameOf(placeOf(cell)), placeOf(cell));
     }
@@ -116,7 +125,7 @@ export class FileMoves {
       if (after === null || after.hash === cell.before?.hash) return [];
       const [target, file] = [placeOf(cell), { hash: after.hash, bytes: after.bytes }];
       const all = [
-        ...(earlier.get(file.hash) ?? []),
+        ...(this.#left.get(file.hash) ?? []),
         ...placesNaming(this.#db, this.#columns, file.hash),
         ...emptied.values(),
       ];
