@@ -104,6 +104,12 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
     await ann.update('attach', { ...row, team: 'ann+cy' });
     await expectSame(await read(ann, 'ann+cy'), blob);
     await untilAllHave(ann, 4);
+    // A move may overtake the update that gives its row this file.
+    const late = photo(99);
+    const next = { team: 'ann+cy', id: row.id, image: await describeFile(late) };
+    await ann.update('move', { ...next, to: 'ann' });
+    await uploadFile(ann, late, 'ofTeam', { team: next.team });
+    await expectStored(ann, late);
     for (const team of ['eve', 'ann+eve'])
       expect((await fetch(urlOf(url, image.hash, team, 'eve'))).status).to.equal(503);
   });

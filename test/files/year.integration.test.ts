@@ -53,6 +53,9 @@ async function live(seed: number): Promise<Record<string, number>> {
   const [erased, homes] = [new Set<string>(), new Map<string, string>()];
   /** The files that the cluster has had since its restore. No later step may lose one. */
   const durable = new Set<string>();
+  /** The files that were copied since the backup. After the restore, the retry of a copy may precede that of its source. */
+  const copied = new Set<string>();
+  let isRestored = false;
   const seen = { readable: 0, moved: 0, missing: 0, planted: 0, erased: 0 };
   /** The rows that each device's user has last heard of. */
   const known = new Map<string, Row>();
@@ -89,7 +92,7 @@ async function live(seed: number): Promise<Record<string, number>> {
         else if (response.ok) {
           expect(team, `${where} is revealed`).not.to.equal('eve');
           await expectSame(response, blobs.get(hash) as Blob);
-          durable.add(hash);
+          if (!(isRestored && copied.has(hash))) durable.add(hash);
           seen[homes.get(hash) === team ? 'readable' : 'moved']++;
         } else {
           expect(team === 'eve' || !durable.has(hash), `${where} is lost`).to.equal(true);
@@ -155,6 +158,7 @@ async function live(seed: number): Promise<Record<string, number>> {
       )
     )
       return known.delete(`${to} ${row.id}`);
+    if (!isRestored) copied.add(row.image.hash);
     return device.store.update('attach', { ...row, team: to });
   }
 
@@ -162,6 +166,7 @@ async function live(seed: number): Promise<Record<string, number>> {
   const backup = join(newFolder(), 'backup');
   for (const each of steps.slice(0, 25)) await step(each);
   expect(await runCommand('backup', backup, '--frontend', site.url)).to.include({ status: 0 });
+  copied.clear();
   const erasedBefore = new Set(erased);
   for (const each of steps.slice(25, 40)) await step(each);
   await check();
@@ -172,6 +177,7 @@ async function live(seed: number): Promise<Record<string, number>> {
   site = await start({ dataDir });
   eve = await userAt(site.url, 'eve');
   durable.clear();
+  isRestored = true;
   for (const hash of erased) if (!erasedBefore.has(hash)) erased.delete(hash);
   for (const device of devices) {
     device.relay.to = site.url;

@@ -112,12 +112,12 @@ export class FileMoves {
 
   #movesIn(cells: readonly Cell[]): Move[] {
     const written = cells.map((cell) => ({ cell, after: this.#fileIn(cell.column, cell.key) }));
-    // A concurrent update may have removed the source's row first.
+    // A concurrent update may have removed the source's row first, or may bring its file later.
     const emptied = new Map<string, Place>();
     for (const { cell, after } of written) {
       const { hash } = cell.before ?? {};
       if (hash !== undefined && hash !== after?.hash) this.#noteLeft(hash, placeOf(cell));
-      if (after === null && cell.before === null && emptied.size < SOURCES)
+      if (after === null && emptied.size < SOURCES)
         emptied.set(nameOf(placeOf(cell)), placeOf(cell));
     }
     return written.flatMap(({ cell, after }) => {
