@@ -17,6 +17,8 @@ export const { StoreProvider, useQuery, useUpdate, useFile, useStatus, useStore 
       storage: 'task-app',
       user,
       token,
+      // A forced update that waits for a majority holds back no other update.
+      order: 'dependencies',
       // The device holds the rows, so queries answer and updates show at once, also without a network.
       device: onDeviceWithWasm(service, sqliteUrl),
       files: withFiles(),
