@@ -89,10 +89,10 @@ export class MemoryJournal implements Journal {
     await this.#writeFile({ kind: 'metadata', take, tear: nothing }, kept?.length ?? 0);
   }
 
-  /** Waits for pending file writes, unless the process has crashed: its writes never settle. */
+  /** Waits for pending writes, unless the process has crashed: its writes never settle. */
   async close(): Promise<void> {
-    const filesWritten = this.#writes.end('the journal is closed');
-    if (this.#life === this.#disk.life) await filesWritten;
+    const written = this.#writes.end('the journal is closed');
+    if (this.#life === this.#disk.life) await written;
   }
 
   #expectReadable(what: string): void {

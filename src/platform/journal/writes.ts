@@ -17,6 +17,7 @@ export class JournalWrites {
   #isAppending = false;
   /** Set by the first failed write, or by `end`. */
   #error: FatalError | null = null;
+  #lastAppend: Promise<void> = Promise.resolve();
   #lastFileWrite: Promise<void> = Promise.resolve();
 
   constructor(describeFailure: DescribeFailure) {
@@ -34,8 +35,10 @@ export class JournalWrites {
   async append(what: string, size: number, write: Write): Promise<void> {
     assert(!this.#isAppending, 'appends must not overlap');
     this.#isAppending = true;
+    const appended = this.#run(what, size, write);
+    this.#lastAppend = appended;
     try {
-      await this.#run(what, size, write);
+      await appended;
     } finally {
       this.#isAppending = false;
     }
@@ -47,10 +50,10 @@ export class JournalWrites {
     return written;
   }
 
-  /** Rejects further writes with `message`. Resolves once no file is being written. */
-  end(message: string): Promise<void> {
+  /** Rejects further writes with `message`. Resolves once no write is under way, so that the next opening finds all of them. */
+  async end(message: string): Promise<void> {
     this.#error ??= new FatalError(message);
-    return this.#lastFileWrite;
+    await Promise.allSettled([this.#lastAppend, this.#lastFileWrite]);
   }
 
   async #run(what: string, size: number, write: Write): Promise<void> {

@@ -237,6 +237,14 @@ export function journalContract(name: string, makeFixture: () => Promise<Journal
       expect(await groupsOf(journal)).to.deep.equal(['one']);
     });
 
+    it('closes only after a running append has ended', async () => {
+      let hasEnded = false;
+      void journal.append(bytesOf('one')).then(() => (hasEnded = true));
+      await reopen();
+      expect(hasEnded).to.equal(true);
+      expect(await groupsOf(journal)).to.deep.equal(['one']);
+    });
+
     describe('with a damaged group', () => {
       beforeEach(async () => {
         await saveSnapshot(0, 'initial');

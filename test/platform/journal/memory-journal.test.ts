@@ -15,6 +15,7 @@ import {
 
 journalContract('MemoryJournal', async () => {
   const disk = new MemoryDisk();
+  disk.beforeWrite = () => new Promise((resolve) => setImmediate(resolve));
   return {
     open: async () => new MemoryJournal(disk),
     damageGroup: async (number) => disk.damageGroup(number),
