@@ -193,7 +193,7 @@ async function readKept(service: Service, data: string): Promise<InitialState | 
 }
 
 /** Listed members create their data separately, and must agree on the plain tables too (rule N17). */
-function initialHashOf(service: Service, database: Database): string {
+function initialHashOf(service: Service, database: StateDatabase): string {
   const [hash, plain] = [service.stateHash(database), plainTablesIn(database)];
   return plain.length === 0 ? hash : digestOf([hash, ...plain].join());
 }
