@@ -9,6 +9,8 @@ import { isErased, requestFor, sendFile } from './pieces.js';
 
 const FAILED_PAUSE_MS = 15_000;
 const UNNAMED_PAUSE_MS = 300_000;
+/** A colleague's move shows in the rows shortly before the cluster accepts the upload for it (rule P3). */
+const RELEASE_MS = 5000;
 
 export class Uploads {
   readonly #context: FilesContext;
@@ -170,12 +172,13 @@ export class Uploads {
   async #keepsUnnamed(each: HeldFile, attempts: Attempts): Promise<boolean> {
     const { held, queued, scheduler, unnamedOf, isClosed } = this.#context;
     const { hash } = each.file;
+    const { unnamedAtMs = scheduler.wallMs() } = each;
+    const isDue = scheduler.wallMs() - unnamedAtMs >= RELEASE_MS;
     // A file without an update may belong to a form that is still open.
     const isReleased =
-      !each.isReleased && Boolean(each.uses) && (await unnamedOf([hash]))?.length === 1;
+      isDue && !each.isReleased && Boolean(each.uses) && (await unnamedOf([hash]))?.length === 1;
     const isOutdated = this.#attempts.get(each.name) !== attempts;
     if (isOutdated || isClosed() || queued.hashes.has(hash)) return true;
-    const { unnamedAtMs = scheduler.wallMs() } = each;
     if (isReleased) await held.mark(each, { unnamedAtMs, isReleased });
     else if (each.unnamedAtMs === undefined) await held.mark(each, { unnamedAtMs });
     return scheduler.wallMs() - unnamedAtMs < LIMITS.unnamedFileMs;

@@ -59,6 +59,8 @@ describe('the files of a device', function () {
     await ann.store.update('attach', { team: 'ann', id: 'a', image: null });
     await addFile(ann.store, draft, ...ANN);
     await ann.drain();
+    const mark = new Blob(['"isReleased":true']);
+    await until('the release', async () => (await copiesIn(ann.storage, mark)).length > 0, 200);
     ann.relay.set(false);
     await until('the cut', async () => ann.store.status.get().connection !== 'connected');
     await ann.attach('ann', 'b', reused);

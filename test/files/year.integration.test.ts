@@ -96,13 +96,19 @@ async function live(seed: number): Promise<Record<string, number>> {
           seen[homes.get(hash) === team ? 'readable' : 'moved']++;
         } else {
           expect(team === 'eve' || !durable.has(hash), `${where} is lost`).to.equal(true);
-          lacking.add(`${team} ${hash}`);
+          lacking.add(urlOf(site.url, hash, team, team.slice(0, 3)));
           seen[team === 'eve' ? 'planted' : 'missing']++;
         }
       }
-    await until('the report of the missing files', async () =>
-      (await site.ann.status()).members.every(({ files }) => files?.missing === lacking.size),
-    );
+    await until('the report of the missing files', async () => {
+      // An upload that a colleague's move has overtaken arrives with its next attempt.
+      for (const url of lacking)
+        if (!url.includes('user=eve') && (await fetch(url, { method: 'HEAD' })).ok)
+          lacking.delete(url);
+      return (await site.ann.status()).members.every(
+        ({ files }) => files?.missing === lacking.size,
+      );
+    });
     for (const hash of erased)
       await until(
         'the erasure',
