@@ -97,6 +97,13 @@ export class WireAudit {
             self = { member: message.memberId, boot: message.boot };
           }
           if (message.kind === 'heartbeat' && message.allowsBatches) this.#features.add('batches');
+          // An entry that is committed before it is sent has waited for a batch (rule B15).
+          if (
+            message.kind === 'prepare' &&
+            message.entries.length > 0 &&
+            message.after < message.commit
+          )
+            this.#features.add('entry batches');
           if (message.kind === 'acknowledged' && message.isUnexecuted === true)
             this.lastDeferredAt = pairs.get(message.requestId) ?? null;
           if (message.kind === 'prepare') this.#noteUnheard(message.entries, self?.member, reports);
