@@ -69,6 +69,8 @@ describe('a comparison with a protocol, cluster or format version', () => {
     expect(others.flatMap((path) => versionChecksIn(path, read(path)))).to.deep.equal([
       // The primary raises the cluster version (rules I). This concerns no particular release.
       'src/replica/members/propose.ts: highest with version',
+      // These are versions of the user's service.
+      'src/tools/reload/trial-main.ts: progress.since with service.version)',
     ]);
   });
 

@@ -182,7 +182,7 @@ describe('the declaration of a scope', () => {
     [{ table: [] }, {}, 'has no field "table"'],
     [{ allow: undefined }, { authorize: () => {} }, 'so it needs `allow`'],
     [{ allow: true }, {}, 'return true for the callers who may hold them'],
-    [{}, { edition: 1 }, 'needs `edition: 2`'],
+    [{}, { edition: 1 }, 'needs `edition: 3`'],
     [{}, { queries: { list, team: list } }, 'both a scope and an operation'],
   ] as const)
     it(`fails with: ${message}`, () => void expect(() => define(scope, more)).to.throw(message));

@@ -24,6 +24,7 @@ const taken = defineQuery({
 export const guestsOne = defineService({
   name: 'guests',
   version: 1,
+  edition: 1,
   schema: {
     causal:
       'CREATE TABLE notes (guest TEXT PRIMARY KEY, text TEXT NOT NULL, stamp TEXT NOT NULL) WITHOUT ROWID',

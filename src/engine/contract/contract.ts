@@ -448,7 +448,7 @@ export interface ServiceFields<
    * Selects what the service's SQL means, and what its updates log. Declare 3 in a new service. An existing service adopts it
    * with a new version, and cannot go back. @default 1
    */
-  readonly edition?: Rules;
+  readonly edition?: Edition | Rules;
   /**
    * The first version that had edition 3. Data of an earlier edition need this if they skip versions that migrate
    * forced tables, as an old backup may. @default such data are refused

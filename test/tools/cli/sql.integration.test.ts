@@ -155,7 +155,7 @@ describe('hearsay sql', () => {
       await page.click('.tables nav button:text-is("entries")');
       await page.waitForSelector('.tables output:text-is("rows 1 to 25")');
       const keys = (): Promise<string[]> =>
-        page.locator('.tables td:first-child').allTextContents();
+        page.locator('.tables tbody td:nth-child(2)').allTextContents();
       expect((await keys()).slice(0, 2)).to.deep.equal([
         '<img src=x onerror=alert(1)>\\u001b[2J\\u202e',
         'key 10',
