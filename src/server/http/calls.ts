@@ -6,6 +6,7 @@
 import { assert } from '../../base/assert.js';
 import { HearsayError, type Reason } from '../../base/errors.js';
 import { numberOf } from '../../log/record.js';
+import { type FormAtFrontend, UNPARSED } from '../../log/update-form.js';
 import { NOW, type OperationDescription } from '../../base/operation-description.js';
 import { expectOwnSession } from '../../base/session-owner.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
@@ -190,10 +191,11 @@ export class Calls {
     // The precondition is checked on every attempt. A replica that knows the update reports that (rule A9).
     const how = { requestId, answered, attempt: 1, timeoutMs: options.timeoutMs };
     const update = updateMessage(body, past, wanted, how);
-    const rejection = hasLookup && key !== null ? this.#rejectionOf(call, key) : null;
+    const reason = hasLookup && key !== null ? this.#rejectionOf(call, key) : null;
+    const form: FormAtFrontend = reason ? { kind: 'rejected', reason, soFar: UNPARSED } : UNPARSED;
     const answer = await this.#ask(
       call,
-      key === null ? update : { hasKey: true, ...(rejection && { rejection }), ...update },
+      key === null ? update : { hasKey: true, form, ...update },
     );
     if (answer.kind === 'failed') return this.#failed(answer, seen);
     assert(answer.kind === 'updated', `an update was answered with ${answer.kind}`);

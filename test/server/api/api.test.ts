@@ -1,7 +1,8 @@
 /** What requests over HTTP become, and what is said of wrong ones. */
 
 import { expect } from 'chai';
-import { HearsayError, type Reason, reasonOf } from '../../../src/base/errors.js';
+import { HearsayError, reasonOf } from '../../../src/base/errors.js';
+import { formOf, type MadeUpdate } from '../../../src/frontend/state.js';
 import type { Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
@@ -43,12 +44,13 @@ class FakeFrontend {
 
   ask(request: ClientRequest): Promise<ClientAnswer> {
     this.asked.push(request);
-    if ('rejection' in request)
+    const form = formOf(request as MadeUpdate);
+    if (form.kind === 'rejected')
       return Promise.resolve({
         kind: 'failed',
         requestId: 1,
         definite: true,
-        ...reasonOf(request.rejection as Reason),
+        ...reasonOf(form.reason),
       });
     return Promise.resolve(this.answers(request));
   }
