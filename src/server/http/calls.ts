@@ -193,10 +193,7 @@ export class Calls {
     const update = updateMessage(body, past, wanted, how);
     const reason = hasLookup && key !== null ? this.#rejectionOf(call, key) : null;
     const form: FormAtFrontend = reason ? { kind: 'rejected', reason, soFar: UNPARSED } : UNPARSED;
-    const answer = await this.#ask(
-      call,
-      key === null ? update : { hasKey: true, form, ...update },
-    );
+    const answer = await this.#ask(call, key === null ? update : { hasKey: true, form, ...update });
     if (answer.kind === 'failed') return this.#failed(answer, seen);
     assert(answer.kind === 'updated', `an update was answered with ${answer.kind}`);
     learnFrom(seen, answer, key === null ? past : null);
