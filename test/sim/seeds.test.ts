@@ -37,7 +37,7 @@ const EARLIER_REGRESSIONS = new Map([
 const REGRESSIONS = new Map([
   ...EARLIER_REGRESSIONS,
   [25, 'lets an upgraded member catch up, although its log is full before the migration'],
-  [31, 'serves queries after the row check of a logged call and a stop'],
+  [69, 'serves queries after the row check of a logged call and a stop'],
   [291, 'marks the second body of a retry that meets an upgraded branch'],
 ]);
 
