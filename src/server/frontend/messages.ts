@@ -169,7 +169,8 @@ export function onRequest(
       parts.differences.onRequest(client, request);
       return parts.live.ask(client, request, request.watch);
     case 'client-update':
-      parts.files?.().updates.onUpdate(client, request, sender, operation.ordering === 'forced');
+      if (hasFileColumn(parts))
+        parts.files?.().updates.onUpdate(client, request, sender, operation.ordering === 'forced');
       return parts.updates.add(
         client,
         parts.init.minZones === 2 ? { ...request, durability: 'two-zones' } : request,
