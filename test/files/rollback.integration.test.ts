@@ -2,14 +2,17 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { mock as spies } from 'node:test';
 import { expect } from 'chai';
 import { z } from 'zod';
 import { inputOfService } from '../../src/engine/contract/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { defineService, describeFile } from '../../src/index.js';
+import { FollowedUpdates } from '../../src/server/files/followed-updates.js';
 import { NamedFiles } from '../../src/server/files/named-files.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';
 import type { FilesContext } from '../../src/server/replica/components.js';
+import { withoutFiles } from '../../src/server/replica/files-part.js';
 import { bodyOf, build, Replica } from '../engine/spare/builds.js';
 import { runCommand } from '../tools/cli/run-command.js';
 import { service as photos } from './photos-service.js';
@@ -50,6 +53,29 @@ describe('the files of an undone release', function () {
     expect(await runCommand('backup', backup, '--frontend', back.url)).to.include({ status: 0 });
     expect(await runCommand('restore', backup, '--data', restored)).to.include({ status: 0 });
     await expectStored((await start({ service: WITH, dataDir: restored, replicas: 1 })).ann, blob);
+  });
+
+  it('cost a forced update a query only while the service has a file column', async () => {
+    const bar = { ...inputOfService(photos).updates['bar'], ordering: 'forced' };
+    const { mock } = spies.method(FollowedUpdates.prototype, 'onUpdate');
+    closedLater({ close: () => mock.restore() });
+    const counts: number[] = [];
+    for (const base of [WITHOUT, WITH]) {
+      const service = defineService({ ...inputOfService(base), updates: { bar } } as never);
+      await (await start({ service, replicas: 1 })).ann.update('bar', { team: 'a' });
+      counts.push(mock.callCount());
+    }
+    expect(counts).to.deep.equal([0, 1]);
+  });
+
+  it('get an empty list of each kind from a member without a file column', () => {
+    const replies: unknown[] = [];
+    const links = { send: (_link: number, reply: unknown) => replies.push(reply) };
+    const part = withoutFiles({ links, init: { name: 'rm-3' } } as never);
+    for (const action of ['list', 'missing', 'unnamed', 'erased', 'moves'])
+      part.onMessage(1, { kind: 'stored-file', action, requestId: 1 } as never);
+    expect(replies).to.have.length(5);
+    for (const reply of replies) expect(reply).to.include({ kind: 'file-reply', outcome: 'done' });
   });
 
   it('count as named for the sweep, until their rows are removed', async () => {

@@ -5,6 +5,8 @@ import type { PeerLag } from '../../base/peer-lag.js';
 
 export const FILE_KINDS = ['stored-file', 'file-reply', 'file-error'] as const;
 
+const LISTS = new Set(['list', 'missing', 'unnamed', 'erased', 'moves']);
+
 const EMPTY_LIST = {
   kind: 'file-reply',
   outcome: 'done',
@@ -19,8 +21,7 @@ export const withoutFiles = ({ links, init }: ReplicaContext): FilesPart => ({
   onMessage(link, request) {
     if (request.kind !== 'stored-file') return;
     const { action, requestId } = request;
-    if (action === 'list' || action === 'missing')
-      return links.send(link, { ...EMPTY_LIST, requestId });
+    if (LISTS.has(action)) return links.send(link, { ...EMPTY_LIST, requestId });
     const message = `the service of ${init.name} has no file column: upgrade it`;
     links.send(link, {
       kind: 'file-error',
