@@ -34,7 +34,7 @@ export class ImmediateWrites implements WriteSchedule {
 /** The stamp of the last forced write is an entry under this table name, which no service can use. */
 const LAST_FORCED = 'hearsay_forced';
 
-/** Holds the writes of a forced `apply` until it has a result, so that the result cannot depend on merged rows. */
+/** Collects the writes of a forced update, and then runs them at one write time. */
 export class ForcedWrites implements WriteSchedule {
   readonly #writes: Write[] = [];
 

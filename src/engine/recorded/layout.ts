@@ -67,6 +67,16 @@ export function unstorableIn(
   return null;
 }
 
+const valueIn = (table: string, column: string): string => `this value of ${table}.${column}`;
+
+/** Returns what `unstorableIn` reports for a wrong computed default, which zod does not validate. */
+export const computedValuesOf = (tables: MergedTables, identities: Identities): string[] =>
+  [...tables.values()].flatMap(({ name, columns }) =>
+    columns
+      .filter(({ hasComputedDefault }) => hasComputedDefault)
+      .map((column) => valueIn(identities.ofTable(name), identities.ofColumn(name, column.name))),
+  );
+
 const IDENTITY = /^[a-z][a-z\d_]*'*$/;
 
 /** Each length of a removed prefix adds a term to one SQL statement. */
@@ -122,8 +132,7 @@ function unstorablePart(
     }
     const value = values[name] as SqlValue;
     const fits = value === null ? column.isNullable : isOf(column.type, value);
-    if (!fits || (column.type === COUNTER_TYPE) !== (method === 'add'))
-      return `this value of ${table}.${name}`;
+    if (!fits || (column.type === COUNTER_TYPE) !== (method === 'add')) return valueIn(table, name);
   }
   if (method !== 'put' && method !== 'ensure') return null;
   const missing = layout.required.find((name) => !Object.hasOwn(values, name));

@@ -18,7 +18,7 @@ import { missingInCall } from '../calls/call-check.js';
 import { decodeWrites, encodeWrites, type LoggedWrite } from './format.js';
 import { FileScopes } from './file-scopes.js';
 import { Identities } from './identities.js';
-import { unstorableIn, type WriteLayout, writeLayoutOf } from './layout.js';
+import { computedValuesOf, unstorableIn, type WriteLayout, writeLayoutOf } from './layout.js';
 import { missingIn, needsIn } from './needed-rows.js';
 import { PlainTables } from './plain-tables.js';
 import { writesOf } from './recorder.js';
@@ -127,6 +127,7 @@ export function recordingOf(
   const identities = new Identities(movesIn(version, texts));
   const translation = new Translation(tables, identities);
   const layout = writeLayoutOf(tables, identities);
+  const computedValues = computedValuesOf(tables, identities);
   const spare = new SpareWrites(layout, translation);
   const plain = new PlainTables(tables, identities);
   const fileScopes = fileColumns.length === 0 ? null : new FileScopes(fileColumns, identities);
@@ -143,12 +144,8 @@ export function recordingOf(
     return found;
   }
 
-  const textOf = (writes: readonly MergedWrite[], args: Arguments): string =>
-    encodeWrites(
-      version,
-      writes.map((write) => translation.logged(write)),
-      args,
-    );
+  const loggedOf = (writes: readonly MergedWrite[]): LoggedWrite[] =>
+    writes.map((write) => translation.logged(write));
 
   /** Checks all writes, and then schedules each. A skipped write keeps its number, as at replicas that still have its table. */
   function schedule(
@@ -160,7 +157,8 @@ export function recordingOf(
     const writes = decodeWrites(text, args);
     const part = unstorableIn(layout, writes, true);
     // Other replicas have returned the decision's result, and later decisions rest on its writes.
-    if (part !== null && into instanceof ForcedWrites)
+    // Release 0.6.0 logged a wrong computed default, and every replica then skipped that decision.
+    if (part !== null && into instanceof ForcedWrites && !computedValues.includes(part))
       throw new FatalError(
         `a forced update of another release has written ${part}, which version ${version} of the service cannot store: ` +
           'start the build that ran here before, and give the table or column a new name',
@@ -200,7 +198,7 @@ export function recordingOf(
       const writes = writesOf(tables, operation, (db) =>
         update.apply(db, copyArguments(args), applyContextOf(context)),
       );
-      return { writes: textOf(writes, args), needs: needsIn(writes) };
+      return { writes: encodeWrites(version, loggedOf(writes), args), needs: needsIn(writes) };
     },
 
     missingFor(db, args, { writes: text, needs }) {
@@ -257,7 +255,10 @@ export function recordingOf(
       if (missing !== null) return { missing };
       const result = { kind: 'value', value } as const;
       if (writes.length === 0) return encodeDecision(result, statements, null);
-      return encodeDecision(result, statements, textOf(writes, args), tried?.after);
+      const logged = loggedOf(writes);
+      const part = unstorableIn(layout, logged, false);
+      assert(part === null, `${part} does not fit the column's type: correct the column's default`);
+      return encodeDecision(result, statements, encodeWrites(version, logged, args), tried?.after);
     },
 
     replayDecision(db, body, [, statements, text]) {

@@ -8,7 +8,13 @@ import type { StatementDatabase } from '../../platform/ports/database.js';
 import { compareStamps, type Stamp, stampText } from '../../timestamp/stamp.js';
 import type { UpdateBody } from '../../log/record.js';
 import { duplicateAfter, mayDuplicate, type UniqueList } from '../merged/unique.js';
-import { type MergedWrite, mergeWrite, widened, writePlainly } from '../merged/write.js';
+import {
+  type MergedWrite,
+  mergeWrite,
+  type StoreWrite,
+  widened,
+  writePlainly,
+} from '../merged/write.js';
 import { ForcedWrites } from '../merged/write-schedule.js';
 import { writerOf } from './decision.js';
 import { missingIn, needsIn } from './needed-rows.js';
@@ -21,6 +27,8 @@ export class TrialState {
   readonly latest: Stamp;
   /** Whether an update has spent some of its time on the writes of earlier updates. */
   hasCaughtUp = false;
+  /** Each `ensure` that has found its row, and so can have created no duplicate. */
+  readonly withoutEffect = new Set<MergedWrite>();
   readonly #waiting: (() => void)[] = [];
 
   constructor(db: StatementDatabase, latest: Stamp) {
@@ -31,11 +39,17 @@ export class TrialState {
   run({ stamp, session, digest }: Writer, writes: readonly MergedWrite[]): void {
     const forced = new ForcedWrites();
     for (const write of writes) {
-      const whole = widened(this.db, write);
-      if (this.isPlain(write)) writePlainly(this.db, whole);
-      else forced.add((at) => mergeWrite(this.db, whole, at));
+      if (this.isPlain(write)) writePlainly(this.db, this.#widened(write));
+      else forced.add((at) => mergeWrite(this.db, this.#widened(write), at));
     }
     if (!forced.isEmpty) forced.run(this.db, stampText(stamp, session, digest));
+  }
+
+  /** Call this directly before the write runs. */
+  #widened(write: MergedWrite): StoreWrite {
+    if (write.method === 'ensure' && mayDuplicate(write) && write.table.has(this.db, write.key))
+      this.withoutEffect.add(write);
+    return widened(this.db, write);
   }
 
   isPlain({ table }: MergedWrite): boolean {
@@ -112,7 +126,11 @@ export class TriedUpdate {
   duplicate(): UniqueList | null {
     if (!this.writes.some(mayDuplicate)) return null;
     this.#runWrites();
-    return duplicateAfter(this.#trial.db, this.writes);
+    const { db, withoutEffect } = this.#trial;
+    return duplicateAfter(
+      db,
+      this.writes.filter((write) => !withoutEffect.has(write)),
+    );
   }
 
   /** Lets the later updates of the trial see this update's writes. */

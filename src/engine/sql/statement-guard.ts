@@ -162,6 +162,11 @@ export class StatementGuard {
     if (schedule !== null && this.#merged.size > 0) {
       const merging = this.#open(db, 'merge', operation);
       guarded.writer = new TableWriter(this.#merged, (write) => {
+        // The check of a logged call may have seen another branch of `apply` (rule N11).
+        assert(
+          access !== 'apply-causal' || write.table.isPlainIn?.(db) !== true,
+          `only a forced update may write the table ${write.table.name}: declare \`ordering: 'forced'\` in ${operation}`,
+        );
         announce(db, write);
         const whole = widened(db, write);
         // The guard knows no table of spare values.

@@ -25,6 +25,12 @@ function forcedBuild(tables: TableDefinitions, ...migrations: string[]): Service
     ...{ name: 'till', edition: 3, version: migrations.length + 1, tables, queries: {} },
     migrations: Object.fromEntries(migrations.map((sql, at) => [at + 2, sql])),
     updates: {
+      call: {
+        ordering: 'causal',
+        logs: 'call',
+        args: z.object({}),
+        apply: (db) => db.put('seats', KEY),
+      },
       force: {
         ordering: 'forced',
         args: z.object({ writes: z.array(z.any()) }),
@@ -107,6 +113,16 @@ describe('a table that was forced from the start', () => {
     expect(recentWrites(replica)).to.equal(0);
     force([replica], ['put', 'stools', KEY]);
     expect(recentWrites(replica)).to.be.above(0);
+  });
+
+  it('fails a logged call that writes it', () => {
+    const replica = new Replica(databases[0], forcedBuild({ seats }));
+    const stamp = { physicalMs: ++n, logical: 0 };
+    const call = { session: 'session-1' as SessionId, n, operation: 'call', user: 'ann', stamp };
+    const body = bodyFrom(call, {});
+    replica.engine.apply(body);
+    expect(replica.engine.failed.errorOf(body)).to.include('only a forced update may write');
+    expect(replica.rows).to.deep.equal([[]]);
   });
 
   it('refuses a start without its ordering, and fails the write of a front end with that build', () => {

@@ -8,12 +8,15 @@ import { defineService } from '../../../src/engine/contract/define.js';
 import { Engine } from '../../../src/engine/engine.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import { countDuplicates } from '../../../src/engine/merged/unique.js';
+import { encodeDecision } from '../../../src/engine/recorded/decision.js';
+import { encodeWrites, type LoggedWrite } from '../../../src/engine/recorded/format.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { bodyFrom } from '../../../src/wire/digest.js';
 
 const key = { id: z.int() };
 const TABLES = {
   notes: { key, columns: { text: z.string() } },
+  times: { key, columns: { atS: z.int().default(() => Date.now() / 1000) } },
   users: {
     ...{ key, columns: { name: z.string().nullable(), age: z.int().default(0) } },
     ordering: 'forced',
@@ -181,7 +184,9 @@ describe('a trial', () => {
     expect(outcomes).to.deep.equal([null, TAKEN, null, ['ann', 'bob']]);
   });
 
-  it('refuses a logged call that writes a forced table, but executes one that is logged', () => {
+  it('refuses a logged call that writes a forced table, but executes a logged one if the table merges', () => {
+    database.exec('DROP VIEW hearsay_plain_tables');
+    service.recording?.note(database);
     applies = [
       (db) => (
         db.run('INSERT INTO visits VALUES (1)'),
@@ -196,10 +201,34 @@ describe('a trial', () => {
     expect(outcomesOf([names])).to.deep.equal([['ann']]);
   });
 
+  it('refuses a computed default of the wrong type, and skips one that 0.6.0 has logged', () => {
+    expect(outcomesOf([(db) => db.put('times', { id: 1 })])[0]).to.include(
+      "this value of times.ats does not fit the column's type",
+    );
+    const put = { method: 'put', table: 'times', key: [1], values: { ats: 0.5 } } as const;
+    const decisionOf = (write: LoggedWrite) =>
+      encodeDecision({ kind: 'value', value: null }, [], encodeWrites(1, [write], {}));
+    engine.applyForced({ ...bodyOf(0), decision: decisionOf(put) });
+    expect(engine.failures).to.equal(1);
+    expect(() =>
+      engine.applyForced({ ...bodyOf(0), decision: decisionOf({ ...put, key: ['text'] }) }),
+    ).to.throw('a forced update of another release');
+  });
+
   it('leaves old duplicates editable, and they are counted across slices', () => {
     database.exec(`WITH RECURSIVE ids (id) AS (VALUES (0) UNION ALL SELECT id + 1 FROM ids WHERE id < 24999)
       INSERT INTO users SELECT id, iif(id < 24000, id / 3, NULL), 0 FROM ids`);
-    expect(outcomesOf([(db) => db.patch('users', { id: 1 }, { age: 3 })])).to.deep.equal([null]);
+    expect(
+      outcomesOf([
+        (db) => db.patch('users', { id: 1 }, { age: 3 }),
+        (db) => db.ensure('users', { id: 1, name: 'new' }),
+        (db) =>
+          db.ensure('users', {
+            id: -1,
+            name: String(db.get('SELECT name FROM users WHERE id = 1')?.['name']),
+          }),
+      ]),
+    ).to.deep.equal([null, null, TAKEN]);
     const slices = countDuplicates(database, { table: 'users', columns: ['name'] });
     expect([1, 2, 3].map(() => slices.next().value)).to.deep.equal([undefined, undefined, 8000]);
   });
