@@ -115,6 +115,15 @@ describe('a release with forced SQL', function () {
     expect(await indexes()).to.deep.equal([0, 0, 0]);
   });
 
+  it('keeps the indexes of a later version while one of its members runs', async () => {
+    await begin(bank({}));
+    await release(bank({ index: INDEX, migration: '' }), 'rm-3 rm-2');
+    await release(bank({}), 'rm-1');
+    expect(await indexes()).to.deep.equal([1, 1, 1]);
+    await release(bank({}), 'rm-3 rm-2');
+    expect(await indexes()).to.deep.equal([0, 0, 0]);
+  });
+
   for (const [what, migration] of [
     ['needs', 'UPDATE payments INDEXED BY by_amount SET amount = 0 WHERE amount < 0'],
     ['is blocked by', 'ALTER TABLE payments DROP amount; ALTER TABLE payments ADD amount INTEGER'],

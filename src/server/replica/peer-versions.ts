@@ -334,6 +334,14 @@ export class PeerVersions {
     return (this.#connected.get(link)?.versions.serviceVersion ?? 0) > this.own.version;
   }
 
+  /** Whether a connected member runs a later version of the service. */
+  get hasLaterMember(): boolean {
+    return [...this.#connected].some(
+      ([link, { role, name }]) =>
+        role === 'replica' && this.#state.membersAndLearners.has(name) && this.isNewer(link),
+    );
+  }
+
   at(link: LinkId): Connected | undefined {
     return this.#connected.get(link);
   }

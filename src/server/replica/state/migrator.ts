@@ -105,6 +105,8 @@ export class Migrator implements DriverPart {
   #indexChange(): ForcedMigration | null {
     const { state, service } = this.#context;
     if (!this.#wantsIndexes || state.forced.primary === null || !service.settle()) return null;
+    // During an upgrade, a restart of the earlier build must not remove the later build's indexes.
+    if (this.#init.rollout.peers.hasLaterMember) return null;
     this.#caughtUpAt ??= Math.max(
       state.forced.log.commit,
       ...[...state.membersAndLearners.values()].map(({ standing }) => standing?.commit ?? 0),
