@@ -96,6 +96,17 @@ describe('a retry of a failed update', function () {
         expect(await scene.item()).to.include({ label: 'newer', tickets: 1 });
       }, SMALL));
 
+  it('does not yield to an update with the same `replaces` that edits something else', () =>
+    Scene.play(async (scene) => {
+      const tab = await scene.open();
+      const type = (label: string, edits: string) =>
+        tab.store.update('label', { ...TEA, label }, { replaces: 'a', edits });
+      const failed = await type(7 as never, 'tea');
+      await scene.drained(tab);
+      const other = await type('other', 'coffee');
+      expect(await tab.store.retry(failed)).not.to.equal(other);
+    }, SMALL));
+
   it('resolves with null once the failed update that it depends on is dismissed', () =>
     Scene.play(async (scene) => {
       const { store } = await scene.open();

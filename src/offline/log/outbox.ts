@@ -43,7 +43,8 @@ export function queueAtItsTime(state: StoreState, entry: EntryOf<'queue'> & Auth
   const settledAtCall = settledOf(state);
   const n = ++state.n;
   const update: QueuedUpdate = frozen({ id: `${session}:${n}`, ...callIn(entry) });
-  const revision = replaces === undefined ? undefined : { of: replaces, n };
+  const revision =
+    replaces === undefined ? undefined : { of: JSON.stringify([replaces, edits]), n };
   state.bytes += sizeOf(update);
   state.changes++;
   const cause = describeIfFailed(state, dependsOn, entry.dependsOnFailure);

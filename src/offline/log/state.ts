@@ -62,7 +62,7 @@ export const callIn = ({ operation, args, timeMs, isFixed }: StoredCall): Stored
   ...(isFixed && { isFixed }),
 });
 
-/** The `replaces` of a call, and the call's first number. A retry keeps both. */
+/** The `replaces` and `edits` of a call, and the call's first number. A retry keeps both. */
 export interface Revision {
   readonly of: string;
   readonly n: number;
