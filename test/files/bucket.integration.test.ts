@@ -151,7 +151,9 @@ describe('files in a mock of S3', function () {
       if (key.includes(damagedHash)) store.objects.set(key, randomBytes(damaged.size));
     store.before = ({ method, url: path }, response) =>
       method === 'GET' && path?.includes(coldHash) && fail(response, 403, 'InvalidObjectState');
+    const earlier = readFileSync(join(folder, 'backup'));
     const { status, stdout } = await backUp();
+    expect(readFileSync(join(folder, 'backup')).equals(earlier)).to.equal(true);
     const { files, hash } = JSON.parse(stdout) as {
       hash: string;
       files: { lacking: Record<string, string>[] };
@@ -163,7 +165,7 @@ describe('files in a mock of S3', function () {
       `${damagedHash} unreadable`,
       `${unsent.hash} missing`,
     ]);
-    const bytes = readFileSync(join(folder, 'backup'));
+    const bytes = readFileSync(join(folder, 'backup.incomplete'));
     const firstLine = bytes.subarray(0, bytes.indexOf('\n') + 1);
     expect(createHash('sha256').update(bytes.subarray(firstLine.length)).digest('hex')).to.equal(
       hash,

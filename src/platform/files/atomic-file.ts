@@ -44,12 +44,13 @@ export type CheckedContent =
 /**
  * Replaces a file by `parts`, durably once the promise resolves. As with a write in place, a symbolic link is
  * followed, and the file keeps its owner and mode. `finalHeader` overwrites the first bytes at the end, so that a
- * checksum needs no second pass.
+ * checksum needs no second pass. `finalName` may then choose another file, which leaves the first unchanged.
  */
 export async function writeFileAtomically(
   name: string,
   parts: Parts,
   finalHeader?: () => Uint8Array,
+  finalName = (path: string): string => path,
 ): Promise<void> {
   // This also rejects a loop of links.
   const replaced = await statIfExists(name);
@@ -65,7 +66,7 @@ export async function writeFileAtomically(
     } finally {
       await file.close();
     }
-    await renameWithRetries(unfinished, path);
+    await renameWithRetries(unfinished, finalName(path));
   } catch (error) {
     await rm(unfinished, { force: true });
     throw error;

@@ -125,18 +125,24 @@ export interface Backup {
 
 /**
  * Writes a backup atomically, and returns its hash. Throws HearsayError INVALID rather than replace a file that is
- * not a backup.
+ * not a backup. `finalName` may choose another file once the files have arrived.
  */
 export async function writeBackup(
   path: string,
   header: BackupHeader,
   snapshot: ByteSource,
   files?: StreamedFiles,
+  finalName?: (path: string) => string,
 ): Promise<string> {
   await expectReplaceable(path);
   if (files !== undefined) {
     const stream = streamBackup(header, snapshot, files);
-    await writeFileAtomically(path, stream.parts, () => firstLineIn(STREAM_FORMAT, stream.hash));
+    await writeFileAtomically(
+      path,
+      stream.parts,
+      () => firstLineIn(STREAM_FORMAT, stream.hash),
+      finalName,
+    );
     return stream.hash;
   }
   const running = new RunningHash();

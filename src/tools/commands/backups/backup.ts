@@ -1,11 +1,13 @@
 import { type ByteSource, withProgress } from '../../../base/byte-source.js';
 import { printable } from '../../../base/text/printable.js';
+import { statIfExists } from '../../../platform/files/atomic-file.js';
 import { argument, toggle } from '../../../platform/flags/options.js';
 import { FileStream } from '../../../server/files/backup-stream.js';
 import {
   type BackupHeader,
   encodeBackup,
   expectReplaceable,
+  type FilesSummary,
   streamBackup,
   summaryOf,
   writeBackup,
@@ -30,6 +32,7 @@ import { CLUSTER, printAnswer } from '../../cli/reach.js';
 import { binaryOutputStream, type OutputStream, reportingBeside } from '../../cli/streams.js';
 import { transferring } from '../../cli/transfer.js';
 
+const INCOMPLETE = '.incomplete';
 const LEFT_OUT = { count: 0, bytes: 0, missing: 0, isLeftOut: true, sectionBytes: 0 } as const;
 
 export const backupCommand = command({
@@ -37,6 +40,7 @@ export const backupCommand = command({
   notes: [
     'If FILE is an earlier backup, it is replaced once the new backup is complete.',
     `If a stored file cannot be read, the backup is written without it, and the exit status is ${LACKS_FILES}.`,
+    `An earlier backup then stays, and the new backup is FILE${INCOMPLETE}.`,
   ],
   options: {
     file: argument('FILE', 'the file to write, or - for standard output').required(),
@@ -67,15 +71,30 @@ export const backupCommand = command({
             hasFiles && withFiles
               ? new FileStream(client.askFile.bind(client), scheduler, onProgress)
               : undefined;
+          const isLacking = (files: FilesSummary): boolean =>
+            requireFiles ? !hasAllFiles(files) : hasFailed(files);
+          const hasEarlier = stream === null && Boolean((await statIfExists(file))?.size);
+          let written = file;
+          const finalName = (path: string): string =>
+            hasEarlier && streamed && isLacking(summaryOf(streamed.list))
+              ? (written = path + INCOMPLETE)
+              : path;
           const hash = await (stream === null
-            ? writing(file, () => writeBackup(file, header, rows, streamed))
+            ? writing(file, () => writeBackup(file, header, rows, streamed, finalName))
             : pipeBackup(stream, header, rows, streamed));
           const files = streamed ? summaryOf(streamed.list) : header.files;
           for (const note of streamed && files ? lackNotes(files) : [])
             transfer.warn(printable(`warning: ${note}`));
-          if (files && (requireFiles ? !hasAllFiles(files) : hasFailed(files)))
-            statusOfFiles = LACKS_FILES;
-          const title = stream ? `the backup is written to ${stream.name}` : `${file} is written`;
+          if (files && isLacking(files)) statusOfFiles = LACKS_FILES;
+          if (written !== file)
+            transfer.warn(
+              printable(
+                `warning: ${file} keeps the earlier backup, and the new backup is ${written}`,
+              ),
+            );
+          const title = stream
+            ? `the backup is written to ${stream.name}`
+            : `${written} is written`;
           return shown(title, { ...content, hash, ...(files && { files: reportOf(files) }) }, json);
         }),
     );
