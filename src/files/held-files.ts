@@ -15,7 +15,7 @@ export interface HeldFile extends ScopedFile {
   readonly unnamedAtMs?: number | undefined;
   /** The cluster that is known to have this cached file. A restored cluster has another id. */
   readonly clusterId?: string | null;
-  /** How many of the store's updates have named this unsent file, and may have taken effect. */
+  /** How many of the store's updates have named this unsent file, and may have taken effect. Absent if that is unknown. */
   readonly uses?: number | undefined;
   /** No row and no update needs this unsent file (rule P8). */
   readonly isReleased?: true | undefined;
@@ -48,10 +48,12 @@ export const scopeOf = ({ scope, key }: Omit<ScopedFile, 'file'>): string =>
 export const nameOf = (each: ScopedFile, isSent = false): string =>
   `${isSent ? 'cached' : 'unsent'}-${each.file.hash}-${digestOf(scopeOf(each))}`;
 
-/** Counts the files that a logout leaves, and closes the storage. */
+/** Counts the files that wait for their upload, or that an update may still need. Closes the storage. */
 export async function countUnsentIn(storage: FileStorage): Promise<number> {
   try {
-    return (await storage.list()).filter((each) => !isErasable(each, false)).length;
+    return (await storage.list()).filter(
+      (each) => !isErasable(each, false) && (each.unnamedAtMs === undefined || Boolean(each.uses)),
+    ).length;
   } catch (error) {
     throw failureOf(error);
   } finally {
@@ -175,9 +177,10 @@ export class HeldFiles {
     });
   }
 
-  add(each: ScopedFile, blob: Blob, atMs: number): Promise<void> {
+  /** `isNew`: no update has named the file yet, unless the device holds it already. */
+  add(each: ScopedFile, blob: Blob, atMs: number, isNew: boolean): Promise<void> {
     const name = nameOf(each);
-    const { uses, isKept } = this.get(name) ?? {};
+    const { uses, isKept } = this.get(name) ?? { uses: isNew ? 0 : undefined };
     return this.#putMakingRoom({ ...each, name, isSent: false, atMs, uses, isKept }, blob);
   }
 

@@ -127,6 +127,7 @@ export class StoreFiles {
       scopedFile({ file, scope, key }),
       blob,
       this.#host.context.scheduler.wallMs(),
+      true,
     );
     return file;
   }

@@ -34,7 +34,8 @@ export class Uploads {
     const { held } = this.#context;
     for (const each of this.#copiesIn(args)) {
       this.#attempts.delete(each.name);
-      const change = ({ isSent, uses = 0 }: HeldFile) =>
+      // Release 0.6.0 counted no updates, and a row may name its file.
+      const change = ({ isSent, uses = 1 }: HeldFile) =>
         isSent
           ? { clusterId: null }
           : { uses: uses + 1, unnamedAtMs: undefined, isReleased: undefined };
@@ -95,7 +96,7 @@ export class Uploads {
   async #makeUnsent({ name, file, scope, key, atMs }: HeldFile): Promise<void> {
     const { held, isClosed } = this.#context;
     const blob = await held.storage.read(name);
-    if (blob !== undefined && !isClosed()) await held.add({ file, scope, key }, blob, atMs);
+    if (blob !== undefined && !isClosed()) await held.add({ file, scope, key }, blob, atMs, false);
   }
 
   /** Asks whether the cluster has a cached file. Without a row the question stays open, because a refill may bring one. */

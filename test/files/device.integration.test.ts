@@ -74,7 +74,7 @@ describe('the files of a device', function () {
     await ann.store.erase();
     const copies = [replaced, withdrawn, reused, draft].map((blob) => copiesIn(ann.storage, blob));
     expect((await Promise.all(copies)).map(({ length }) => length)).to.deep.equal([0, 0, 1, 1]);
-    expect(await countUnsent({ storage: ann.storage })).to.include({ files: 2 });
+    expect(await countUnsent({ storage: ann.storage })).to.include({ files: 1 });
   });
 
   it('are kept for offline use, until their row is gone', async () => {

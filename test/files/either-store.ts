@@ -95,6 +95,9 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
     await eve.update('copyStored', { team: 'ann', id: row.id, to: 'eve' });
     // Ann's edit of the planted row brings no file into it.
     await ann.update('attach', { ...row, team: 'ann+eve' });
+    // Her move of such a row brings none either.
+    await eve.update('attach', { ...row, team: 'ann+eve', id: 'bait' });
+    await ann.update('move', { ...row, team: 'ann+eve', id: 'bait', to: 'eve' });
     await ann.update('move', { ...row, to: 'ann+bob' });
     await expectSame(await read(bob, 'ann+bob'), blob);
     await bob.update('copyStored', { team: 'ann+bob', id: row.id, to: 'bob' });

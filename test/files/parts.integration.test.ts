@@ -132,6 +132,23 @@ describe('the cached file of a lost update', () => {
     await Promise.race([uploads.reclaim(), uploads.reclaim()]);
     expect(added).to.have.length(1);
   });
+
+  it('of release 0.6.0 stays when a later update that names it is withdrawn', async () => {
+    let file = { name: 'unsent', isSent: false, file: { hash } };
+    const held = {
+      copiesOf: () => [file],
+      mark: async (_: unknown, change: (held: object) => object) =>
+        void (file = { ...file, ...change(file) }),
+    };
+    const queued = new QueuedFiles(
+      () => ({ pending: [], failed: [] }),
+      () => [],
+    );
+    const uploads = new Uploads({ held, queued, scheduler: { wallMs: () => 0 } } as never);
+    await uploads.onUpdate({ hash });
+    await uploads.onDropped({ id: 'a:1', args: { hash } } as never);
+    expect(file).to.include({ uses: 1, isReleased: undefined });
+  });
 });
 
 describe('the sweeper of files', function () {

@@ -114,9 +114,13 @@ export class FileMoves {
     const written = cells.map((cell) => ({ cell, after: this.#fileIn(cell.column, cell.key) }));
     // A concurrent update may have removed the source's row first, or may bring its file later.
     const emptied = new Map<string, Place>();
+    const taken = new Map<string, Place[]>();
     for (const { cell, after } of written) {
       const { hash } = cell.before ?? {};
-      if (hash !== undefined && hash !== after?.hash) this.#noteLeft(hash, placeOf(cell));
+      if (hash !== undefined && hash !== after?.hash) {
+        this.#noteLeft(hash, placeOf(cell));
+        taken.set(hash, [...(taken.get(hash) ?? []), placeOf(cell)].slice(0, SOURCES));
+      }
       if (after === null && emptied.size < SOURCES)
         emptied.set(nameOf(placeOf(cell)), placeOf(cell));
     }
@@ -124,7 +128,8 @@ export class FileMoves {
       // An edit of a row that a stranger has planted must fetch nothing.
       if (after === null || after.hash === cell.before?.hash) return [];
       const [target, file] = [placeOf(cell), { hash: after.hash, bytes: after.bytes }];
-      const all = [
+      // A moved row takes only its own scope's bytes along, so a planted row brings none.
+      const all = taken.get(file.hash) ?? [
         ...(this.#left.get(file.hash) ?? []),
         ...placesNaming(this.#db, this.#columns, file.hash),
         ...emptied.values(),
