@@ -27,6 +27,7 @@ const SECTIONS = {
   stores: [
     ['main.js --serve --beside merged,redis,postgres,etcd,couchdb --seconds 1', '', '--turns 1'],
   ],
+  bank: [['bank-main.js', '7 2', '1 1']],
   import: [['import-main.js', '5', '1']],
   http: [[`main.js --serve --http --beside merged,etcd ${UPDATES}`, '--turns 9', '--turns 1']],
   watches: [
