@@ -164,6 +164,21 @@ describe('transactions at replicas that no client reads', function () {
     await expectRest(world, 20_000);
   });
 
+  it('delay no election, whichever backup asks first', async () => {
+    await begin();
+    for (let crashes = 0; crashes < 6; crashes++) {
+      const [primary = expect.fail()] = withRole('primary');
+      sent = [];
+      void primary.crash();
+      while (countOf('pre-vote') === 0) await world.run(1);
+      await world.run(AT_ONCE_MS);
+      expect(withRole('primary')).to.have.length(1);
+      await world.until(primary.start());
+      await world.run(10_000);
+      await book(3);
+    }
+  });
+
   it('reach the primary through the second copy if the first is lost', async () => {
     await begin();
     const [primary] = withRole('primary');

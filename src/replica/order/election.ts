@@ -15,7 +15,7 @@ import { become, hearsPrimary, stepBack, suspectLater } from './follow.js';
 import { isElector, isQuorum, mayVote } from './quorum.js';
 import { askForState } from './state-transfer.js';
 import type { OrderPeer, OrderTurn } from './state.js';
-import { BACK_OFF_MAX_MS, ROUND_MS, SUSPECT_MS } from './timing.js';
+import { BACK_OFF_MAX_MS, REFUSED_SPREAD_MS, ROUND_MS, SUSPECT_MS } from './timing.js';
 import { writeLog } from './write-log.js';
 
 /** Starts a pre-vote when the primary is suspected. Changes no durable state. */
@@ -91,6 +91,16 @@ export function onPreVote(turn: OrderTurn, peer: OrderPeer, { round, lnv, op }: 
   const isBehind = log.compareTo({ lnv, op }) > 0;
   const granted = mayVote(turn.state) && !hearsPrimary(turn) && !isBehind;
   answer(turn, peer, 'pre-vote', round, granted, isBehind);
+  if (isBehind) askAtOnceIfDue(turn);
+}
+
+/** A spare backup is usually behind (rule B15). Its pre-vote shows that the random wait before this member's own has no use. */
+function askAtOnceIfDue(turn: OrderTurn): void {
+  const { forced } = turn.state;
+  if (forced.role !== 'backup' || hearsPrimary(turn)) return;
+  if (forced.suspectAtMs > turn.nowMs + REFUSED_SPREAD_MS) return;
+  forced.suspectAtMs = Math.min(forced.suspectAtMs, turn.nowMs);
+  wakeBy(turn, forced.suspectAtMs);
 }
 
 export function onVote(turn: OrderTurn, peer: OrderPeer, vote: Vote): void {
