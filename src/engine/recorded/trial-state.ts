@@ -16,7 +16,7 @@ import {
   writePlainly,
 } from '../merged/write.js';
 import { ForcedWrites } from '../merged/write-schedule.js';
-import { writerOf } from './decision.js';
+import { type LoggedStatement, writerOf } from './decision.js';
 import { missingIn, needsIn } from './needed-rows.js';
 
 type Writer = Pick<UpdateBody, 'stamp' | 'session' | 'digest'>;
@@ -25,8 +25,8 @@ export class TrialState {
   readonly db: StatementDatabase;
   /** The greatest stamp that the primary has applied. */
   readonly latest: Stamp;
-  /** Whether an update has spent some of its time on the writes of earlier updates. */
-  hasCaughtUp = false;
+  /** How often an update has spent some of its time on the writes of earlier updates. */
+  catchUps = 0;
   /** Each `ensure` that has found its row, and so can have created no duplicate. */
   readonly withoutEffect = new Set<MergedWrite>();
   readonly #waiting: (() => void)[] = [];
@@ -61,7 +61,7 @@ export class TrialState {
   }
 
   catchUp(): void {
-    this.hasCaughtUp ||= this.#waiting.length > 0;
+    if (this.#waiting.length > 0) this.catchUps++;
     for (const run of this.#waiting.splice(0)) run();
   }
 }
@@ -69,6 +69,8 @@ export class TrialState {
 /** One update of a trial. */
 export class TriedUpdate {
   readonly writes: MergedWrite[] = [];
+  /** The writing SQL statements, which have run. */
+  readonly statements: LoggedStatement[] = [];
   /** `apply` has read a table outside `schema.forced`, or has written a declared forced table. */
   restsOnState = false;
   readsCausal = false;
@@ -77,14 +79,26 @@ export class TriedUpdate {
   readonly #trial: TrialState;
   readonly #body: Writer;
   readonly #isAfterRead: boolean;
-  /** How many of the writes have run, under a savepoint. */
+  /** How many of the writes have run. */
   #run = 0;
+  /** The trial's `catchUps` at the savepoint. */
+  #savedAt = 0;
   #missing: string | null = null;
 
   constructor(trial: TrialState, body: Writer, isAfterRead: boolean) {
     this.#trial = trial;
     this.#body = body;
     this.#isAfterRead = isAfterRead;
+    this.#save();
+  }
+
+  #save(): void {
+    this.#trial.db.savepoint?.('begin');
+    this.#savedAt = this.#trial.catchUps;
+  }
+
+  get #hasWritten(): boolean {
+    return this.#run > 0 || this.statements.length > 0;
   }
 
   /** Whether `apply` has begun to read a causal table without a quorum read. Its outcome then does not count. */
@@ -135,13 +149,16 @@ export class TriedUpdate {
 
   /** Lets the later updates of the trial see this update's writes. */
   keep(): void {
-    if (this.#run > 0) this.#trial.db.savepoint?.('keep');
+    this.#trial.db.savepoint?.('keep');
     this.#trial.runLater(writerOf(this.#body, this.after), this.writes.slice(this.#run));
   }
 
-  /** Returns false if some merged writes remain. */
+  /** Returns false if some writes remain. */
   undo(): boolean {
-    return this.#run === 0 || this.#trial.db.savepoint?.('undo') === true;
+    const { db, catchUps } = this.#trial;
+    if (this.#hasWritten) return this.#savedAt === catchUps && db.savepoint?.('undo') === true;
+    db.savepoint?.('keep');
+    return true;
   }
 
   #runWrites(): void {
@@ -150,7 +167,11 @@ export class TriedUpdate {
     if (rest.length === 0) return;
     // Afterwards, a row that the update has edited and then removed would seem missing.
     this.missingRow();
-    if (this.#run === 0) this.#trial.db.savepoint?.('begin');
+    // An undo must not take the writes of earlier updates along.
+    if (!this.#hasWritten && this.#savedAt !== this.#trial.catchUps) {
+      this.#trial.db.savepoint?.('keep');
+      this.#save();
+    }
     this.#run = this.writes.length;
     this.#trial.run(writerOf(this.#body, this.after), rest);
   }

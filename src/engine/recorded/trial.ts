@@ -15,7 +15,7 @@ import { isReturnedRefusal } from '../contract/returned-values.js';
 import { contextOf } from '../calls/call-runner.js';
 import type { UpdateBodies } from '../execution/update-bodies.js';
 import type { Supervisor } from '../limits/supervisor.js';
-import { encodeRefusal, type LoggedStatement, withSharedTexts } from './decision.js';
+import { encodeRefusal, withSharedTexts } from './decision.js';
 import { expectFitting } from './record-call.js';
 import { TrialState, TriedUpdate } from './trial-state.js';
 
@@ -65,8 +65,7 @@ export function tryForced(
       const message = begin(init, body, tried);
       if (message !== null)
         return void outcomes.push({ kind: 'invalid', message, restsOnState: false });
-      const statements: LoggedStatement[] = [];
-      const { decision, ending } = tryOne(init, body, tried, statements);
+      const { decision, ending } = tryOne(init, body, tried);
       const { restsOnState } = tried;
       if (tried.lacksQuorumRead) return void outcomes.push({ kind: 'causal-read', restsOnState });
       if (ending === 'missing-row') {
@@ -76,7 +75,7 @@ export function tryForced(
       }
       outcomes.push({ kind: ending === 'result' ? 'done' : 'refused', decision, restsOnState });
       if (ending === 'result') tried.keep();
-      else if (statements.length > 0 || !tried.undo()) return;
+      else if (!tried.undo()) return;
       length += decision.length;
       // The log would not take more at once, so the rest would be tried again.
       if (length > LIMITS.uncommittedBytes || isTimeUp()) return;
@@ -88,7 +87,7 @@ export function tryForced(
   });
   const stopped = bodies[outcomes.length];
   // If earlier updates may have used up its time, the stopped update begins the next trial.
-  if (overrun === null || stopped === undefined || trial.hasCaughtUp) return outcomes;
+  if (overrun === null || stopped === undefined || trial.catchUps > 0) return outcomes;
   problems.tellFault(stopped.operation, `it ${supervisor.describe(overrun)} and was stopped`);
   const isCapped =
     overrun === 'time' && service.limitsOf(stopped.operation).applyMs >= LIMITS.recordingMs;
@@ -125,11 +124,11 @@ function tryOne(
   { service, database, supervisor, problems, sharesTexts }: TrialInit,
   body: UpdateBody,
   tried: TriedUpdate,
-  statements: LoggedStatement[],
 ): Run {
   const { recording, name } = service;
   assert(recording !== undefined, 'only edition 3 records forced updates');
   const { operation, args, trial } = body;
+  const { statements } = tried;
   const context = { ...contextOf(body), calledAtMs: trial?.calledAtMs };
   try {
     const decision = supervisor.limit(() =>

@@ -88,6 +88,8 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
   #earlierWrites = 0;
   /** The length of the redo list at the savepoint of a trial. */
   #savedWrites: number | null = null;
+  /** A trial's first undo repeats the redo list, so that a trial without refusals needs none of SQLite's savepoints. */
+  #hasUndone = false;
   /** Restores the connection's settings. Null while the connection has not been readied for an interruption. */
   #settings: string | null = null;
   /** Set once the state may lack writes. The database is of no further use then. */
@@ -281,6 +283,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     try {
       return this.atomically(() => {
         this.isInTrial = true;
+        this.#hasUndone = false;
         return work();
       });
     } finally {
@@ -298,13 +301,18 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     const run = (verb: string): void => stepOnce(this.prepared(`${verb} tried`).statement);
     if (step !== 'begin' && saved === null) return false;
     this.#savedWrites = step === 'begin' ? writes.length : null;
+    if (step === 'undo') writes.length = saved ?? 0;
+    if (!this.#hasUndone) {
+      this.#hasUndone = step === 'undo';
+      if (this.#hasUndone) this.#restartWith(writes);
+      return true;
+    }
     try {
       if (step === 'undo') run('ROLLBACK TO');
       run(step === 'begin' ? 'SAVEPOINT' : 'RELEASE');
     } catch (cause) {
       throw this.#fail(cause);
     }
-    if (step === 'undo') writes.length = saved ?? 0;
     return true;
   }
 

@@ -113,6 +113,21 @@ describe('a trial', () => {
     ]);
   });
 
+  it('goes on after each refusal that has run SQL, without its rows', () => {
+    const seats: Apply = (db) => db.all('SELECT seat FROM seats').map((row) => row['seat']);
+    const taking =
+      (seat: number, isRefused = false): Apply =>
+      (db) => (db.run('INSERT INTO seats VALUES (?)', [seat]), isRefused ? refuse('no') : null);
+    const batch = [taking(1), taking(2, true), taking(3), taking(4, true), taking(2), seats];
+    expect(outcomesOf(batch)).to.deep.equal([null, 'no', null, 'no', null, [1, 2, 3]]);
+    // This undo would remove the note too, so the trial ends.
+    const noting: Apply = (db) => db.put('notes', { id: 1, text: 'early' });
+    const reading: Apply = (db) => (
+      taking(5)(db), refuse(String(db.get('SELECT text FROM notes')?.['text']))
+    );
+    expect(outcomesOf([noting, reading, seats])).to.deep.equal([null, 'early']);
+  });
+
   it('lets an update swap unique values, repeat its own, and repeat null', () => {
     const swap: Apply = (db) => (
       db.patch('users', { id: 1 }, { name: 'bob' }), putting(2, 'ann')(db)
