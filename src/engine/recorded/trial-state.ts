@@ -89,10 +89,10 @@ export class TriedUpdate {
     this.#trial = trial;
     this.#body = body;
     this.#isAfterRead = isAfterRead;
-    this.#save();
   }
 
-  #save(): void {
+  /** Marks the state to which `undo` returns. */
+  save(): void {
     this.#trial.db.savepoint?.('begin');
     this.#savedAt = this.#trial.catchUps;
   }
@@ -170,7 +170,7 @@ export class TriedUpdate {
     // An undo must not take the writes of earlier updates along.
     if (!this.#hasWritten && this.#savedAt !== this.#trial.catchUps) {
       this.#trial.db.savepoint?.('keep');
-      this.#save();
+      this.save();
     }
     this.#run = this.writes.length;
     this.#trial.run(writerOf(this.#body, this.after), rest);

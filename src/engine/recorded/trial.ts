@@ -65,6 +65,7 @@ export function tryForced(
       const message = begin(init, body, tried);
       if (message !== null)
         return void outcomes.push({ kind: 'invalid', message, restsOnState: false });
+      tried.save();
       const { decision, ending } = tryOne(init, body, tried);
       const { restsOnState } = tried;
       if (tried.lacksQuorumRead) return void outcomes.push({ kind: 'causal-read', restsOnState });
