@@ -45,6 +45,11 @@ describe('the test of releases', () => {
     }
   });
 
+  it('finishes a release whose misfit rows only a late member or branch has stored', async () => {
+    for (const seed of [220, 408])
+      expect((await playReleases({ seed, edition: 3, forced: true })).violations).to.deep.equal([]);
+  });
+
   it('plays a seed alike each time', async () => {
     const play = () => playReleases({ seed: 1, edition: 2, forced: true, trace: true });
     expect(await play()).to.deep.equal(await play());

@@ -129,8 +129,8 @@ export class Rollout {
     await this.#world.pause(this.#random.below(200));
   }
 
-  /** After a refusal, the earlier build must start again. */
-  async #startOrReturn(site: ReplicaHost, build: Build): Promise<boolean> {
+  /** After a refusal, the earlier build must start again. A late site then follows the refusal's advice. */
+  async #startOrReturn(site: ReplicaHost, build: Build, mayRetry = true): Promise<boolean> {
     const earlier = this.#ledger.buildAt(site.name);
     try {
       await this.#start(site, build);
@@ -140,7 +140,12 @@ export class Rollout {
       if (!(error instanceof FatalError)) throw error;
       this.refusals.push(`${site.name}: ${error.message}`);
       await this.#start(site, earlier);
-      return false;
+      const isLate = this.#present.some(({ name }) => this.#ledger.buildAt(name) === build);
+      if (!mayRetry || !isLate || !error.message.includes('let the earlier build connect'))
+        return false;
+      await this.#world.pause(CONVERGENCE_MS);
+      await this.#stop(site, false);
+      return this.#startOrReturn(site, build, false);
     }
   }
 

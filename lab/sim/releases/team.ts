@@ -4,6 +4,7 @@
  */
 
 import type { Random } from '../../../src/base/random.js';
+import { CONVERGENCE_MS } from '../liveness.js';
 import type { ReplicaHost } from '../replica-host.js';
 import type { World } from '../world.js';
 import type { Callers } from './callers.js';
@@ -122,7 +123,7 @@ export class Team {
     const { world, rollout, random } = this.#init;
     const members = this.#running(world.replicas);
     if (this.#draws('a branch ahead of the members', 4)) {
-      await rollout.upgrade(this.#running(world.branches), build);
+      await this.#upgradeBranches(this.#running(world.branches), build);
       await this.#expectProgress(true);
     }
     if (members.length > 1 && this.#draws('a lasting canary', 3)) {
@@ -181,8 +182,22 @@ export class Team {
     for (const { name } of behind) this.violations.push(...(await callers.expectCallAt(name)));
     if (this.#branchLag > 1) this.outcomes.push('branches two or more releases behind');
     this.#branchLag = 0;
-    await rollout.upgrade(behind, this.current);
+    await this.#upgradeBranches(behind, this.current);
     await this.#expectProgress(false);
+  }
+
+  /** A branch may omit a required column only once it has heard that every member has dropped it (rule N4). */
+  async #upgradeBranches(branches: readonly ReplicaHost[], build: Build): Promise<void> {
+    const { world, rollout, ledger } = this.#init;
+    const dropping = branches.filter(
+      (branch) =>
+        this.#returns.has(branch) &&
+        build.has('drop-column') &&
+        !ledger.buildAt(branch.name).has('drop-column'),
+    );
+    await this.#bringBack(dropping);
+    if (dropping.length > 0) await world.pause(CONVERGENCE_MS);
+    await rollout.upgrade(branches, build);
   }
 
   async #expectStarts(sites: readonly ReplicaHost[], build: Build): Promise<void> {

@@ -7,11 +7,11 @@ export interface EventSink {
   trace(trace: Trace, atMs: number): void;
   /**
    * Logs a message for the operator. Level `detail` goes only to the log file. The topic `service` marks a service's fault.
-   * A `silent-mistake` fails no request, so the process always prints it too.
+   * A `silent-mistake` fails no request, so the process always prints it too. So it does with a note on a `release`.
    */
   say(
     level: 'detail' | 'info' | 'warn' | 'error',
     message: string,
-    topic?: 'service' | 'silent-mistake',
+    topic?: 'service' | 'silent-mistake' | 'release',
   ): void;
 }

@@ -194,8 +194,8 @@ async function openSinks(
   options: Pick<ReplicaOptions, 'name' | 'logDirectory' | 'gossipLog' | 'speaks' | 'printsFaults'>,
 ): Promise<Sinks> {
   const { name, logDirectory, gossipLog, speaks = false, printsFaults = false } = options;
-  const print: EventSink['say'] = (level, message) => {
-    if (level === 'detail' || (level === 'info' && !speaks)) return;
+  const print: EventSink['say'] = (level, message, topic) => {
+    if (level === 'detail' || (level === 'info' && !speaks && topic !== 'release')) return;
     process.stderr.write(`${name}: ${printable(message)}\n`);
   };
   if (logDirectory === null) {
@@ -233,8 +233,8 @@ async function openSinks(
       trace: (trace, atMs) => gossip?.append(formatTraceJson(trace, name, atMs)),
       say: (level, message, topic) => {
         keep(level, message);
-        if (speaks || topic === 'silent-mistake' || (printsFaults && topic === 'service'))
-          print(level, message);
+        if (speaks || (topic === 'service' ? printsFaults : topic !== undefined))
+          print(level, message, topic);
       },
     },
     close: async () => {

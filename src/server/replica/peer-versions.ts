@@ -49,6 +49,21 @@ interface Connected {
   readonly versions: ProcessVersions;
 }
 
+async function storedIn(
+  journal: PeerVersionsInit['journal'],
+): Promise<z.output<typeof STORED> | undefined> {
+  const bytes = await journal.readMeta(OTHER_KEYS.signatures);
+  return STORED.safeParse(bytes && unpack(bytes)).data;
+}
+
+/** Whether some replica ran this version of the service, or a later version, when it was last heard of. */
+export const isRunElsewhere = async ({
+  journal,
+  service,
+}: Omit<PeerVersionsInit, 'scheduler'>): Promise<boolean> =>
+  (await storedIn(journal))?.known.replicas.some(({ version }) => version >= service.version) ===
+  true;
+
 export class PeerVersions {
   readonly own: Signature;
   /** What this replica ran before this start; null if that is unknown. */
@@ -72,8 +87,7 @@ export class PeerVersions {
 
   /** Loads what the journal has. Call `review` before the replica serves. */
   static async load(init: PeerVersionsInit, state: ReplicaState): Promise<PeerVersions> {
-    const bytes = await init.journal.readMeta(OTHER_KEYS.signatures);
-    return new PeerVersions(init, state, STORED.safeParse(bytes && unpack(bytes)).data);
+    return new PeerVersions(init, state, await storedIn(init.journal));
   }
 
   private constructor(

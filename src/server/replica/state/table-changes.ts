@@ -12,12 +12,16 @@ import { quoted } from '../../../engine/sql/schema.js';
 import { SCHEMA, type Schema } from '../../shared/signatures/schema.js';
 import type { ReplicaComponents } from '../components.js';
 import { readMetadata, writeMetadata } from '../metadata.js';
+import { isRunElsewhere } from '../peer-versions.js';
 import { narrowing, valueChecker } from './object-shapes.js';
 
 type Init = Pick<ReplicaComponents, 'database' | 'journal' | 'service' | 'sink'>;
 
 const OBJECT_REMEDY =
   'keep the earlier fields and values, and make each new field .optional(), or add a new column';
+
+const LATE_REMEDY =
+  'if other replicas run this version already, first let the earlier build connect to them';
 
 /**
  * Rejects with FatalError if the start is refused. Resolves with a function that stores this build's columns and file scopes.
@@ -30,7 +34,7 @@ export async function migrateTables(init: Init): Promise<() => Promise<void>> {
   const before = migrates ? constraintsIn(database) : null;
   service.bringForward(database, true, true);
   if (service.recording?.spareMarksIn !== undefined && written !== service.version)
-    sink.say('info', describeRelease(init, written));
+    sink.say('info', describeRelease(init, written), 'release');
   const noteScopes = await reviewFileScopes(init);
   const noteColumns = await reviewObjectColumns(init, migrates);
   for (const constraint of before === null
@@ -97,7 +101,9 @@ async function reviewObjectColumns(init: Init, migrates: boolean): Promise<() =>
     const isReturn =
       markOf(title.toLowerCase(), text) in shapes || (previous?.version ?? 0) > version;
     const change = misfit ?? narrowed;
-    if (change !== null) reportChange(init, change, misfit !== null && !isReturn);
+    // The upgraded replicas get the same rows, so a refusal would only strand this replica.
+    const isLate = misfit !== null && migrates && (await isRunElsewhere(init));
+    if (change !== null) reportChange(init, change, misfit !== null && !isReturn && !isLate);
   }
   const present = objectColumns.length === 0 ? null : { version, shapes };
   return async () => {
@@ -134,7 +140,7 @@ function misfitIn(
 function reportChange({ service, sink }: Init, change: string, mayRefuse: boolean): void {
   const cause = `CHANGED COLUMN: ${change}, but stored rows and the writes of earlier builds keep their form`;
   if (service.edition > 2 && mayRefuse)
-    throw new FatalError(`${cause}; the data are unchanged: ${OBJECT_REMEDY}`);
+    throw new FatalError(`${cause}; the data are unchanged: ${OBJECT_REMEDY}; ${LATE_REMEDY}`);
   const risk = service.edition > 2 ? 'queries may meet that form' : 'replicas may diverge';
   sink.say('warn', `${cause}, and ${risk}; ${OBJECT_REMEDY}`);
 }
