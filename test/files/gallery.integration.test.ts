@@ -1,4 +1,4 @@
-/** A gallery and a video in Chromium. `GALLERY=2000 VIDEO_MB=300` makes this the large trial, which prints its figures. */
+/** A gallery and a video in Chromium. `GALLERY=2000` makes this the large trial, which prints its figures. */
 
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -23,7 +23,8 @@ import {
 import { webmOf } from './webm.js';
 
 const GALLERY = Number(process.env['GALLERY'] ?? 400);
-const VIDEO_MB = Number(process.env['VIDEO_MB'] ?? 100);
+/** Chromium reads about 10 MB ahead, whatever the size. */
+const VIDEO_MB = 300;
 const report = (line: string): void => void (process.env['GALLERY'] && console.log(line));
 
 const SCRIPT = `import { createElement as h } from 'react';

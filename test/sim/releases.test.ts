@@ -26,7 +26,12 @@ describe('the test of releases', () => {
   });
 
   it('loses no sale of a branch whose duplicate blocks a unique index', async () => {
-    const { violations, outcomes } = await playReleases({ seed: 65, edition: 2, forced: true });
+    const { violations, outcomes } = await playReleases({
+      seed: 19,
+      edition: 2,
+      forced: true,
+      releases: [['unique-index'], ['trim']],
+    });
     expect(violations).to.deep.equal([]);
     expect(outcomes).to.include('branches replaced after a new constraint');
   });
