@@ -11,7 +11,7 @@ const booking = z.object({ account: z.int(), teller: z.int(), branch: z.int(), c
 
 export type Booking = z.output<typeof booking>;
 
-export default defineService({
+export const bank = defineService({
   name: 'bank',
   edition: 3,
   tables: {

@@ -73,7 +73,7 @@ describe('the files of an undone release', function () {
     const links = { send: (_link: number, reply: unknown) => replies.push(reply) };
     const part = withoutFiles({ links, init: { name: 'rm-3' } } as never);
     for (const action of ['list', 'missing', 'unnamed', 'erased', 'moves'])
-      part.onMessage(1, { kind: 'stored-file', action, requestId: 1 } as never);
+      part.onMessage?.(1, { kind: 'stored-file', action, requestId: 1 } as never);
     expect(replies).to.have.length(5);
     for (const reply of replies) expect(reply).to.include({ kind: 'file-reply', outcome: 'done' });
   });

@@ -174,7 +174,7 @@ export class Team {
   }
 
   async #upgradeBranch(): Promise<void> {
-    const { world, rollout, callers, ledger } = this.#init;
+    const { world, callers, ledger } = this.#init;
     const behind = this.#running(world.branches).filter(
       ({ name }) => ledger.buildAt(name) !== this.current,
     );
