@@ -22,6 +22,26 @@ function answer(scopes: number, count: number, refused = -1) {
   });
 }
 
+describe('a replica with spare values', () => {
+  it('names them even to a page of its own build, whose rows a later tab may read', () => {
+    const known = { ...scope, layout: { version: 1 }, layoutDigest: 'same' } as Scope;
+    const answerWith = (spare: string[]) =>
+      answerRequest(
+        { scopes: [{ scope: 'team', prefix: [1] }], layouts: { team: 'same' } },
+        {
+          scopes: new Map([['team', known]]),
+          admit() {},
+          rowsOf: () => ({ kind: 'rows', digest: '', count: 1 }),
+          spareMarks: () => spare,
+        },
+      );
+    expect(answerWith([])).not.to.have.property('layouts');
+    expect(answerWith(['shade'])).to.deep.include({
+      layouts: { team: { version: 1, spare: ['shade'] } },
+    });
+  });
+});
+
 describe('a request for several scopes', () => {
   it('gets an answer that deletes the stored rows, one step past the limit of rows', () => {
     expect(answer(2, LIMITS.neededRows / 2).kind).to.equal('group');

@@ -141,9 +141,12 @@ function withLayouts<Answer extends RowsAnswer>(
   known: Readonly<Record<string, string>>,
   source: RowSource,
 ): Answer {
-  const others = all.filter(({ scope }) => known[scope.name] !== scope.layoutDigest);
-  if (others.length === 0) return answer;
   const spare = source.spareMarks?.() ?? [];
+  // A tab of a later build may read the rows that this page stores, and must learn of the spare values.
+  const others = all.filter(
+    ({ scope }) => spare.length > 0 || known[scope.name] !== scope.layoutDigest,
+  );
+  if (others.length === 0) return answer;
   const layouts = others.map(
     ({ scope: { name, layout } }) =>
       [name, spare.length === 0 ? layout : { ...layout, spare }] as const,
