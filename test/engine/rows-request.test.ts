@@ -24,7 +24,7 @@ function answer(scopes: number, count: number, refused = -1) {
 
 describe('a replica with spare values', () => {
   it('names them even to a page of its own build, whose rows a later tab may read', () => {
-    const known = { ...scope, layout: { version: 1 }, layoutDigest: 'same' } as Scope;
+    const known = Object.assign({}, scope, { layout: { version: 1 }, layoutDigest: 'same' });
     const answerWith = (spare: string[]) =>
       answerRequest(
         { scopes: [{ scope: 'team', prefix: [1] }], layouts: { team: 'same' } },
