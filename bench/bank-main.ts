@@ -4,22 +4,15 @@
  */
 
 import { randomInt } from 'node:crypto';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { nanoid } from 'nanoid';
 import type pg from 'pg';
 import { assert } from '../src/base/assert.js';
 import { connect } from '../src/client/connect.js';
 import { wholeNumber } from '../src/platform/flags/values.js';
 import { BALANCES, type Booking, SIZES } from './bank-service.js';
-import { programsOf } from './beside/peers.js';
 import { openPostgres } from './beside/postgres-client.js';
-import { postgres } from './beside/postgres.js';
-import { Servers } from './beside/servers.js';
+import { withPostgres } from './beside/with-postgres.js';
 import { showSpread, spreadOf } from './compare-report.js';
-import { startServeCluster } from './serve-cluster.js';
 import { markdownOf, rounded } from './table.js';
 
 const SERVICE = fileURLToPath(new URL('./bank-service.js', import.meta.url));
@@ -111,22 +104,12 @@ async function rowOf(sides: readonly (readonly Book[])[], inFlight: number): Pro
   ];
 }
 
-const program = programsOf('postgres');
-assert(program !== null, `PostgreSQL is missing: ${postgres.install}`);
-const data = mkdtempSync(join(tmpdir(), 'hearsay-bank-'));
-const folder = join(data, 'postgres');
-mkdirSync(folder);
-const servers = new Servers({ folder, signal: new AbortController().signal });
-const closers: (() => Promise<unknown>)[] = [() => servers.stop(postgres.endSignal)];
-try {
-  const cluster = await startServeCluster(join(data, 'hearsay'), 3, 'off', SERVICE);
-  closers.push(() => cluster.kill());
-  const nodes = await postgres.start({ folder, servers, program, password: nanoid() });
+await withPostgres(SERVICE, async ({ frontends, nodes, closers }) => {
   const ours: Book[] = [];
   const connections: pg.Client[] = [];
   let booked = 0;
   for (let n = 0; n < CLIENTS; n++) {
-    const client = await connect(cluster.frontends, { user: `teller${n}`, timeoutMs: 60_000 });
+    const client = await connect(frontends, { user: `teller${n}`, timeoutMs: 60_000 });
     const connection = await openPostgres(nodes.primary, nodes.password, 'single');
     closers.push(
       () => client.close(),
@@ -140,7 +123,7 @@ try {
   const sides = [ours, connections.map(byStatements), connections.map(byFunction)];
   const titles = ['In flight', 'hearsay', 'Statements', 'Function', 'To statements', 'To function'];
   const table = [titles, await rowOf(sides, CLIENTS), await rowOf(sides, 1)];
-  const auditor = await connect(cluster.frontends, { user: 'auditor', timeoutMs: 60_000 });
+  const auditor = await connect(frontends, { user: 'auditor', timeoutMs: 60_000 });
   closers.push(() => auditor.close());
   const { value } = await auditor.query('sums', {}, { consistency: 'fresh' });
   assert(
@@ -148,7 +131,4 @@ try {
     `the tables do not add up to ${booked} cents`,
   );
   process.stdout.write(`${markdownOf(table).join('\n')}\n`);
-} finally {
-  for (const close of closers.toReversed()) await close();
-  rmSync(data, { recursive: true, force: true });
-}
+});

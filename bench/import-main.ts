@@ -3,21 +3,13 @@
  * Usage: `node dist/bench/import-main.js [TURNS] [ROWS_AN_UPDATE] [IN_FLIGHT]`. bench/README.md gives the method.
  */
 
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { nanoid } from 'nanoid';
-import { assert } from '../src/base/assert.js';
 import { connect } from '../src/client/connect.js';
 import { wholeNumber } from '../src/platform/flags/values.js';
 import type { Pair } from './beside/peer.js';
-import { programsOf } from './beside/peers.js';
 import { openPostgres, putAll } from './beside/postgres-client.js';
-import { postgres } from './beside/postgres.js';
-import { Servers } from './beside/servers.js';
+import { withPostgres } from './beside/with-postgres.js';
 import { showSpread, spreadOf } from './compare-report.js';
-import { startServeCluster } from './serve-cluster.js';
 
 const SERVICE = fileURLToPath(new URL('./merged-service.js', import.meta.url));
 const TURN_ROWS = 50_000;
@@ -42,19 +34,9 @@ async function importRows(turn: number, send: (rows: Pair[]) => Promise<unknown>
   return (TURN_ROWS * 1000) / (performance.now() - beganMs);
 }
 
-const program = programsOf('postgres');
-assert(program !== null, `PostgreSQL is missing: ${postgres.install}`);
-const data = mkdtempSync(join(tmpdir(), 'hearsay-import-'));
-const folder = join(data, 'postgres');
-mkdirSync(folder);
-const servers = new Servers({ folder, signal: new AbortController().signal });
-const closers: (() => Promise<unknown>)[] = [() => servers.stop(postgres.endSignal)];
-try {
-  const cluster = await startServeCluster(join(data, 'hearsay'), 3, 'off', SERVICE);
-  closers.push(() => cluster.kill());
-  const client = await connect(cluster.frontends, { minCopies: 2 });
+await withPostgres(SERVICE, async ({ frontends, nodes, closers }) => {
+  const client = await connect(frontends, { minCopies: 2 });
   closers.push(() => client.close());
-  const nodes = await postgres.start({ folder, servers, program, password: nanoid() });
   const writer = await openPostgres(nodes.primary, nodes.password, 'pipelined');
   closers.push(() => writer.end());
   const ratios: number[] = [];
@@ -68,7 +50,4 @@ try {
     );
   }
   print(`relative to PostgreSQL (quartiles): ${showSpread(spreadOf(ratios), 2)}`);
-} finally {
-  for (const close of closers.toReversed()) await close();
-  rmSync(data, { recursive: true, force: true });
-}
+});
