@@ -4,6 +4,7 @@ import { isSame } from '../base/json/same-values.js';
 import { asSent, doneAfter, serialOf } from '../offline/log/done.js';
 import type { CachedAnswer, StoreState } from '../offline/log/state.js';
 import type { Sent } from '../offline/sending/update-judge.js';
+import type { Copy } from './copy.js';
 import type { Group } from './group.js';
 import {
   isRerun,
@@ -74,8 +75,15 @@ export class Basis {
     return true;
   }
 
-  /** Appends to the list of the last call, unless an earlier prediction has changed. Call `follow` first. */
-  predictions(): readonly Shown[] {
+  /** Makes a copy with the answer's rows show the updates that those rows lack. Call `follow` first. */
+  predictOn(copy: Copy): Copy {
+    copy.db.expectSound();
+    copy.predict(this.#predictions());
+    return copy;
+  }
+
+  /** Appends to the list of the last call, unless an earlier prediction has changed. */
+  #predictions(): readonly Shown[] {
     const { queued } = this.#device;
     queued.follow(this.#listed?.generation !== queued.generation);
     const { generation, last } = queued;

@@ -1,7 +1,12 @@
 /** The scopes that one local query reads. A device fetches, stores and shows them together (rule A45). */
 
 import { NO_ROWS } from '../base/rows/row-set.js';
-import type { ScopeLayouts, ScopeName, ScopePrefix } from '../base/rows/rows-query.js';
+import {
+  namesSpare,
+  type ScopeLayouts,
+  type ScopeName,
+  type ScopePrefix,
+} from '../base/rows/rows-query.js';
 import { isSame } from '../base/json/same-values.js';
 import type { Part } from '../engine/merged/needs.js';
 import type { Scope } from '../engine/merged/scope.js';
@@ -47,6 +52,8 @@ export interface Reading {
   readonly moved: readonly Gap[];
   /** Null if the rows need no other names. */
   readonly renames: Renames | null;
+  /** There are gaps, and the replica keeps values that it cannot send (rule N14). */
+  readonly lacksSpare: boolean;
 }
 
 export class Group {
@@ -92,12 +99,18 @@ export class Group {
     const pairs = this.scopes.map(({ name, layout }) => [layout, layouts[name] ?? layout] as const);
     const all = pairs.flatMap((pair) => translationOf(...pair) ?? []);
     const moved = pairs.flatMap((pair) => gapsIn(...pair));
-    if (all.length < pairs.length) return { gaps: moved, moved, renames: null };
+    const readingWith = (gaps: Gap[], renames: Renames | null): Reading => ({
+      gaps,
+      moved,
+      renames,
+      lacksSpare: gaps.length > 0 && namesSpare(layouts),
+    });
+    if (all.length < pairs.length) return readingWith(moved, null);
     const renames = Object.fromEntries(all.flatMap((each) => Object.entries(each.renames)));
     const isNeeded = all.some((each) => each.isNeeded);
     const gaps = all.flatMap((each) => each.gaps);
     if (!translatesReused) gaps.push(...moved.filter(({ cause }) => cause === 'reused'));
-    return { gaps, moved, renames: isNeeded ? renames : null };
+    return readingWith(gaps, isNeeded ? renames : null);
   }
 
   /** Whether a later version has other tables or columns in these scopes. */

@@ -17,6 +17,7 @@ import type { Answered, Failed } from '../wire/messages.js';
 import { Basis } from './basis.js';
 import type { SqlJs } from '../engine/sqlite/sql-js.js';
 import type { Copy } from './copy.js';
+import { EarlierRows } from './earlier-rows.js';
 import type { Eviction } from './storage/eviction.js';
 import type { Group, Reading } from './group.js';
 import { type CachedRows, Lenders, type Loan } from './storage/lenders.js';
@@ -75,7 +76,7 @@ const rowsIn = (answer: CachedAnswer | undefined): CachedRows | undefined =>
 export class HeldScope {
   readonly name: string;
   /** The shown rows may belong to another version of the service. */
-  reading: Reading = { gaps: [], moved: [], renames: null };
+  reading: Reading = { gaps: [], moved: [], renames: null, lacksSpare: false };
   /** The shown rows have the tables of a later version. */
   isBehind = false;
   /** The storage was searched, and no front end is reachable. A repeated search does not end this state. */
@@ -89,6 +90,7 @@ export class HeldScope {
   /** Stands in until the group has an answer. It never advances, because the group's first answer could then be older. */
   #loan: Loan | undefined;
   #basis: Basis | null = null;
+  #earlier: EarlierRows | null = null;
   /** The names of the parts that the latest answer has refused. */
   #refused: readonly string[] = [];
   #tasks = 0;
@@ -193,13 +195,28 @@ export class HeldScope {
     const isValid = basis?.era === state.era && this.#answer !== undefined;
     if (!isValid || copy === null || !basis.follow(state)) return null;
     try {
-      const own = copy.under(this.reading.renames);
-      own.db.expectSound();
-      own.predict(basis.predictions());
+      const own = basis.predictOn(copy.under(this.reading.renames));
       return { copy: own, answer: basis.answer, isLive: this.isLive };
     } catch (error) {
       // An error must not reach the store, which calls this while it writes updates.
       this.#discardSoon(error);
+      return null;
+    }
+  }
+
+  /** Returns the last rows that lacked no spare value, and the gaps of those rows. */
+  earlierView(): (Omit<View, 'isLive'> & Pick<Reading, 'gaps'>) | null {
+    const earlier = this.#earlier;
+    if (earlier?.follow(this.#device.context.journal.state) !== true) return null;
+    try {
+      return {
+        copy: earlier.predicted(),
+        answer: earlier.basis.answer,
+        gaps: earlier.reading.gaps,
+      };
+    } catch {
+      // The shown rows are unharmed, and an error must not reach the store.
+      this.#closeEarlier();
       return null;
     }
   }
@@ -241,6 +258,7 @@ export class HeldScope {
     else if (answer === undefined) this.#drop();
     if (answer === undefined) this.#basis = null;
     else if (this.#tasks === 0) this.#show(answer);
+    if (this.#basis === null || this.#earlier?.follow(state) === false) this.#closeEarlier();
     if (this.#needsNoRows && this.#tasks === 0 && !this.#copies.moveTo(NO_ROWS))
       this.#load(NO_ROWS);
     const { frontend, problem } = this.#device.context.link;
@@ -258,6 +276,7 @@ export class HeldScope {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#basis = null;
+    this.#closeEarlier();
     this.#sqliteTimer?.cancel();
     this.#unsubscribe();
     this.#release?.();
@@ -268,22 +287,34 @@ export class HeldScope {
   #show(answer: CachedAnswer): void {
     const { digest, layouts } = rowsIn(answer) as CachedRows;
     const copies = this.#copies;
+    const { context, service } = this.#device;
+    // A summary of the store's log makes a new object of the same answer.
+    const known = this.#basis?.answer;
+    const isNew = known?.position !== answer.position || known.ahead.length !== answer.ahead.length;
+    const reading = isNew
+      ? this.#group.readingOf(layouts, service.edition.translatesReused)
+      : this.reading;
     try {
+      if (reading.lacksSpare && !this.reading.lacksSpare && this.#basis && copies.shown)
+        this.#earlier ??= new EarlierRows(copies.shown, this.#basis, this.reading);
       if (!copies.moveTo(digest)) return this.#load(digest);
     } catch (error) {
       return this.#discardSoon(error);
     }
-    const { era } = this.#device.context.journal.state;
-    // A summary of the store's log makes a new object of the same answer.
-    const known = this.#basis?.answer;
-    if (known?.position !== answer.position || known.ahead.length !== answer.ahead.length) {
-      this.#basis = new Basis(answer, era, this.#device, this.#group);
-      this.reading = this.#group.readingOf(layouts, this.#device.service.edition.translatesReused);
+    if (isNew) {
+      this.#basis = new Basis(answer, context.journal.state.era, this.#device, this.#group);
+      this.reading = reading;
       this.isBehind = this.#group.isBehind(layouts);
+      if (!reading.lacksSpare) this.#closeEarlier();
     }
     const copy = copies.shown as Copy;
     if (this.#loan === undefined && this.#log.isImageDue(digest))
       void this.#run(() => this.#log.summarize(copy));
+  }
+
+  #closeEarlier(): void {
+    this.#earlier?.close();
+    this.#earlier = null;
   }
 
   #load(digest: string): void {

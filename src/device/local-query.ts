@@ -44,6 +44,7 @@ export class LocalQuery {
   readonly #call: LocalCall;
   readonly #user: string;
   #last: Run | null = null;
+  #lastOnEarlier: Run | null = null;
   /** The latest state with a value, while the device may show the rows. */
   #shown: QueryState | null = null;
   #accepted: unknown;
@@ -63,6 +64,10 @@ export class LocalQuery {
     if (state.value !== undefined) return (this.#shown = state);
     const isRefused = state.error?.code === 'UNAUTHORIZED' || state.error?.code === 'REFUSED';
     if (isRefused || this.gapsRead(held).length === 0) this.#shown = null;
+    else {
+      const earlier = this.#readEarlier(held);
+      if (earlier !== null) return (this.#shown = earlier);
+    }
     if (this.#shown === null) return state;
     // With a connection, the cluster's answer may still stand in.
     const error = state.error ?? (held?.isLive === true ? null : OTHER_COLUMNS);
@@ -103,6 +108,22 @@ export class LocalQuery {
     };
   }
 
+  #readEarlier(held: HeldScope | undefined): QueryState | null {
+    const view = held?.earlierView() ?? null;
+    if (view === null) return null;
+    const { copy, answer, gaps } = view;
+    const run = (this.#lastOnEarlier = this.#runUnlessCurrent(copy, this.#lastOnEarlier));
+    if (run.error !== null || readBy(run, gaps).length > 0) return null;
+    return {
+      value: run.value,
+      guarantee: 'cached',
+      isOptimistic: copy.isPredicted(run.tables),
+      answeredAtMs: answer?.answeredAtMs ?? null,
+      error: OTHER_COLUMNS,
+      progress: null,
+    };
+  }
+
   /** Returns what the query reads and the rows cannot fill. If there is any, only the cluster can answer (rule A44). */
   gapsRead(held: HeldScope | undefined): readonly Gap[] {
     const view = held !== undefined && held.reading.gaps.length > 0 ? held.view() : null;
@@ -135,17 +156,16 @@ export class LocalQuery {
   }
 
   #currentRun(copy: Copy): Run {
-    const last = this.#last;
-    const isCurrent = last?.copy === copy && !copy.hasChangedSince(last.version, last.tables);
-    return (this.#last = isCurrent ? last : this.#run(copy));
+    return (this.#last = this.#runUnlessCurrent(copy, this.#last));
   }
 
-  #run(copy: Copy): Run {
+  #runUnlessCurrent(copy: Copy, last: Run | null): Run {
+    if (last?.copy === copy && !copy.hasChangedSince(last.version, last.tables)) return last;
     const guard = new ScopeGuard(copy.db, this.#call);
     const run = { copy, version: copy.version, tables: guard.tables, statements: guard.statements };
     try {
       const value = this.#service.answer(guard, copy.db.rounded, this.#call, this.#user);
-      return { ...run, value: frozen(reusing(this.#last?.value, value)), error: null };
+      return { ...run, value: frozen(reusing(last?.value, value)), error: null };
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       return { ...run, value: undefined, error };

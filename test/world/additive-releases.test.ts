@@ -180,4 +180,62 @@ describe('a page that is ahead of its replicas', function () {
       expect(sales.flatMap(({ value }) => value)).not.to.include('w,2,0');
       expect(world.said.join()).not.to.include('hearsay_spare');
     }));
+
+  it('shows its own updates on its earlier rows, also beside a tab of the earlier build', () =>
+    RowScene.playIn({ service: OLD }, async (rows) => {
+      const { world } = rows.scene;
+      await rows.update('sell', { id: 1 });
+      await release(world, NEW, world.officeFrontends.join(' '));
+      const ofOldTab = (await rows.open({ service: OLD })).watch('sales');
+      const { watch, store, tab } = await rows.open({ service: NEW });
+      const sales = watch('sales');
+      await rows.answered(sales);
+      tab.goOffline();
+      await rows.update('sell', { id: 2 });
+      await rows.agrees(ofOldTab, 'sales');
+      await rows.becomes(sales, 'an error', ({ error }) => error?.code === 'VERSION');
+      await store.update('sell', { ws: 'w', id: 3 });
+      const expected = { value: ['w,1,0', 'w,3,20'], guarantee: 'cached' };
+      expect(sales.at(-1)).to.deep.include(expected);
+      tab.goOnline();
+      await rows.drained(store);
+      await rows.agrees(ofOldTab, 'sales');
+      expect(sales.at(-1)).to.deep.include(expected);
+      await rows.release(NEW);
+      await rows.agrees(sales, 'sales');
+      expect(sales.flatMap(({ value }) => value)).not.to.include('w,2,0');
+    }));
+
+  it('is disturbed only by the spare values of its own scope', () =>
+    RowScene.playIn({ service: OLD }, async (rows) => {
+      const { world } = rows.scene;
+      await rows.update('sell', { id: 1 });
+      await release(world, NEW, world.officeFrontends.join(' '));
+      await rows.update('sell', { ws: 'w2', id: 1 });
+      const sales = (await rows.open({ service: NEW })).watch('sales');
+      expect(await rows.answered(sales)).to.deep.include({ value: ['w,1,0'], error: null });
+      await rows.update('sell', { id: 1 });
+      await rows.scene.becomes('an error', () => sales.at(-1)?.error?.code === 'VERSION', 2000);
+    }));
+
+  for (const canary of ['rm-1', 'rm-2', 'rm-3'])
+    it(`gets its rows from the only upgraded member, ${canary}, while that member runs`, () =>
+      RowScene.playIn({ service: OLD, replicas: 3 }, async (rows) => {
+        const { world } = rows.scene;
+        await release(world, NEW, [canary, ...world.officeFrontends].join(' '));
+        const { watch } = await rows.open({ service: NEW });
+        const [sales, ids] = [watch('sales'), watch('ids')];
+        for (const sold of [1, 2, 3]) {
+          await rows.update('sell', { id: sold });
+          const isShown = () => String(sales.at(-1)?.value).includes(`w,${sold},20`);
+          await rows.scene.becomes('the sale', isShown, 900);
+        }
+        expect(sales.at(-1)?.guarantee).to.equal('fresh');
+        expect(sales.flatMap(({ error }) => error ?? [])).to.deep.equal([]);
+        world.replica(canary).freeze({ isAsleep: false });
+        await rows.update('sell', { id: 4 });
+        await rows.agrees(ids, 'ids');
+        expect(ids.flatMap(({ error }) => error ?? [])).to.deep.equal([]);
+        world.replica(canary).thaw();
+      }));
 });

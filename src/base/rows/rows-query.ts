@@ -96,6 +96,9 @@ export type NameStep = readonly [
 /** By the name of each scope. */
 export type ScopeLayouts = Readonly<Record<string, ScopeLayout>>;
 
+export const namesSpare = (layouts: ScopeLayouts = {}): boolean =>
+  Object.values(layouts).some(({ spare }) => spare !== undefined);
+
 export type RowChanges = {
   /** A `RowList` as JSON, or in 0.3.0 a list of `PositionalRow`. Each row replaces the row with the same key. */
   readonly put: string;
@@ -119,7 +122,7 @@ export type ScopeRows = {
 };
 
 /** Has the replica's layouts that differ from the page's. */
-type WithLayouts = { readonly layouts?: ScopeLayouts };
+export type WithLayouts = { readonly layouts?: ScopeLayouts };
 
 export type RowsAnswer =
   | (ScopeRows & WithLayouts)

@@ -47,7 +47,9 @@ type AroundRun = (
 /** What devices may hold of a service (rule A40). */
 export interface ServiceScopes {
   /** As in `Recording`. */
-  readonly spareMarksIn?: ((db: Database) => string[]) | undefined;
+  readonly spareMarksIn?:
+    | ((db: Database, prefixes: readonly ScopePrefix[]) => string[])
+    | undefined;
   /** The argument of `defineService`, whose queries and updates a device runs. */
   readonly definition: object;
   readonly byName: ReadonlyMap<string, Scope>;

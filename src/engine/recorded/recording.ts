@@ -1,5 +1,6 @@
 /** Records an update's writes once, and replays them without service code (rule N1). */
 
+import type { ScopePrefix } from '../../base/rows/rows-query.js';
 import { assert } from '../../base/assert.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { show } from '../../base/text/phrases.js';
@@ -53,10 +54,10 @@ export interface Recording {
   /** Absent if the service imports release 0.6.0. */
   readonly unique?: readonly UniqueList[];
   /**
-   * Returns a mark for each table and column that the data have only as spare values (rule N14). Absent if the service
-   * imports release 0.6.0, which keeps no such values.
+   * Returns a mark for each spare name of the tables that have spare values under a prefix (rule N14). Absent if the
+   * service imports release 0.6.0, which keeps no such values.
    */
-  readonly spareMarksIn?: (db: StatementDatabase) => string[];
+  readonly spareMarksIn?: (db: StatementDatabase, prefixes: readonly ScopePrefix[]) => string[];
   /** Whether a front end records the writes of this update. */
   covers(operation: string): boolean;
   /** Runs a causal `apply` on parsed arguments, and returns its writes. Throws if `apply` throws or refuses. */
@@ -189,7 +190,7 @@ export function recordingOf(
     unique: [...tables].flatMap(([table, { unique }]) =>
       unique.map((columns) => ({ table, columns })),
     ),
-    spareMarksIn: (db) => spare.marksIn(db),
+    spareMarksIn: (db, prefixes) => spare.marksIn(db, prefixes),
     covers: (operation) => recorded.has(operation),
 
     record(operation, args, context) {

@@ -45,7 +45,7 @@ export interface RowSource {
   readonly scopes: ReadonlyMap<string, Scope>;
   /** Throws HearsayError UNAUTHORIZED if the caller may not hold these rows. */
   admit(scope: Scope, prefix: ScopePrefix): void;
-  spareMarks?(): readonly string[] | undefined;
+  spareMarks?(prefixes: readonly ScopePrefix[]): readonly string[] | undefined;
   /** Returns null while the replica is still reading the scope. */
   rowsOf(scope: Scope, prefix: ScopePrefix, form: RowForm, holdings: Holdings): ScopeRows | null;
 }
@@ -141,7 +141,7 @@ function withLayouts<Answer extends RowsAnswer>(
   known: Readonly<Record<string, string>>,
   source: RowSource,
 ): Answer {
-  const spare = source.spareMarks?.() ?? [];
+  const spare = source.spareMarks?.(all.map(({ prefix }) => prefix)) ?? [];
   // A tab of a later build may read the rows that this page stores, and must learn of the spare values.
   const others = all.filter(
     ({ scope }) => spare.length > 0 || known[scope.name] !== scope.layoutDigest,

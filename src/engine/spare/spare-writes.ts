@@ -1,7 +1,7 @@
 /** Turns logged writes into writes of this build's tables and of the spare values (rule N14). */
 
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import type { MergedTable } from '../merged/table.js';
+import type { MergedTable, RowKey } from '../merged/table.js';
 import type { StoreWrite } from '../merged/write.js';
 import type { LoggedWrite } from '../recorded/format.js';
 import type { WriteLayout } from '../recorded/layout.js';
@@ -57,9 +57,11 @@ export class SpareWrites {
     return this.#writeTo(this.#tableWith(db, logged.table, names), logged, names);
   }
 
-  /** Reads the data, so that a watch learns of a new name. */
-  marksIn(db: Database): string[] {
+  /** Reads the data, so that a watch learns of the first value under its prefixes. */
+  marksIn(db: Database, prefixes: readonly RowKey[]): string[] {
     return [...readSpareNames(db)].flatMap(([identity, names]) => {
+      const rows = new SpareRows(db, identity);
+      if (!prefixes.some((prefix) => rows.hasUnder(prefix))) return [];
       const own = this.#translation.tableOf(identity);
       if (own === undefined) return markOfName(firstNameOf(identity));
       return names

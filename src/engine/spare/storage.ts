@@ -52,6 +52,7 @@ export function readSpareNames(db: Database): Map<string, string[]> {
 const ROW = `FROM ${SPARE_ROWS} WHERE table_id = ? AND row_key = ?`;
 const [READ, DELETE] = [`SELECT cells ${ROW}`, `DELETE ${ROW}`];
 const WRITE = `INSERT INTO ${SPARE_ROWS} VALUES (?, ?, ?3) ON CONFLICT DO UPDATE SET cells = ?3`;
+const UNDER = `FROM ${SPARE_ROWS} WHERE table_id = ? AND row_key >= ? AND row_key < ?`;
 const NAME = `FROM ${SPARE_NAMES} WHERE table_id = ? AND name = ?`;
 const HAS_NAME = `SELECT 1 ${NAME}`;
 
@@ -83,6 +84,12 @@ export class SpareRows {
     return row && (JSON.parse(row.cells) as Cells);
   }
 
+  /** The prefix may be a whole key. */
+  hasUnder(prefix: RowKey): boolean {
+    const row = this.#db.get(`SELECT 1 ${UNDER} LIMIT 1`, [this.#table, ...keyRangeOf(prefix)]);
+    return (row ?? this.get(prefix)) !== undefined;
+  }
+
   /** The row of a declared table needs no entry unless it has a spare value. */
   set(key: RowKey, cells: Cells, isDeclared: boolean): void {
     if (isDeclared && Object.keys(cells).length === 0) this.delete(key);
@@ -94,11 +101,11 @@ export class SpareRows {
   }
 
   deleteUnder(prefix: RowKey, kept: readonly RowKey[]): void {
-    this.#db.run(
-      `DELETE FROM ${SPARE_ROWS} WHERE table_id = ? AND row_key >= ? AND row_key < ?
-        AND row_key NOT IN (SELECT value FROM json_each(?))`,
-      [this.#table, ...keyRangeOf(prefix), JSON.stringify(kept.map((key) => JSON.stringify(key)))],
-    );
+    this.#db.run(`DELETE ${UNDER} AND row_key NOT IN (SELECT value FROM json_each(?))`, [
+      this.#table,
+      ...keyRangeOf(prefix),
+      JSON.stringify(kept.map((key) => JSON.stringify(key))),
+    ]);
   }
 
   /** Yields all rows in pages. The rows may change between two pages. */

@@ -208,7 +208,7 @@ function onReplicaMessage(parts: FrontendParts, link: LinkId, message: Message):
       return parts.loop.handle({ kind: 'replica-message', link, message, nowMs });
     case 'answer':
       parts.moves.onReplicaMessage(link, message);
-      for (const each of parts.rollout.insteadOf(link, message) ?? [message])
+      for (const each of parts.rollout.insteadOf(link, message, nowMs) ?? [message])
         parts.loop.handle({ kind: 'replica-message', link, message: each, nowMs });
       return;
     case 'heartbeat': {

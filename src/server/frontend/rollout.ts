@@ -1,7 +1,8 @@
 /** What a front end does while its replicas run another version of the service (rule I). */
 
-import { HearsayError } from '../../base/errors.js';
+import { HearsayError, type Reason } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
+import { namesSpare, ROWS, type WithLayouts } from '../../base/rows/rows-query.js';
 import {
   type Capability,
   HEARSAY_VERSION,
@@ -9,8 +10,16 @@ import {
   supports,
 } from '../../compat/capabilities.js';
 import { lacksOperation, lacksSql } from '../../compat/wording.js';
+import { isAtBranch } from '../../frontend/branch.js';
+import { ASK_AGAIN_MS, isReliable } from '../../frontend/routing.js';
 import { updatesOf } from '../../frontend/turn.js';
-import { formOf, type FrontendState, type MadeUpdate } from '../../frontend/state.js';
+import {
+  formOf,
+  type FrontendState,
+  type MadeUpdate,
+  type PendingQuery,
+  type Replica,
+} from '../../frontend/state.js';
 import type { Rejection } from '../../log/update-form.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
@@ -132,25 +141,60 @@ export class FrontendRollout {
   }
 
   /**
-   * Returns the messages that replace an answer for which the replica has skipped the service's permissions, or null
-   * (rule A9). The replica still counts for the quorum read.
+   * Returns the messages that replace an answer which another replica should give, or null. The replica still counts for
+   * the quorum read.
    */
-  insteadOf(link: LinkId, answer: Answer): [Collected, Declined] | null {
-    if (this.#own.permissions === undefined) return null;
+  insteadOf(link: LinkId, answer: Answer, nowMs: number): [Collected, Declined] | null {
+    if (this.#own.permissions === undefined && !this.#isMixed) return null;
     const { requestId } = answer;
     const pending = this.#state.pending.get(requestId);
-    if (pending?.kind !== 'query') return null;
-    if (pending.calls.length === 1 && pending.calls[0].request.caller === undefined) return null;
     const name = this.#state.replicaByLink.get(link)?.name;
-    const what = name && this.#greeted.get(name)?.unenforced;
-    if (what == null) return null;
-    const message = failureText(
-      `no replica that can be reached has ${what} yet; upgrade ${name}, then retry`,
-    );
+    if (pending?.kind !== 'query' || name === undefined) return null;
+    const reason =
+      this.#skippedPermission(name, pending) ?? this.#withheldValues(name, pending, answer, nowMs);
+    if (reason === null) return null;
     return [
       { ...answer, kind: 'collected' },
-      { kind: 'declined', requestId, code: 'VERSION', message },
+      { kind: 'declined', requestId, ...reason },
     ];
+  }
+
+  /** Objects if the replica has skipped the service's permissions (rule A9). */
+  #skippedPermission(name: Name, { calls }: PendingQuery): Reason | null {
+    if (this.#own.permissions === undefined) return null;
+    if (calls.length === 1 && calls[0].request.caller === undefined) return null;
+    const what = this.#greeted.get(name)?.unenforced;
+    if (what == null) return null;
+    const message = `no replica that can be reached has ${what} yet; upgrade ${name}, then retry`;
+    return { code: 'VERSION', message: failureText(message) };
+  }
+
+  /** Objects if a device's rows lack spare values that a member with a later version can send (rule N14). */
+  #withheldValues(
+    name: Name,
+    { calls }: PendingQuery,
+    answer: Answer,
+    nowMs: number,
+  ): Reason | null {
+    const state = this.#state;
+    // A branch never waits for its link, and the later member may be unable to answer.
+    if (!this.#isMixed || isAtBranch(state) || nowMs >= calls[0].startedAtMs + ASK_AGAIN_MS)
+      return null;
+    const lacksValues = calls.some(({ request }, at) => {
+      const outcome = answer.outcomes?.[at] ?? answer.outcome;
+      return (
+        request.operation === ROWS.name &&
+        outcome.kind === 'value' &&
+        namesSpare((outcome.value as WithLayouts | null)?.layouts)
+      );
+    });
+    const versionAt = (member: Name): number => this.versionsOf(member)?.serviceVersion ?? 0;
+    const isLater = (other: Replica): boolean =>
+      other.link !== null &&
+      isReliable(state, other.name, nowMs) &&
+      versionAt(other.name) > versionAt(name);
+    if (!lacksValues || ![...state.replicas.values()].some(isLater)) return null;
+    return { code: 'UNAVAILABLE', message: `${name} cannot send the values of a later version` };
   }
 
   #allSupport(capability: Capability): boolean {
