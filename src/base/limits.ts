@@ -103,6 +103,10 @@ export const LIMITS = {
   unnamedFileMs: 110 * 24 * 3_600_000,
   /** Moved files, and removed files, whose scopes a replica remembers. Beyond: the oldest bytes do not follow their row. */
   recentFileMoves: 20_000,
+  /** The scopes that name one file. Beyond: a copy into a further scope needs an upload. */
+  copiedFileScopes: 256,
+  /** The rows that name one file. Beyond: a copy into a further scope needs an upload. */
+  copiedFileRows: 4096,
   /** Moved files whose bytes have not arrived. Beyond: the oldest need a new upload. */
   openFileMoves: 100_000,
   /** The lifetime of a file's URL. Beyond: INVALID. */

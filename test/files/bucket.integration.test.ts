@@ -172,7 +172,7 @@ describe('files in a mock of S3', function () {
     );
     expect(String(firstLine)).to.include(hash);
 
-    // A pipe has no hash in its first line.
+    // A pipe may have no hash in its first line.
     const piped = join(folder, 'piped');
     writeFileSync(piped, bytes.fill('0', firstLine.length - 65, firstLine.length - 1));
     const verified = await runCommand('verify', piped, '--require-files');

@@ -98,13 +98,21 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
     // Her move of such a row brings none either.
     await eve.update('attach', { ...row, team: 'ann+eve', id: 'bait' });
     await ann.update('move', { ...row, team: 'ann+eve', id: 'bait', to: 'eve' });
+    // Nor does her copy, in that scope or into another, even after the planted row has gone.
+    await ann.update('copyStored', { team: 'ann+eve', id: row.id, to: 'cy+eve' });
+    await ann.update('attach', { ...row, team: 'ann+eve', id: 'twin' });
+    for (const id of [row.id, 'twin'])
+      await eve.update('attach', { team: 'ann+eve', id, image: null });
+    await ann.update('attach', { ...row, team: 'bo+eve' });
+    await ann.update('attach', { ...row, team: 'ann+eve' });
     await ann.update('move', { ...row, to: 'ann+bob' });
     await expectSame(await read(bob, 'ann+bob'), blob);
     await bob.update('copyStored', { team: 'ann+bob', id: row.id, to: 'bob' });
     await expectSame(await read(bob, 'bob'), blob);
     // An offline copy may arrive after the removal of its source.
     await bob.update('attach', { ...row, team: 'ann+bob', image: null });
-    await ann.update('attach', { ...row, team: 'ann+cy' });
+    await bob.update('attach', { ...row, team: 'bob', image: null });
+    await bob.update('attach', { ...row, team: 'ann+cy' });
     await expectSame(await read(ann, 'ann+cy'), blob);
     await untilAllHave(ann, 4);
     // A move may overtake the update that gives its row this file.
@@ -113,8 +121,19 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
     await ann.update('move', { ...next, to: 'ann' });
     await uploadFile(ann, late, 'ofTeam', { team: next.team });
     await expectStored(ann, late);
-    for (const team of ['eve', 'ann+eve'])
+    for (const team of ['eve', 'ann+eve', 'cy+eve', 'bo+eve'])
       expect((await fetch(urlOf(url, image.hash, team, 'eve'))).status).to.equal(503);
+  });
+
+  it('copies a file that many scopes name', async () => {
+    const { url, ann } = await alone();
+    const [blob, zed] = [photo(9), await userAt(url, 'zed')];
+    const image = await describeFile(await add(ann, blob));
+    const teams = ['zed+ann', ...Array.from({ length: 20 }, (_, n) => `ann+${n}`)];
+    await Promise.all(teams.map((team) => ann.update('attach', { team, id: 'logo', image })));
+    await zed.update('attach', { team: 'zed', id: 'logo', image });
+    await expectSame(await downloadFile(zed, image, 'ofTeam', { team: 'zed' }), blob);
+    await untilAllHave(ann, 23);
   });
 
   it('erases a file at all members, also at an absent one, and never stores it again', async () => {

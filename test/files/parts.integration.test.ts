@@ -20,7 +20,8 @@ import { service } from './photos-service.js';
 import { cleanUp, closedLater, failureOf, keysFor, newFolder } from './support.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';
 import { Holders } from '../../src/server/files/holders.js';
-import { listFiles, moveOf, pageOf, replyOf, requestOf } from '../../src/server/files/pieces.js';
+import { movesOf } from '../../src/server/files/move-notes.js';
+import { listFiles, pageOf, replyOf, requestOf } from '../../src/server/files/pieces.js';
 import type { Message } from '../../src/wire/messages.js';
 
 const { hash } = await describeFile(new Blob([]));
@@ -69,8 +70,11 @@ describe('a file column', () => {
 describe('a listing', () => {
   it('has pages that fit into a message', async () => {
     const moves = Array.from({ length: 5000 }, (_, n) =>
-      moveOf(`${`${n}`.padStart(64, '0')}-${'0'.repeat(32)}-${LIMITS.fileBytes}`, idOf(1)),
-    );
+      movesOf(`${`${n}`.padStart(64, '0')}-${'0'.repeat(32)}-${LIMITS.fileBytes}`, [
+        idOf(1),
+        idOf(2),
+      ]),
+    ).flat();
     const listed = await listFiles(async ({ id }) => {
       const page = pageOf(moves, id);
       expect(page.content.length).to.be.at.most(LIMITS.filePieceBytes);

@@ -3,6 +3,7 @@
 import { assert } from '../../base/assert.js';
 import { digestOf } from '../../base/digest.js';
 import { FILE_HASH, type FileGrant, type FileReference } from '../../base/file-reference.js';
+import { LIMITS } from '../../base/limits.js';
 import { jsonIn } from '../../base/or-else.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import type { Scope } from './scope.js';
@@ -74,19 +75,29 @@ function grantOf(scope: Scope, [stored, ...prefix]: readonly SqlValue[]): FileGr
   return reference && Object.assign(reference, { id: fileIdOf(reference, { scope, prefix }) });
 }
 
+interface SoughtFile {
+  readonly hash: string;
+  readonly bytes?: unknown;
+}
+
+/** Returns the bounds of the stored references to a file. */
+function rangeOf({ hash, bytes }: SoughtFile): [after: string, before: string] {
+  const start = `{"hash":"${hash}",${typeof bytes === 'number' ? `"bytes":${bytes},` : ''}`;
+  return [start, `${start}~`];
+}
+
 function rowsNaming(
   db: Database,
   { scope, table, column }: FileColumn,
-  { hash, bytes }: { readonly hash: string; readonly bytes?: unknown },
+  file: SoughtFile,
   prefix: readonly SqlValue[],
   limit: number,
 ): SqlValue[][] {
-  const start = `{"hash":"${hash}",${typeof bytes === 'number' ? `"bytes":${bytes},` : ''}`;
   // The plus makes SQLite use the column's index, and not read the whole scope.
   const terms = prefix.map((_, at) => ` AND +"${scope.by[at]}" = ?`).join('');
   const rows = db.all(
     `SELECT ${listOf([column, ...scope.by])} FROM "${table}" WHERE "${column}" > ? AND "${column}" < ?${terms} LIMIT ${limit}`,
-    [start, `${start}~`, ...prefix],
+    [...rangeOf(file), ...prefix],
   );
   return rows.map((row) => Object.values(row));
 }
@@ -95,7 +106,7 @@ function rowsNaming(
 export function grantIn(
   db: Database,
   column: FileColumn,
-  file: { readonly hash: string; readonly bytes?: unknown },
+  file: SoughtFile,
   prefix: readonly SqlValue[],
 ): FileGrant | null | undefined {
   const [row] = rowsNaming(db, column, file, prefix, 1);
@@ -110,6 +121,27 @@ export const placesNaming = (db: Database, columns: readonly FileColumn[], hash:
       prefix,
     })),
   );
+
+/** Counts the rows of each place that name a file. Returns null if the rows or the places are too many. */
+export function countRowsNaming(
+  db: Database,
+  columns: readonly FileColumn[],
+  file: Pick<FileReference, 'hash' | 'bytes'>,
+): (Place & { readonly rows: number })[] | null {
+  const counts = columns.flatMap(({ scope, table, column }) => {
+    const selected = [...scope.by.map((name) => `"${name}"`), 'NULL'].join();
+    const sql = `SELECT count(*), ${selected} FROM (
+        SELECT ${selected} FROM "${table}" WHERE "${column}" > ? AND "${column}" < ? LIMIT ${LIMITS.copiedFileRows + 1}
+      ) GROUP BY ${selected} LIMIT ${LIMITS.copiedFileScopes + 1}`;
+    return db.all(sql, rangeOf(file)).map((row) => ({
+      scope,
+      prefix: scope.by.map((name) => row[name] ?? null),
+      rows: Number(row['count(*)']),
+    }));
+  });
+  const rows = counts.reduce((sum, each) => sum + each.rows, 0);
+  return rows > LIMITS.copiedFileRows || counts.length > LIMITS.copiedFileScopes ? null : counts;
+}
 
 /** Yields the ids of all named files in pages. The state may change between two pages. */
 export function* namedFiles(db: Database, columns: readonly FileColumn[]): Generator<string[]> {

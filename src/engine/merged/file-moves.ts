@@ -6,15 +6,16 @@
 import { LIMITS } from '../../base/limits.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
-import { type FileColumn, type Place, placesNaming, referenceIn } from './file-columns.js';
+import { countRowsNaming, type FileColumn, type Place, referenceIn } from './file-columns.js';
 import { listOf } from './table.js';
 
-/** A file that many scopes name has so many of them as its sources. */
+/** So many of the places that a file has left, or that an update has emptied, count as sources. */
 const SOURCES = 16;
 
 export interface Move {
   readonly file: { readonly hash: string; readonly bytes: number };
   readonly target: Place;
+  /** The bytes follow once they are in each of these places that the caller may hold. */
   readonly sources: readonly Place[];
 }
 
@@ -34,6 +35,16 @@ const placeOf = ({ column: { scope }, key }: Cell): Place => ({
   prefix: scope.by.map((name) => key[name] ?? null),
 });
 
+const distinct = (places: readonly Place[]): Place[] => [
+  ...new Map(places.map((place) => [nameOf(place), place])).values(),
+];
+
+const includes = (places: readonly Place[], place: Place): boolean =>
+  places.map(nameOf).includes(nameOf(place));
+
+const weightOf = (moves: readonly Move[]): number =>
+  moves.reduce((sum, { sources }) => sum + Math.ceil(sources.length / SOURCES), 0);
+
 export class FileMoves {
   readonly #db: StateDatabase;
   readonly #columns: readonly FileColumn[];
@@ -41,7 +52,7 @@ export class FileMoves {
   readonly #latest = new Map<string, { readonly user: string; readonly moves: Move[] }>();
   #count = 0;
   /** The places that each hash has lately left, oldest hash first. An offline copy may arrive after that. */
-  readonly #left = new Map<string, readonly Place[]>();
+  readonly #left = new Map<string, readonly (Place & { readonly atMs: number })[]>();
   /** Null between updates, so that trials leave nothing. */
   #cells: Map<string, Cell> | null = null;
 
@@ -65,18 +76,18 @@ export class FileMoves {
     this.#cells = new Map();
   }
 
-  afterUpdate({ session, n, user }: UpdateBody): void {
+  afterUpdate({ session, n, user, stamp }: UpdateBody): void {
     const cells = [...(this.#cells?.values() ?? [])];
     this.#cells = null;
-    const moves = this.#movesIn(cells);
+    const moves = this.#movesIn(cells, stamp.physicalMs);
     if (moves.length === 0) return;
     const id = `${session}:${n}`;
-    this.#count += moves.length;
+    this.#count += weightOf(moves);
     this.#latest.set(id, { user, moves: [...this.of(id, user), ...moves] });
     for (const [oldest, { moves: dropped }] of this.#latest) {
       if (this.#count <= LIMITS.recentFileMoves || oldest === id) break;
       this.#latest.delete(oldest);
-      this.#count -= dropped.length;
+      this.#count -= weightOf(dropped);
     }
   }
 
@@ -102,43 +113,74 @@ export class FileMoves {
     return referenceIn(row?.[column]);
   }
 
-  #noteLeft(hash: string, place: Place): void {
+  #noteLeft(hash: string, place: Place, atMs: number): void {
     const others = (this.#left.get(hash) ?? []).filter((each) => nameOf(each) !== nameOf(place));
     this.#left.delete(hash);
-    this.#left.set(hash, [place, ...others].slice(0, SOURCES / 2));
+    this.#left.set(hash, [{ atMs, ...place }, ...others].slice(0, SOURCES));
     const [oldest = ''] = this.#left.keys();
     if (this.#left.size > LIMITS.recentFileMoves) this.#left.delete(oldest);
   }
 
-  #movesIn(cells: readonly Cell[]): Move[] {
-    const written = cells.map((cell) => ({ cell, after: this.#fileIn(cell.column, cell.key) }));
-    // A concurrent update may have removed the source's row first, or may bring its file later.
-    const emptied = new Map<string, Place>();
+  #movesIn(cells: readonly Cell[], nowMs: number): Move[] {
+    const emptied: Place[] = [];
     const taken = new Map<string, Place[]>();
-    for (const { cell, after } of written) {
-      const { hash } = cell.before ?? {};
-      if (hash !== undefined && hash !== after?.hash) {
-        this.#noteLeft(hash, placeOf(cell));
-        taken.set(hash, [...(taken.get(hash) ?? []), placeOf(cell)].slice(0, SOURCES));
-      }
-      if (after === null && emptied.size < SOURCES)
-        emptied.set(nameOf(placeOf(cell)), placeOf(cell));
-    }
-    return written.flatMap(({ cell, after }) => {
-      // An edit of a row that a stranger has planted must fetch nothing.
-      if (after === null || after.hash === cell.before?.hash) return [];
-      const [target, file] = [placeOf(cell), { hash: after.hash, bytes: after.bytes }];
-      // A moved row takes only its own scope's bytes along, so a planted row brings none.
-      const all = taken.get(file.hash) ?? [
-        ...(this.#left.get(file.hash) ?? []),
-        ...placesNaming(this.#db, this.#columns, file.hash),
-        ...emptied.values(),
+    const brought = new Map<string, { readonly file: Move['file']; readonly targets: Place[] }>();
+    for (const cell of cells) {
+      const [place, before, after] = [
+        placeOf(cell),
+        cell.before,
+        this.#fileIn(cell.column, cell.key),
       ];
-      const sources = new Map(all.map((place) => [nameOf(place), place]));
-      sources.delete(nameOf(target));
-      return sources.size === 0
-        ? []
-        : { file, target, sources: [...sources.values()].slice(0, SOURCES) };
+      if (after === null) emptied.push(place);
+      // An edit of a row that a stranger has planted must fetch nothing.
+      if (after?.hash === before?.hash) continue;
+      if (before !== null) {
+        this.#noteLeft(before.hash, place, nowMs);
+        taken.set(before.hash, distinct([...(taken.get(before.hash) ?? []), place]));
+      }
+      if (after === null) continue;
+      const { hash, bytes } = after;
+      const found = brought.get(hash + bytes) ?? { file: { hash, bytes }, targets: [] };
+      brought.set(hash + bytes, found);
+      found.targets.push(place);
+    }
+    const someEmptied = distinct(emptied).slice(0, SOURCES);
+    return [...brought.values()].flatMap(({ file, targets }) => {
+      // A moved row takes only its own scope's bytes along, so a planted row brings none.
+      const own = taken.get(file.hash);
+      const choices = own ? [own] : this.#sourcesOfCopy(file, targets, someEmptied, nowMs);
+      return distinct(targets).flatMap((target) =>
+        choices.flatMap((sources) =>
+          sources.length === 0 || includes(sources, target) ? [] : { file, target, sources },
+        ),
+      );
     });
+  }
+
+  /**
+   * A copy does not reveal its original, which may be a planted row. So all places that may have had that row count
+   * together. `targets` has the place of each new row.
+   */
+  #sourcesOfCopy(
+    file: Move['file'],
+    targets: readonly Place[],
+    emptied: readonly Place[],
+    nowMs: number,
+  ): Place[][] {
+    const counts = countRowsNaming(this.#db, this.#columns, file);
+    if (counts === null) return [];
+    const rows = new Map<string, number>();
+    const add = (place: Place, count: number): unknown =>
+      rows.set(nameOf(place), (rows.get(nameOf(place)) ?? 0) + count);
+    for (const place of counts) add(place, place.rows);
+    for (const place of targets) add(place, -1);
+    const naming = counts.filter((place) => rows.get(nameOf(place)) !== 0);
+    // The sweep has deleted the bytes of the earlier places.
+    const left = (this.#left.get(file.hash) ?? []).filter(
+      ({ atMs }) => nowMs - atMs < LIMITS.unnamedFileMs,
+    );
+    // A concurrent update may have removed a moved row first, or may bring its file later.
+    const overtaken = emptied.filter((place) => !includes(naming, place));
+    return [distinct([...left, ...naming]), ...overtaken.map((place) => [place])];
   }
 }

@@ -49,9 +49,10 @@ export function answerFile(
     reader.scopes?.admit(reader.db, scope, prefix, user, claims);
   if ('movesOf' in args) {
     const mayRead = judgeOf(admit);
-    return (reader.moves?.of(args['movesOf'], user) ?? []).flatMap(({ file, target, sources }) =>
-      sources.filter(mayRead).map((source) => [fileIdOf(file, target), fileIdOf(file, source)]),
-    );
+    return (reader.moves?.of(args['movesOf'], user) ?? []).flatMap(({ file, target, sources }) => {
+      const places = [target, ...sources.filter(mayRead)];
+      return places.length === 1 ? [] : [places.map((place) => fileIdOf(file, place))];
+    });
   }
   return 'unnamedOf' in args
     ? unnamedOf(reader, args['unnamedOf'], judgeOf(admit))

@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { type ByteSource, MemorySpool, type Spool, wholeOf } from '../../base/byte-source.js';
 import { FatalError } from '../../base/errors.js';
 import { diskMarginOf } from '../../base/limits.js';
+import { orElse } from '../../base/or-else.js';
 import { reasonOf } from './remedies.js';
 import { spaceIn } from './disk-space.js';
 
@@ -88,6 +89,15 @@ function release(file: number, length: number): void {
   else ftruncate(file, rest, () => release(file, rest));
 }
 
+/** Leaves half of a replica's margin free, since a journal that cannot write ends its replica. */
+function hasRoom(folder: string, bytes: number): boolean {
+  const { freeBytes, sizeBytes } = spaceIn(folder);
+  return sizeBytes === 0 || freeBytes - bytes >= diskMarginOf(sizeBytes) / 2;
+}
+
+export const hasRoomToSpool = (folder: string, bytes: number): boolean =>
+  bytes <= SMALL_BYTES || orElse(() => hasRoom(folder, bytes), false);
+
 /** A spool that moves to a file once it is large. The file has no name, so not even a crash leaves it behind. */
 export class FileSpool implements Spool {
   readonly #folder: string;
@@ -125,20 +135,13 @@ export class FileSpool implements Spool {
 
   #write(bytes: Uint8Array): void {
     const isFlushDue = this.length - this.#flushedBytes >= SPOOL_FLUSH_BYTES;
-    if (isFlushDue) this.#expectRoom();
+    if (isFlushDue && !hasRoom(this.#folder, this.length - this.#flushedBytes))
+      throw new Error('the disk is nearly full; free some space');
     const file = this.#file ?? this.#moveToFile();
     writeAt(file, this.length, bytes);
     if (!isFlushDue) return;
     fdatasyncSync(file);
     this.#flushedBytes = this.length;
-  }
-
-  /** Leaves half of a replica's margin free, since a journal that cannot write ends its replica. */
-  #expectRoom(): void {
-    const { freeBytes, sizeBytes } = spaceIn(this.#folder);
-    const neededBytes = this.length - this.#flushedBytes;
-    if (sizeBytes > 0 && freeBytes - neededBytes < diskMarginOf(sizeBytes) / 2)
-      throw new Error('the disk is nearly full; free some space');
   }
 
   #moveToFile(): number {

@@ -8,7 +8,8 @@ import type { Scheduler } from '../../platform/ports/scheduler.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { FileList, LackingFile } from '../storage/backup-file.js';
 import { listNotes } from './backup.js';
-import { type Ask, hashIn, isErasedError, listFiles, readPiece, sizeIn } from './pieces.js';
+import { hashIn, sizeIn } from './file-ids.js';
+import { type Ask, isErasedError, listFiles, readPiece } from './pieces.js';
 
 /** How long one request is retried. */
 const PATIENCE_MS = 20_000;
@@ -30,6 +31,7 @@ export class FileStream {
   /** The files whose further pieces are not needed. */
   readonly #abandoned = new Set<string>();
   #notes: Pick<FileList, 'erased' | 'moves'> = { erased: [], moves: [] };
+  #ids: Promise<string[]> | undefined;
   #listError: string | undefined;
   #failedInRow = 0;
 
@@ -44,9 +46,13 @@ export class FileStream {
     return { ...this.#stored, lacking, ...this.#notes, listError: this.#listError };
   }
 
+  async expectedBytes(): Promise<number> {
+    return (await this.#listed).reduce((sum, id) => sum + sizeIn(id), 0);
+  }
+
   /** Yields each file as a line with its id, and then its bytes. Zeros complete a file that fails halfway. */
   async *pieces(): AsyncGenerator<Uint8Array> {
-    const ids = await this.#listed();
+    const ids = await this.#listed;
     const reads = this.#reads(ids);
     const ahead: { readonly id: string; readonly piece: Promise<Piece> }[] = [];
     const next = async (id: string): Promise<Piece> => {
@@ -63,7 +69,11 @@ export class FileStream {
     }
   }
 
-  async #listed(): Promise<string[]> {
+  get #listed(): Promise<string[]> {
+    return (this.#ids ??= this.#listAll());
+  }
+
+  async #listAll(): Promise<string[]> {
     try {
       this.#notes = await listNotes(this.#ask);
       // A member that was absent may still have an erased file.

@@ -12,7 +12,8 @@ import type { BackupHeader, FilesSummary, LackingFile } from '../storage/backup-
 import { verifiedSums, wholePathIn } from './checksums.js';
 import type { FileFolder } from './folder.js';
 import { FileNotes, type NoteLists } from './notes.js';
-import { type Ask, hashIn, isFileId, listFiles, readPiece, sizeIn } from './pieces.js';
+import { hashIn, isFileId, sizeIn } from './file-ids.js';
+import { type Ask, listFiles, readPiece } from './pieces.js';
 
 export type Files = Iterable<readonly [id: string, content: ByteSource]>;
 

@@ -8,7 +8,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { hasCode } from '../../platform/files/atomic-file.js';
-import { hashIn, sizeIn } from './pieces.js';
+import { hashIn, sizeIn } from './file-ids.js';
 
 const BLOCK_BYTES = 64 * 1024;
 const SUM_BYTES = 4;

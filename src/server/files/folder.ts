@@ -15,7 +15,8 @@ import {
 } from '../../platform/files/atomic-file.js';
 import { flush } from '../../platform/files/flush.js';
 import { checkedPieces, sumsPathIn, verifiedSums, wholePathIn } from './checksums.js';
-import { hashIn, isFileId, NO_BYTES, sizeIn } from './pieces.js';
+import { hashIn, isFileId, sizeIn } from './file-ids.js';
+import { NO_BYTES } from './pieces.js';
 
 /** One sync of a whole large file would stall the journal's syncs on the same disk. */
 const SYNC_BYTES = 1024 * 1024;

@@ -17,7 +17,9 @@ import type { Sender } from '../frontend/admission.js';
 import type { FilesHost, FilesPart } from '../frontend/files-part.js';
 import { FollowedUpdates } from './followed-updates.js';
 import { Holders } from './holders.js';
-import { type Ask, isFileId, moveOf, replyOf, requestOf, sendMoves } from './pieces.js';
+import { isFileId } from './file-ids.js';
+import { movesOf } from './move-notes.js';
+import { type Ask, replyOf, requestOf, sendMoves } from './pieces.js';
 import type { Tickets } from './tickets.js';
 
 const GRANT_MS = 8000;
@@ -89,8 +91,10 @@ export class FrontendFiles implements FilesPart {
   }
 
   async #follow({ session, n, user }: ClientUpdate, sender: Sender, past?: Past): Promise<void> {
-    const pairs = await this.#query({ movesOf: `${session}:${n}` }, user, sender, past);
-    const moves = (pairs as [target: string, source: string][]).map((pair) => moveOf(...pair));
+    const found = await this.#query({ movesOf: `${session}:${n}` }, user, sender, past);
+    const moves = (found as string[][]).flatMap(([target = '', ...sources]) =>
+      movesOf(target, sources),
+    );
     await sendMoves(this.holders.ask, moves);
   }
 

@@ -3,7 +3,9 @@
 import { LIMITS } from '../../base/limits.js';
 import type { FilesContext } from '../replica/components.js';
 import type { NamedFiles } from './named-files.js';
-import { type Ask, sendMoves, sizeIn, sourceIn, targetIn } from './pieces.js';
+import { hashIn, sizeIn } from './file-ids.js';
+import { sourceIn, targetIn } from './move-notes.js';
+import { type Ask, sendMoves } from './pieces.js';
 import type { Shelf } from './shelf.js';
 
 /** Members share a bucket, so each waits this much longer than the member before it. */
@@ -30,17 +32,21 @@ export class Mover {
     return [...this.#init.shelf.notes.moves.keys()].map(sourceIn);
   }
 
-  /** Copies each file whose source has arrived. Rejects with the first failure, after it has tried all. */
+  /** Copies each file whose sources have arrived. Rejects with the first failure, after it has tried all. */
   async copy(): Promise<void> {
     const { shelf } = this.#init;
     const { state, loop, scheduler } = this.#context;
     const { members } = state.membership.configuration;
     const rank = shelf.bucket ? members.findIndex(({ name }) => name === state.self.name) : 0;
     const failures: unknown[] = [];
+    const originsByHash = new Map<string, Map<string, string>>();
     for (const [move, atMs] of shelf.notes.moves) {
       if (loop.isStopped) return;
-      const [target, source] = [targetIn(move), sourceIn(move)];
-      if (shelf.ids.has(source) && Math.abs(scheduler.wallMs() - atMs) >= rank * TURN_MS)
+      const [target, hash] = [targetIn(move), hashIn(move)];
+      const origins = originsByHash.get(hash) ?? shelf.notes.originsOf(hash, shelf.ids);
+      originsByHash.set(hash, origins);
+      const source = origins.get(target);
+      if (source !== undefined && Math.abs(scheduler.wallMs() - atMs) >= rank * TURN_MS)
         await this.#copy(target, source).catch((error: unknown) => failures.push(error));
       if (shelf.ids.has(target) || shelf.notes.isErased(target)) await shelf.notes.close(move);
     }

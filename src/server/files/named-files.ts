@@ -5,7 +5,7 @@ import { type FileColumn, namedFiles, placesNaming } from '../../engine/merged/f
 import { hasSpareNames, isHashSpare, spareFileHashes } from '../../engine/spare/file-hashes.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { FilesContext } from '../replica/components.js';
-import { hashIn } from './pieces.js';
+import { hashIn } from './file-ids.js';
 
 /** Unless a backup asks, reading takes at most this share of the replica's time. */
 const TIME_SHARE = 0.01;

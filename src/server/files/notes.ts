@@ -9,7 +9,8 @@ import { FILE_HASH } from '../../base/file-reference.js';
 import { LIMITS } from '../../base/limits.js';
 import { ifMissing, makeDirectory, syncDirectory } from '../../platform/files/atomic-file.js';
 import { RealScheduler } from '../../platform/runtime/system.js';
-import { hashIn, isMove, sourceIn, targetIn } from './pieces.js';
+import { hashIn } from './file-ids.js';
+import { isMove, originsOf, sourceIn } from './move-notes.js';
 
 /** The notes in the form in which they travel. */
 export interface NoteLists {
@@ -49,17 +50,18 @@ export class FileNotes {
     return this.erased.has(hashIn(id));
   }
 
-  /** Returns the files whose bytes may become those of `target`, also through further moves. */
-  sourcesOf(target: string): string[] {
-    const found = new Set([target]);
-    for (const id of found)
-      for (const move of this.#byHash.get(hashIn(id)) ?? [])
-        if (targetIn(move) === id) found.add(sourceIn(move));
-    return [...found].slice(1);
+  /** Returns the files that the open moves of this hash wait for. */
+  sourcesOf(hash: string): Set<string> {
+    return new Set(Array.from(this.#byHash.get(hash) ?? [], sourceIn));
+  }
+
+  /** By each target of this hash whose bytes may follow now, returns the stored file that has them. */
+  originsOf(hash: string, stored: Pick<ReadonlySet<string>, 'has'>): Map<string, string> {
+    return originsOf(this.#byHash.get(hash) ?? [], (id) => stored.has(id));
   }
 
   isSource(id: string): boolean {
-    return [...(this.#byHash.get(hashIn(id)) ?? [])].some((move) => sourceIn(move) === id);
+    return this.sourcesOf(hashIn(id)).has(id);
   }
 
   /** Resolves once the notes are durable. It ignores malformed notes. */

@@ -1,26 +1,14 @@
-/** The ids of stored files, and the requests and replies that carry their pieces. */
+/** The requests and replies that carry the pieces and the listings of stored files. */
 
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { FILE_HASH } from '../../base/file-reference.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FileReply, StoredFile } from '../../wire/messages/files.js';
+import { isFileId, sizeIn } from './file-ids.js';
+import { isMove } from './move-notes.js';
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
-
-/** An id has the content's hash, a digest of the scope, and the size. It is safe as a file name. */
-export const isFileId = (text: string): boolean => /^[\da-f]{64}-[\da-f]{32}-\d{1,10}$/.test(text);
-export const hashIn = (id: string): string => id.slice(0, 64);
-export const sizeIn = (id: string): number => Number(id.slice(98));
-
-/** A move is the id of its target, a dot, and the digest of its source's scope. */
-export const moveOf = (target: string, source: string): string =>
-  `${target}.${source.slice(65, 97)}`;
-export const targetIn = (move: string): string => move.slice(0, -33);
-export const sourceIn = (move: string): string =>
-  `${hashIn(move)}-${move.slice(-32)}-${sizeIn(targetIn(move))}`;
-export const isMove = (text: string): boolean =>
-  /\.[\da-f]{32}$/.test(text) && isFileId(targetIn(text));
 
 /** No other failure of a request for a file has this code. */
 export const erasedError = (): HearsayError =>
@@ -53,7 +41,7 @@ export const replyOf = (
 ): FileReply => ({ kind: 'file-reply', outcome, offset, suffices, content });
 
 /** So many of the longest lines, which are moves, fit into one piece. */
-const PAGE_LINES = 1800;
+const PAGE_LINES = 1400;
 
 /** Returns the first page of the lines after `after`, sorted. An empty page ends a listing. */
 export function pageOf(lines: Iterable<string>, after = ''): FileReply {

@@ -15,17 +15,8 @@ import type { FileFolder } from './folder.js';
 import { Holders } from './holders.js';
 import { NamedFiles } from './named-files.js';
 import type { FileNotes } from './notes.js';
-import {
-  erasedError,
-  hashIn,
-  isFileId,
-  linesIn,
-  type Listing,
-  pageOf,
-  replyOf,
-  requestOf,
-  sizeIn,
-} from './pieces.js';
+import { hashIn, isFileId, sizeIn } from './file-ids.js';
+import { erasedError, linesIn, type Listing, pageOf, replyOf, requestOf } from './pieces.js';
 import type { BucketAccess } from './s3/access.js';
 import { Bucket } from './s3/bucket.js';
 import { Shelf } from './shelf.js';
@@ -212,8 +203,7 @@ export class ReplicaFiles implements FilesPart {
     const size = sizeIn(request.id);
     const start = Math.min(offset, size);
     const end = Math.min(start + Math.min(length, LIMITS.filePieceBytes), size);
-    const ids = [request.id, ...shelf.notes.sourcesOf(request.id)];
-    for (const id of new Set([...ids.filter((each) => shelf.ids.has(each)), ...ids])) {
+    for (const id of new Set([(await shelf.originOf(request.id)) ?? request.id, request.id])) {
       const isOnDisk = shelf.folder.ids.has(id);
       const content = await shelf.read(id, start, end);
       if (content !== null) return replyOf('done', { content });

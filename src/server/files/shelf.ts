@@ -6,7 +6,8 @@ import { statIfExists } from '../../platform/files/atomic-file.js';
 import { wholePathIn } from './checksums.js';
 import { type FileFolder, FileSet } from './folder.js';
 import type { FileNotes } from './notes.js';
-import { erasedError, sizeIn } from './pieces.js';
+import { hashIn, sizeIn } from './file-ids.js';
+import { erasedError } from './pieces.js';
 import type { Bucket } from './s3/bucket.js';
 
 /** So many verified files are remembered, because a sender repeats its last write until both members are done. */
@@ -67,6 +68,15 @@ export class Shelf {
     const isThere = (await this.bucket?.has(id)) === true;
     this.#inBucket[isThere ? 'add' : 'delete'](id);
     return isThere;
+  }
+
+  /** Returns the stored file that stands in for a moved file until its copy exists. */
+  async originOf(id: string): Promise<string | undefined> {
+    if (this.ids.has(id)) return undefined;
+    // Another member may have just put a source into the bucket.
+    for (const source of this.notes.sourcesOf(hashIn(id)))
+      if (!this.ids.has(source)) await this.isInBucket(source);
+    return this.notes.originsOf(hashIn(id), this.ids).get(id);
   }
 
   /** Whether the folder has the file with the right content. */

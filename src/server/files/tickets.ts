@@ -13,7 +13,7 @@ import {
   signingKey,
 } from '../../platform/access/shared-keys.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
-import { hashIn, sizeIn } from './pieces.js';
+import { hashIn, sizeIn } from './file-ids.js';
 
 const PURPOSE = 'hearsay-file-ticket';
 /** An expiry is rounded up by at most this share of the lifetime. So a URL repeats, and a browser's cache finds it. */

@@ -8,16 +8,8 @@ import { LIMITS } from '../../base/limits.js';
 import type { FilesContext } from '../replica/components.js';
 import { Mover } from './mover.js';
 import type { NamedFiles } from './named-files.js';
-import {
-  type Ask,
-  hashIn,
-  isErasedError,
-  listFiles,
-  NO_BYTES,
-  readPiece,
-  requestOf,
-  sizeIn,
-} from './pieces.js';
+import { hashIn, sizeIn } from './file-ids.js';
+import { type Ask, isErasedError, listFiles, NO_BYTES, readPiece, requestOf } from './pieces.js';
 import type { Shelf } from './shelf.js';
 import { HOUR_MS, sweep } from './sweeper.js';
 

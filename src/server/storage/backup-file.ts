@@ -2,8 +2,8 @@
  * A backup as one file: a line with the hash of all that follows, a line of JSON that says what it is, then a snapshot as a
  * replica gives it. `tail -n +2 FILE | sha256sum` gives the same hash.
  *
- * With files, their bytes follow, then a line of JSON that lists what the backup lacks, and a last line. A pipe cannot know
- * the hash in advance, so its first line has zeros, and the last line has the hash of all between the two.
+ * With files, their bytes follow, then a line of JSON that lists what the backup lacks, and a last line. That line has the
+ * hash of all between the two, because the first line has zeros if a pipe could not know the hash in advance.
  */
 
 import { createHash } from 'node:crypto';
@@ -180,11 +180,12 @@ export function streamBackup(
   header: BackupHeader,
   snapshot: ByteSource,
   files: StreamedFiles,
+  knownHash = NO_HASH,
 ): { readonly parts: AsyncIterable<Uint8Array>; readonly hash: string } {
   const running = createHash('sha256');
   const hashed = (piece: Uint8Array): Uint8Array => (running.update(piece), piece);
   async function* parts(): AsyncGenerator<Uint8Array> {
-    yield firstLineIn(STREAM_FORMAT, NO_HASH);
+    yield firstLineIn(STREAM_FORMAT, knownHash);
     for (const piece of piecesOf([contentOf(header, snapshot)])) yield hashed(piece);
     for await (const piece of files.pieces()) yield hashed(piece);
     const list = hashed(Buffer.from(`${JSON.stringify(files.list)}\n`));

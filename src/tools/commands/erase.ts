@@ -8,15 +8,8 @@ import { argument, toggle } from '../../platform/flags/options.js';
 import { valueType } from '../../platform/flags/values.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import { pause } from '../../platform/runtime/retry.js';
-import {
-  type Ask,
-  hashIn,
-  linesIn,
-  listFiles,
-  requestOf,
-  settled,
-  sizeIn,
-} from '../../server/files/pieces.js';
+import { hashIn, sizeIn } from '../../server/files/file-ids.js';
+import { type Ask, linesIn, listFiles, requestOf, settled } from '../../server/files/pieces.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { CLUSTER, printAnswer } from '../cli/reach.js';
 

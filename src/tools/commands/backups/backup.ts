@@ -1,14 +1,11 @@
-import { type ByteSource, withProgress } from '../../../base/byte-source.js';
+import { withProgress } from '../../../base/byte-source.js';
 import { printable } from '../../../base/text/printable.js';
 import { statIfExists } from '../../../platform/files/atomic-file.js';
 import { argument, toggle } from '../../../platform/flags/options.js';
 import { FileStream } from '../../../server/files/backup-stream.js';
 import {
-  type BackupHeader,
-  encodeBackup,
   expectReplaceable,
   type FilesSummary,
-  streamBackup,
   summaryOf,
   writeBackup,
 } from '../../../server/storage/backup-file.js';
@@ -28,8 +25,9 @@ import {
   writing,
 } from '../../cli/backups.js';
 import { command, JSON_OUTPUT } from '../../cli/command.js';
+import { pipeBackup } from '../../cli/piped-backup.js';
 import { CLUSTER, printAnswer } from '../../cli/reach.js';
-import { binaryOutputStream, type OutputStream, reportingBeside } from '../../cli/streams.js';
+import { binaryOutputStream, reportingBeside } from '../../cli/streams.js';
 import { transferring } from '../../cli/transfer.js';
 
 const INCOMPLETE = '.incomplete';
@@ -81,7 +79,7 @@ export const backupCommand = command({
               : path;
           const hash = await (stream === null
             ? writing(file, () => writeBackup(file, header, rows, streamed, finalName))
-            : pipeBackup(stream, header, rows, streamed));
+            : pipeBackup(stream, { header, snapshot: rows, files: streamed }, transfer));
           const files = streamed ? summaryOf(streamed.list) : header.files;
           for (const note of streamed && files ? lackNotes(files) : [])
             transfer.warn(printable(`warning: ${note}`));
@@ -101,17 +99,3 @@ export const backupCommand = command({
     return status || statusOfFiles;
   },
 });
-
-/** Returns the backup's hash. */
-async function pipeBackup(
-  stream: OutputStream,
-  header: BackupHeader,
-  snapshot: ByteSource,
-  files: FileStream | undefined,
-): Promise<string> {
-  const backup = files
-    ? streamBackup(header, snapshot, files)
-    : await encodeBackup(header, snapshot);
-  await stream.write(backup.parts);
-  return backup.hash;
-}
