@@ -80,6 +80,7 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
     expect(Object.fromEntries(whole.headers)).to.include({
       'content-type': 'application/octet-stream',
       'content-disposition': `attachment; filename="a___X_ __.html"; filename*=UTF-8''a%22%0D%0AX%3A%20%27%C3%BC.html`,
+      'cache-control': 'no-store',
       'x-content-type-options': 'nosniff',
     });
     await expectSame(await fetch(address, { headers: { Range: 'bytes=5-9' } }), page.slice(5, 10));

@@ -50,7 +50,11 @@ export async function answerFileRequest(
     if (request.objectionCode === undefined) userOf(request, '');
     const { grant, leftS } = files.tickets.read(options.ticket, scope, hash);
     expectRoom(request);
-    return download({ ask, request, folder }, grant, `max-age=${Math.floor(leftS)}, immutable`);
+    return download(
+      { ask, request, folder },
+      grant,
+      `private, max-age=${Math.floor(leftS)}, immutable`,
+    );
   }
   const user = userOf(request, options.user);
   expectRoom(request);
@@ -58,9 +62,9 @@ export async function answerFileRequest(
   if (grant === null)
     return invalid('no row of this scope names the file: send the update first', 404);
   if (link) return jsonAnswer(files.tickets.linkTo(scope, grant, options.validMs ?? FILE_URL_MS));
-  // A browser asks again before each use, so the right is checked each time.
+  // No logout could clear a browser's cache.
   return isDownload
-    ? download({ ask, request, folder }, grant, 'no-cache')
+    ? download({ ask, request, folder }, grant, 'no-store')
     : upload(ask, grant, request);
 }
 
@@ -150,7 +154,7 @@ async function download(
     return invalid(`the file has ${bytes} bytes`, 416, { 'Content-Range': `bytes */${bytes}` });
   if ((await readPiece(ask, id, 0, 0)) === null) throw awaited();
   const contentType = inertType(type);
-  const cache = { ETag: tag, 'Cache-Control': `private, ${caching}` };
+  const cache = { ETag: tag, 'Cache-Control': caching };
   if (String(known).includes(tag))
     return {
       status: 304,
