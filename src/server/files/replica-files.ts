@@ -53,6 +53,7 @@ export class ReplicaFiles implements FilesPart {
   readonly #jobs = new Map<string, Promise<boolean>>();
   readonly #stopped = new AbortController();
   #damaged = 0;
+  #erasures = { peers: '', learnt: Promise.resolve<unknown>(null) };
 
   constructor(context: FilesContext, files: FilesInit) {
     const { folder, notes, access, columns } = files;
@@ -185,6 +186,7 @@ export class ReplicaFiles implements FilesPart {
     const { action, id } = request;
     const { notes } = this.#shelf;
     if (!isFileId(id)) throw new HearsayError('INVALID', 'this is not the id of a file');
+    await this.#learnMissedErasures();
     if (notes.isErased(id)) throw erasedError();
     if (action === 'read') return this.#read(request);
     if (action === 'write') return this.#isBranch ? this.#forward(request) : this.#write(request);
@@ -194,6 +196,17 @@ export class ReplicaFiles implements FilesPart {
     }
     if (!this.#isBranch && !this.#shelf.ids.has(id)) this.#upkeep.wanted.add(id);
     return replyOf('done');
+  }
+
+  /** After a new connection, requests wait briefly for the erasures of this replica's absence. The upkeep reports a failure. */
+  #learnMissedErasures(): Promise<unknown> {
+    const peers = this.#memberLinks().join();
+    if (peers !== this.#erasures.peers)
+      this.#erasures = {
+        peers,
+        learnt: this.#briefly(this.#upkeep.learnErasures().catch(() => {})),
+      };
+    return this.#erasures.learnt;
   }
 
   /** A moved file is read from its source until the copy exists. */

@@ -89,7 +89,7 @@ export class Upkeep {
     // One failure must not hold back the other work.
     const failures: unknown[] = [];
     const note = (error: unknown): void => void (isErasedError(error) || failures.push(error));
-    if (nowMs >= due.erasures) await this.#learnErasures(nowMs).catch(note);
+    if (nowMs >= due.erasures) await this.learnErasures().catch(note);
     if (named.isDue && !isBranch) await named.refresh();
     if (nowMs >= due.listing) {
       await shelf.listBucket();
@@ -110,11 +110,11 @@ export class Upkeep {
     if (failures.length > 0) throw failures[0];
   }
 
-  async #learnErasures(nowMs: number): Promise<void> {
+  async learnErasures(): Promise<void> {
     const { shelf, ask, erase } = this.#init;
     const hashes = await listFiles(ask, 'erased');
     await erase(hashes.filter((hash) => !shelf.notes.erased.has(hash)));
-    this.#dueMs.erasures = nowMs + SEARCH_MS;
+    this.#dueMs.erasures = this.#context.loop.nowMs() + SEARCH_MS;
   }
 
   async #fetchAll(nowMs: number): Promise<void> {
