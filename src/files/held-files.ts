@@ -17,6 +17,8 @@ export interface HeldFile extends ScopedFile {
   readonly clusterId?: string | null;
   /** How many of the store's updates have named this unsent file, and may have taken effect. Absent if that is unknown. */
   readonly uses?: number | undefined;
+  /** An update may have stored this unsent file's reference outside a file column, as in a draft. */
+  readonly isMentioned?: true | undefined;
   /** No row and no update needs this unsent file (rule P8). */
   readonly isReleased?: true | undefined;
   /** The page wants the file for offline use. */
@@ -77,7 +79,10 @@ export async function eraseIn(storage: FileStorage, unsentToo: boolean): Promise
   }
 }
 
-type Change = Pick<HeldFile, 'unnamedAtMs' | 'clusterId' | 'uses' | 'isReleased' | 'isKept'>;
+type Change = Pick<
+  HeldFile,
+  'unnamedAtMs' | 'clusterId' | 'uses' | 'isMentioned' | 'isReleased' | 'isKept'
+>;
 
 /** An eviction frees this share of the cache beyond the need, so that most downloads cause none. */
 const SPARE_SHARE = 0.02;
@@ -180,8 +185,11 @@ export class HeldFiles {
   /** `isNew`: no update has named the file yet, unless the device holds it already. */
   add(each: ScopedFile, blob: Blob, atMs: number, isNew: boolean): Promise<void> {
     const name = nameOf(each);
-    const { uses, isKept } = this.get(name) ?? { uses: isNew ? 0 : undefined };
-    return this.#putMakingRoom({ ...each, name, isSent: false, atMs, uses, isKept }, blob);
+    const { uses, isMentioned, isKept } = this.get(name) ?? { uses: isNew ? 0 : undefined };
+    return this.#putMakingRoom(
+      { ...each, name, isSent: false, atMs, uses, isMentioned, isKept },
+      blob,
+    );
   }
 
   /** Never rejects, because the cluster has the file. */

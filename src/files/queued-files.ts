@@ -32,6 +32,12 @@ export class QueuedFiles {
     return new Set(updates.flatMap(({ args }) => this.#hashesOf(args)));
   }
 
+  /** Whether the device's run of a pending update has written this file to a file column. */
+  attaches(id: string, hash: string): boolean {
+    const update = this.lists().pending.findLast((each) => each.id === id);
+    return update !== undefined && this.#writesOf(update).some(({ file }) => file?.hash === hash);
+  }
+
   /** Returns the files that pending updates bring from another scope. Their bytes follow with the update (rule P3). */
   moving(held: HeldFiles): ScopedFile[] {
     return this.lists().pending.flatMap((update) => {

@@ -181,9 +181,9 @@ export class StoreFiles {
     return urlOf(this.#context, () => this.#link?.httpUrl ?? null, source, options);
   }
 
-  async onUpdate(args: object): Promise<void> {
+  async onUpdate(id: string, args: object): Promise<void> {
     if (this.#context.queued.hashesIn([{ args }]).size === 0) return;
-    await this.uploads.onUpdate(args);
+    await this.uploads.onUpdate(id, args);
     this.#findMoves();
   }
 

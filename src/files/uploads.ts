@@ -30,15 +30,19 @@ export class Uploads {
   }
 
   /** Forgets what the cluster has said of a new update's files. It may delete a cached file before the update arrives. */
-  async onUpdate(args: object): Promise<void> {
-    const { held } = this.#context;
+  async onUpdate(id: string, args: object): Promise<void> {
+    const { held, queued } = this.#context;
     for (const each of this.#copiesIn(args)) {
       this.#attempts.delete(each.name);
+      const mention =
+        each.isSent || queued.attaches(id, each.file.hash)
+          ? null
+          : ({ isMentioned: true } as const);
       // Release 0.6.0 counted no updates, and a row may name its file.
       const change = ({ isSent, uses = 1 }: HeldFile) =>
         isSent
           ? { clusterId: null }
-          : { uses: uses + 1, unnamedAtMs: undefined, isReleased: undefined };
+          : { uses: uses + 1, unnamedAtMs: undefined, isReleased: undefined, ...mention };
       if (!each.isSent || each.clusterId) await held.mark(each, change).catch(() => {});
     }
   }
@@ -176,8 +180,9 @@ export class Uploads {
     const { unnamedAtMs = scheduler.wallMs() } = each;
     const isDue = scheduler.wallMs() - unnamedAtMs >= RELEASE_MS;
     // A file without an update may belong to a form that is still open.
+    const wasAttached = Boolean(each.uses) && !each.isMentioned;
     const isReleased =
-      isDue && !each.isReleased && Boolean(each.uses) && (await unnamedOf([hash]))?.length === 1;
+      isDue && !each.isReleased && wasAttached && (await unnamedOf([hash]))?.length === 1;
     const isOutdated = this.#attempts.get(each.name) !== attempts;
     if (isOutdated || isClosed() || queued.hashes.has(hash)) return true;
     if (isReleased) await held.mark(each, { unnamedAtMs, isReleased });

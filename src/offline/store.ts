@@ -315,7 +315,7 @@ export class OfflineStore implements Store {
       // A controlled input loses its cursor and later keys unless its value changes within the event.
       this.#readables.notifyWithinCall();
       const id = (await stored) as string;
-      if (this.#files !== undefined) await this.#files.onUpdate(args);
+      if (this.#files !== undefined) await this.#files.onUpdate(id, args);
       return id;
     } catch (error) {
       throw error instanceof HearsayError && error.definite ? error : mayBeStored(error);

@@ -55,6 +55,9 @@ describe('the files of a device', function () {
     const ann = await deviceAt((await start({ replicas: 1 })).url, 'ann');
     const [replaced, withdrawn, reused, draft] = [photo(99), photo(99), photo(99), photo(99)];
     ann.relay.set(false);
+    const inText = photo(99);
+    const id = JSON.stringify(await addFile(ann.store, inText, ...ANN));
+    await ann.store.update('attach', { team: 'ann', id, image: null });
     await ann.attach('ann', 'a', replaced);
     await ann.store.update('attach', { team: 'ann', id: 'a', image: null });
     await addFile(ann.store, draft, ...ANN);
@@ -72,9 +75,11 @@ describe('the files of a device', function () {
     }
     expect(ann.files().unsent).to.have.length(1);
     await ann.store.erase();
-    const copies = [replaced, withdrawn, reused, draft].map((blob) => copiesIn(ann.storage, blob));
-    expect((await Promise.all(copies)).map(({ length }) => length)).to.deep.equal([0, 0, 1, 1]);
-    expect(await countUnsent({ storage: ann.storage })).to.include({ files: 1 });
+    const copies = [replaced, withdrawn, reused, draft, inText].map((blob) =>
+      copiesIn(ann.storage, blob),
+    );
+    expect((await Promise.all(copies)).map(({ length }) => length)).to.deep.equal([0, 0, 1, 1, 1]);
+    expect(await countUnsent({ storage: ann.storage })).to.include({ files: 2 });
   });
 
   it('are kept for offline use, until their row is gone', async () => {
