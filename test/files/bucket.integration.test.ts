@@ -139,6 +139,7 @@ describe('files in a mock of S3', function () {
       runCommand('backup', join(folder, 'backup'), '--json', '--frontend', url, ...flags);
     expect(await backUp()).to.include({ status: 0 });
     expect(await backUp('--require-files')).to.include({ status: 1 });
+    expect(await backUp('--require-files', '--no-files')).to.include({ status: 2 });
     const rowsOnly = await backUp('--no-files');
     expect((JSON.parse(rowsOnly.stdout) as { files: object }).files).to.include({
       count: 0,
@@ -146,6 +147,9 @@ describe('files in a mock of S3', function () {
       isComplete: false,
     });
     expect(await runCommand('verify', join(folder, 'backup'))).to.include({ status: 0 });
+    expect(await runCommand('verify', join(folder, 'backup'), '--require-files')).to.include({
+      status: 1,
+    });
 
     for (const key of store.objects.keys())
       if (key.includes(damagedHash)) store.objects.set(key, randomBytes(damaged.size));
@@ -158,7 +162,7 @@ describe('files in a mock of S3', function () {
       hash: string;
       files: { lacking: Record<string, string>[] };
     };
-    expect(status).to.equal(1);
+    expect(status).to.equal(3);
     expect(files).to.include({ count: 1, missing: 3, isComplete: false });
     expect(files.lacking.map((each) => `${each['hash']} ${each['state']}`)).to.have.members([
       `${coldHash} unreadable`,
@@ -175,7 +179,7 @@ describe('files in a mock of S3', function () {
     // A pipe may have no hash in its first line.
     const piped = join(folder, 'piped');
     writeFileSync(piped, bytes.fill('0', firstLine.length - 65, firstLine.length - 1));
-    const verified = await runCommand('verify', piped, '--require-files');
+    const verified = await runCommand('verify', piped);
     expect(verified.status).to.equal(1);
     expect(verified.stdout).to.include(`lacks    ${coldHash}`).and.include(hash);
     const dataDir = newFolder();

@@ -7,6 +7,9 @@ import type { FilesSummary } from '../../server/storage/backup-file.js';
 /** The exit status of a backup that is written and intact, but lacks files. */
 export const LACKS_FILES = 1;
 
+/** The exit status of `backup` if the cluster fails to send a file, as for any unavailable cluster. */
+export const UNREADABLE_FILES = 3;
+
 export const REQUIRE_FILES = toggle(
   '--require-files',
   `exit with status ${LACKS_FILES} if the backup lacks any file, such as an unsent photo`,

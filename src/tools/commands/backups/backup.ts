@@ -1,4 +1,5 @@
 import { withProgress } from '../../../base/byte-source.js';
+import { HearsayError } from '../../../base/errors.js';
 import { printable } from '../../../base/text/printable.js';
 import { statIfExists } from '../../../platform/files/atomic-file.js';
 import { argument, toggle } from '../../../platform/flags/options.js';
@@ -15,6 +16,7 @@ import {
   LACKS_FILES,
   lackNotes,
   REQUIRE_FILES,
+  UNREADABLE_FILES,
 } from '../../cli/backup-files.js';
 import {
   BACKUP_OPTIONS,
@@ -37,7 +39,7 @@ export const backupCommand = command({
   about: 'writes a consistent snapshot of a running cluster to a file',
   notes: [
     'If FILE is an earlier backup, it is replaced once the new backup is complete.',
-    `If a stored file cannot be read, the backup is written without it, and the exit status is ${LACKS_FILES}.`,
+    `If a stored file cannot be read, the backup is written without it, and the exit status is ${UNREADABLE_FILES}.`,
     `An earlier backup then stays, and the new backup is FILE${INCOMPLETE}.`,
   ],
   options: {
@@ -49,6 +51,11 @@ export const backupCommand = command({
   },
 
   async run({ file, withFiles, requireFiles, cluster, json }, surroundings) {
+    if (requireFiles && !withFiles)
+      throw new HearsayError(
+        'INVALID',
+        '--no-files and --require-files exclude each other: omit one',
+      );
     const { scheduler } = surroundings;
     const stream = binaryOutputStream(file, surroundings);
     const reporting = reportingBeside(file, surroundings);
@@ -83,7 +90,8 @@ export const backupCommand = command({
           const files = streamed ? summaryOf(streamed.list) : header.files;
           for (const note of streamed && files ? lackNotes(files) : [])
             transfer.warn(printable(`warning: ${note}`));
-          if (files && isLacking(files)) statusOfFiles = LACKS_FILES;
+          if (files && isLacking(files))
+            statusOfFiles = hasFailed(files) ? UNREADABLE_FILES : LACKS_FILES;
           if (written !== file)
             transfer.warn(
               printable(

@@ -3,7 +3,7 @@ import { argument } from '../../../platform/flags/options.js';
 import { isFolder } from '../../archive/archive-folder.js';
 import { countUpdates, openArchive } from '../../archive/archive.js';
 import { describeTime, isoTime } from '../../archive/point-in-time.js';
-import { LACKS_FILES, REQUIRE_FILES } from '../../cli/backup-files.js';
+import { hasFailed, LACKS_FILES, REQUIRE_FILES } from '../../cli/backup-files.js';
 import {
   type BackupContent,
   contentOf,
@@ -19,7 +19,8 @@ import { filesOfArchive } from '../../../server/files/backup.js';
 export const verifyCommand = command({
   about: 'checks that a backup or an archive is intact and shows what it contains',
   notes: [
-    'Exit status: 0 if the backup can be restored, 2 if not. With --require-files, 1 if it lacks files.',
+    'Exit status: 0 if the backup can be restored, 2 if not.',
+    'It is 1 if the backup has failed to read a stored file, and with --require-files if it lacks any file.',
   ],
   options: {
     file: argument(
@@ -34,10 +35,13 @@ export const verifyCommand = command({
     const { text, files } = await transferring(null, surroundings, async (transfer) => {
       if (file !== '-' && isFolder(file)) return verifyArchive(file, json, transfer);
       const content = await contentOf(await loadBackup(file, surroundings, transfer), transfer);
-      return { ...content, text: shown(`${inputName(file)} is whole`, content, json) };
+      const verdict = content.files && hasFailed(content.files) ? 'lacks stored files' : 'is whole';
+      return { ...content, text: shown(`${inputName(file)} ${verdict}`, content, json) };
     });
     surroundings.stdout.write(`${text}\n`);
-    return requireFiles && files?.isComplete === false ? LACKS_FILES : 0;
+    return files !== undefined && (requireFiles ? !files.isComplete : hasFailed(files))
+      ? LACKS_FILES
+      : 0;
   },
 });
 
