@@ -46,6 +46,8 @@ export interface TrialTerms {
   readonly calledAtMs?: number | undefined;
   /** The update's dependencies include a quorum read, so `apply` may read causal tables, and a missing row refuses it (rules N9, N10). */
   readonly isAfterRead?: boolean | undefined;
+  /** The `codeDigest` of the front end that has parsed the arguments, if its schema runs code (rule N16). */
+  readonly parsedBy?: string | undefined;
   /** The caller's own arguments, unless they equal the body's. The first replica adds this, if it is later than 0.6.0 (rule N16). */
   readonly sent?: { readonly args?: UpdateBody['args'] | undefined } | undefined;
 }

@@ -98,6 +98,7 @@ export function afterQuorumRead(form: FormAtFrontend): SentForm | null {
   const terms = {
     calledAtMs: form.kind === 'call' ? undefined : form.terms?.calledAtMs,
     isAfterRead: true,
+    parsedBy: form.kind === 'trial' ? form.terms.parsedBy : undefined,
   };
   return form.kind === 'unparsed' ? { ...form, terms } : { kind: 'trial', args: form.args, terms };
 }
@@ -115,6 +116,9 @@ export function loggedBodyOf(body: UpdateBody, decision?: string): UpdateBody {
 
 /** Whether the primary can parse the caller's own arguments (rule N16). */
 export const hasSentArguments = ({ trial }: RequestFields): boolean => trial?.sent !== undefined;
+
+export const isParsedBy = ({ trial }: RequestFields, codeDigest: string | undefined): boolean =>
+  codeDigest !== undefined && trial?.parsedBy === codeDigest;
 
 /** Returns a forced update with the caller's own arguments, as far as they are known. */
 export function asSent<Call extends Pick<UpdateBody, 'args' | 'trial'>>(call: Call): Call {

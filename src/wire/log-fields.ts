@@ -145,6 +145,7 @@ export const trial = since(
       calledAtMs: optional(physicalMs),
       isAfterRead: optional(flag),
       sent: since(11, optional(fields<NonNullable<TrialTerms['sent']>>({ args: optional(args) }))),
+      parsedBy: since(11, optional(text())),
     }),
   ),
 );

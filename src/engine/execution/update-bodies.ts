@@ -20,12 +20,14 @@ import {
   formOfBody,
   formOfRequest,
   hasSentArguments,
+  isParsedBy,
   withTermsOf,
 } from '../../log/update-form.js';
 import { isBuiltInUpdate } from '../built-ins.js';
 import { KnownCalls } from '../calls/known-calls.js';
 import type { Service } from '../contract/define.js';
 import { atPresent, atTime } from '../environment/update-time.js';
+import { appliedArguments } from '../recorded/applied-arguments.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import { bodyFrom, callDigest } from '../../wire/digest.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
@@ -70,9 +72,21 @@ export class UpdateBodies {
     return withTermsOf({ trial: trial && { ...trial, sent: body.sent ? { args } : {} } }, body);
   }
 
-  /** Returns what this build's schema makes of a forced update, whatever build has made its body (rule N16). Throws HearsayError INVALID. */
+  /** Returns the arguments for this build's `apply`, whatever build has made the body (rule N16). Throws HearsayError INVALID. */
   ownArgumentsOf(body: UpdateBody): Arguments {
-    return hasSentArguments(body) ? this.argumentsOf(asSent(body), false) : body.args;
+    const { codeDigest, permissions, operations } = this.#service;
+    if (!hasSentArguments(body) || isParsedBy(body, codeDigest)) return body.args;
+    const call = asSent(body);
+    const own = this.argumentsOf(call, false);
+    if (isUnchanged(own, body.args)) return own;
+    const { args, unjudged } = appliedArguments({ sent: call.args, judged: body.args, own });
+    const hasCheck = operations.some((each) => each.name === body.operation && each.hasCheck);
+    if (unjudged === undefined || !(hasCheck || permissions?.hasRule === true)) return args;
+    const guard = hasCheck ? 'check' : 'authorize';
+    throw new HearsayError(
+      'INVALID',
+      `it converts ${unjudged} to another value than ${guard} has judged`,
+    );
   }
 
   #loggedBodyOf(call: Parameters<UpdateBodies['bodyOf']>[0], hasPeers: boolean): UpdateBody {

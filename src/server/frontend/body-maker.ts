@@ -62,7 +62,10 @@ export class BodyMaker {
       if (isRecorded) return this.#record(recording, request, parsed);
       if (rollout.suitsAll(request, parsed)) {
         const args = changedArguments(request, parsed);
-        if (terms !== undefined) return { kind: 'trial', args, terms };
+        if (terms !== undefined) {
+          const parsedBy = this.#bodies.isPlain(operation) ? undefined : service.codeDigest;
+          return { kind: 'trial', args, terms: { calledAtMs: terms.calledAtMs, parsedBy } };
+        }
         const mayEditRows = isAdopted && Object.keys(recording.layout.tables).length > 0;
         return { kind: 'call', args, needsAt: mayEditRows ? stamp : undefined };
       }
