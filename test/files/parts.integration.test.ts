@@ -149,7 +149,7 @@ describe('the cached file of a lost update', () => {
       () => [],
     );
     const uploads = new Uploads({ held, queued, scheduler: { wallMs: () => 0 } } as never);
-    await uploads.onUpdate({ hash });
+    await uploads.onUpdate('s:1', { hash });
     await uploads.onDropped({ id: 'a:1', args: { hash } } as never);
     expect(file).to.include({ uses: 1, isReleased: undefined });
   });

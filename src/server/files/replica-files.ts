@@ -6,6 +6,7 @@ import { FILE_HASH } from '../../base/file-reference.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FileColumn } from '../../engine/merged/file-columns.js';
 import type { LinkId } from '../../platform/runtime/links.js';
+import { pause } from '../../platform/runtime/retry.js';
 import { isMember } from '../../replica/questions.js';
 import type { Message } from '../../wire/messages.js';
 import type { FileReply, StoredFile } from '../../wire/messages/files.js';
@@ -25,6 +26,7 @@ import type { FilesContext, FilesPart } from '../replica/components.js';
 
 /** Longer work, such as hashing a large file, continues after a reply that makes the sender ask again. */
 const PATIENCE_MS = 1500;
+const LINK_POLL_MS = 50;
 
 /** The id of a request that needs no reply. */
 const NO_REPLY = 0;
@@ -53,7 +55,7 @@ export class ReplicaFiles implements FilesPart {
   readonly #jobs = new Map<string, Promise<boolean>>();
   readonly #stopped = new AbortController();
   #damaged = 0;
-  #erasures = { peers: '', learnt: Promise.resolve<unknown>(null) };
+  #erasures: { readonly peers: string; readonly learnt: Promise<unknown> } | undefined;
 
   constructor(context: FilesContext, files: FilesInit) {
     const { folder, notes, access, columns } = files;
@@ -201,12 +203,19 @@ export class ReplicaFiles implements FilesPart {
   /** After a new connection, requests wait briefly for the erasures of this replica's absence. The upkeep reports a failure. */
   #learnMissedErasures(): Promise<unknown> {
     const peers = this.#memberLinks().join();
-    if (peers !== this.#erasures.peers)
-      this.#erasures = {
-        peers,
-        learnt: this.#briefly(this.#upkeep.learnErasures().catch(() => {})),
-      };
+    if (peers !== this.#erasures?.peers) {
+      const learning = this.#firstLink().then(() => this.#upkeep.learnErasures());
+      this.#erasures = { peers, learnt: this.#briefly(learning.catch(() => {})) };
+    }
     return this.#erasures.learnt;
+  }
+
+  /** A front end may reach a restarted member before the other members do. */
+  async #firstLink(): Promise<void> {
+    const { state, scheduler } = this.#context;
+    if (this.#isBranch || state.membership.configuration.members.length === 1) return;
+    for (let ms = 0; ms < PATIENCE_MS && this.#memberLinks().length === 0; ms += LINK_POLL_MS)
+      await pause(scheduler, LINK_POLL_MS);
   }
 
   /** A moved file is read from its source until the copy exists. */
