@@ -158,6 +158,54 @@ describe('an additive release', function () {
   });
 });
 
+describe('a new index of a forced table', () => {
+  const indexed = (index: string, hint = index && `INDEXED BY ${index}`): Service =>
+    defineService({
+      ...{ name: 'seats', edition: 3 },
+      schema: {
+        forced: `CREATE TABLE seats (id INT PRIMARY KEY, n INT) WITHOUT ROWID; ${index && `CREATE INDEX ${index} ON seats (n)`}`,
+      },
+      seed: (db) => void db.run('INSERT INTO seats VALUES (1, 0)'),
+      queries: {
+        taken: {
+          args: z.object({}),
+          run: (db) => db.all(`SELECT * FROM (SELECT n FROM seats ${hint} WHERE n = 1)`),
+        },
+      },
+      updates: {
+        take: {
+          ordering: 'forced',
+          args: z.object({}),
+          apply: (db) => db.run(`UPDATE seats ${hint} SET n = 1 WHERE n = 0`),
+        },
+      },
+    });
+
+  it('may be named by statements before the log has created it', async () => {
+    const world = new World({
+      seed: 1,
+      service: indexed(''),
+      replicas: 1,
+      frontends: 1,
+      trace: false,
+      members: 'founded',
+    });
+    await world.start();
+    await world.run(3000);
+    const client = await world.client(['fe-1'], { user: 'ann' });
+    const replica = world.replica('rm-1');
+    await world.until(replica.shutDown());
+    replica.service = indexed('"By_n"');
+    await world.until(replica.start());
+    expect(await world.until(client.update('take'))).to.include({ result: 1 });
+    expect((await world.until(client.query('taken'))).value).to.deep.equal([{ n: 1 }]);
+    expect(replica.database?.all("SELECT 1 FROM sqlite_schema WHERE name = 'By_n'")).to.deep.equal(
+      [],
+    );
+    await world.close();
+  });
+});
+
 describe('a page that is ahead of its replicas', function () {
   this.timeout(60_000);
 

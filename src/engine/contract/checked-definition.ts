@@ -70,6 +70,7 @@ function derivedFrom(definition: ServiceInput<Schemas, Schemas>) {
     isLocal(definition, scopesByName, each),
   );
   const guard = new StatementGuard(name, tables, merged, edition.number, {
+    loggedSchema: edition.number >= 3 ? definition.schema?.forced : undefined,
     onDatabase: (db) => expectEdition(db, name, edition.number),
     ...(scopesByName.size > 0 && { onRows: tieWarner(localQueries, merged) }),
   });

@@ -54,10 +54,10 @@ export class StatementRecorder extends TableWriter implements Database {
   }
 
   #noted<Result>(sql: string, params: readonly SqlValue[], run: () => Result): Result {
-    const { writes, trialReads } = this.#db.analyse(sql, params);
+    const { writes, trialReads, written } = this.#db.analyse(sql, params);
     if (trialReads.length > 0) this.#beforeRead(trialReads);
     if (!writes) return run();
-    const statement: LoggedStatement = [sql, Array.from(params, loggedParameter)];
+    const statement: LoggedStatement = [written, Array.from(params, loggedParameter)];
     this.#statements.push(statement);
     try {
       return run();

@@ -51,6 +51,7 @@ import {
   Statement,
 } from './statement.js';
 import { callsIn, type FunctionCall, piecesOf, withoutEnding } from './syntax.js';
+import { withoutPendingHints } from './index-hints.js';
 import { announce, mergeWrite, widened } from '../merged/write.js';
 
 /** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
@@ -97,6 +98,8 @@ const FORBIDDEN_VERBS =
 interface GuardHooks {
   /** Statements may call these functions, although their results could differ between replicas. */
   readonly allowedFunctions?: ReadonlySet<string>;
+  /** The forced schema, if its indexes may arrive after the start. */
+  readonly loggedSchema?: string | undefined;
   /** Called before the first use of each database. */
   readonly onDatabase?: (db: StatementDatabase) => void;
   /** Called for each allowed statement whose rows an operation reads. `isFirstOnly` is true for `get`. */
@@ -239,8 +242,11 @@ export class StatementGuard {
     );
   }
 
-  #analyse(guarded: GuardedDatabase, written: string, params: readonly SqlValue[]): Analysis {
+  #analyse(guarded: GuardedDatabase, given: string, params: readonly SqlValue[]): Analysis {
     const { db } = guarded;
+    const { loggedSchema } = this.hooks;
+    const written =
+      loggedSchema === undefined ? given : withoutPendingHints(db, given, loggedSchema);
     const trialReads = guarded.access === 'trial' ? this.#trialReadsOf(db, written, params) : [];
     const access = trialReads.length > 0 ? 'read' : guarded.access;
     const { role } = RULES[access];
@@ -392,7 +398,10 @@ class GuardedDatabase implements Database, Caller {
   }
 
   /** Throws unless the statement is allowed. */
-  analyse(sql: string, params: readonly SqlValue[]): Pick<Statement, 'writes' | 'trialReads'> {
+  analyse(
+    sql: string,
+    params: readonly SqlValue[],
+  ): Pick<Statement, 'writes' | 'trialReads' | 'written'> {
     return this.#guard.check(this, sql, params);
   }
 

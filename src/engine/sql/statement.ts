@@ -98,7 +98,7 @@ const MISSED_SOURCE =
 export class Statement {
   /** The reason for which edition 2 refuses the statement. */
   readonly #refusal: string | undefined;
-  readonly #written: string;
+  readonly written: string;
   /** The text that runs. */
   readonly #sql: string;
   readonly #edition: Edition;
@@ -120,7 +120,7 @@ export class Statement {
   constructor(db: StatementDatabase, analysis: Analysis) {
     const { sql, pieces, program, params, edition, role } = analysis;
     const start = pieces[0]?.start ?? 0;
-    this.#written = sql;
+    this.written = sql;
     this.#sql = sql;
     this.#edition = edition;
     this.#role = role;
@@ -189,34 +189,34 @@ export class Statement {
 
   run(caller: Caller, params: readonly SqlValue[]): number {
     this.#begin(caller, params);
-    if (this.#hasLeadingComment) report(caller, this.#written, COMMENT_BEFORE_RUN);
+    if (this.#hasLeadingComment) report(caller, this.written, COMMENT_BEFORE_RUN);
     if (this.writes && !this.#hasReturning) return caller.db.run(this.#sql, params);
-    report(caller, this.#written, STALE_COUNT);
+    report(caller, this.written, STALE_COUNT);
     if (this.#edition === 1) return caller.db.run(this.#sql, params);
     // SQLite counts the changed rows only when a statement ends, and RETURNING gives one row for each.
     if (this.writes) return caller.db.all(this.#sql, params).length;
-    throw new Error(`run takes INSERT, UPDATE or DELETE, in SQL: ${this.#written}`);
+    throw new Error(`run takes INSERT, UPDATE or DELETE, in SQL: ${this.written}`);
   }
 
   /** Reports the differences of this run. Returns the parameters that a query of edition 1 binds as INTEGER. */
   #begin(caller: Caller, params: readonly SqlValue[]): number[] | undefined {
-    for (const finding of this.#findings) report(caller, this.#written, finding);
+    for (const finding of this.#findings) report(caller, this.written, finding);
     if (this.#edition >= 2 && this.#refusal !== undefined) {
-      throw new InvariantError(`${caller.title} ${this.#refusal}; in SQL: ${this.#written}`);
+      throw new InvariantError(`${caller.title} ${this.#refusal}; in SQL: ${this.written}`);
     }
     if (this.#role === 'merge') return undefined;
     for (const mistake of this.#mistakes) this.#warn(caller, mistake);
     let integers: number[] | undefined;
     for (let index = 0; index < params.length; index++) {
       const value = params[index];
-      if (!isPlainParameter(value)) report(caller, this.#written, ODD_PARAMETER);
+      if (!isPlainParameter(value)) report(caller, this.written, ODD_PARAMETER);
       if (this.writes && hasHalfCharacter(value)) this.#warn(caller, HALF_CHARACTER);
       if (!isLargeInteger(value)) continue;
       const use = this.#usesIn(caller.db, params)[index];
       if (use?.showsType !== true) continue;
       // Updates of edition 1 store such a number as "5012345678900.0", and a query must find that text.
       if (this.#role === 'read' && !use.meetsText) (integers ??= []).push(index);
-      else report(caller, this.#written, LARGE_INTEGER);
+      else report(caller, this.written, LARGE_INTEGER);
     }
     return integers;
   }
@@ -231,12 +231,12 @@ export class Statement {
     if (this.#listeners.get(mistake) === db.onMistake) return;
     this.#listeners.set(mistake, db.onMistake);
     db.onMistake?.(
-      `in ${title}, ${mistake}; in SQL: ${shortened(this.#written, LIMITS.stringLength)}`,
+      `in ${title}, ${mistake}; in SQL: ${shortened(this.written, LIMITS.stringLength)}`,
     );
   }
 
   #usesIn(db: StatementDatabase, params: readonly SqlValue[]): readonly ParameterUse[] {
-    const sql = this.#written;
+    const sql = this.written;
     return (this.#uses ??= parameterUsesOf(db, explain(db, sql, params), callsIn(piecesOf(sql))));
   }
 }
