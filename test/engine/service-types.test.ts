@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
+import type { TableDefinition } from '../../src/engine/merged/definition.js';
 import { refuse } from '../../src/base/refusal.js';
 import {
   type Attempt,
@@ -144,3 +145,19 @@ describe('authorize', () => {
     db.close();
   });
 });
+
+/** Compiles only if a table of a generic type leaves the other tables writable. */
+void (<Table extends TableDefinition>(table: Table) =>
+  defineService({
+    name: 'generic',
+    edition: 3,
+    tables: { table, notes: { key: { id: z.string() } } },
+    queries: {},
+    updates: {
+      note: {
+        ordering: 'causal',
+        args: z.object({ id: z.string() }),
+        apply: (db, row) => db.put('notes', row),
+      },
+    },
+  }));

@@ -109,7 +109,14 @@ export type DatabaseOf<
 
 type CausalDatabase<Tables extends TableDefinitions> = [ForcedNames<Tables>] extends [never]
   ? DatabaseWith<Tables>
-  : MergedDatabase<Omit<Tables, ForcedNames<Tables>>>;
+  : MergedDatabase<{
+      [Name in keyof Tables]: Tables[Name] extends { readonly ordering: 'forced' }
+        ? Unwritable
+        : Tables[Name];
+    }>;
+
+/** Stands in for a forced table. Omitting the table would make `db` uncallable beside a table of a generic type. */
+type Unwritable = { readonly key: { 'only a forced update may write this table': z.ZodNever } };
 
 export type DatabaseWith<Tables extends TableDefinitions> = [keyof Tables] extends [never]
   ? Database
