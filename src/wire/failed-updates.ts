@@ -45,3 +45,6 @@ export const RESOLUTIONS: ReadonlyMap<string, OperationDescription> = new Map([
   [RETRY.name, RETRY],
   [DISCARD.name, DISCARD],
 ]);
+
+/** Begins the error of a done update that is listed only for its dropped writes (rule N4). */
+export const DROPPED = 'DROPPED: the update is done,';

@@ -8,7 +8,7 @@ import { asShown } from '../../compat/stored-errors.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import { stampText } from '../../timestamp/stamp.js';
-import type { FailedUpdate, FailedUpdatesPage } from '../../wire/failed-updates.js';
+import { DROPPED, type FailedUpdate, type FailedUpdatesPage } from '../../wire/failed-updates.js';
 import type { Acknowledged } from '../../wire/messages.js';
 import { withoutMark } from '../../wire/random-mark.js';
 
@@ -126,7 +126,7 @@ export class FailedUpdates {
   /** Lists a done update until an operator discards it. A retry has no effect, even in release 0.6.0. */
   listDropped(body: UpdateBody, writes: string): void {
     const [id, stamp] = keyOf(body);
-    const error = `DROPPED: the update is done, but a migration has dropped names that it writes; store these values elsewhere if you need them, then discard it: ${writes}`;
+    const error = `${DROPPED} but a migration has dropped names that it writes; store these values elsewhere if you need them, then discard it: ${writes}`;
     this.#store([id, ONLY_LISTED + stamp], error, { ...body, writes: '[0]', decision: undefined });
   }
 

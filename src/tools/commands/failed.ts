@@ -9,6 +9,7 @@ import {
 import { printable, printableJson } from '../../base/text/printable.js';
 import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { oneOf } from '../../platform/flags/values.js';
+import { DROPPED } from '../../wire/failed-updates.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { CLUSTER, printAnswer } from '../cli/reach.js';
 import { pause } from '../../platform/runtime/retry.js';
@@ -59,7 +60,7 @@ export const failedCommand = command({
           ? printableJson(listing)
           : listing.updates.map(describe).join('\n\n') || 'no failed updates';
       }
-      const chosen = chosenIds(listing, id);
+      const chosen = chosenIds(listing, action, id);
       const after = await resolveFailed(client, action, [...chosen], (ms) => pause(scheduler, ms));
       stillFailed = after.updates.filter((update) => chosen.has(update.id));
       for (const update of stillFailed) chosen.delete(update.id);
@@ -71,10 +72,14 @@ export const failedCommand = command({
   },
 });
 
-function chosenIds({ updates }: FailedListing, id: string | undefined): Set<string> {
-  const ids = new Set(updates.map((update) => update.id));
-  if (id === undefined) return ids;
-  if (ids.has(id)) return new Set([id]);
+function chosenIds(
+  { updates }: FailedListing,
+  action: keyof typeof DONE,
+  id: string | undefined,
+): Set<string> {
+  const open = updates.filter(({ error }) => action === 'discard' || !error.startsWith(DROPPED));
+  if (id === undefined) return new Set(open.map((update) => update.id));
+  if (updates.some((update) => update.id === id)) return new Set([id]);
   throw new HearsayError('INVALID', `${id} is not a failed update; "hearsay failed" lists them`);
 }
 
