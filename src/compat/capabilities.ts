@@ -56,6 +56,7 @@ const CAPABILITIES = {
     madeBodies: '0.6.0', // one parse decides the arguments for all replicas (A24)
     callTimes: '0.6.0', // an update carries the time of its call (N8)
     fileNotes: 'next', // files follow their rows, are erased, and have URLs (P3, P4, P7)
+    outdatedEditions: 'next', // edition 3 does not wait for this branch's earlier edition (N5)
     probes: 'next', // a check without service code has its own name (N9)
   },
   /** What every member can do, once the cluster version has risen. */

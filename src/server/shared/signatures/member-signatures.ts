@@ -62,14 +62,14 @@ export class MemberSignatures {
     return [...this.#lastSeen].findLast(([known]) => nameOf(known) === name)?.[1];
   }
 
-  /** In edition 3, returns the members that are known to run an earlier edition, and the branches that cannot even decode writes (rule N5). */
+  /** In edition 3, returns the members that are known to run an earlier edition, and such branches of 0.6.0 or earlier (rule N5). */
   unableToRecord(configuration: Configuration): Name[] {
     if (this.#own.layout === undefined) return [];
     return replicasIn(configuration).flatMap((replica) => {
       const seen = this.of(replica);
       if (seen === undefined || seen.signature?.layout !== undefined) return [];
       const isMember = configuration.members.some(({ name }) => name === replica.name);
-      return isMember || !supports(seen.protocol, 'madeBodies') ? replica.name : [];
+      return isMember || !supports(seen.protocol, 'outdatedEditions') ? replica.name : [];
     });
   }
 
