@@ -165,7 +165,6 @@ describe('a new index of a forced table', () => {
       schema: {
         forced: `CREATE TABLE seats (id INT PRIMARY KEY, n INT) WITHOUT ROWID; ${index && `CREATE INDEX ${index} ON seats (n)`}`,
       },
-      seed: (db) => void db.run('INSERT INTO seats VALUES (1, 0)'),
       queries: {
         taken: {
           args: z.object({}),
@@ -176,7 +175,10 @@ describe('a new index of a forced table', () => {
         take: {
           ordering: 'forced',
           args: z.object({}),
-          apply: (db) => db.run(`UPDATE seats ${hint} SET n = 1 WHERE n = 0`),
+          apply(db) {
+            db.run('INSERT INTO seats VALUES (1, 0)');
+            return db.run(`UPDATE seats ${hint} SET n = 1 WHERE n = 0`);
+          },
         },
       },
     });
