@@ -4,7 +4,7 @@
  */
 
 /** The `version` of package.json, which a test compares. Drivers cannot read that file. */
-export const HEARSAY_VERSION = '0.6.0';
+export const HEARSAY_VERSION = '0.7.0';
 
 /** The oldest and newest cluster version that this program can run. */
 export const CLUSTER_VERSIONS = [1, 8] as const;
@@ -20,7 +20,7 @@ export const RELEASES = {
   '0.4.0': { protocol: 8, cluster: 6 },
   '0.5.0': { protocol: 9, cluster: 6 },
   '0.6.0': { protocol: 10, cluster: 7 },
-  next: { protocol: 11, cluster: 8 },
+  '0.7.0': { protocol: 11, cluster: 8 },
 } as const;
 
 const CAPABILITIES = {
@@ -55,9 +55,9 @@ const CAPABILITIES = {
     files: '0.6.0',
     madeBodies: '0.6.0', // one parse decides the arguments for all replicas (A24)
     callTimes: '0.6.0', // an update carries the time of its call (N8)
-    fileNotes: 'next', // files follow their rows, are erased, and have URLs (P3, P4, P7)
-    outdatedEditions: 'next', // edition 3 does not wait for this branch's earlier edition (N5)
-    probes: 'next', // a check without service code has its own name (N9)
+    fileNotes: '0.7.0', // files follow their rows, are erased, and have URLs (P3, P4, P7)
+    outdatedEditions: '0.7.0', // edition 3 does not wait for this branch's earlier edition (N5)
+    probes: '0.7.0', // a check without service code has its own name (N9)
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {
@@ -72,11 +72,11 @@ const CAPABILITIES = {
     branches: '0.3.0', // admits replicas that only dial out (K1)
     credentials: '0.4.0', // enrols and revokes branches (M3)
     sentDigests: '0.6.0', // a body carries the digest of the arguments as sent (A6)
-    sharedTexts: 'next', // a decision holds a repeated SQL text once (N6)
-    loggedIndexes: 'next', // the indexes of `schema.forced` change through the log (N7)
-    primaryParses: 'next', // only the primary must know a forced operation (N16)
-    entryBatches: 'next', // an unread backup gets entries in batches (B15)
-    transactions: 'next', // a forced update reads declared tables, and a declared table is forced (N10)
+    sharedTexts: '0.7.0', // a decision holds a repeated SQL text once (N6)
+    loggedIndexes: '0.7.0', // the indexes of `schema.forced` change through the log (N7)
+    primaryParses: '0.7.0', // only the primary must know a forced operation (N16)
+    entryBatches: '0.7.0', // an unread backup gets entries in batches (B15)
+    transactions: '0.7.0', // a forced update reads declared tables, and a declared table is forced (N10)
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 

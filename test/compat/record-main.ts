@@ -18,6 +18,7 @@ import { recordFiles } from './stored/record-files.js';
 import { recordNewRows } from './stored/record-new-rows.js';
 import { recordRows } from './stored/record-rows.js';
 import { recordSites } from './stored/record-sites.js';
+import { recordUndone } from './stored/record-undone.js';
 import { recordWrites } from './stored/record-writes.js';
 import { recordFixtures } from './stored/record.js';
 
@@ -43,6 +44,7 @@ try {
   await recordNewRows(installation, folder);
   await recordWrites(installation, folder);
   await recordFiles(installation, folder);
+  await recordUndone(installation, folder);
   cpSync(folder, target, { recursive: true });
   writeFileSync(INTERFACE_FILE, asRecord(facts));
   console.log(`wrote ${target} and ${INTERFACE_FILE}`);

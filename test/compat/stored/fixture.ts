@@ -96,6 +96,8 @@ export interface Fixture {
   readonly health?: Health;
   readonly stored: readonly Call[];
   readonly files?: readonly ScopedFile[];
+  /** Files that a row names, and that an operator has erased. */
+  readonly erased?: readonly ScopedFile[];
   readonly credentials?: Readonly<Record<'enrolled' | 'revoked', readonly string[]>>;
   /** A `Hearsay-Timestamp` that the release has issued. */
   readonly seen?: string;

@@ -155,6 +155,10 @@ async function expectContents(
   if (fixture.health) await expectHealth(client, fixture.health);
   await expectAnswers(url, stored);
   await expectFiles(client, fixture.files);
+  for (const each of fixture.erased ?? [])
+    expect(await expectFiles(client, [each]).catch((error: unknown) => error)).to.include({
+      code: 'EXPIRED',
+    });
   if (fixture.credentials) await expectCredentials(client, fixture.credentials);
   if (seen && stored[0]) await expectSession(url, seen, stored[0]);
   if (failed)
