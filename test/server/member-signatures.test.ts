@@ -18,19 +18,19 @@ const signatureIn = (edition: 2 | 3) =>
 
 describe('the adoption of edition 3', () => {
   it('waits for a branch of edition 2 only while that branch runs 0.6.0 or earlier', () => {
-    const branches = (['0.5.0', '0.6.0', '0.7.0'] as const).map((name) => ({ name, id: name }));
-    const replicas = branches.map(({ id }) => ({
-      id,
+    const replicas = (['0.5.0', '0.6.0', '0.7.0'] as const).map((release, at) => ({
+      id: `shop-${5 + at}.a`,
       boot: 1,
       version: 1,
       signature: 0,
-      protocol: RELEASES[id].protocol,
+      protocol: RELEASES[release].protocol,
     }));
+    const branches = replicas.map(({ id }) => id);
     const known = new MemberSignatures(signatureIn(3));
     known.merge({ signatures: [signatureIn(2).bytes], replicas } as never);
-    expect(known.unableToRecord({ members: [], learners: [], branches } as never)).to.deep.equal([
-      '0.5.0',
-      '0.6.0',
+    expect(known.unableToRecord({ members: [], branches } as never)).to.deep.equal([
+      'shop-5',
+      'shop-6',
     ]);
   });
 });
