@@ -8,7 +8,7 @@ import { World } from './world.js';
 
 function build(
   codeDigest: string,
-  shop: z.ZodType<string>,
+  line: z.ZodType<{ shop: string }>,
   guard?: 'authorize' | 'check',
 ): Service {
   const judge = (args: object) =>
@@ -24,7 +24,7 @@ function build(
     updates: {
       take: {
         ordering: 'forced',
-        args: z.object({ lines: z.array(z.object({ shop })) }),
+        args: z.object({ lines: z.array(line) }),
         ...(guard === 'check' && { check: (_: unknown, args: object) => judge(args) }),
         apply: (_, { lines }) => lines[0]?.shop ?? '',
       },
@@ -63,12 +63,13 @@ async function take(atFrontend: Service, atPrimary: Service, ...lines: object[])
   }
 }
 
-const hereAs = (site: string) => z.string().transform((name) => (name === 'here' ? site : name));
+const hereAs = (site: string) =>
+  z.object({ shop: z.string().transform((name) => (name === 'here' ? site : name)) });
 
 describe("the arguments of a forced update, which the primary's schema parses differently", () => {
   for (const guard of [undefined, 'authorize', 'check'] as const) {
     it(`keep the front end's default, with ${guard ?? 'no guard'}`, async () => {
-      const at = (site: string) => build(site, z.string().default(site), guard);
+      const at = (site: string) => build(site, z.object({ shop: z.string().default(site) }), guard);
       expect(await take(at('north'), at('office'), {})).to.deep.equal(['north']);
     });
 
@@ -77,6 +78,21 @@ describe("the arguments of a forced update, which the primary's schema parses di
       expect(await take(at('north'), at('office'), { shop: 'here' })).to.deep.equal(['north']);
     });
   }
+
+  it('take a computed field for a conversion, and not for a default', async () => {
+    const at = (site: string, guard?: 'check') =>
+      build(
+        site,
+        z
+          .object({ n: z.int(), shop: z.string().optional() })
+          .transform(({ n }) => ({ n, shop: site + n })),
+        guard,
+      );
+    expect(await take(at('north'), at('south'), { n: 1 })).to.deep.equal(['south1']);
+    expect(await take(at('north', 'check'), at('office', 'check'), { n: 1 })).to.deep.equal([
+      'VERSION',
+    ]);
+  });
 
   for (const guard of ['authorize', 'check'] as const)
     it(`are declined if another build's conversion would bypass ${guard}`, async () => {

@@ -79,7 +79,10 @@ export class UpdateBodies {
     const call = asSent(body);
     const own = this.argumentsOf(call, false);
     if (isUnchanged(own, body.args)) return own;
-    const { args, unjudged } = appliedArguments({ sent: call.args, judged: body.args, own });
+    const { args, unjudged } = appliedArguments(
+      { sent: call.args, judged: body.args, own },
+      (given) => this.argumentsOf({ ...call, args: given }, false),
+    );
     const hasCheck = operations.some((each) => each.name === body.operation && each.hasCheck);
     if (unjudged === undefined || !(hasCheck || permissions?.hasRule === true)) return args;
     const guard = hasCheck ? 'check' : 'authorize';
