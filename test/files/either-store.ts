@@ -126,6 +126,19 @@ export function testEitherStore(optionsOf: () => Promise<Partial<ClusterOptions>
       expect((await fetch(urlOf(url, image.hash, team, 'eve'))).status).to.equal(503);
   });
 
+  it('copies a file whose upload has followed its moved row', async () => {
+    const { ann } = await alone();
+    const blob = photo(9);
+    const image = await attach(ann, blob);
+    const row = { team: 'ann', id: image.hash, image };
+    await ann.update('move', { ...row, to: 'ann+bob' });
+    await uploadFile(ann, blob, 'ofTeam', { team: 'ann+bob' });
+    for (const team of ['ann+cy', 'ann']) {
+      await ann.update('attach', { ...row, team });
+      await expectSame(await downloadFile(ann, image, 'ofTeam', { team }), blob);
+    }
+  });
+
   it('copies a file that many scopes name', async () => {
     const { url, ann } = await alone();
     const [blob, zed] = [photo(9), await userAt(url, 'zed')];

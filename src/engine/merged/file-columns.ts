@@ -122,25 +122,30 @@ export const placesNaming = (db: Database, columns: readonly FileColumn[], hash:
     })),
   );
 
-/** Counts the rows of each place that name a file. Returns null if the rows or the places are too many. */
+/** Counts the rows of each place that name a file. Returns null if the rows or the places are too many, apart from `newRows`. */
 export function countRowsNaming(
   db: Database,
   columns: readonly FileColumn[],
   file: Pick<FileReference, 'hash' | 'bytes'>,
+  newRows: number,
 ): (Place & { readonly rows: number })[] | null {
+  const [mostRows, mostPlaces] = [
+    LIMITS.copiedFileRows + newRows,
+    LIMITS.copiedFileScopes + newRows,
+  ];
   const counts = columns.flatMap(({ scope, table, column }) => {
     const selected = [...scope.by.map((name) => `"${name}"`), 'NULL'].join();
     const sql = `SELECT count(*), ${selected} FROM (
-        SELECT ${selected} FROM "${table}" WHERE "${column}" > ? AND "${column}" < ? LIMIT ${LIMITS.copiedFileRows + 1}
-      ) GROUP BY ${selected} LIMIT ${LIMITS.copiedFileScopes + 1}`;
-    return db.all(sql, rangeOf(file)).map((row) => ({
+        SELECT ${selected} FROM "${table}" WHERE "${column}" > ? AND "${column}" < ? LIMIT +?
+      ) GROUP BY ${selected} LIMIT +?`;
+    return db.all(sql, [...rangeOf(file), mostRows + 1, mostPlaces + 1]).map((row) => ({
       scope,
       prefix: scope.by.map((name) => row[name] ?? null),
       rows: Number(row['count(*)']),
     }));
   });
   const rows = counts.reduce((sum, each) => sum + each.rows, 0);
-  return rows > LIMITS.copiedFileRows || counts.length > LIMITS.copiedFileScopes ? null : counts;
+  return rows > mostRows || counts.length > mostPlaces ? null : counts;
 }
 
 /** Yields the ids of all named files in pages. The state may change between two pages. */

@@ -12,11 +12,14 @@ import { listOf } from './table.js';
 /** So many of the places that a file has left, or that an update has emptied, count as sources. */
 const SOURCES = 16;
 
+/** If a row has moved on, its new place stands for the old place, which may never get the upload. */
+type Source = Place & { readonly movedTo?: Place | undefined };
+
 export interface Move {
   readonly file: { readonly hash: string; readonly bytes: number };
   readonly target: Place;
-  /** The bytes follow once they are in each of these places that the caller may hold. */
-  readonly sources: readonly Place[];
+  /** The bytes follow once they are in each of these places that counts for the caller. */
+  readonly sources: readonly Source[];
 }
 
 type Key = Readonly<Record<string, string | number>>;
@@ -35,12 +38,20 @@ const placeOf = ({ column: { scope }, key }: Cell): Place => ({
   prefix: scope.by.map((name) => key[name] ?? null),
 });
 
-const distinct = (places: readonly Place[]): Place[] => [
+const distinct = (places: readonly Source[]): Source[] => [
   ...new Map(places.map((place) => [nameOf(place), place])).values(),
 ];
 
 const includes = (places: readonly Place[], place: Place): boolean =>
   places.map(nameOf).includes(nameOf(place));
+
+/** Returns no source if the target is among them, because that place's own row may be the original. */
+export function sourcesFor({ target, sources }: Move, mayRead: (place: Place) => boolean): Place[] {
+  const counted = sources.filter(
+    (each) => mayRead(each) && !(each.movedTo && mayRead(each.movedTo)),
+  );
+  return includes(counted, target) ? [] : counted;
+}
 
 const weightOf = (moves: readonly Move[]): number =>
   moves.reduce((sum, { sources }) => sum + Math.ceil(sources.length / SOURCES), 0);
@@ -52,7 +63,7 @@ export class FileMoves {
   readonly #latest = new Map<string, { readonly user: string; readonly moves: Move[] }>();
   #count = 0;
   /** The places that each hash has lately left, oldest hash first. An offline copy may arrive after that. */
-  readonly #left = new Map<string, readonly (Place & { readonly atMs: number })[]>();
+  readonly #left = new Map<string, readonly (Source & { readonly atMs: number })[]>();
   /** Null between updates, so that trials leave nothing. */
   #cells: Map<string, Cell> | null = null;
 
@@ -113,7 +124,7 @@ export class FileMoves {
     return referenceIn(row?.[column]);
   }
 
-  #noteLeft(hash: string, place: Place, atMs: number): void {
+  #noteLeft(hash: string, place: Source, atMs: number): void {
     const others = (this.#left.get(hash) ?? []).filter((each) => nameOf(each) !== nameOf(place));
     this.#left.delete(hash);
     this.#left.set(hash, [{ atMs, ...place }, ...others].slice(0, SOURCES));
@@ -123,7 +134,7 @@ export class FileMoves {
 
   #movesIn(cells: readonly Cell[], nowMs: number): Move[] {
     const emptied: Place[] = [];
-    const taken = new Map<string, Place[]>();
+    const taken = new Map<string, { readonly hash: string; readonly places: Place[] }>();
     const brought = new Map<string, { readonly file: Move['file']; readonly targets: Place[] }>();
     for (const cell of cells) {
       const [place, before, after] = [
@@ -135,8 +146,9 @@ export class FileMoves {
       // An edit of a row that a stranger has planted must fetch nothing.
       if (after?.hash === before?.hash) continue;
       if (before !== null) {
-        this.#noteLeft(before.hash, place, nowMs);
-        taken.set(before.hash, distinct([...(taken.get(before.hash) ?? []), place]));
+        const found = taken.get(before.hash + before.bytes) ?? { hash: before.hash, places: [] };
+        taken.set(before.hash + before.bytes, found);
+        found.places.push(place);
       }
       if (after === null) continue;
       const { hash, bytes } = after;
@@ -144,16 +156,22 @@ export class FileMoves {
       brought.set(hash + bytes, found);
       found.targets.push(place);
     }
+    for (const [name, { hash, places }] of taken)
+      for (const place of distinct(places).slice(-SOURCES))
+        this.#noteLeft(hash, { movedTo: brought.get(name)?.targets[0], ...place }, nowMs);
     const someEmptied = distinct(emptied).slice(0, SOURCES);
-    return [...brought.values()].flatMap(({ file, targets }) => {
+    return [...brought].flatMap(([name, { file, targets }]) => {
       // A moved row takes only its own scope's bytes along, so a planted row brings none.
-      const own = taken.get(file.hash);
-      const choices = own ? [own] : this.#sourcesOfCopy(file, targets, someEmptied, nowMs);
-      return distinct(targets).flatMap((target) =>
-        choices.flatMap((sources) =>
-          sources.length === 0 || includes(sources, target) ? [] : { file, target, sources },
-        ),
-      );
+      const own = taken.get(name)?.places;
+      const choices = own
+        ? [distinct(own)]
+        : this.#sourcesOfCopy(file, targets, someEmptied, nowMs);
+      return choices.flatMap((sources) => {
+        const holding = new Set(sources.filter(({ movedTo }) => !movedTo).map(nameOf));
+        return distinct(sources.length === 0 ? [] : targets)
+          .filter((target) => !holding.has(nameOf(target)))
+          .map((target) => ({ file, target, sources }));
+      });
     });
   }
 
@@ -166,8 +184,8 @@ export class FileMoves {
     targets: readonly Place[],
     emptied: readonly Place[],
     nowMs: number,
-  ): Place[][] {
-    const counts = countRowsNaming(this.#db, this.#columns, file);
+  ): Source[][] {
+    const counts = countRowsNaming(this.#db, this.#columns, file, targets.length);
     if (counts === null) return [];
     const rows = new Map<string, number>();
     const add = (place: Place, count: number): unknown =>

@@ -14,7 +14,7 @@ import {
   type Place,
   placesNaming,
 } from './file-columns.js';
-import type { FileMoves } from './file-moves.js';
+import { type FileMoves, sourcesFor } from './file-moves.js';
 import type { Scope } from './scope.js';
 
 interface Scopes {
@@ -49,9 +49,9 @@ export function answerFile(
     reader.scopes?.admit(reader.db, scope, prefix, user, claims);
   if ('movesOf' in args) {
     const mayRead = judgeOf(admit);
-    return (reader.moves?.of(args['movesOf'], user) ?? []).flatMap(({ file, target, sources }) => {
-      const places = [target, ...sources.filter(mayRead)];
-      return places.length === 1 ? [] : [places.map((place) => fileIdOf(file, place))];
+    return (reader.moves?.of(args['movesOf'], user) ?? []).flatMap((move) => {
+      const places = [move.target, ...sourcesFor(move, mayRead)];
+      return places.length === 1 ? [] : [places.map((place) => fileIdOf(move.file, place))];
     });
   }
   return 'unnamedOf' in args

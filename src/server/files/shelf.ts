@@ -73,10 +73,13 @@ export class Shelf {
   /** Returns the stored file that stands in for a moved file until its copy exists. */
   async originOf(id: string): Promise<string | undefined> {
     if (this.ids.has(id)) return undefined;
+    const find = (): string | undefined => this.notes.originsOf(hashIn(id), this.ids).get(id);
+    const known = find();
+    if (known !== undefined || this.bucket === null) return known;
     // Another member may have just put a source into the bucket.
     for (const source of this.notes.sourcesOf(hashIn(id)))
       if (!this.ids.has(source)) await this.isInBucket(source);
-    return this.notes.originsOf(hashIn(id), this.ids).get(id);
+    return find();
   }
 
   /** Whether the folder has the file with the right content. */
