@@ -23,6 +23,30 @@ function answer(scopes: number, count: number, refused = -1) {
 }
 
 describe('a replica with spare values', () => {
+  it('seeks them in a table only under the prefixes of the scopes with that table', () => {
+    const listing = (table: string) => ({ ...scope, layout: { tables: { [table]: {} } } }) as Scope;
+    let sought: unknown;
+    answerRequest(
+      {
+        scopes: [
+          { scope: 'team', prefix: [1] },
+          { scope: 'directory', prefix: [] },
+        ],
+        layouts: {},
+      },
+      {
+        scopes: new Map([
+          ['team', listing('issues')],
+          ['directory', listing('users')],
+        ]),
+        admit() {},
+        rowsOf: () => ({ kind: 'rows', digest: '', count: 1 }),
+        spareMarks: (prefixesOf) => void (sought = ['issues', undefined].map(prefixesOf)),
+      },
+    );
+    expect(sought).to.deep.equal([[[1]], [[1], []]]);
+  });
+
   it('names them even to a page of its own build, whose rows a later tab may read', () => {
     const known = Object.assign({}, scope, { layout: { version: 1 }, layoutDigest: 'same' });
     const answerWith = (spare: string[]) =>

@@ -96,6 +96,9 @@ export type NameStep = readonly [
 /** By the name of each scope. */
 export type ScopeLayouts = Readonly<Record<string, ScopeLayout>>;
 
+/** Returns the prefixes under which a request reads a table. Any scope may list a table that the build lacks. */
+export type PrefixesOf = (table: string | undefined) => readonly ScopePrefix[];
+
 export const namesSpare = (layouts: ScopeLayouts = {}): boolean =>
   Object.values(layouts).some(({ spare }) => spare !== undefined);
 

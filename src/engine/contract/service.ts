@@ -2,7 +2,7 @@
 
 import type { Claims } from '../../base/claims.js';
 import type { OperationDescription } from '../../base/operation-description.js';
-import type { ScopePrefix } from '../../base/rows/rows-query.js';
+import type { PrefixesOf, ScopePrefix } from '../../base/rows/rows-query.js';
 import type { ServiceLimits } from '../../base/service-limits.js';
 import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
@@ -47,9 +47,7 @@ type AroundRun = (
 /** What devices may hold of a service (rule A40). */
 export interface ServiceScopes {
   /** As in `Recording`. */
-  readonly spareMarksIn?:
-    | ((db: Database, prefixes: readonly ScopePrefix[]) => string[])
-    | undefined;
+  readonly spareMarksIn?: ((db: Database, prefixesOf: PrefixesOf) => string[]) | undefined;
   /** The argument of `defineService`, whose queries and updates a device runs. */
   readonly definition: object;
   readonly byName: ReadonlyMap<string, Scope>;

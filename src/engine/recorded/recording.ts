@@ -1,6 +1,6 @@
 /** Records an update's writes once, and replays them without service code (rule N1). */
 
-import type { ScopePrefix } from '../../base/rows/rows-query.js';
+import type { PrefixesOf } from '../../base/rows/rows-query.js';
 import { assert } from '../../base/assert.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { show } from '../../base/text/phrases.js';
@@ -57,7 +57,7 @@ export interface Recording {
    * Returns a mark for each spare name of the tables that have spare values under a prefix (rule N14). Absent if the
    * service imports release 0.6.0, which keeps no such values.
    */
-  readonly spareMarksIn?: (db: StatementDatabase, prefixes: readonly ScopePrefix[]) => string[];
+  readonly spareMarksIn?: (db: StatementDatabase, prefixesOf: PrefixesOf) => string[];
   /** Whether a front end records the writes of this update. */
   covers(operation: string): boolean;
   /** Runs a causal `apply` on parsed arguments, and returns its writes. Throws if `apply` throws or refuses. */
@@ -190,7 +190,7 @@ export function recordingOf(
     unique: [...tables].flatMap(([table, { unique }]) =>
       unique.map((columns) => ({ table, columns })),
     ),
-    spareMarksIn: (db, prefixes) => spare.marksIn(db, prefixes),
+    spareMarksIn: (db, prefixesOf) => spare.marksIn(db, prefixesOf),
     covers: (operation) => recorded.has(operation),
 
     record(operation, args, context) {

@@ -7,6 +7,7 @@ import { LIMITS } from '../../base/limits.js';
 import { CELL_WORDS } from '../../base/rows/row-sketch.js';
 import {
   type Holdings,
+  type PrefixesOf,
   type RowForm,
   ROWS,
   type RowsAnswer,
@@ -45,7 +46,7 @@ export interface RowSource {
   readonly scopes: ReadonlyMap<string, Scope>;
   /** Throws HearsayError UNAUTHORIZED if the caller may not hold these rows. */
   admit(scope: Scope, prefix: ScopePrefix): void;
-  spareMarks?(prefixes: readonly ScopePrefix[]): readonly string[] | undefined;
+  spareMarks?(prefixesOf: PrefixesOf): readonly string[] | undefined;
   /** Returns null while the replica is still reading the scope. */
   rowsOf(scope: Scope, prefix: ScopePrefix, form: RowForm, holdings: Holdings): ScopeRows | null;
 }
@@ -141,7 +142,11 @@ function withLayouts<Answer extends RowsAnswer>(
   known: Readonly<Record<string, string>>,
   source: RowSource,
 ): Answer {
-  const spare = source.spareMarks?.(all.map(({ prefix }) => prefix)) ?? [];
+  const prefixesOf: PrefixesOf = (table) =>
+    all
+      .filter(({ scope }) => table === undefined || table in scope.layout.tables)
+      .map(({ prefix }) => prefix);
+  const spare = source.spareMarks?.(prefixesOf) ?? [];
   // A tab of a later build may read the rows that this page stores, and must learn of the spare values.
   const others = all.filter(
     ({ scope }) => spare.length > 0 || known[scope.name] !== scope.layoutDigest,

@@ -86,7 +86,7 @@ export class ScopeServer {
     const answer = answerRequest(args, {
       scopes: this.#scopes.byName,
       admit: (scope, prefix) => this.#scopes.admit(this.#db, scope, prefix, user, claims),
-      spareMarks: (prefixes) => this.#scopes.spareMarksIn?.(this.#db, prefixes),
+      spareMarks: (prefixesOf) => this.#scopes.spareMarksIn?.(this.#db, prefixesOf),
       rowsOf: (...part) => this.#rowsOf(request, ...part),
     });
     if (request.tooLarge !== null) return tooLargeAnswer(request.tooLarge, 'layouts' in args);

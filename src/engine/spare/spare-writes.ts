@@ -1,7 +1,8 @@
 /** Turns logged writes into writes of this build's tables and of the spare values (rule N14). */
 
+import type { PrefixesOf } from '../../base/rows/rows-query.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import type { MergedTable, RowKey } from '../merged/table.js';
+import type { MergedTable } from '../merged/table.js';
 import type { StoreWrite } from '../merged/write.js';
 import type { LoggedWrite } from '../recorded/format.js';
 import type { WriteLayout } from '../recorded/layout.js';
@@ -58,11 +59,11 @@ export class SpareWrites {
   }
 
   /** Reads the data, so that a watch learns of the first value under its prefixes. */
-  marksIn(db: Database, prefixes: readonly RowKey[]): string[] {
+  marksIn(db: Database, prefixesOf: PrefixesOf): string[] {
     return [...readSpareNames(db)].flatMap(([identity, names]) => {
       const rows = new SpareRows(db, identity);
-      if (!prefixes.some((prefix) => rows.hasUnder(prefix))) return [];
       const own = this.#translation.tableOf(identity);
+      if (!prefixesOf(own?.name).some((prefix) => rows.hasUnder(prefix))) return [];
       if (own === undefined) return markOfName(firstNameOf(identity));
       return names
         .filter(isCellName)
