@@ -5,6 +5,7 @@ import type { Name } from '../../src/base/ids.js';
 import type { FrontendEvent } from '../../src/frontend/events.js';
 import { emptyState, type FrontendState } from '../../src/frontend/state.js';
 import { step } from '../../src/frontend/step.js';
+import type { Message } from '../../src/wire/messages.js';
 import type { WithoutTime } from '../cores/core.js';
 import type { Flight } from '../cores/network.js';
 import { WALL_MS } from '../cores/requests.js';
@@ -21,6 +22,12 @@ export type Awaited =
   /** Too few replicas have reported to a fresh read. */
   | 'reports'
   | 'answer';
+
+/** Lets a backup forward the second copy of a forced update at once (rule B15), so that released links keep their steps. */
+const unbatched = <Sent extends Message>(message: Sent): Sent =>
+  message.kind === 'update' && orderingOf(message.operation) === 'forced'
+    ? { ...message, isPaired: undefined }
+    : message;
 
 export class FrontendHost {
   readonly name: FrontendName;
@@ -98,7 +105,7 @@ export class FrontendHost {
   #step(event: WithoutTime<FrontendEvent>): void {
     const { time, network } = this.#surroundings;
     for (const effect of step(this.#state, { ...event, nowMs: time.nowMs })) {
-      if (effect.kind === 'send') network.send(this.name, effect.link, effect.message);
+      if (effect.kind === 'send') network.send(this.name, effect.link, unbatched(effect.message));
       else if (effect.kind === 'reply') network.send(this.name, effect.client, effect.message);
       else if (effect.kind === 'wake') this.#wake(effect.atMs);
     }
