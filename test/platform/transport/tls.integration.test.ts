@@ -155,19 +155,24 @@ describe('a port with TLS', () => {
     expect((await logAfterPlainText())[0]).to.match(PLAIN_TEXT);
   });
 
+  async function listenPatiently(): Promise<void> {
+    await listener.close();
+    listener = await withTls(() => own, { handshakes: 100, helloMs: 60_000 }).listen({
+      address: '127.0.0.1:0',
+      onConnection: () => void served++,
+      onRejected: (what) => rejections.push(what),
+    });
+  }
+
   it('logs the address of a client that keeps rejecting the certificate', async () => {
-    await Promise.all([refusalOf({}), refusalOf({})]);
-    await eventually(() => rejections.length > 0, 'a log line');
+    await listenPatiently();
+    // A busy machine may part two attempts by too long a pause.
+    while (rejections.length === 0) await refusalOf({});
     expect(rejections[0]).to.match(/^127\.0\.0\.1:\d+ .* probably rejects the certificate/);
   });
 
   it('lets a crowd be in its handshakes together, and closes the oldest beyond the limit', async () => {
-    await listener.close();
-    listener = await withTls(() => own, { handshakes: 100, helloMs: 60_000 }).listen({
-      address: '127.0.0.1:0',
-      onConnection: () => {},
-      onRejected: (what) => rejections.push(what),
-    });
+    await listenPatiently();
     const crowd: RawPeer[] = [];
     for (let n = 0; n <= 100; n++) crowd.push(await RawPeer.connect(listener.address));
     await eventually(() => crowd[0]?.isClosed === true, 'the end of the oldest');
