@@ -218,7 +218,12 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   made,
   moment,
   cause: z.enum(['missing-row', 'causal-read', 'other-ordering', 'rollout']),
-  trial: tuple(moment.nullable(), flag.nullable(), tuple(args.nullable()).nullish()),
+  trial: tuple(
+    moment.nullable(),
+    flag.nullable(),
+    tuple(args.nullable()).nullish(),
+    text.nullish(),
+  ),
   known: z.object({
     signatures: z.array(z.instanceof(Uint8Array)),
     replicas: z.array(z.object({ id: memberId })),

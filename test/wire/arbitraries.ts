@@ -132,7 +132,15 @@ const made = maybe(
   ),
 );
 const trial = maybe(
-  fc.record({ calledAtMs: fc.nat(), isAfterRead: fc.boolean() }, { requiredKeys: [] }),
+  fc.record(
+    {
+      calledAtMs: fc.nat(),
+      isAfterRead: fc.boolean(),
+      sent: fc.record({ args: someArguments }, { requiredKeys: [] }),
+      parsedBy: fc.constant('build'),
+    },
+    { requiredKeys: [] },
+  ),
 );
 const cause = maybe(fc.constantFrom('missing-row', 'causal-read', 'other-ordering', 'rollout'));
 const issues = maybe(fc.constant([{ path: ['items', 0], message: 'is required' }]));
