@@ -39,6 +39,7 @@ const REGRESSIONS = new Map([
   [25, 'lets an upgraded member catch up, although its log is full before the migration'],
   [69, 'serves queries after the row check of a logged call and a stop'],
   [291, 'marks the second body of a retry that meets an upgraded branch'],
+  [866, 'compares a device only with a replica that has the last updates'],
 ]);
 
 function planOf(seed: number): Plan {

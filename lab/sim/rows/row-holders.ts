@@ -10,6 +10,7 @@ import type { Client } from '../../../src/client/api.js';
 import { deviceOf } from '../../../src/device/device-rows.js';
 import type { SqlJs } from '../../../src/engine/sqlite/sql-js.js';
 import type { QueryState } from '../../../src/offline/api.js';
+import type { Database } from '../../../src/platform/ports/database.js';
 import type { Exemption } from '../../check/exemptions.js';
 import { converge } from '../liveness.js';
 import { lossesById } from '../losses.js';
@@ -238,10 +239,13 @@ export class RowHolders {
     await written.catch(ignoreHearsayError);
   }
 
-  /** Returns what a page must show of the cluster's present state. */
+  /** Returns what a page must show of the cluster's present state, or undefined while the first replica lags. */
   #expected(view: View, { hasShades }: Page): Room[] | undefined {
     const { database, service } = this.#world.replicas[0] ?? {};
     if (!database || !service) return undefined;
+    const count = deedsIn(database);
+    if (this.#world.replicas.some((each) => each.database && deedsIn(each.database) > count))
+      return undefined;
     return view.map((name) => {
       const { items, deeds } = roomIn(database, name, service.version > this.#firstVersion);
       const shaded = items.map((item) => ({ ...item, shade: item.shade ?? PLAIN_SHADE }));
@@ -257,7 +261,9 @@ export class RowHolders {
         .every((view) => {
           const { value, isOptimistic } = shown.get(view) ?? {};
           return (
-            !isOptimistic && JSON.stringify(value) === JSON.stringify(this.#expected(view, page))
+            value !== undefined &&
+            !isOptimistic &&
+            JSON.stringify(value) === JSON.stringify(this.#expected(view, page))
           );
         });
     if (!(await this.#areAll(isCurrent)))
@@ -287,6 +293,9 @@ export class RowHolders {
     return false;
   }
 }
+
+const deedsIn = (database: Database): number =>
+  Number(database.get('SELECT count(*) AS n FROM deeds')?.['n']);
 
 function ignoreHearsayError(error: unknown): void {
   if (!(error instanceof HearsayError)) throw error;
