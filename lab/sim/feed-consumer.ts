@@ -6,7 +6,7 @@ import type { Client } from '../../src/client/api.js';
 import type { Edition } from '../../src/platform/ports/database.js';
 import type { Change } from '../../src/wire/history/change.js';
 import { identityOf } from '../check/meaning.js';
-import { keysWrittenBy } from './written-keys.js';
+import { keyAtEarlierBuild, keysWrittenBy } from './written-keys.js';
 
 export interface ConsumerProcess {
   readonly client: Pick<Client, 'changes'>;
@@ -105,5 +105,7 @@ function hasOwnKeys(change: Change, edition: Edition): boolean {
   const { error, keys } = change;
   const written = error === undefined ? keysWrittenBy(change, edition) : [];
   const sorted = (texts: Iterable<string>): string => [...texts].sort().join();
-  return sorted(keys.map(identityOf)) === sorted(new Set(written.map(identityOf)));
+  const isListed = (all: unknown[]): boolean =>
+    sorted(keys.map(identityOf)) === sorted(new Set(all.map(identityOf)));
+  return isListed(written) || (edition >= 3 && isListed(written.map(keyAtEarlierBuild)));
 }

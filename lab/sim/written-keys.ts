@@ -1,7 +1,7 @@
 /** Derives from an update's arguments which rows of merged tables it writes. The change feed must list those keys. */
 
 import type { Edition } from '../../src/platform/ports/database.js';
-import type { Change } from '../../src/wire/history/change.js';
+import type { Change, WrittenKey } from '../../src/wire/history/change.js';
 import { keysOfWrites, type TableWrite } from '../check/boards-model.js';
 import { keysInMarks } from './marks.js';
 import { keysInRooms } from './rows/rooms-service.js';
@@ -25,3 +25,7 @@ export function keysWrittenBy(change: Change, edition: Edition): unknown[] {
     ...(ticket === undefined ? [] : [{ table: 'tickets', key: { ticket } }]),
   ];
 }
+
+/** Only the next version declares `paints`, so an earlier replica reports that whole table (rule N14). */
+export const keyAtEarlierBuild = (written: unknown): unknown =>
+  (written as WrittenKey).table === 'paints' ? { table: 'paints', key: {} } : written;

@@ -40,6 +40,7 @@ const REGRESSIONS = new Map([
   [69, 'serves queries after the row check of a logged call and a stop'],
   [291, 'marks the second body of a retry that meets an upgraded branch'],
   [866, 'compares a device only with a replica that has the last updates'],
+  [1578, 'reports a whole table in the feed of a replica that lacks this table'],
 ]);
 
 function planOf(seed: number): Plan {
