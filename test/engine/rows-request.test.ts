@@ -24,7 +24,8 @@ function answer(scopes: number, count: number, refused = -1) {
 
 describe('a replica with spare values', () => {
   it('seeks them in a table only under the prefixes of the scopes with that table', () => {
-    const listing = (table: string) => ({ ...scope, layout: { tables: { [table]: {} } } }) as Scope;
+    const listing = (table: string) =>
+      Object.assign({}, scope, { layout: { tables: { [table]: {} } } });
     let sought: unknown;
     answerRequest(
       {
