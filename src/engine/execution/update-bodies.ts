@@ -74,7 +74,7 @@ export class UpdateBodies {
 
   /** Returns the arguments for this build's `apply`, whatever build has made the body (rule N16). Throws HearsayError INVALID. */
   ownArgumentsOf(body: UpdateBody): Arguments {
-    const { codeDigest, permissions, operations } = this.#service;
+    const { codeDigest, operations } = this.#service;
     if (!hasSentArguments(body) || isParsedBy(body, codeDigest)) return body.args;
     const call = asSent(body);
     const own = this.argumentsOf(call, false);
@@ -83,12 +83,12 @@ export class UpdateBodies {
       { sent: call.args, judged: body.args, own },
       (given) => this.argumentsOf({ ...call, args: given }, false),
     );
+    // The service's rule counts as a check.
     const hasCheck = operations.some((each) => each.name === body.operation && each.hasCheck);
-    if (unjudged === undefined || !(hasCheck || permissions?.hasRule === true)) return args;
-    const guard = hasCheck ? 'check' : 'authorize';
+    if (unjudged === undefined || !hasCheck) return args;
     throw new HearsayError(
       'INVALID',
-      `it converts ${unjudged} to another value than ${guard} has judged`,
+      `it converts ${unjudged} to another value than authorize or check has judged`,
     );
   }
 
