@@ -83,7 +83,7 @@ export class FeedConsumer {
       for await (const change of client.changes({ after: this.cursor, follow })) {
         if (!isAlive) return;
         if (!this.#isSecondBody(change)) this.ids.push(change.id);
-        if (!hasOwnKeys(change, this.#init.edition)) this.#withWrongKeys.push(change.id);
+        if (!hasOwnKeys(change, this.#init)) this.#withWrongKeys.push(change.id);
         this.cursor = change.cursor;
         if (--left === 0) return;
       }
@@ -101,11 +101,13 @@ export class FeedConsumer {
   }
 }
 
-function hasOwnKeys(change: Change, edition: Edition): boolean {
+function hasOwnKeys(change: Change, { edition, hasMetRelease }: FeedConsumerInit): boolean {
   const { error, keys } = change;
   const written = error === undefined ? keysWrittenBy(change, edition) : [];
   const sorted = (texts: Iterable<string>): string => [...texts].sort().join();
   const isListed = (all: unknown[]): boolean =>
     sorted(keys.map(identityOf)) === sorted(new Set(all.map(identityOf)));
-  return isListed(written) || (edition >= 3 && isListed(written.map(keyAtEarlierBuild)));
+  return (
+    isListed(written) || (hasMetRelease?.() === true && isListed(written.map(keyAtEarlierBuild)))
+  );
 }
