@@ -87,8 +87,11 @@ describe('files in a mock of S3', function () {
     await cleanUp();
   });
 
-  async function withCluster(path = '') {
-    const store = await objectStore();
+  const deniesListings: Handler = ({ url }, response) =>
+    url?.includes('list-type') && fail(response, 403, 'AccessDenied');
+
+  async function withCluster(path = '', before: Handler = () => false) {
+    const store = Object.assign(await objectStore(), { before });
     Object.assign(process.env, keysFor(store.port));
     process.env['AWS_ENDPOINT_URL_S3'] += path;
     return { store, ...(await start({ replicas: 1, fileStore: 's3://photos/app' })) };
@@ -113,7 +116,34 @@ describe('files in a mock of S3', function () {
     expect(gets()).to.equal(2);
   });
 
-  it('are not durable in a store that cannot be listed, which a metric shows', async () => {
+  it('come whole if the answer to a range does not show its beginning', async () => {
+    const store = await objectStore();
+    const [bytes, id] = [randomBytes(9), `${'a'.repeat(64)}-${'b'.repeat(32)}-9`];
+    store.objects.set(`c/${id}`, bytes);
+    store.before = ({ headers }, response) =>
+      headers.range !== undefined && response.writeHead(200).end(bytes.subarray(4));
+    expect(await bucketOf(keysFor(store.port)).read(id, 4, 3)).to.deep.equal(bytes.subarray(4, 7));
+  });
+
+  it('are stored and moved with a key that may not list, which the status reports', async () => {
+    const { store, url, ann } = await withCluster('', deniesListings);
+    const blob = await add(ann);
+    const image = await describeFile(blob);
+    await ann.update('move', { team: 'ann', id: image.hash, image, to: 'bob' });
+    await until('the copy', async () => store.objects.size === 2);
+    await expectSame(await fetch(urlOf(url, image.hash, 'bob', 'bob')), blob);
+    expect((await ann.status()).members[0]?.files?.error).to.include('AccessDenied');
+  });
+
+  it('are not durable with such a key if the endpoint names the bucket', async () => {
+    const store = await objectStore();
+    store.before = deniesListings;
+    const keys = keysFor(store.port);
+    const bucket = bucketOf({ ...keys, AWS_ENDPOINT_URL_S3: `${keys.AWS_ENDPOINT_URL_S3}/photos` });
+    expect(await failureOf(bucket.expectRightEndpoint(''))).to.include('AccessDenied');
+  });
+
+  it('are not durable in a store that takes a listing for a file, which a metric shows', async () => {
     const { store, ann } = await withCluster('/photos');
     const blob = photo(99);
     await attach(ann, blob);

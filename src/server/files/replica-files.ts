@@ -272,7 +272,7 @@ export class ReplicaFiles implements FilesPart {
     const suffices = shelf.bucket !== null || state.membership.configuration.members.length === 1;
     const done = replyOf('done', { offset: sizeIn(id), suffices });
     this.#named.released.add(id);
-    await shelf.bucket?.expectListable(id);
+    await shelf.bucket?.expectRightEndpoint(id);
     if (shelf.folder.received(id) === 0 && (await shelf.isInBucket(id))) return done;
     const shortage = shelf.shortageFor(id);
     if (shortage !== null) throw shortage;

@@ -115,7 +115,7 @@ export class Shelf {
     if (this.#verified.size >= VERIFIED_FILES) this.forgetVerified();
     this.#verified.set(id, await changedMs());
     if (bucket === null) return true;
-    await bucket.expectListable(id);
+    await bucket.expectRightEndpoint(id);
     if (!(await bucket.has(id))) await bucket.put(id, path);
     this.#inBucket.add(id);
     await folder.remove(id);

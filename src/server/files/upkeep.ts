@@ -10,6 +10,7 @@ import { Mover } from './mover.js';
 import type { NamedFiles } from './named-files.js';
 import { hashIn, sizeIn } from './file-ids.js';
 import { type Ask, isErasedError, listFiles, NO_BYTES, readPiece, requestOf } from './pieces.js';
+import { AccessDenied } from './s3/bucket.js';
 import type { Shelf } from './shelf.js';
 import { HOUR_MS, sweep } from './sweeper.js';
 
@@ -83,7 +84,7 @@ export class Upkeep {
   }
 
   async #round(nowMs: number): Promise<void> {
-    const { shelf, named } = this.#init;
+    const { named } = this.#init;
     const due = this.#dueMs;
     const isBranch = this.#context.init.branch === true;
     // One failure must not hold back the other work.
@@ -91,11 +92,12 @@ export class Upkeep {
     const note = (error: unknown): void => void (isErasedError(error) || failures.push(error));
     if (nowMs >= due.erasures) await this.learnErasures().catch(note);
     if (named.isDue && !isBranch) await named.refresh();
-    if (nowMs >= due.listing) {
-      await shelf.listBucket();
-      await shelf.removeErased();
-      due.listing = nowMs + 24 * HOUR_MS;
-    }
+    if (nowMs >= due.listing)
+      await this.#listBucket(nowMs).catch((error: unknown) => {
+        // A store that is down would fail each file in turn. A key that may not list can still copy.
+        if (!(error instanceof AccessDenied)) throw error;
+        note(error);
+      });
     if (nowMs >= due.hour) {
       due.hour = nowMs + HOUR_MS;
       await this.#eachHour();
@@ -108,6 +110,13 @@ export class Upkeep {
       if (nowMs >= due.search) await this.#refill(nowMs).catch(note);
     }
     if (failures.length > 0) throw failures[0];
+  }
+
+  async #listBucket(nowMs: number): Promise<void> {
+    const { shelf } = this.#init;
+    await shelf.listBucket();
+    await shelf.removeErased();
+    this.#dueMs.listing = nowMs + 24 * HOUR_MS;
   }
 
   async learnErasures(): Promise<void> {

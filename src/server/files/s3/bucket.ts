@@ -39,6 +39,9 @@ interface Answer {
   readonly response?: IncomingMessage;
 }
 
+/** The store has understood a request, and the key may not make it. */
+export class AccessDenied extends HearsayError {}
+
 export class Bucket {
   /** The requests that have failed after all their attempts. */
   failures = 0;
@@ -47,7 +50,7 @@ export class Bucket {
   readonly #signal: AbortSignal;
   readonly #signingKeys = new Map<string, ArrayBuffer>();
   readonly #downloads = new Downloads((id, offset) => this.#get(id, offset));
-  #wasListed = false;
+  #isEndpointRight = false;
 
   /** Each cluster has its own folder. Otherwise a trial restore would delete the newer files of its original. */
   constructor(access: BucketAccess, clusterId: string, signal: AbortSignal) {
@@ -101,7 +104,7 @@ export class Bucket {
       );
       // A page may be short or empty without being the last, and status 200 may come with invalid XML.
       const isWhole = xml.includes('</ListBucketResult>');
-      this.#wasListed ||= isWhole;
+      this.#isEndpointRight ||= isWhole;
       if (isWhole && textsOf('IsTruncated', xml)[0] !== 'true') return ids;
       const [token] = textsOf('NextContinuationToken', xml);
       if (!isWhole || !token) throw this.#failure('its listing is incomplete');
@@ -109,9 +112,16 @@ export class Bucket {
     }
   }
 
-  /** Rejects until a listing has worked. With a wrong endpoint, a PUT succeeds and stores the file elsewhere. */
-  async expectListable(id: string): Promise<void> {
-    if (!this.#wasListed) await this.list(id);
+  /**
+   * With a wrong endpoint, a PUT succeeds and stores the file elsewhere. So this rejects until the store has answered a
+   * listing, or has denied the key that right.
+   */
+  async expectRightEndpoint(id: string): Promise<void> {
+    if (this.#isEndpointRight) return;
+    await this.list(id).catch((error: unknown) => {
+      if (!(error instanceof AccessDenied) || this.#access.repeatsBucket) throw error;
+      this.#isEndpointRight = true;
+    });
   }
 
   async #get(id: string, offset: number): Promise<Body | null> {
@@ -128,7 +138,11 @@ export class Bucket {
     const length = Number(response.headers['content-length']);
     const isRange =
       status === 206 || 'content-range' in response.headers || length === sizeIn(id) - offset;
-    return { response, offset: isRange ? offset : 0 };
+    if (isRange || offset === 0) return { response, offset };
+    if (length === sizeIn(id)) return { response, offset: 0 };
+    // The response does not show where its body begins.
+    response.destroy();
+    return this.#get(id, 0);
   }
 
   #urlOf(id: string): string {
@@ -153,7 +167,11 @@ export class Bucket {
       if (attempt === ATTEMPTS || !(mayPass || (mayBeOldKey && attempt === 1))) {
         if (code === 'InvalidObjectState') throw archived();
         const cause = code === '' && mayBeOldKey ? 'as for a wrong or expired key' : code;
-        throw this.#failure(status === 0 ? text : `${call.method} got ${status} ${cause}`.trim());
+        const Failure = status === 403 && code === 'AccessDenied' ? AccessDenied : HearsayError;
+        throw this.#failure(
+          status === 0 ? text : `${call.method} got ${status} ${cause}`.trim(),
+          Failure,
+        );
       }
       await sleep(randomInt(FIRST_PAUSE_MS * 2 ** attempt), null, { signal: this.#signal });
     }
@@ -189,9 +207,9 @@ export class Bucket {
     return { status, text, response };
   }
 
-  #failure(cause: string): HearsayError {
+  #failure(cause: string, Failure = HearsayError): HearsayError {
     this.failures++;
-    return new HearsayError(
+    return new Failure(
       'UNAVAILABLE',
       `the object store has failed (${cause}): check --files and the AWS variables of the replicas`,
     );
