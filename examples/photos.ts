@@ -1,5 +1,5 @@
 /**
- * A file column. An offline store attaches, shows, keeps and moves a photo, and a plain client uploads and downloads one.
+ * A file column. An offline store attaches, shows, keeps and moves a photo, and a plain client shares, uploads and downloads one.
  *
  *     node dist/examples/photos.js
  */
@@ -25,11 +25,14 @@ const columns = { image: file({ maxBytes: 20e6, types: ['image/*'] }) };
 const service = defineService({
   name: 'photos',
   edition: 3,
-  tables: { photos: { key, columns } },
+  tables: {
+    photos: { key, columns },
+    posts: { key, columns: { image: file({ maxBytes: 20e6, acceptsCopies: true }) } },
+  },
   scopes: {
     ofTeam: {
       by: ['team'],
-      tables: ['photos'],
+      tables: ['photos', 'posts'],
       queries: [],
       allow: (_db, _args, { user }) => user === 'ann',
     },
@@ -48,6 +51,11 @@ const service = defineService({
         db.remove('photos', { team, id });
         db.put('photos', { team: to, id, image });
       },
+    },
+    post: {
+      ordering: 'causal',
+      args: z.object({ ...key, ...columns }),
+      apply: (db, row) => db.put('posts', row),
     },
   },
 });
@@ -85,6 +93,10 @@ await store.outcome(move);
 const client = await connect<typeof service>(cluster.frontends, { user: 'ann' });
 const moved = await downloadFile(client, image, 'ofTeam', { team: 'south' });
 console.log(moved.size, moved.type);
+
+await client.update('post', { team: 'west', id, image });
+const shared = await downloadFile(client, image, 'ofTeam', { team: 'west' });
+console.log(shared.size, shared.type);
 
 const scan = new Blob([new Uint8Array(5000)], { type: 'image/png' });
 

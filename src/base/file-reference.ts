@@ -14,11 +14,13 @@ export type FileReference = {
 /** The values of a scope's `by` columns, such as `{ team: 'north' }`. */
 export type ScopeKey = Readonly<Record<string, string | number>>;
 
-/** `id` names the stored bytes. It includes the scope, so a reference that is copied to another scope opens nothing. */
+/** `id` names the stored bytes. It includes the scope, so a reference alone opens nothing in another scope. */
 export type FileGrant = FileReference & { readonly id: string };
 
 /** Marks the schema of a file's hash in JSON Schema. */
 export const FILE_MARK = 'x-hearsay-file';
+/** Marks that schema if copies bring their bytes (rule P3). */
+export const COPIES_MARK = 'x-hearsay-accepts-copies';
 export const FILE_HASH = /^[\da-f]{64}$/;
 
 const INERT_TYPES = [

@@ -11,6 +11,7 @@ import {
   settleAfterCrash,
   writeFileAtomically,
 } from '../platform/files/atomic-file.js';
+import { type FileCounts, NO_FILES } from '../offline/storage/unsent.js';
 import type { WithFiles } from './api.js';
 import { countUnsentIn, eraseIn, type FileStorage, type HeldFile } from './held-files.js';
 import { filesIn } from './store-files.js';
@@ -63,9 +64,9 @@ const openStorage = (folder: string): FileStorage => {
 export const withFiles = (): WithFiles =>
   filesIn((storage, user) => openStorage(folderOf(storage, digestOf(user))));
 
-export async function countUnsentFiles(storage: string, owner: string): Promise<number> {
+export async function countUnsentFiles(storage: string, owner: string): Promise<FileCounts> {
   const folder = folderOf(storage, owner);
-  return existsSync(folder) ? countUnsentIn(openStorage(folder)) : 0;
+  return existsSync(folder) ? countUnsentIn(openStorage(folder)) : NO_FILES;
 }
 
 export async function eraseFiles(storage: string, user: string, unsentToo: boolean): Promise<void> {

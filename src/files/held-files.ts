@@ -3,9 +3,11 @@
 import { digestOf } from '../base/digest.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
+import type { FileCounts } from '../offline/storage/unsent.js';
 import type { ScopedFile } from './api.js';
+import { type FileUses, UNUSED } from './file-uses.js';
 
-export interface HeldFile extends ScopedFile {
+export interface HeldFile extends ScopedFile, FileUses {
   readonly name: string;
   /** The cluster has the file, so this is only a cached copy. */
   readonly isSent: boolean;
@@ -15,11 +17,7 @@ export interface HeldFile extends ScopedFile {
   readonly unnamedAtMs?: number | undefined;
   /** The cluster that is known to have this cached file. A restored cluster has another id. */
   readonly clusterId?: string | null;
-  /** How many of the store's updates have named this unsent file, and may have taken effect. Absent if that is unknown. */
-  readonly uses?: number | undefined;
-  /** An update may have stored this unsent file's reference outside a file column, as in a draft. */
-  readonly isMentioned?: true | undefined;
-  /** No row and no update needs this unsent file (rule P8). */
+  /** The user has removed this unsent file from its rows, and no other row names it (rule P8). */
   readonly isReleased?: true | undefined;
   /** The page wants the file for offline use. */
   readonly isKept?: true | undefined;
@@ -50,12 +48,12 @@ export const scopeOf = ({ scope, key }: Omit<ScopedFile, 'file'>): string =>
 export const nameOf = (each: ScopedFile, isSent = false): string =>
   `${isSent ? 'cached' : 'unsent'}-${each.file.hash}-${digestOf(scopeOf(each))}`;
 
-/** Counts the files that wait for their upload, or that an update may still need. Closes the storage. */
-export async function countUnsentIn(storage: FileStorage): Promise<number> {
+/** Counts what `status.files` would list, and closes the storage. */
+export async function countUnsentIn(storage: FileStorage): Promise<FileCounts> {
   try {
-    return (await storage.list()).filter(
-      (each) => !isErasable(each, false) && (each.unnamedAtMs === undefined || Boolean(each.uses)),
-    ).length;
+    const held = (await storage.list()).filter(({ isSent }) => !isSent);
+    const files = held.filter(({ unnamedAtMs }) => unnamedAtMs === undefined).length;
+    return { files, unattached: held.length - files };
   } catch (error) {
     throw failureOf(error);
   } finally {
@@ -79,10 +77,7 @@ export async function eraseIn(storage: FileStorage, unsentToo: boolean): Promise
   }
 }
 
-type Change = Pick<
-  HeldFile,
-  'unnamedAtMs' | 'clusterId' | 'uses' | 'isMentioned' | 'isReleased' | 'isKept'
->;
+type Change = FileUses & Pick<HeldFile, 'unnamedAtMs' | 'clusterId' | 'isReleased' | 'isKept'>;
 
 /** An eviction frees this share of the cache beyond the need, so that most downloads cause none. */
 const SPARE_SHARE = 0.02;
@@ -185,11 +180,8 @@ export class HeldFiles {
   /** `isNew`: no update has named the file yet, unless the device holds it already. */
   add(each: ScopedFile, blob: Blob, atMs: number, isNew: boolean): Promise<void> {
     const name = nameOf(each);
-    const { uses, isMentioned, isKept } = this.get(name) ?? { uses: isNew ? 0 : undefined };
-    return this.#putMakingRoom(
-      { ...each, name, isSent: false, atMs, uses, isMentioned, isKept },
-      blob,
-    );
+    const { uses, cells, isKept }: Change = this.get(name) ?? (isNew ? UNUSED : {});
+    return this.#putMakingRoom({ ...each, name, isSent: false, atMs, uses, cells, isKept }, blob);
   }
 
   /** Never rejects, because the cluster has the file. */

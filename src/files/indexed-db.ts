@@ -2,6 +2,7 @@
 
 import { Connection, hasDatabase } from '../offline/storage/indexed-db.js';
 import type { IdbKeyRanges } from '../offline/storage/indexed-db-types.js';
+import { type FileCounts, NO_FILES } from '../offline/storage/unsent.js';
 import type { WithFiles } from './api.js';
 import { countUnsentIn, eraseIn, type HeldFile, type OpenFileStorage } from './held-files.js';
 import { filesIn } from './store-files.js';
@@ -80,10 +81,10 @@ const openStorage: OpenFileStorage = (storage, user, onChange) => {
 /** Returns the option `files` of `openStore`. */
 export const withFiles = (): WithFiles => filesIn(openStorage);
 
-export const countUnsentFiles = async (storage: string, user: string): Promise<number> =>
+export const countUnsentFiles = async (storage: string, user: string): Promise<FileCounts> =>
   (await hasDatabase(databaseOf(storage, user)))
     ? countUnsentIn(openStorage(storage, user, () => {}))
-    : 0;
+    : NO_FILES;
 
 export async function eraseFiles(storage: string, user: string, unsentToo: boolean): Promise<void> {
   if (await hasDatabase(databaseOf(storage, user)))

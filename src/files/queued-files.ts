@@ -32,10 +32,16 @@ export class QueuedFiles {
     return new Set(updates.flatMap(({ args }) => this.#hashesOf(args)));
   }
 
-  /** Whether the device's run of a pending update has written this file to a file column. */
-  attaches(id: string, hash: string): boolean {
+  /** Whether an update is pending or has failed. */
+  has(id: string): boolean {
+    const { pending, failed } = this.lists();
+    return [...pending, ...failed].some((each) => each.id === id);
+  }
+
+  /** Returns what the device's run of a pending update has written to file columns. */
+  writesOf(id: string): readonly FileWrite[] {
     const update = this.lists().pending.findLast((each) => each.id === id);
-    return update !== undefined && this.#writesOf(update).some(({ file }) => file?.hash === hash);
+    return update === undefined ? [] : this.#writesOf(update);
   }
 
   /** Returns the files that pending updates bring from another scope. Their bytes follow with the update (rule P3). */
@@ -44,14 +50,17 @@ export class QueuedFiles {
       if (this.#hashesOf(update.args).length === 0) return [];
       const writes = this.#writes.get(update.args) ?? this.#writesOf(update);
       this.#writes.set(update.args, writes);
-      return writes.flatMap(({ file, scope, key }) => {
+      return writes.flatMap(({ file, scope, key, cell, acceptsCopies }) => {
         if (file === null) return [];
         const own = scopeOf(scopedFile({ file, scope, key }));
         const copies = held.copiesOf(file.hash);
         if (copies.some((each) => !each.isSent || scopeOf(each) === own)) return [];
-        const isElsewhere = (other: FileWrite): boolean =>
-          other.file === null && scopeOf(other) !== scopeOf({ scope, key });
-        return copies.length > 0 || writes.some(isElsewhere) ? { file, scope, key } : [];
+        const isVacated = (other: FileWrite): boolean =>
+          (other.file === null || (copies.length > 0 && other.file.hash !== file.hash)) &&
+          scopeOf(other) !== scopeOf({ scope, key }) &&
+          (acceptsCopies || (other.cell[0] === cell[0] && other.cell[1] === cell[1]));
+        const follows = (acceptsCopies && copies.length > 0) || writes.some(isVacated);
+        return follows ? { file, scope, key } : [];
       });
     });
   }

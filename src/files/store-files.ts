@@ -182,9 +182,8 @@ export class StoreFiles {
   }
 
   async onUpdate(id: string, args: object): Promise<void> {
-    if (this.#context.queued.hashesIn([{ args }]).size === 0) return;
     await this.uploads.onUpdate(id, args);
-    this.#findMoves();
+    if (this.#context.queued.hashesIn([{ args }]).size > 0) this.#findMoves();
   }
 
   /** For an update that finds the device full. */

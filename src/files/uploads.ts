@@ -4,13 +4,12 @@ import type { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { QueuedUpdate } from '../offline/api.js';
 import { Attempts, type FilesContext } from './context.js';
+import { touches, UNUSED, usesAfter, usesWithout } from './file-uses.js';
 import { failureOf, type HeldFile } from './held-files.js';
 import { isErased, requestFor, sendFile } from './pieces.js';
 
 const FAILED_PAUSE_MS = 15_000;
 const UNNAMED_PAUSE_MS = 300_000;
-/** A colleague's move shows in the rows shortly before the cluster accepts the upload for it (rule P3). */
-const RELEASE_MS = 5000;
 
 export class Uploads {
   readonly #context: FilesContext;
@@ -32,17 +31,20 @@ export class Uploads {
   /** Forgets what the cluster has said of a new update's files. It may delete a cached file before the update arrives. */
   async onUpdate(id: string, args: object): Promise<void> {
     const { held, queued } = this.#context;
-    for (const each of this.#copiesIn(args)) {
+    const named = this.#copiesIn(args);
+    const attached = held.unsent.filter(({ cells = [] }) => cells.length > 0);
+    if (named.size + attached.length === 0) return;
+    const writes = queued.writesOf(id);
+    for (const each of new Set([...named, ...attached.filter((one) => touches(writes, one))])) {
       this.#attempts.delete(each.name);
-      const mention =
-        each.isSent || queued.attaches(id, each.file.hash)
-          ? null
-          : ({ isMentioned: true } as const);
-      // Release 0.6.0 counted no updates, and a row may name its file.
-      const change = ({ isSent, uses = 1 }: HeldFile) =>
-        isSent
+      const update = { id, namesFile: named.has(each), writes };
+      const change = (latest: HeldFile) =>
+        latest.isSent
           ? { clusterId: null }
-          : { uses: uses + 1, unnamedAtMs: undefined, isReleased: undefined, ...mention };
+          : {
+              ...usesAfter(update, each.file.hash, latest),
+              ...(update.namesFile && { unnamedAtMs: undefined, isReleased: undefined }),
+            };
       if (!each.isSent || each.clusterId) await held.mark(each, change).catch(() => {});
     }
   }
@@ -55,23 +57,25 @@ export class Uploads {
     );
   }
 
-  /** Releases the files that only a withdrawn or dismissed update has needed (rule P8). */
+  /** A file that only a withdrawn or dismissed update has named becomes unattached (rule P8). */
   async onDropped(update: QueuedUpdate | undefined): Promise<void> {
     const { held, scheduler } = this.#context;
     if (update === undefined || this.withoutEffect(update.id) || this.#dropped.has(update.id))
       return;
-    const unused = { uses: 0, unnamedAtMs: scheduler.wallMs(), isReleased: true } as const;
-    for (const each of this.#copiesIn(update.args).filter(({ isSent }) => !isSent)) {
+    const named = this.#copiesIn(update.args);
+    for (const each of held.unsent.filter((one) => named.has(one) || one.removedBy === update.id)) {
       this.#dropped.add(update.id);
-      await held
-        .mark(each, ({ uses }) => (uses === 1 ? unused : { uses: uses && uses - 1 }))
-        .catch(() => {});
+      const change = (latest: HeldFile) => {
+        const uses = usesWithout(named.has(each), latest);
+        return uses === UNUSED ? { ...uses, unnamedAtMs: scheduler.wallMs() } : uses;
+      };
+      await held.mark(each, change).catch(() => {});
     }
   }
 
-  #copiesIn(args: object): HeldFile[] {
+  #copiesIn(args: object): Set<HeldFile> {
     const { held, queued } = this.#context;
-    return [...queued.hashesIn([{ args }])].flatMap((hash) => held.copiesOf(hash));
+    return new Set([...queued.hashesIn([{ args }])].flatMap((hash) => held.copiesOf(hash)));
   }
 
   async advance(): Promise<void> {
@@ -126,10 +130,11 @@ export class Uploads {
       (each) => dueMs(each) <= scheduler.monotonicMs(),
     );
     if (due.length === 0 || !connect()) return undefined;
-    const pending = queued.hashesIn(queued.lists().pending);
+    const { pending } = queued.lists();
+    const [hashes, ids] = [queued.hashesIn(pending), new Set(pending.map(({ id }) => id))];
     return due
       .sort((one, other) => dueMs(one) - dueMs(other))
-      .find(({ file }) => !pending.has(file.hash));
+      .find(({ file, removedBy = '' }) => !hashes.has(file.hash) && !ids.has(removedBy));
   }
 
   async #attempt(each: HeldFile): Promise<void> {
@@ -177,22 +182,21 @@ export class Uploads {
   async #keepsUnnamed(each: HeldFile, attempts: Attempts): Promise<boolean> {
     const { held, queued, scheduler, unnamedOf, isClosed } = this.#context;
     const { hash } = each.file;
-    const { unnamedAtMs = scheduler.wallMs() } = each;
-    const isDue = scheduler.wallMs() - unnamedAtMs >= RELEASE_MS;
-    // A file without an update may belong to a form that is still open.
-    const wasAttached = Boolean(each.uses) && !each.isMentioned;
-    const isReleased =
-      isDue && !each.isReleased && wasAttached && (await unnamedOf([hash]))?.length === 1;
+    const { unnamedAtMs = scheduler.wallMs(), removedBy } = each;
+    const isRemoved = removedBy !== undefined && !queued.has(removedBy);
+    const unnamed = isRemoved && !each.isReleased ? await unnamedOf([hash]) : [];
     const isOutdated = this.#attempts.get(each.name) !== attempts;
-    if (isOutdated || isClosed() || queued.hashes.has(hash)) return true;
-    if (isReleased) await held.mark(each, { unnamedAtMs, isReleased });
-    else if (each.unnamedAtMs === undefined) await held.mark(each, { unnamedAtMs });
+    if (unnamed === null || isOutdated || isClosed() || queued.hashes.has(hash)) return true;
+    if (unnamed.length > 0) await held.mark(each, { unnamedAtMs, isReleased: true });
+    else if (each.unnamedAtMs === undefined)
+      // If a colleague has overwritten the file, the user's later edit of that cell does not remove this file.
+      await held.mark(each, { unnamedAtMs, cells: each.cells?.length ? undefined : each.cells });
     return scheduler.wallMs() - unnamedAtMs < LIMITS.unnamedFileMs;
   }
 }
 
-/** Whether a released file of a refused scope has been kept long enough. */
+/** Whether a file of a refused scope, which no update needs, has been kept long enough. */
 const hasExpired = (held: HeldFile, nowMs: number, { code }: HearsayError): boolean =>
   code === 'UNAUTHORIZED' &&
-  held.isReleased === true &&
+  (held.uses === 0 || held.isReleased === true) &&
   nowMs - (held.unnamedAtMs ?? nowMs) >= LIMITS.unnamedFileMs;

@@ -103,8 +103,10 @@ export interface Unsent {
   readonly users: number;
   readonly pending: number;
   readonly failed: number;
-  /** The unsent and unattached files that a logout leaves. Absent if there are none. */
+  /** The unsent files. Absent if there are none. */
   readonly files?: number;
+  /** The added files that no row names, such as the photo of a withdrawn update. Absent if there are none. */
+  readonly unattached?: number;
 }
 
 /** A value that changes. It fits React's `useSyncExternalStore` and Svelte's stores. */

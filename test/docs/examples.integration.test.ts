@@ -28,7 +28,9 @@ describe('examples', () => {
   });
 
   it('photos gets its file back', async () => {
-    expect(await output('photos')).to.equal('206 1000\n1000000 image/jpeg\n5000 image/png\n');
+    expect(await output('photos')).to.equal(
+      '206 1000\n1000000 image/jpeg\n1000000 image/jpeg\n5000 image/png\n',
+    );
   });
 
   it('own-service converges, and serves', async () => {

@@ -1,13 +1,32 @@
 import { expect } from 'chai';
 import { until } from '../../lab/processes/until.js';
 import { LIMITS } from '../../src/base/limits.js';
+import { onDevice } from '../../src/device-node.js';
 import { HeldFiles } from '../../src/files/held-files.js';
 import { describeFile, downloadFile } from '../../src/index.js';
-import { addFile, countUnsent, keepFile, releaseFile, watchFile } from '../../src/offline-node.js';
+import {
+  addFile,
+  countUnsent,
+  keepFile,
+  openStore,
+  releaseFile,
+  watchFile,
+} from '../../src/offline-node.js';
 import { runCommand } from '../tools/cli/run-command.js';
 import { deviceAt } from './device.js';
 import { userAt } from './either-store.js';
-import { add, ANN, cleanUp, copiesIn, expectSame, photo, start } from './support.js';
+import { service } from './photos-service.js';
+import {
+  add,
+  ANN,
+  cleanUp,
+  closedLater,
+  copiesIn,
+  expectSame,
+  expectStored,
+  photo,
+  start,
+} from './support.js';
 
 const SHARED = ['ofTeam', { team: 'ann+bob' }] as const;
 
@@ -51,35 +70,71 @@ describe('the files of a device', function () {
     await expectSame(await downloadFile(reader, image, 'ofTeam', { team: 'bob' }), blob);
   });
 
-  it('leave at a logout if no row or update needs them, and are otherwise counted', async () => {
+  it('leave at a logout once their user has removed or replaced them', async () => {
     const ann = await deviceAt((await start({ replicas: 1 })).url, 'ann');
-    const [replaced, withdrawn, reused, draft] = [photo(99), photo(99), photo(99), photo(99)];
+    const [removed, replaced, twice, inText] = [photo(99), photo(99), photo(99), photo(99)];
+    const empty = (id: string) => ann.store.update('attach', { team: 'ann', id, image: null });
     ann.relay.set(false);
-    const inText = photo(99);
-    const id = JSON.stringify(await addFile(ann.store, inText, ...ANN));
-    await ann.store.update('attach', { team: 'ann', id, image: null });
-    await ann.attach('ann', 'a', replaced);
-    await ann.store.update('attach', { team: 'ann', id: 'a', image: null });
-    await addFile(ann.store, draft, ...ANN);
+    await ann.attach('ann', 'a', removed);
+    await empty('a');
+    await ann.attach('ann', 'b', replaced);
+    await ann.attach('ann', 'b', twice);
+    await ann.attach('ann', 'c', twice);
+    await empty('b');
+    await empty(JSON.stringify(await ann.attach('ann', 'd', inText)));
+    await empty('d');
+    await ann.reopen();
     await ann.drain();
-    const mark = new Blob(['"isReleased":true']);
-    await until('the release', async () => (await copiesIn(ann.storage, mark)).length > 0, 200);
-    ann.relay.set(false);
-    await until('the cut', async () => ann.store.status.get().connection !== 'connected');
-    await ann.attach('ann', 'b', reused);
-    for (const blob of [withdrawn, reused]) {
-      await ann.attach('ann', 'c', blob);
+    await ann.store.erase();
+    const copies = [removed, replaced, inText].map((blob) => copiesIn(ann.storage, blob));
+    expect((await Promise.all(copies)).map(({ length }) => length)).to.deep.equal([0, 0, 1]);
+    await expectStored(await userAt(ann.relay.to, 'ann'), twice);
+  });
+
+  it('outlast a logout if their user has not removed them, and count as unattached', async () => {
+    const { url, ann: office } = await start({ replicas: 1 });
+    const ann = await deviceAt(url, 'ann');
+    const blobs = [photo(99), photo(99), photo(99), photo(99)] as const;
+    const [draft, withdrawn, overwritten, restored] = blobs;
+    const empty = (id: string) => ann.store.update('attach', { team: 'ann', id, image: null });
+    const withdrawLast = async () =>
       expect(await ann.store.withdraw(ann.store.status.get().pending.at(-1)?.id ?? '')).to.equal(
         true,
       );
-    }
-    expect(ann.files().unsent).to.have.length(1);
+    ann.relay.set(false);
+    await ann.reopen();
+    await addFile(ann.store, draft, ...ANN);
+    await ann.attach('ann', 'a', withdrawn);
+    await withdrawLast();
+    await ann.attach('ann', 'b', overwritten);
+    await ann.attach('ann', 'c', restored);
+    await empty('c');
+    await withdrawLast();
+    // A store without files sends the updates, so the colleague's edits come before the uploads.
+    await ann.store.close();
+    const options = { storage: ann.storage, user: 'ann', device: onDevice(service) };
+    const sender = closedLater(await openStore(url, options));
+    await until('the updates', async () => sender.status.get().pending.length === 0);
+    await sender.close();
+    for (const id of ['b', 'c']) await office.update('attach', { team: 'ann', id, image: null });
+    await ann.reopen();
+    await ann.drain();
+    // The device looks at the older files first, so it has judged them once the newest has left `unsent`.
+    ann.relay.set(false);
+    await empty('b');
+    await ann.attach('ann', 'd', photo(99));
+    await empty('d');
+    await ann.drain();
     await ann.store.erase();
-    const copies = [replaced, withdrawn, reused, draft, inText].map((blob) =>
-      copiesIn(ann.storage, blob),
-    );
-    expect((await Promise.all(copies)).map(({ length }) => length)).to.deep.equal([0, 0, 1, 1, 1]);
-    expect(await countUnsent({ storage: ann.storage })).to.include({ files: 2 });
+    expect(await countUnsent({ storage: ann.storage })).to.deep.equal({
+      ...{ users: 0, pending: 0, failed: 0 },
+      unattached: blobs.length,
+    });
+    await ann.reopen();
+    for (const { file } of ann.files().unattached)
+      await ann.store.update('attach', { team: 'ann', id: file.hash, image: file });
+    await ann.drain();
+    await expectStored(office, ...blobs);
   });
 
   it('are kept for offline use, until their row is gone', async () => {

@@ -4,7 +4,8 @@ import { z } from 'zod';
 import { defineService, file } from '../../src/index.js';
 
 const [team, id] = [z.string(), z.string()];
-const image = file({ maxBytes: 600e6, types: ['image/*', 'video/*', 'text/html'] });
+const limits = { maxBytes: 600e6, types: ['image/*', 'video/*', 'text/html'] };
+const image = file({ ...limits, acceptsCopies: true });
 
 export const service = defineService({
   name: 'photos',

@@ -115,6 +115,7 @@ const WARNINGS = {
     ),
     remedies: () => [
       'members copy files from each other; a file that all lack is still on its device, or needs a backup',
+      'a reference that an update copies to another scope brings its bytes only if its column has acceptsCopies: true',
     ],
   },
   files: {

@@ -14,9 +14,11 @@ export const fileWritesIn = (writes: Prediction, scopes: Iterable<Scope>): FileW
         if (written !== table.name || key.length < scope.by.length) return [];
         return table.columns
           .filter(({ isFile, name }) => isFile && (name in values || method.startsWith('remove')))
-          .map(({ name }) => ({
+          .map(({ name, acceptsCopies }) => ({
             scope: scope.name,
             key: scope.fieldsOf(key as ScopePrefix),
+            cell: [table.name, name, ...key] as const,
+            acceptsCopies,
             file: (jsonIn(String(values[name])) ?? null) as FileReference | null,
           }));
       }),

@@ -7,7 +7,7 @@ import { generatesValues } from '../contract/generated-values.js';
 import { placeOf, show } from '../../base/text/phrases.js';
 import { schemasIn } from '../contract/schema-parts.js';
 import { usesTimeOrChance } from '../environment/update-time.js';
-import { FILE_MARK } from '../../base/file-reference.js';
+import { COPIES_MARK, FILE_MARK } from '../../base/file-reference.js';
 
 type Shape = z.core.JSONSchema.JSONSchema;
 
@@ -46,6 +46,8 @@ export class Column {
   /** The JSON Schema of a column of objects or lists. Null for other columns. */
   readonly objectShape: object | null;
   readonly isFile: boolean;
+  /** Whether a reference that is copied into this file column brings its bytes. */
+  readonly acceptsCopies: boolean;
   readonly #title: string;
   readonly #schema: z.ZodType;
 
@@ -66,7 +68,10 @@ export class Column {
     );
     this.type = type;
     this.objectShape = type === JSON_TEXT ? shape : null;
-    this.isFile = JSON.stringify(this.objectShape).includes(`"${FILE_MARK}":true`);
+    const hasMark = (mark: string): boolean =>
+      JSON.stringify(this.objectShape).includes(`"${mark}":true`);
+    this.isFile = hasMark(FILE_MARK);
+    this.acceptsCopies = hasMark(COPIES_MARK);
     assert(
       !this.isFile || isFileOrNull(shape),
       `${this.#title} has a file inside a list or an object: give each file its own column or row`,

@@ -18,6 +18,7 @@ export interface FileColumn {
   readonly scope: Scope;
   readonly table: string;
   readonly column: string;
+  readonly acceptsCopies: boolean;
 }
 
 /** A scope with the values of its key. */
@@ -33,8 +34,8 @@ interface Scopes {
 export const fileColumnsOf = (scopes: Scopes | undefined): FileColumn[] =>
   [...(scopes?.byName.values() ?? [])].flatMap((scope) =>
     scope.tables.flatMap(({ table }) =>
-      table.columns.flatMap(({ isFile, name }) =>
-        isFile ? { scope, table: table.name, column: name } : [],
+      table.columns.flatMap(({ isFile, name, acceptsCopies }) =>
+        isFile ? { scope, table: table.name, column: name, acceptsCopies } : [],
       ),
     ),
   );

@@ -31,11 +31,15 @@ interface Cell {
   readonly before: Move['file'] | null;
 }
 
+/** The place of a written cell. */
+type Written = Place & { readonly column: FileColumn };
+
 const nameOf = ({ scope, prefix }: Place): string => JSON.stringify([scope.name, prefix]);
 
-const placeOf = ({ column: { scope }, key }: Cell): Place => ({
-  scope,
-  prefix: scope.by.map((name) => key[name] ?? null),
+const placeOf = ({ column, key }: Cell): Written => ({
+  scope: column.scope,
+  prefix: column.scope.by.map((name) => key[name] ?? null),
+  column,
 });
 
 const distinct = (places: readonly Source[]): Source[] => [
@@ -51,6 +55,18 @@ export function sourcesFor({ target, sources }: Move, mayRead: (place: Place) =>
     (each) => mayRead(each) && !(each.movedTo && mayRead(each.movedTo)),
   );
   return includes(counted, target) ? [] : counted;
+}
+
+/** A column that accepts no copies gets bytes only with a row that the update has taken out of that same column. */
+function takesFrom(
+  sources: readonly Place[],
+  vacated: readonly Written[],
+): (target: Written) => boolean {
+  const names = new Set(sources.map(nameOf));
+  const columns = new Set(
+    vacated.filter((each) => names.has(nameOf(each))).map(({ column }) => column),
+  );
+  return ({ column }) => column.acceptsCopies || columns.has(column);
 }
 
 const weightOf = (moves: readonly Move[]): number =>
@@ -133,9 +149,9 @@ export class FileMoves {
   }
 
   #movesIn(cells: readonly Cell[], nowMs: number): Move[] {
-    const emptied: Place[] = [];
-    const taken = new Map<string, { readonly hash: string; readonly places: Place[] }>();
-    const brought = new Map<string, { readonly file: Move['file']; readonly targets: Place[] }>();
+    const emptied: Written[] = [];
+    const taken = new Map<string, { readonly hash: string; readonly places: Written[] }>();
+    const brought = new Map<string, { readonly file: Move['file']; readonly targets: Written[] }>();
     for (const cell of cells) {
       const [place, before, after] = [
         placeOf(cell),
@@ -163,12 +179,14 @@ export class FileMoves {
     return [...brought].flatMap(([name, { file, targets }]) => {
       // A moved row takes only its own scope's bytes along, so a planted row brings none.
       const own = taken.get(name)?.places;
+      const vacated = own ?? emptied;
+      if (vacated.length === 0 && !targets.some(({ column }) => column.acceptsCopies)) return [];
       const choices = own
         ? [distinct(own)]
         : this.#sourcesOfCopy(file, targets, someEmptied, nowMs);
       return choices.flatMap((sources) => {
         const holding = new Set(sources.filter(({ movedTo }) => !movedTo).map(nameOf));
-        return distinct(sources.length === 0 ? [] : targets)
+        return distinct(sources.length === 0 ? [] : targets.filter(takesFrom(sources, vacated)))
           .filter((target) => !holding.has(nameOf(target)))
           .map((target) => ({ file, target, sources }));
       });
