@@ -13,7 +13,13 @@ import {
 } from '../platform/files/atomic-file.js';
 import { type FileCounts, NO_FILES } from '../offline/storage/unsent.js';
 import type { WithFiles } from './api.js';
-import { countUnsentIn, eraseIn, type FileStorage, type HeldFile } from './held-files.js';
+import {
+  countUnsentIn,
+  eraseIn,
+  type Erasure,
+  type FileStorage,
+  type HeldFile,
+} from './held-files.js';
 import { filesIn } from './store-files.js';
 
 const folderOf = (storage: string, owner: string): string => join(storage, `files-${owner}`);
@@ -69,7 +75,7 @@ export async function countUnsentFiles(storage: string, owner: string): Promise<
   return existsSync(folder) ? countUnsentIn(openStorage(folder)) : NO_FILES;
 }
 
-export async function eraseFiles(storage: string, user: string, unsentToo: boolean): Promise<void> {
+export async function eraseFiles(storage: string, user: string, erasure: Erasure): Promise<void> {
   const folder = folderOf(storage, digestOf(user));
-  if (existsSync(folder)) await eraseIn(openStorage(folder), unsentToo);
+  if (existsSync(folder)) await eraseIn(openStorage(folder), erasure);
 }

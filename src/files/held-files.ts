@@ -5,9 +5,8 @@ import { HearsayError, thrownText } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { FileCounts } from '../offline/storage/unsent.js';
 import type { ScopedFile } from './api.js';
-import { type FileUses, UNUSED } from './file-uses.js';
 
-export interface HeldFile extends ScopedFile, FileUses {
+export interface HeldFile extends ScopedFile {
   readonly name: string;
   /** The cluster has the file, so this is only a cached copy. */
   readonly isSent: boolean;
@@ -17,7 +16,11 @@ export interface HeldFile extends ScopedFile, FileUses {
   readonly unnamedAtMs?: number | undefined;
   /** The cluster that is known to have this cached file. A restored cluster has another id. */
   readonly clusterId?: string | null;
-  /** The user has removed this unsent file from its rows, and no other row names it (rule P8). */
+  /** How many of the store's updates have named this unsent file, and may have taken effect. Absent if that is unknown. */
+  readonly uses?: number | undefined;
+  /** An update has named this unsent file, even if that update has had no effect. */
+  readonly wasUsed?: true | undefined;
+  /** No file column and no update names this unsent file (rule P8). */
   readonly isReleased?: true | undefined;
   /** The page wants the file for offline use. */
   readonly isKept?: true | undefined;
@@ -48,12 +51,15 @@ export const scopeOf = ({ scope, key }: Omit<ScopedFile, 'file'>): string =>
 export const nameOf = (each: ScopedFile, isSent = false): string =>
   `${isSent ? 'cached' : 'unsent'}-${each.file.hash}-${digestOf(scopeOf(each))}`;
 
-/** Counts what `status.files` would list, and closes the storage. */
+/** Closes the storage. */
 export async function countUnsentIn(storage: FileStorage): Promise<FileCounts> {
   try {
     const held = (await storage.list()).filter(({ isSent }) => !isSent);
-    const files = held.filter(({ unnamedAtMs }) => unnamedAtMs === undefined).length;
-    return { files, unattached: held.length - files };
+    const unattached = held.filter(({ unnamedAtMs }) => unnamedAtMs !== undefined);
+    return {
+      unsent: held.length - unattached.length,
+      unattached: unattached.filter(({ wasUsed }) => wasUsed).length,
+    };
   } catch (error) {
     throw failureOf(error);
   } finally {
@@ -61,15 +67,24 @@ export async function countUnsentIn(storage: FileStorage): Promise<FileCounts> {
   }
 }
 
-/** `erase` deletes the cached and released files, and the unsent files only on request. */
-export const isErasable = ({ isSent, isReleased }: HeldFile, unsentToo: boolean): boolean =>
-  isSent || isReleased === true || unsentToo;
+export interface Erasure {
+  /** All files go. */
+  readonly updates?: boolean;
+  /** Present if released files go. A crash or another tab may have left that mark on the file of a queued update. */
+  readonly isUnqueued?: ((hash: string) => boolean) | undefined;
+}
+
+/** `erase` deletes the cached files. Any other file may be the only copy, and goes only on request. */
+export const isErasable = (
+  { isSent, isReleased, file }: HeldFile,
+  { updates = false, isUnqueued }: Erasure,
+): boolean => isSent || updates || (isReleased === true && isUnqueued?.(file.hash) === true);
 
 /** Erases for a store that is open without its files, and closes the storage. */
-export async function eraseIn(storage: FileStorage, unsentToo: boolean): Promise<void> {
+export async function eraseIn(storage: FileStorage, erasure: Erasure): Promise<void> {
   try {
     for (const held of await storage.list())
-      if (isErasable(held, unsentToo)) await storage.delete(held.name);
+      if (isErasable(held, erasure)) await storage.delete(held.name);
   } catch (error) {
     throw failureOf(error);
   } finally {
@@ -77,7 +92,10 @@ export async function eraseIn(storage: FileStorage, unsentToo: boolean): Promise
   }
 }
 
-type Change = FileUses & Pick<HeldFile, 'unnamedAtMs' | 'clusterId' | 'isReleased' | 'isKept'>;
+export type Change = Pick<
+  HeldFile,
+  'unnamedAtMs' | 'clusterId' | 'uses' | 'wasUsed' | 'isReleased' | 'isKept'
+>;
 
 /** An eviction frees this share of the cache beyond the need, so that most downloads cause none. */
 const SPARE_SHARE = 0.02;
@@ -180,8 +198,8 @@ export class HeldFiles {
   /** `isNew`: no update has named the file yet, unless the device holds it already. */
   add(each: ScopedFile, blob: Blob, atMs: number, isNew: boolean): Promise<void> {
     const name = nameOf(each);
-    const { uses, cells, isKept }: Change = this.get(name) ?? (isNew ? UNUSED : {});
-    return this.#putMakingRoom({ ...each, name, isSent: false, atMs, uses, cells, isKept }, blob);
+    const { uses, wasUsed, isKept } = this.get(name) ?? { uses: isNew ? 0 : undefined };
+    return this.#putMakingRoom({ ...each, name, isSent: false, atMs, uses, wasUsed, isKept }, blob);
   }
 
   /** Never rejects, because the cluster has the file. */
@@ -243,9 +261,9 @@ export class HeldFiles {
   /** For a full device. The kept files go only `atAnyCost`, and only if nothing else is left. */
   makeRoom(atAnyCost = false): Promise<void> {
     return this.#inTurn(() => {
-      const erasable = this.all.filter((each) => isErasable(each, false));
-      const unkept = erasable.filter(({ isKept }) => isKept !== true);
-      return this.#delete(atAnyCost && unkept.length === 0 ? erasable : unkept);
+      const cached = this.all.filter(({ isSent }) => isSent);
+      const unkept = cached.filter(({ isKept }) => isKept !== true);
+      return this.#delete(atAnyCost && unkept.length === 0 ? cached : unkept);
     });
   }
 

@@ -4,7 +4,13 @@ import { Connection, hasDatabase } from '../offline/storage/indexed-db.js';
 import type { IdbKeyRanges } from '../offline/storage/indexed-db-types.js';
 import { type FileCounts, NO_FILES } from '../offline/storage/unsent.js';
 import type { WithFiles } from './api.js';
-import { countUnsentIn, eraseIn, type HeldFile, type OpenFileStorage } from './held-files.js';
+import {
+  countUnsentIn,
+  eraseIn,
+  type Erasure,
+  type HeldFile,
+  type OpenFileStorage,
+} from './held-files.js';
 import { filesIn } from './store-files.js';
 
 declare const IDBKeyRange: IdbKeyRanges;
@@ -86,10 +92,10 @@ export const countUnsentFiles = async (storage: string, user: string): Promise<F
     ? countUnsentIn(openStorage(storage, user, () => {}))
     : NO_FILES;
 
-export async function eraseFiles(storage: string, user: string, unsentToo: boolean): Promise<void> {
+export async function eraseFiles(storage: string, user: string, erasure: Erasure): Promise<void> {
   if (await hasDatabase(databaseOf(storage, user)))
     await eraseIn(
       openStorage(storage, user, () => {}),
-      unsentToo,
+      erasure,
     );
 }

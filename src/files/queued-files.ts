@@ -32,25 +32,13 @@ export class QueuedFiles {
     return new Set(updates.flatMap(({ args }) => this.#hashesOf(args)));
   }
 
-  /** Whether an update is pending or has failed. */
-  has(id: string): boolean {
-    const { pending, failed } = this.lists();
-    return [...pending, ...failed].some((each) => each.id === id);
-  }
-
-  /** Returns what the device's run of a pending update has written to file columns. */
-  writesOf(id: string): readonly FileWrite[] {
-    const update = this.lists().pending.findLast((each) => each.id === id);
-    return update === undefined ? [] : this.#writesOf(update);
-  }
-
   /** Returns the files that pending updates bring from another scope. Their bytes follow with the update (rule P3). */
   moving(held: HeldFiles): ScopedFile[] {
     return this.lists().pending.flatMap((update) => {
       if (this.#hashesOf(update.args).length === 0) return [];
       const writes = this.#writes.get(update.args) ?? this.#writesOf(update);
       this.#writes.set(update.args, writes);
-      return writes.flatMap(({ file, scope, key, cell, acceptsCopies }) => {
+      return writes.flatMap(({ file, scope, key, column, acceptsCopies }) => {
         if (file === null) return [];
         const own = scopeOf(scopedFile({ file, scope, key }));
         const copies = held.copiesOf(file.hash);
@@ -58,7 +46,7 @@ export class QueuedFiles {
         const isVacated = (other: FileWrite): boolean =>
           (other.file === null || (copies.length > 0 && other.file.hash !== file.hash)) &&
           scopeOf(other) !== scopeOf({ scope, key }) &&
-          (acceptsCopies || (other.cell[0] === cell[0] && other.cell[1] === cell[1]));
+          (acceptsCopies || other.column === column);
         const follows = (acceptsCopies && copies.length > 0) || writes.some(isVacated);
         return follows ? { file, scope, key } : [];
       });

@@ -22,7 +22,7 @@ import type {
   WithFiles,
 } from './api.js';
 import type { FilesContext } from './context.js';
-import { HeldFiles, isErasable, nameOf, type OpenFileStorage } from './held-files.js';
+import { type Erasure, HeldFiles, isErasable, nameOf, type OpenFileStorage } from './held-files.js';
 import { scopedFile } from './pieces.js';
 import { QueuedFiles, type Queues } from './queued-files.js';
 import { Review } from './review.js';
@@ -181,9 +181,10 @@ export class StoreFiles {
     return urlOf(this.#context, () => this.#link?.httpUrl ?? null, source, options);
   }
 
-  async onUpdate(id: string, args: object): Promise<void> {
-    await this.uploads.onUpdate(id, args);
-    if (this.#context.queued.hashesIn([{ args }]).size > 0) this.#findMoves();
+  async onUpdate(args: object): Promise<void> {
+    if (this.#context.queued.hashesIn([{ args }]).size === 0) return;
+    await this.uploads.onUpdate(args);
+    this.#findMoves();
   }
 
   /** For an update that finds the device full. */
@@ -198,9 +199,9 @@ export class StoreFiles {
     return this.#held.delete((each) => each.name === name);
   }
 
-  async erase(unsentToo = false): Promise<void> {
+  async erase(erasure: Erasure = {}): Promise<void> {
     await this.#held.refresh();
-    await this.#held.delete((held) => isErasable(held, unsentToo));
+    await this.#held.delete((held) => isErasable(held, erasure));
   }
 
   advance(afterMs = SOON_MS): void {

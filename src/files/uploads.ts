@@ -4,12 +4,13 @@ import type { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { QueuedUpdate } from '../offline/api.js';
 import { Attempts, type FilesContext } from './context.js';
-import { touches, UNUSED, usesAfter, usesWithout } from './file-uses.js';
-import { failureOf, type HeldFile } from './held-files.js';
+import { type Change, failureOf, type HeldFile } from './held-files.js';
 import { isErased, requestFor, sendFile } from './pieces.js';
 
 const FAILED_PAUSE_MS = 15_000;
 const UNNAMED_PAUSE_MS = 300_000;
+
+const NAMED: Change = { unnamedAtMs: undefined, isReleased: undefined };
 
 export class Uploads {
   readonly #context: FilesContext;
@@ -29,22 +30,13 @@ export class Uploads {
   }
 
   /** Forgets what the cluster has said of a new update's files. It may delete a cached file before the update arrives. */
-  async onUpdate(id: string, args: object): Promise<void> {
-    const { held, queued } = this.#context;
-    const named = this.#copiesIn(args);
-    const attached = held.unsent.filter(({ cells = [] }) => cells.length > 0);
-    if (named.size + attached.length === 0) return;
-    const writes = queued.writesOf(id);
-    for (const each of new Set([...named, ...attached.filter((one) => touches(writes, one))])) {
+  async onUpdate(args: object): Promise<void> {
+    const { held } = this.#context;
+    for (const each of this.#copiesIn(args)) {
       this.#attempts.delete(each.name);
-      const update = { id, namesFile: named.has(each), writes };
-      const change = (latest: HeldFile) =>
-        latest.isSent
-          ? { clusterId: null }
-          : {
-              ...usesAfter(update, each.file.hash, latest),
-              ...(update.namesFile && { unnamedAtMs: undefined, isReleased: undefined }),
-            };
+      // Release 0.6.0 counted no updates, and a row may name its file.
+      const change = ({ isSent, uses = 1 }: HeldFile): Change =>
+        isSent ? { clusterId: null } : { uses: uses + 1, wasUsed: true, ...NAMED };
       if (!each.isSent || each.clusterId) await held.mark(each, change).catch(() => {});
     }
   }
@@ -57,25 +49,23 @@ export class Uploads {
     );
   }
 
-  /** A file that only a withdrawn or dismissed update has named becomes unattached (rule P8). */
+  /** Releases the files that only a withdrawn or dismissed update has needed (rule P8). */
   async onDropped(update: QueuedUpdate | undefined): Promise<void> {
     const { held, scheduler } = this.#context;
     if (update === undefined || this.withoutEffect(update.id) || this.#dropped.has(update.id))
       return;
-    const named = this.#copiesIn(update.args);
-    for (const each of held.unsent.filter((one) => named.has(one) || one.removedBy === update.id)) {
+    const unused = { uses: 0, unnamedAtMs: scheduler.wallMs(), isReleased: true } as const;
+    for (const each of this.#copiesIn(update.args).filter(({ isSent }) => !isSent)) {
       this.#dropped.add(update.id);
-      const change = (latest: HeldFile) => {
-        const uses = usesWithout(named.has(each), latest);
-        return uses === UNUSED ? { ...uses, unnamedAtMs: scheduler.wallMs() } : uses;
-      };
-      await held.mark(each, change).catch(() => {});
+      await held
+        .mark(each, ({ uses }) => (uses === 1 ? unused : { uses: uses && uses - 1 }))
+        .catch(() => {});
     }
   }
 
-  #copiesIn(args: object): Set<HeldFile> {
+  #copiesIn(args: object): HeldFile[] {
     const { held, queued } = this.#context;
-    return new Set([...queued.hashesIn([{ args }])].flatMap((hash) => held.copiesOf(hash)));
+    return [...queued.hashesIn([{ args }])].flatMap((hash) => held.copiesOf(hash));
   }
 
   async advance(): Promise<void> {
@@ -130,11 +120,10 @@ export class Uploads {
       (each) => dueMs(each) <= scheduler.monotonicMs(),
     );
     if (due.length === 0 || !connect()) return undefined;
-    const { pending } = queued.lists();
-    const [hashes, ids] = [queued.hashesIn(pending), new Set(pending.map(({ id }) => id))];
+    const pending = queued.hashesIn(queued.lists().pending);
     return due
       .sort((one, other) => dueMs(one) - dueMs(other))
-      .find(({ file, removedBy = '' }) => !hashes.has(file.hash) && !ids.has(removedBy));
+      .find(({ file }) => !pending.has(file.hash));
   }
 
   async #attempt(each: HeldFile): Promise<void> {
@@ -166,6 +155,9 @@ export class Uploads {
     // Another tab has sent the file.
     if (blob === undefined) return held.refresh();
     const onProgress = (share: number): void => {
+      // A row names the file after all.
+      if (attempts.progress === null && each.unnamedAtMs !== undefined)
+        void held.mark(each, NAMED).catch(() => {});
       attempts.progress = share;
       onChange(each.file.hash);
     };
@@ -182,21 +174,18 @@ export class Uploads {
   async #keepsUnnamed(each: HeldFile, attempts: Attempts): Promise<boolean> {
     const { held, queued, scheduler, unnamedOf, isClosed } = this.#context;
     const { hash } = each.file;
-    const { unnamedAtMs = scheduler.wallMs(), removedBy } = each;
-    const isRemoved = removedBy !== undefined && !queued.has(removedBy);
-    const unnamed = isRemoved && !each.isReleased ? await unnamedOf([hash]) : [];
+    const { unnamedAtMs = scheduler.wallMs() } = each;
+    const isReleased = !each.isReleased && (await unnamedOf([hash]))?.length === 1;
     const isOutdated = this.#attempts.get(each.name) !== attempts;
-    if (unnamed === null || isOutdated || isClosed() || queued.hashes.has(hash)) return true;
-    if (unnamed.length > 0) await held.mark(each, { unnamedAtMs, isReleased: true });
-    else if (each.unnamedAtMs === undefined)
-      // If a colleague has overwritten the file, the user's later edit of that cell does not remove this file.
-      await held.mark(each, { unnamedAtMs, cells: each.cells?.length ? undefined : each.cells });
+    if (isOutdated || isClosed() || queued.hashes.has(hash)) return true;
+    if (isReleased) await held.mark(each, { unnamedAtMs, isReleased });
+    else if (each.unnamedAtMs === undefined) await held.mark(each, { unnamedAtMs });
     return scheduler.wallMs() - unnamedAtMs < LIMITS.unnamedFileMs;
   }
 }
 
-/** Whether a file of a refused scope, which no update needs, has been kept long enough. */
+/** Whether a released file of a refused scope has been kept long enough. */
 const hasExpired = (held: HeldFile, nowMs: number, { code }: HearsayError): boolean =>
   code === 'UNAUTHORIZED' &&
-  (held.uses === 0 || held.isReleased === true) &&
+  held.isReleased === true &&
   nowMs - (held.unnamedAtMs ?? nowMs) >= LIMITS.unnamedFileMs;

@@ -103,10 +103,8 @@ export interface Unsent {
   readonly users: number;
   readonly pending: number;
   readonly failed: number;
-  /** The unsent files. Absent if there are none. */
+  /** The unsent files, and the unattached files that an update has named. A logout leaves both. Absent if there are none. */
   readonly files?: number;
-  /** The added files that no row names, such as the photo of a withdrawn update. Absent if there are none. */
-  readonly unattached?: number;
 }
 
 /** A value that changes. It fits React's `useSyncExternalStore` and Svelte's stores. */
@@ -258,9 +256,10 @@ export interface Store<Known extends Operations = AnyOperations> {
 
   /**
    * Deletes this user's answers, rows and results from the device, and closes the store in all tabs. Pending and failed
-   * updates and unsent files stay for the user's return, unless `updates` is true.
+   * updates and unsent files stay for the user's return, unless `updates` is true. With `unattached`, this also deletes the
+   * added files that no file column and no queued update names.
    */
-  erase(options?: { readonly updates?: boolean }): Promise<void>;
+  erase(options?: { readonly updates?: boolean; readonly unattached?: boolean }): Promise<void>;
 
   /**
    * Ends the connection. Pending updates stay stored. With `refresh`, a store that is online first renews the answers

@@ -54,6 +54,7 @@ import { Watches } from './watches.js';
 import { digestOf } from '../base/digest.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { replacementOfFailed, successorOf } from './log/replacements.js';
+import type { Erasure } from '../files/held-files.js';
 import type { FilesHost, StoreFiles } from '../files/store-files.js';
 
 /** A tab reads the log this often, because another tab may die before it has announced an entry. */
@@ -65,7 +66,7 @@ export interface Network {
 }
 
 /** Deletes a user's files for a store without the option `files`, as at a logout page. */
-type EraseFiles = (storage: string, user: string, unsentToo: boolean) => Promise<void>;
+type EraseFiles = (storage: string, user: string, erasure: Erasure) => Promise<void>;
 
 interface StoreInit extends Network {
   readonly log: SharedLog;
@@ -315,7 +316,7 @@ export class OfflineStore implements Store {
       // A controlled input loses its cursor and later keys unless its value changes within the event.
       this.#readables.notifyWithinCall();
       const id = (await stored) as string;
-      if (this.#files !== undefined) await this.#files.onUpdate(id, args);
+      if (this.#files !== undefined) await this.#files.onUpdate(args);
       return id;
     } catch (error) {
       throw error instanceof HearsayError && error.definite ? error : mayBeStored(error);
@@ -374,13 +375,19 @@ export class OfflineStore implements Store {
     await this.#files?.uploads.onDropped(dropped);
   }
 
-  async erase({ updates = false }: { readonly updates?: boolean } = {}): Promise<void> {
+  async erase({ updates = false, unattached = false } = {}): Promise<void> {
     this.#expectOpen();
+    const { pending, failed } = this.#lists.of(this.#context.journal.state);
+    const queued = JSON.stringify(unattached && [...pending, ...failed].map(({ args }) => args));
+    const erasure: Erasure = {
+      updates,
+      isUnqueued: unattached ? (hash) => !queued.includes(hash) : undefined,
+    };
     // The rows go first, because nothing would delete them if this tab died after the entry.
     if (this.#rows !== undefined) await this.#rows.erase();
-    if (this.#files !== undefined) await this.#files.erase(updates);
+    if (this.#files !== undefined) await this.#files.erase(erasure);
     else if (this.#eraseFiles !== undefined)
-      await this.#eraseFiles(this.#options.storage, this.user, updates);
+      await this.#eraseFiles(this.#options.storage, this.user, erasure);
     await this.#context.journal.append({ kind: 'erase', updates });
     await this.close();
     if (this.#unerased !== null) throw this.#unerased;

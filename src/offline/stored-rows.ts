@@ -67,14 +67,12 @@ export interface DeviceHost {
   readonly files: RowFiles;
 }
 
-export type Cell = readonly [table: string, column: string, ...key: unknown[]];
-
 /** A predicted write to a file column. `file` is null if the write removes the row, or empties the column. */
 export interface FileWrite {
   readonly scope: string;
   readonly key: ScopeKey;
-  /** The table, the column, and the row's key. For `removeAll`, only the leading values of that key. */
-  readonly cell: Cell;
+  /** As `table.column`. */
+  readonly column: string;
   readonly acceptsCopies: boolean;
   readonly file: FileReference | null;
 }

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { until } from '../../lab/processes/until.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { onDevice } from '../../src/device-node.js';
 import { HeldFiles } from '../../src/files/held-files.js';
 import { describeFile, downloadFile } from '../../src/index.js';
 import {
@@ -15,18 +14,7 @@ import {
 import { runCommand } from '../tools/cli/run-command.js';
 import { deviceAt } from './device.js';
 import { userAt } from './either-store.js';
-import { service } from './photos-service.js';
-import {
-  add,
-  ANN,
-  cleanUp,
-  closedLater,
-  copiesIn,
-  expectSame,
-  expectStored,
-  photo,
-  start,
-} from './support.js';
+import { add, ANN, cleanUp, copiesIn, expectSame, expectStored, photo, start } from './support.js';
 
 const SHARED = ['ofTeam', { team: 'ann+bob' }] as const;
 
@@ -70,71 +58,77 @@ describe('the files of a device', function () {
     await expectSame(await downloadFile(reader, image, 'ofTeam', { team: 'bob' }), blob);
   });
 
-  it('leave at a logout once their user has removed or replaced them', async () => {
-    const ann = await deviceAt((await start({ replicas: 1 })).url, 'ann');
-    const [removed, replaced, twice, inText] = [photo(99), photo(99), photo(99), photo(99)];
-    const empty = (id: string) => ann.store.update('attach', { team: 'ann', id, image: null });
-    ann.relay.set(false);
-    await ann.attach('ann', 'a', removed);
-    await empty('a');
-    await ann.attach('ann', 'b', replaced);
-    await ann.attach('ann', 'b', twice);
-    await ann.attach('ann', 'c', twice);
-    await empty('b');
-    await empty(JSON.stringify(await ann.attach('ann', 'd', inText)));
-    await empty('d');
-    await ann.reopen();
-    await ann.drain();
-    await ann.store.erase();
-    const copies = [removed, replaced, inText].map((blob) => copiesIn(ann.storage, blob));
-    expect((await Promise.all(copies)).map(({ length }) => length)).to.deep.equal([0, 0, 1]);
-    await expectStored(await userAt(ann.relay.to, 'ann'), twice);
-  });
-
-  it('outlast a logout if their user has not removed them, and count as unattached', async () => {
+  /** Leaves a removed, a withdrawn and an abandoned file unattached, and one that only another scope's row names. */
+  async function withUnattached() {
     const { url, ann: office } = await start({ replicas: 1 });
     const ann = await deviceAt(url, 'ann');
     const blobs = [photo(99), photo(99), photo(99), photo(99)] as const;
-    const [draft, withdrawn, overwritten, restored] = blobs;
-    const empty = (id: string) => ann.store.update('attach', { team: 'ann', id, image: null });
-    const withdrawLast = async () =>
-      expect(await ann.store.withdraw(ann.store.status.get().pending.at(-1)?.id ?? '')).to.equal(
-        true,
-      );
+    const [removed, withdrawn, abandoned, elsewhere] = blobs;
     ann.relay.set(false);
     await ann.reopen();
-    await addFile(ann.store, draft, ...ANN);
-    await ann.attach('ann', 'a', withdrawn);
-    await withdrawLast();
-    await ann.attach('ann', 'b', overwritten);
-    await ann.attach('ann', 'c', restored);
-    await empty('c');
-    await withdrawLast();
-    // A store without files sends the updates, so the colleague's edits come before the uploads.
-    await ann.store.close();
-    const options = { storage: ann.storage, user: 'ann', device: onDevice(service) };
-    const sender = closedLater(await openStore(url, options));
-    await until('the updates', async () => sender.status.get().pending.length === 0);
-    await sender.close();
-    for (const id of ['b', 'c']) await office.update('attach', { team: 'ann', id, image: null });
-    await ann.reopen();
+    await ann.attach('ann', 'a', removed);
+    await ann.attach('ann', 'b', withdrawn);
+    await ann.store.withdraw(ann.store.status.get().pending.at(-1)?.id ?? '');
+    await ann.store.update('attach', { team: 'ann', id: 'a', image: null });
+    await addFile(ann.store, abandoned, ...ANN);
+    const image = await addFile(ann.store, elsewhere, ...ANN);
+    await ann.store.update('attach', { team: 'ann+bob', id: 'c', image });
     await ann.drain();
-    // The device looks at the older files first, so it has judged them once the newest has left `unsent`.
-    ann.relay.set(false);
-    await empty('b');
-    await ann.attach('ann', 'd', photo(99));
-    await empty('d');
-    await ann.drain();
+    expect(ann.files().unattached).to.have.length(4);
+    return { ann, office, blobs };
+  }
+
+  it('outlast a logout while they are unattached, and count if an update has named them', async () => {
+    const { ann, office, blobs } = await withUnattached();
     await ann.store.erase();
     expect(await countUnsent({ storage: ann.storage })).to.deep.equal({
-      ...{ users: 0, pending: 0, failed: 0 },
-      unattached: blobs.length,
+      users: 0,
+      pending: 0,
+      failed: 0,
+      files: 3,
     });
     await ann.reopen();
     for (const { file } of ann.files().unattached)
       await ann.store.update('attach', { team: 'ann', id: file.hash, image: file });
     await ann.drain();
     await expectStored(office, ...blobs);
+  });
+
+  it('leave at a logout that asks for it, unless a row or an update names them', async () => {
+    const { ann, blobs } = await withUnattached();
+    ann.relay.set(false);
+    await ann.reopen();
+    const queued = photo(99);
+    for (const id of ['d', 'e']) await ann.attach('ann', id, queued);
+    await ann.store.withdraw(ann.store.status.get().pending.at(-1)?.id ?? '');
+    await ann.store.erase({ unattached: true });
+    const copies = await Promise.all([...blobs, queued].map((blob) => copiesIn(ann.storage, blob)));
+    expect(copies.map(({ length }) => length)).to.deep.equal([0, 0, 0, 1, 1]);
+  });
+
+  it('stay for an update that a store without files has queued', async () => {
+    const { ann, blobs } = await withUnattached();
+    await ann.store.close();
+    ann.relay.set(false);
+    const store = await openStore(ann.relay.url, { storage: ann.storage, user: 'ann' });
+    await store.update('attach', { team: 'ann', id: 'a', image: await describeFile(blobs[0]) });
+    await store.erase({ unattached: true });
+    const copies = await Promise.all(blobs.map((blob) => copiesIn(ann.storage, blob)));
+    expect(copies.map(({ length }) => length)).to.deep.equal([1, 0, 0, 1]);
+  });
+
+  it('are unsent again once the cluster accepts their bytes', async () => {
+    const { url, ann: office } = await start({ replicas: 1 });
+    const [ann, video] = [await deviceAt(url, 'ann'), photo(5e6)];
+    const image = await addFile(ann.store, video, ...ANN);
+    await ann.drain();
+    watchFile(ann.store, image, ...ANN).subscribe(
+      ({ progress }) => void (progress && ann.relay.set(false)),
+    );
+    await office.update('attach', { team: 'ann', id: 'a', image });
+    await until('the upload to begin', async () => !ann.relay.isUp);
+    await ann.store.erase({ unattached: true });
+    expect(await countUnsent({ storage: ann.storage })).to.include({ users: 1, files: 1 });
   });
 
   it('are kept for offline use, until their row is gone', async () => {

@@ -141,9 +141,6 @@ describe('the cached file of a lost update', () => {
     let file = { name: 'unsent', isSent: false, file: { hash } };
     const held = {
       copiesOf: () => [file],
-      get unsent() {
-        return [file];
-      },
       mark: async (_: unknown, change: (held: object) => object) =>
         void (file = { ...file, ...change(file) }),
     };
@@ -152,9 +149,9 @@ describe('the cached file of a lost update', () => {
       () => [],
     );
     const uploads = new Uploads({ held, queued, scheduler: { wallMs: () => 0 } } as never);
-    await uploads.onUpdate('s:1', { hash });
+    await uploads.onUpdate({ hash });
     await uploads.onDropped({ id: 'a:1', args: { hash } } as never);
-    expect(file).to.include({ uses: 1, unnamedAtMs: undefined, isReleased: undefined });
+    expect(file).to.include({ uses: 1, isReleased: undefined });
   });
 });
 

@@ -132,7 +132,8 @@ async function live(seed: number): Promise<Record<string, number>> {
     };
     if (kind === 'cut') return device.relay.set(false);
     if (kind === 'drain') return device.drain();
-    if (kind === 'logout') return device.store.erase().then(() => device.reopen());
+    if (kind === 'logout')
+      return device.store.erase({ unattached: what % 2 === 0 }).then(() => device.reopen());
     if (kind === 'outage') {
       if (absent === null) return site.cluster.kill((absent = `rm-${1 + (what % 3)}`));
       return check();

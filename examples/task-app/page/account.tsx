@@ -55,7 +55,7 @@ export function Account() {
   const { connection } = useStatus();
   async function logOut() {
     // Unsent updates stay on the device until this user's next login.
-    await store?.erase().catch(console.error);
+    await store?.erase({ unattached: true }).catch(console.error);
     setUser(null);
     await endSession();
   }

@@ -17,7 +17,7 @@ export const fileWritesIn = (writes: Prediction, scopes: Iterable<Scope>): FileW
           .map(({ name, acceptsCopies }) => ({
             scope: scope.name,
             key: scope.fieldsOf(key as ScopePrefix),
-            cell: [table.name, name, ...key] as const,
+            column: `${table.name}.${name}`,
             acceptsCopies,
             file: (jsonIn(String(values[name])) ?? null) as FileReference | null,
           }));

@@ -12,32 +12,35 @@ export interface UserLog {
   readonly open: () => Promise<SharedLog>;
 }
 
-export type FileCounts = Required<Pick<Unsent, 'files' | 'unattached'>>;
+export interface FileCounts {
+  readonly unsent: number;
+  /** Only those that an update has named. */
+  readonly unattached: number;
+}
 
-export const NO_FILES: FileCounts = { files: 0, unattached: 0 };
+export const NO_FILES: FileCounts = { unsent: 0, unattached: 0 };
 
 export async function countIn(
   logs: readonly UserLog[],
   countFiles: (owner: string) => Promise<FileCounts>,
 ): Promise<Unsent> {
   const unsent = { users: 0, pending: 0, failed: 0 };
-  let [files, unattached] = [0, 0];
+  let files = 0;
   for (const { owner, open } of logs) {
     // The lock of a folder's log also covers the files.
     const log = await open();
     try {
       const { pending, failed } = queueIn(await log.exchange(0, []));
       const own = await countFiles(owner);
-      if (pending.length + failed.length + own.files > 0) unsent.users++;
+      if (pending.length + failed.length + own.unsent > 0) unsent.users++;
       unsent.pending += pending.length;
       unsent.failed += failed.length;
-      files += own.files;
-      unattached += own.unattached;
+      files += own.unsent + own.unattached;
     } finally {
       await log.close();
     }
   }
-  return { ...unsent, ...(files > 0 && { files }), ...(unattached > 0 && { unattached }) };
+  return files === 0 ? unsent : { ...unsent, files };
 }
 
 function queueIn(entries: readonly LogEntry[]): Pick<StoreState, 'pending' | 'failed'> {
