@@ -26,7 +26,7 @@ const service = defineService({
   name: 'photos',
   edition: 3,
   tables: {
-    photos: { key, columns },
+    photos: { key, columns: { image: columns.image.nullable() } },
     log: { key, columns },
     posts: { key, columns: { image: file({ maxBytes: 1e6, acceptsCopies: true }) } },
   },
@@ -40,6 +40,15 @@ const service = defineService({
   },
   queries: {},
   updates: {
+    copyBeside: {
+      ordering: 'causal',
+      args: args.extend({ removes: z.boolean() }),
+      apply(db, { team, id, image, to, removes }) {
+        db.put('photos', { team: to, id, image });
+        if (removes) db.remove('photos', { team, id: 'other' });
+        else db.put('photos', { team, id: 'other', image: null });
+      },
+    },
     write: {
       ordering: 'causal',
       args: args.extend({ table: z.enum(['photos', 'log', 'posts']), removes: z.boolean() }),
@@ -105,6 +114,20 @@ describe('a reference in another scope', function () {
       await ann.update('write', { ...row, table: 'photos', removes: true, to });
     const eve = await userAt(url, 'eve');
     await expectSame(await downloadFile(eve, row.image, 'ofTeam', { team: 'ann+eve' }), blob);
+  });
+
+  for (const removes of [false, true])
+    it(`opens nothing if its update also ${removes ? 'removes' : 'writes'} an empty row beside the original`, async () => {
+      const { ann, row, shared } = await withPhoto();
+      await ann.update('copyBeside', { ...row, removes, to: 'ann+eve' });
+      expect((await fetch(shared)).status).to.equal(503);
+    });
+
+  it('opens nothing if its update writes an empty row, and the original has gone', async () => {
+    const { ann, row, shared } = await withPhoto();
+    await ann.update('write', { ...row, table: 'log', removes: true, to: 'bob' });
+    await ann.update('copyBeside', { ...row, removes: false, to: 'ann+eve' });
+    expect((await fetch(shared)).status).to.equal(503);
   });
 
   it("opens nothing if its update also removes another scope's row", async () => {

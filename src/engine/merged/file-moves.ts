@@ -28,11 +28,18 @@ type Key = Readonly<Record<string, string | number>>;
 interface Cell {
   readonly column: FileColumn;
   readonly key: Key;
-  readonly before: Move['file'] | null;
+  readonly before: Move['file'] | null | undefined;
 }
 
 /** The place of a written cell. */
 type Written = Place & { readonly column: FileColumn };
+
+/** One way for bytes to reach the new rows of an update. */
+interface Route {
+  readonly sources: readonly Source[];
+  /** The columns whose row has left those sources. Any other column must accept copies. */
+  readonly vacated: readonly FileColumn[];
+}
 
 const nameOf = ({ scope, prefix }: Place): string => JSON.stringify([scope.name, prefix]);
 
@@ -55,18 +62,6 @@ export function sourcesFor({ target, sources }: Move, mayRead: (place: Place) =>
     (each) => mayRead(each) && !(each.movedTo && mayRead(each.movedTo)),
   );
   return includes(counted, target) ? [] : counted;
-}
-
-/** A column that accepts no copies gets bytes only with a row that the update has taken out of that same column. */
-function takesFrom(
-  sources: readonly Place[],
-  vacated: readonly Written[],
-): (target: Written) => boolean {
-  const names = new Set(sources.map(nameOf));
-  const columns = new Set(
-    vacated.filter((each) => names.has(nameOf(each))).map(({ column }) => column),
-  );
-  return ({ column }) => column.acceptsCopies || columns.has(column);
 }
 
 const weightOf = (moves: readonly Move[]): number =>
@@ -129,15 +124,16 @@ export class FileMoves {
     }
   }
 
-  #fileIn({ scope, table, column }: FileColumn, key: Key): Move['file'] | null {
+  /** Returns undefined without a row, and null for a row without a file. */
+  #fileIn({ scope, table, column }: FileColumn, key: Key): Cell['before'] {
     const names = Object.keys(key);
     const { keys = [] } = scope.tables.find((each) => each.table.name === table) ?? {};
-    if (names.length < scope.by.length + keys.length) return null;
+    if (names.length < scope.by.length + keys.length) return undefined;
     const row = this.#db.get(
       `SELECT "${column}" FROM "${table}" WHERE (${listOf(names)}) = (${names.map(() => '?').join()})`,
       Object.values(key),
     );
-    return referenceIn(row?.[column]);
+    return row && referenceIn(row[column]);
   }
 
   #noteLeft(hash: string, place: Source, atMs: number): void {
@@ -149,7 +145,8 @@ export class FileMoves {
   }
 
   #movesIn(cells: readonly Cell[], nowMs: number): Move[] {
-    const emptied: Written[] = [];
+    /** By their name, the places with an empty cell, and the columns of their removed rows. */
+    const emptied = new Map<string, { readonly place: Place; readonly removed: Set<FileColumn> }>();
     const taken = new Map<string, { readonly hash: string; readonly places: Written[] }>();
     const brought = new Map<string, { readonly file: Move['file']; readonly targets: Written[] }>();
     for (const cell of cells) {
@@ -158,15 +155,19 @@ export class FileMoves {
         cell.before,
         this.#fileIn(cell.column, cell.key),
       ];
-      if (after === null) emptied.push(place);
+      if (!after) {
+        const found = emptied.get(nameOf(place)) ?? { place, removed: new Set<FileColumn>() };
+        emptied.set(nameOf(place), found);
+        if (after === undefined) found.removed.add(cell.column);
+      }
       // An edit of a row that a stranger has planted must fetch nothing.
       if (after?.hash === before?.hash) continue;
-      if (before !== null) {
+      if (before) {
         const found = taken.get(before.hash + before.bytes) ?? { hash: before.hash, places: [] };
         taken.set(before.hash + before.bytes, found);
         found.places.push(place);
       }
-      if (after === null) continue;
+      if (!after) continue;
       const { hash, bytes } = after;
       const found = brought.get(hash + bytes) ?? { file: { hash, bytes }, targets: [] };
       brought.set(hash + bytes, found);
@@ -175,18 +176,22 @@ export class FileMoves {
     for (const [name, { hash, places }] of taken)
       for (const place of distinct(places).slice(-SOURCES))
         this.#noteLeft(hash, { movedTo: brought.get(name)?.targets[0], ...place }, nowMs);
-    const someEmptied = distinct(emptied).slice(0, SOURCES);
+    // A concurrent update may have removed a moved row first, or may bring its file later.
+    const overtaken = [...emptied.values()]
+      .slice(0, SOURCES)
+      .map(({ place, removed }) => ({ sources: [place], vacated: [...removed] }));
     return [...brought].flatMap(([name, { file, targets }]) => {
       // A moved row takes only its own scope's bytes along, so a planted row brings none.
       const own = taken.get(name)?.places;
-      const vacated = own ?? emptied;
-      if (vacated.length === 0 && !targets.some(({ column }) => column.acceptsCopies)) return [];
-      const choices = own
-        ? [distinct(own)]
-        : this.#sourcesOfCopy(file, targets, someEmptied, nowMs);
-      return choices.flatMap((sources) => {
+      const routes = own
+        ? [{ sources: distinct(own), vacated: own.map(({ column }) => column) }]
+        : this.#routesOfCopy(file, targets, overtaken, nowMs);
+      return routes.flatMap(({ sources, vacated }) => {
         const holding = new Set(sources.filter(({ movedTo }) => !movedTo).map(nameOf));
-        return distinct(sources.length === 0 ? [] : targets.filter(takesFrom(sources, vacated)))
+        const open = targets.filter(
+          ({ column }) => column.acceptsCopies || vacated.includes(column),
+        );
+        return distinct(sources.length === 0 ? [] : open)
           .filter((target) => !holding.has(nameOf(target)))
           .map((target) => ({ file, target, sources }));
       });
@@ -197,12 +202,13 @@ export class FileMoves {
    * A copy does not reveal its original, which may be a planted row. So all places that may have had that row count
    * together. `targets` has the place of each new row.
    */
-  #sourcesOfCopy(
+  #routesOfCopy(
     file: Move['file'],
-    targets: readonly Place[],
-    emptied: readonly Place[],
+    targets: readonly Written[],
+    overtaken: readonly Route[],
     nowMs: number,
-  ): Source[][] {
+  ): Route[] {
+    if (overtaken.length === 0 && !targets.some(({ column }) => column.acceptsCopies)) return [];
     const counts = countRowsNaming(this.#db, this.#columns, file, targets.length);
     if (counts === null) return [];
     const rows = new Map<string, number>();
@@ -215,8 +221,9 @@ export class FileMoves {
     const left = (this.#left.get(file.hash) ?? []).filter(
       ({ atMs }) => nowMs - atMs < LIMITS.unnamedFileMs,
     );
-    // A concurrent update may have removed a moved row first, or may bring its file later.
-    const overtaken = emptied.filter((place) => !includes(naming, place));
-    return [distinct([...left, ...naming]), ...overtaken.map((place) => [place])];
+    return [
+      { sources: distinct([...left, ...naming]), vacated: [] },
+      ...overtaken.filter(({ sources }) => !sources.some((place) => includes(naming, place))),
+    ];
   }
 }
