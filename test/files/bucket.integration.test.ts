@@ -140,7 +140,7 @@ describe('files in a mock of S3', function () {
     store.before = deniesListings;
     const keys = keysFor(store.port);
     const bucket = bucketOf({ ...keys, AWS_ENDPOINT_URL_S3: `${keys.AWS_ENDPOINT_URL_S3}/photos` });
-    expect(await failureOf(bucket.expectRightEndpoint(''))).to.include('AccessDenied');
+    expect(await failureOf(bucket.expectRightEndpoint(''))).to.include('names the bucket');
   });
 
   it('are not durable in a store that takes a listing for a file, which a metric shows', async () => {

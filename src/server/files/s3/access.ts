@@ -7,7 +7,7 @@ import { fileKeys, type KeySource, WebIdentityKeys } from './keys.js';
 export interface BucketAccess {
   /** The endpoint with the bucket's name, in the host or in the path. */
   readonly url: string;
-  /** The endpoint already has the bucket's name, which is usually a mistake. */
+  /** The endpoint's path already has the bucket's name, which is usually a mistake. */
   readonly repeatsBucket: boolean;
   /** Empty, or ends with a slash. */
   readonly prefix: string;
@@ -28,7 +28,7 @@ export function bucketAccessOf(place: string, environment: NodeJS.ProcessEnv): B
   const name = environment['AWS_ENDPOINT_URL_S3'] ? 'AWS_ENDPOINT_URL_S3' : 'AWS_ENDPOINT_URL';
   const endpoint = endpointIn(environment, name, 's3');
   return {
-    repeatsBucket: endpoint.includes(`://${bucket}.`) || endpoint.endsWith(`/${bucket}`),
+    repeatsBucket: new URL(endpoint).pathname.split('/').includes(bucket),
     url: urlOf(endpoint, bucket, environment['HEARSAY_S3_ADDRESSING'] || 'path'),
     prefix: `${path}/`.slice(1),
     region: environment['AWS_REGION'] || 'us-east-1',

@@ -119,7 +119,8 @@ export class Bucket {
   async expectRightEndpoint(id: string): Promise<void> {
     if (this.#isEndpointRight) return;
     await this.list(id).catch((error: unknown) => {
-      if (!(error instanceof AccessDenied) || this.#access.repeatsBucket) throw error;
+      if (!(error instanceof AccessDenied)) throw error;
+      if (this.#access.repeatsBucket) throw this.#failure('the endpoint already names the bucket');
       this.#isEndpointRight = true;
     });
   }
