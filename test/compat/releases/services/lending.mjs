@@ -4,7 +4,7 @@ import { defineService, file, refuse } from 'hearsay';
 import { z } from 'zod';
 
 const [team, id, text] = [z.string(), z.string(), z.string()];
-const image = file({ maxBytes: 1e6 }).nullable();
+const image = file({ maxBytes: 1e6, acceptsCopies: true }).nullable();
 const select = (sql) => ({ args: z.object({}), run: (db) => db.all(sql) });
 
 export function lending(version) {
