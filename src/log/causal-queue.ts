@@ -19,6 +19,9 @@ interface Sequenced {
   readonly prev: VectorTimestamp;
 }
 
+/** Returns how many records of another origin must precede an item, whatever its `prev` names. */
+export type FurtherPast<Item> = (item: Item, origin: Origin) => number;
+
 export class CausalQueue<Item extends Sequenced> {
   /** Covers all released records. If the owner advances this timestamp, it must call `moved`. */
   readonly #done: TimestampBuilder;
@@ -78,11 +81,11 @@ export class CausalQueue<Item extends Sequenced> {
    * Passes each ready record to `accept`, and advances the timestamp before checking the next record. If `accept`
    * returns false, the record stays queued until `retry`.
    */
-  take(accept: (item: Item) => boolean): void {
+  take(accept: (item: Item) => boolean, further?: FurtherPast<Item>): void {
     if (this.#candidates.size === 0) return;
     for (const origin of this.#candidates) {
       this.#candidates.delete(origin);
-      this.#takeFrom(origin, accept);
+      this.#takeFrom(origin, accept, further);
     }
   }
 
@@ -128,14 +131,14 @@ export class CausalQueue<Item extends Sequenced> {
     return [this.#waiting, this.#candidates, this.#blocked];
   }
 
-  #takeFrom(origin: Origin, accept: (item: Item) => boolean): void {
+  #takeFrom(origin: Origin, accept: (item: Item) => boolean, further?: FurtherPast<Item>): void {
     const items = this.#waiting.get(origin);
     if (items === undefined) return;
     for (;;) {
       const seq = this.#done.get(origin) + 1;
       const item = items.get(seq);
       if (item === undefined) return;
-      const missing = item.prev.firstMissingFrom(this.#done);
+      const missing = item.prev.firstMissingFrom(this.#done) ?? this.#firstMissingOf(item, further);
       if (missing !== null) return this.#blocked.park(origin, missing[0], missing[1]);
       if (!accept(item)) return;
       this.#remove(items, seq);
@@ -144,6 +147,15 @@ export class CausalQueue<Item extends Sequenced> {
       this.#wake(origin, seq);
       if (items.size === 0) return;
     }
+  }
+
+  #firstMissingOf(item: Item, further?: FurtherPast<Item>): readonly [Origin, number] | null {
+    if (further === undefined || this.#waiting.size === 1) return null;
+    for (const origin of this.#waiting.keys()) {
+      const count = origin === item.origin ? 0 : further(item, origin);
+      if (count > this.#done.get(origin)) return [origin, count];
+    }
+    return null;
   }
 
   #remove(items: Map<number, Item>, seq: number): void {

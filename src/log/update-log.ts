@@ -170,14 +170,19 @@ export class UpdateLog {
 
   /** Whether the record is in the log. False for a compacted record. */
   contains(origin: Origin, seq: number): boolean {
-    return this.#positionOf(origin, seq) !== undefined;
+    return this.#findPosition(origin, seq) !== undefined;
   }
 
   /** The body of the record with this name, which must be in the log. */
   heldBy(origin: Origin, seq: number): HeldBody {
-    const position = this.#positionOf(origin, seq);
+    return this.heldAt(this.positionOf(origin, seq));
+  }
+
+  /** The record must be in the log. */
+  positionOf(origin: Origin, seq: number): number {
+    const position = this.#findPosition(origin, seq);
     assert(position !== undefined, 'the record is not in the log');
-    return this.heldAt(position);
+    return position;
   }
 
   /** Appends the next record of its origin, and returns the record's body. */
@@ -362,7 +367,7 @@ export class UpdateLog {
     return [...bodies];
   }
 
-  #positionOf(origin: Origin, seq: number): number | undefined {
+  #findPosition(origin: Origin, seq: number): number | undefined {
     const records = this.#origins.get(origin);
     return records?.positions[seq - records.compacted - 1];
   }

@@ -1,5 +1,16 @@
 import { expect } from 'chai';
-import { aliasOf, body, effectsOf, record, sent, shown, TestReplica, ts } from './support.js';
+import {
+  aliasOf,
+  applied,
+  body,
+  effectsOf,
+  origin,
+  record,
+  sent,
+  shown,
+  TestReplica,
+  ts,
+} from './support.js';
 
 describe('a replica that restarts', () => {
   it('rejects a snapshot that is ahead of its log', () => {
@@ -36,6 +47,28 @@ describe('a replica that restarts', () => {
     const records = [1, 2, 3].map((seq) => record('rm-2', seq));
     const replica = new TestReplica({ start: 2, recovered: { records } });
     expect(effectsOf(replica.startEffects, 'apply')).to.have.length(3);
+  });
+
+  describe('keeps the order of its log around an origin that later records may omit', () => {
+    const closing = origin('rm-3');
+    const open = new TestReplica().state.membership.kept();
+    const seal = { origin: closing, final: 1, seq: 1 };
+    const MEMBERSHIPS = {
+      frozen: { isActivated: false, configuration: { ...open.configuration, closing: [closing] } },
+      sealed: { seals: { seals: [seal], confirmations: [], cut: ts({}) } },
+      settled: { settled: [[closing, { final: 1, cut: ts({}) }] as const] },
+    };
+    for (const [title, change] of Object.entries(MEMBERSHIPS))
+      it(`if that origin is ${title}`, () => {
+        const records = [
+          record('rm-2', 1, body(1)),
+          record('rm-3', 1, body(2)),
+          record('rm-2', 2, body(3)),
+        ];
+        const snapshot = { membership: { ...open, ...change } };
+        const replica = new TestReplica({ start: 2, recovered: { records, snapshot } });
+        expect(applied(replica.startEffects)).to.deep.equal([1, 2, 3]);
+      });
   });
 
   it('acknowledges a retry of an update from its earlier start', () => {

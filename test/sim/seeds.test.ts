@@ -41,6 +41,7 @@ const REGRESSIONS = new Map([
   [291, 'marks the second body of a retry that meets an upgraded branch'],
   [866, 'compares a device only with a replica that has the last updates'],
   [1578, 'reports a whole table in the feed of a replica that lacks this table'],
+  [1817, 'replays a record after the dropped origins that its dependencies omit'],
 ]);
 
 function planOf(seed: number): Plan {

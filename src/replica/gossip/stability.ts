@@ -10,6 +10,7 @@ import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/
 import type { HeldBody } from '../../log/update-log.js';
 import { laterStamp } from '../../timestamp/stamp.js';
 import { mayDeferExecution } from './links/deferred-execution.js';
+import { omittedPast } from './membership/closed-origins.js';
 import { awaitsSearch, takeVerdict } from './retention/spilled-updates.js';
 import type { GossipState, Ticket } from './state.js';
 import { type Turn } from './turn.js';
@@ -38,12 +39,13 @@ export function isWriteAwaited({ unacknowledged, peers }: GossipState, nowMs: nu
 export function executeStable(turn: Turn): Ticket[] {
   const { state } = turn;
   const woken: Ticket[] = [];
-  state.unexecuted.take((record) => {
+  const accept = (record: LogRecord): boolean => {
     if (awaitsSearch(state, record)) return false;
     execute(turn, record);
     woken.push(...state.waiting.release(record.origin, record.seq));
     return true;
-  });
+  };
+  state.unexecuted.take(accept, (record, origin) => omittedPast(state, record, origin));
   return woken;
 }
 

@@ -8,6 +8,7 @@ import type { Origin } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import { orderedIn } from '../../../log/forced-log.js';
 import type { Membership } from '../../../log/membership.js';
+import type { LogRecord } from '../../../log/record.js';
 import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { isMemberIn } from './label.js';
 import { assignRoles } from '../branches/roles.js';
@@ -54,6 +55,24 @@ export function mayStore(state: GossipState, from: Peer, origin: Origin, seq: nu
     final !== null &&
     [...peers.values()].some((peer) => peer.epoch >= epoch && peer.timestamp.get(origin) >= seq)
   );
+}
+
+/**
+ * Returns how many records of an origin must execute before a record. Its creator may have dropped an origin that is
+ * closing here, so its `prev` may omit that origin, and only the log shows their order (rule D9).
+ */
+export function omittedPast(
+  { membership, log, self }: GossipState,
+  record: LogRecord,
+  origin: Origin,
+): number {
+  // This replica has executed the whole past of its own new records.
+  if (record.origin === self.origin) return 0;
+  const isClosing =
+    membership.finalOf(origin) !== null ||
+    membership.isFrozen(origin) ||
+    membership.seals.of(origin) !== undefined;
+  return isClosing ? log.countBefore(origin, log.positionOf(record.origin, record.seq)) : 0;
 }
 
 /**
