@@ -70,11 +70,13 @@ const openStorage = (folder: string): FileStorage => {
 export const withFiles = (): WithFiles =>
   filesIn((storage, user) => openStorage(folderOf(storage, digestOf(user))));
 
+/** @internal */
 export async function countUnsentFiles(storage: string, owner: string): Promise<FileCounts> {
   const folder = folderOf(storage, owner);
   return existsSync(folder) ? countUnsentIn(openStorage(folder)) : NO_FILES;
 }
 
+/** @internal */
 export async function eraseFiles(storage: string, user: string, erasure: Erasure): Promise<void> {
   const folder = folderOf(storage, digestOf(user));
   if (existsSync(folder)) await eraseIn(openStorage(folder), erasure);

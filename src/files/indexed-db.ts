@@ -87,11 +87,13 @@ const openStorage: OpenFileStorage = (storage, user, onChange) => {
 /** Returns the option `files` of `openStore`. */
 export const withFiles = (): WithFiles => filesIn(openStorage);
 
+/** @internal */
 export const countUnsentFiles = async (storage: string, user: string): Promise<FileCounts> =>
   (await hasDatabase(databaseOf(storage, user)))
     ? countUnsentIn(openStorage(storage, user, () => {}))
     : NO_FILES;
 
+/** @internal */
 export async function eraseFiles(storage: string, user: string, erasure: Erasure): Promise<void> {
   if (await hasDatabase(databaseOf(storage, user)))
     await eraseIn(
