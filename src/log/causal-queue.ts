@@ -105,9 +105,12 @@ export class CausalQueue<Item extends Sequenced> {
     for (const items of this.#waiting.values()) yield* items.values();
   }
 
-  /** Returns what a record waits for: its origin's earlier records, and all that its `prev` names. */
-  missingBefore({ origin, seq, prev }: Item): MissingRange[] {
-    return (seq > 1 ? prev.with(origin, seq - 1) : prev).missingFrom(this.#done);
+  /** Returns what a record waits for: its origin's earlier records and all that its `prev` names, or else its further past. */
+  missingBefore(item: Item, further?: FurtherPast<Item>): MissingRange[] {
+    const { origin, seq, prev } = item;
+    const named = (seq > 1 ? prev.with(origin, seq - 1) : prev).missingFrom(this.#done);
+    const omitted = named.length === 0 ? this.#firstMissingOf(item, further) : null;
+    return omitted === null ? named : prev.with(...omitted).missingFrom(this.#done);
   }
 
   /** Returns the origins that have a waiting record. */

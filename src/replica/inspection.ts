@@ -3,9 +3,12 @@
 import type { Name } from '../base/ids.js';
 import { firstOf, type Inspection, lacking, type Obstacle, summarise } from '../base/inspection.js';
 import { LIMITS } from '../base/limits.js';
+import type { FurtherPast } from '../log/causal-queue.js';
 import { aligned, byName, type RecordRow, type RequestRow, rowOf } from '../log/inspected-rows.js';
+import type { LogRecord } from '../log/record.js';
 import { holdingOf } from './gossip/branches/dropped-origins.js';
 import { holdersOf, keepsAll, releasedUpdates } from './gossip/compaction.js';
+import { omittedPast } from './gossip/membership/closed-origins.js';
 import { formsOf } from './gossip/waiting.js';
 import type { ReplicaState } from './state.js';
 
@@ -68,6 +71,7 @@ function newestRecords(state: ReplicaState): RecordRow[] {
     return names.length > 0 ? { kind: 'reports', names } : { kind: 'next-reports', names: reports };
   };
 
+  const omitted: FurtherPast<LogRecord> = (record, origin) => omittedPast(state, record, origin);
   const length = Math.min(log.length - log.base, LIMITS.inspectedRows);
   return Array.from({ length }, (_, age) => {
     const position = log.length - 1 - age;
@@ -78,7 +82,7 @@ function newestRecords(state: ReplicaState): RecordRow[] {
       return rowOf(record, 'executed', whyKept(position), isSecond);
     // A local record enters the queue once it is durable. A stable record stays there only for a search of the backlog.
     const obstacle: Obstacle = unexecuted.has(record.origin, record.seq)
-      ? lacking([unexecuted.missingBefore(record)], 'backlog')
+      ? lacking([unexecuted.missingBefore(record, omitted)], 'backlog')
       : { kind: 'disk' };
     return rowOf(record, 'waits', obstacle, isSecond);
   });

@@ -363,6 +363,17 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    id: 'overtakes-dropped-origin',
+    rule: 'D',
+    about: 'a record executes before the dropped origins that its dependencies omit',
+    wrappers: [
+      wrap<typeof closedOrigins>('src/replica/gossip/membership/closed-origins.ts', {
+        omittedPast: () => () => 0,
+      }),
+    ],
+    test: { file: 'test/world/dropped-order.test.ts', title: 'when a replica replays its log' },
+  },
+  {
     id: 'absence-not-noted',
     rule: 'D',
     about: 'a member that is retired at the limit of the log counts as lost',

@@ -8,11 +8,12 @@ import { inspect } from '../../src/replica/inspection.js';
 import { reflectedBy } from '../../src/replica/snapshots.js';
 import {
   aliasOf,
+  applied,
   body,
   connectedReplica,
   origin,
   record,
-  type TestReplica,
+  TestReplica,
   ts,
   updateOf,
   WALL_MS,
@@ -98,6 +99,17 @@ describe('an inspection of a replica', () => {
       ...{ title: 'rm-2:1', counts: [1, 0, 0], unmet: [0], note: 'waits for rm-1:1' },
       call: 'same update as an earlier record: set key="k" value=1 by ann',
     });
+  });
+
+  it('names an earlier record of a closing origin, until both execute in the order of the log', () => {
+    const settled = [[origin('rm-3', 's0'), { final: 1, cut: ts({}) }] as const];
+    const membership = { ...new TestReplica().state.membership.kept(), settled };
+    const replica = connectedReplica({ recovered: { snapshot: { membership } } });
+    replica.update(body(1));
+    replica.gossip(2, [record(origin('rm-3', 's0'), 1, body(2), ts({ 'rm-1': 1 }))]);
+    expect(applied(replica.gossip(2, [record('rm-2', 1, body(3))]))).to.deep.equal([]);
+    expect(notesIn(replica)[0]).to.equal('rm-2:1 waits for rm-3~s0:1');
+    expect(applied(replica.durable())).to.deep.equal([1, 2, 3]);
   });
 
   it('lists each kind of waiting request until it is served', () => {
