@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import { MemoryStore } from '../lab/sim/memory-store.js';
+import { MemoryStore } from '../lab/sim/hosts/memory-store.js';
 import type { Arguments } from '../src/engine/contract/contract.js';
 import { defineService } from '../src/engine/contract/define.js';
 import { defineTable } from '../src/engine/merged/definition.js';

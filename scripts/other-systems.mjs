@@ -86,7 +86,7 @@ export const NEEDS = [
       'integration/namespaces.',
       'platform/journal/journal-process.: survives a full disk',
       'platform/transport/open-files.: that Linux reports',
-      'server/builds.integration.: explains a divergence',
+      'server/service/builds.integration.: explains a divergence',
       'server/storage/data-directory.: that a killed process may have left unsynced',
       'server/storage/data-directory.: where nothing can be made',
       'tools/cli/commands.integration.: their output was not written',

@@ -9,7 +9,7 @@ import type { Edition } from '../../src/platform/ports/database.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';
 import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import type { Entrance } from '../processes/cluster.js';
-import { FeedConsumer } from '../sim/feed-consumer.js';
+import { FeedConsumer } from '../sim/checks/feed-consumer.js';
 
 /** Longer than any wrong clock. */
 export const KEEP_HISTORY = ['--keep-history', '3650d'];

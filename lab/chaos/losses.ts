@@ -15,7 +15,7 @@ import { markLosses } from '../check/exemptions.js';
 import type { History } from '../check/history.js';
 import { idsIn } from '../invariants/names.js';
 import type { Entrance } from '../processes/cluster.js';
-import type { HistoryRecorder } from '../sim/recorder.js';
+import type { HistoryRecorder } from '../sim/checks/recorder.js';
 
 export class DiskLosses {
   /** The records that replicas had created on the lost disks. */

@@ -10,7 +10,7 @@ import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
 import { SessionClient } from '../../src/client/client.js';
 import type { Entrance } from '../processes/cluster.js';
-import type { HistoryRecorder, RecordingClient } from '../sim/recorder.js';
+import type { HistoryRecorder, RecordingClient } from '../sim/checks/recorder.js';
 import { userOf } from '../sim/workloads/movies.js';
 import type { Step } from '../sim/workloads/workload.js';
 import { clientName } from './cluster.js';

@@ -1,6 +1,6 @@
 /** What is asked while nothing is wrong, before the faults and after them: all of it must be answered. */
 
-import type { HistoryRecorder } from '../sim/recorder.js';
+import type { HistoryRecorder } from '../sim/checks/recorder.js';
 import type { Play, Step } from '../sim/workloads/workload.js';
 import type { ChaosPlayer } from './player.js';
 import { readsOf } from './read-keys.js';

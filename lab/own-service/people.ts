@@ -8,7 +8,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
 import type { RandomUpdate } from '../../src/tools/kit/convergence/kit.js';
 import type { Service } from '../../src/engine/contract/define.js';
-import type { ClientHost } from '../sim/client-host.js';
+import type { ClientHost } from '../sim/hosts/client-host.js';
 import type { Movable } from '../sim/scene.js';
 import type { World } from '../sim/world.js';
 

@@ -15,7 +15,7 @@ import type { FaultKind } from '../sim/faults/fault.js';
 import { networkFaults } from '../sim/faults/network.js';
 import { processFaults } from '../sim/faults/processes.js';
 import { viewFaults } from '../sim/faults/views.js';
-import { converge } from '../sim/liveness.js';
+import { converge } from '../sim/checks/liveness.js';
 import { SimulatedScene } from '../sim/scene.js';
 import { World } from '../sim/world.js';
 import { type Counts, Person } from './people.js';

@@ -9,30 +9,35 @@ import type { Exemption } from '../check/exemptions.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { notingDifferences } from './audit/difference-features.js';
 import { BurstAudit } from './audit/burst-audit.js';
-import { killUnderLoad } from './dead-replica.js';
-import { CONVERGENCE_MS, converge, shrinks } from './liveness.js';
+import { killUnderLoad } from './scenarios/dead-replica.js';
+import { CONVERGENCE_MS, converge, shrinks } from './checks/liveness.js';
 import { leastReplicas } from './faults/fault.js';
-import { FeedAudit, KEEP_HISTORY_MS } from './feed-audit.js';
-import { judge, type PlayReport } from './judge.js';
-import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
-import { withLosses } from './losses.js';
+import { FeedAudit, KEEP_HISTORY_MS } from './checks/feed-audit.js';
+import { judge, type PlayReport } from './checks/judge.js';
+import {
+  awaitSmallLogs,
+  LOG_BYTES_LIMIT,
+  VALUE_BYTES_MAX,
+  watchLogBytes,
+} from './checks/log-bytes.js';
+import { withLosses } from './checks/losses.js';
 import { Ledger } from './offline/ledger.js';
 import { OfflineClients } from './offline/offline-clients.js';
 import { drawPlan, olderProtocolOf, type Plan, runsTransactions } from './plan.js';
-import { SimulatedPlayer } from './players.js';
-import { RangeWatches } from './range-watches.js';
-import { HistoryRecorder } from './recorder.js';
-import type { ReplicaHost } from './replica-host.js';
+import { SimulatedPlayer } from './clients/players.js';
+import { RangeWatches } from './clients/range-watches.js';
+import { HistoryRecorder } from './checks/recorder.js';
+import type { ReplicaHost } from './hosts/replica-host.js';
 import { SimulatedScene } from './scene.js';
-import { loseSite } from './site-loss.js';
+import { loseSite } from './scenarios/site-loss.js';
 import { distanceMs, zoneOf } from './sites.js';
 import { RowHolders } from './rows/row-holders.js';
-import { speakingProtocol } from './tapped-transport.js';
-import { Tenants } from './tenants.js';
+import { speakingProtocol } from './hosts/tapped-transport.js';
+import { Tenants } from './clients/tenants.js';
 import { Inspector } from './tickets/inspector.js';
 import { Clerks } from './transactions/clerks.js';
 import { SerialOracle } from './transactions/serial-oracle.js';
-import { LAST_STEPS, Watches, watchUser } from './watches.js';
+import { LAST_STEPS, Watches, watchUser } from './clients/watches.js';
 import { BURSTS } from './workloads/bursts.js';
 import { userOf } from './workloads/movies.js';
 import type { Play, Step } from './workloads/workload.js';

@@ -9,7 +9,7 @@ import { encodeHistory } from '../check/history-file.js';
 import { createFormatter, type EventFormat } from '../../src/platform/observe/formatter.js';
 import { makeComponents } from './components.js';
 import { playAll } from './crew.js';
-import type { PlayReport } from './judge.js';
+import type { PlayReport } from './checks/judge.js';
 import { describePlan } from './plan.js';
 import { playSeed } from './play.js';
 import { resultOf, type SeedResult, Summary } from './summary.js';

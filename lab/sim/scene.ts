@@ -5,10 +5,10 @@ import type { MemberId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
 import { drawMs, type Link, type Scene } from '../faults/scene.js';
-import type { ClientHost } from './client-host.js';
-import type { FrontendHost } from './frontend-host.js';
-import { hasUndecided } from './liveness.js';
-import { ReplicaHost } from './replica-host.js';
+import type { ClientHost } from './hosts/client-host.js';
+import type { FrontendHost } from './hosts/frontend-host.js';
+import { hasUndecided } from './checks/liveness.js';
+import { ReplicaHost } from './hosts/replica-host.js';
 import type { Founding, World } from './world.js';
 
 /** A client under load, as faults see it. */

@@ -1,7 +1,7 @@
 /** Adds up the results of many seeds, and formats them. */
 
 import { waiverLines } from '../check/exemptions.js';
-import type { PlayFigures, PlayReport } from './judge.js';
+import type { PlayFigures, PlayReport } from './checks/judge.js';
 
 /** A seed that broke a promise, or proved nothing. */
 export interface FailedSeed {

@@ -1,7 +1,7 @@
 /** Lets virtual time pass: one event after the other, with all promises settled in between. */
 
 import { assert } from '../../src/base/assert.js';
-import type { VirtualScheduler } from './virtual-scheduler.js';
+import type { VirtualScheduler } from './hosts/virtual-scheduler.js';
 
 /** More events than this at one instant: somebody asks to be woken at once, again and again. */
 const EVENTS_AT_ONCE = 100_000;

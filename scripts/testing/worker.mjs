@@ -30,7 +30,7 @@ const NODE_20_FLAGS = [
 /** The servers of these tests keep the product's settings. Optimized code could behave differently, or pays off. */
 const OPTIMIZED = [
   ...['chaos/', 'engine/', 'integration/durability', 'tools/cli/runaway'],
-  ...['integration/disk-state', 'integration/hostile-requests', 'server/disk-space'],
+  ...['integration/disk-state', 'integration/hostile-requests', 'server/replica/disk-space'],
 ];
 const UNOPTIMIZED_SERVERS = join(ROOT, 'scripts/testing/unoptimized-servers.cjs');
 

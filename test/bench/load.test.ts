@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { Load } from '../../bench/load.js';
 import type { Requester } from '../../bench/workloads.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 import { runFor } from './support.js';
 
 const CLIENT = {} as Requester;

@@ -2,7 +2,7 @@
 
 import type { Measured } from '../../bench/tally.js';
 import type { RunResult } from '../../bench/result.js';
-import type { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import type { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 
 export const measured = (given: Partial<Measured> = {}): Measured => ({
   seconds: 2,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import { ChangingAnswers } from '../../src/platform/runtime/changing-answers.js';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 import { passing } from '../sim/passing.js';
 
 interface Answer {

@@ -1,7 +1,7 @@
 /** What a program hears and says of its client's connection: events, signals, giving up, the end of a block. */
 
 import { expect } from 'chai';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';

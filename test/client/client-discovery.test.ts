@@ -6,7 +6,7 @@ import { SeededRandom } from '../../src/base/random.js';
 import { SessionClient } from '../../src/client/client.js';
 import type { Discovery } from '../../src/platform/ports/discovery.js';
 import type { Connection, Listener } from '../../src/platform/ports/transport.js';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type { FrontendHello } from '../../src/wire/messages.js';

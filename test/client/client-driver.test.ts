@@ -5,7 +5,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Name, Origin, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { SessionClient } from '../../src/client/client.js';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';

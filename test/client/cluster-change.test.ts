@@ -10,7 +10,7 @@ import { SeededRandom } from '../../src/base/random.js';
 import type { ClientOptions } from '../../src/client/api.js';
 import { SessionClient } from '../../src/client/client.js';
 import type { Connection, Listener } from '../../src/platform/ports/transport.js';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';

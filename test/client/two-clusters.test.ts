@@ -3,8 +3,8 @@
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
 import { SessionClient } from '../../src/client/client.js';
-import { configurationOf } from '../server/fake-replica.js';
-import { FrontendWorld } from '../server/frontend-world.js';
+import { configurationOf } from '../server/frontend/fake-replica.js';
+import { FrontendWorld } from '../server/frontend/frontend-world.js';
 
 describe('a session and front ends of two clusters', () => {
   let world: FrontendWorld;

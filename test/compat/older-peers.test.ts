@@ -8,7 +8,7 @@ import { mayFollowAt, translateFor } from '../../src/compat/older-peers.js';
 import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { FrontendHello, Message, OperationDescription } from '../../src/wire/messages.js';
-import { FrontendWorld } from '../server/frontend-world.js';
+import { FrontendWorld } from '../server/frontend/frontend-world.js';
 
 type Release = keyof typeof RELEASES;
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { lacksOperation, lacksSql } from '../../src/compat/wording.js';
 import { expired } from '../../src/platform/access/tokens.js';
-import { LifecycleWorld } from '../server/lifecycle-world.js';
+import { LifecycleWorld } from '../server/lifecycle/lifecycle-world.js';
 
 describe('the words that released processes search for', () => {
   it('are in the rejection of an expired token', () => {

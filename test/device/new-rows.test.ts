@@ -2,13 +2,13 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { MemoryLogs } from '../../lab/sim/memory-logs.js';
+import { MemoryLogs } from '../../lab/sim/hosts/memory-logs.js';
 import { refuse } from '../../src/base/refusal.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import type { Store } from '../../src/offline/api.js';
 import { DAY_MS } from '../offline/scene.js';
-import { backUp } from '../../lab/sim/restore.js';
+import { backUp } from '../../lab/sim/scenarios/restore.js';
 import { recordWarnings, RowScene, type RowTab } from './scene.js';
 
 const [about, ordering, text] = ['A test', 'causal', z.string()] as const;

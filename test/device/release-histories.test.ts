@@ -6,8 +6,8 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { MemoryLogs } from '../../lab/sim/memory-logs.js';
-import { backUp } from '../../lab/sim/restore.js';
+import { MemoryLogs } from '../../lab/sim/hosts/memory-logs.js';
+import { backUp } from '../../lab/sim/scenarios/restore.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import { refuse } from '../../src/base/refusal.js';

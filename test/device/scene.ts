@@ -1,9 +1,9 @@
 /** A simulated cluster of the tracker, and tabs that hold its rows. */
 
 import { trackerOf } from '../../lab/device/tracker.js';
-import type { StorageStep } from '../../lab/sim/memory-log.js';
-import { isRowStorage, MemoryLogs } from '../../lab/sim/memory-logs.js';
-import { TappedTransport } from '../../lab/sim/tapped-transport.js';
+import type { StorageStep } from '../../lab/sim/hosts/memory-log.js';
+import { isRowStorage, MemoryLogs } from '../../lab/sim/hosts/memory-logs.js';
+import { TappedTransport } from '../../lab/sim/hosts/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Claims } from '../../src/base/claims.js';
 import { type RowList, rowsInList } from '../../src/base/rows/row-list.js';

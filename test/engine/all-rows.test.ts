@@ -5,7 +5,7 @@ import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { MemoryStore } from '../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../lab/sim/hosts/memory-store.js';
 
 const notes = (layout: string): Service =>
   defineService({

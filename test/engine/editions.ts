@@ -10,7 +10,7 @@ import type {
 import { defineService } from '../../src/engine/contract/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { MemoryStore } from '../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../lab/sim/hosts/memory-store.js';
 
 export const BUILDS = ['memory', 'pages'] as const;
 export type Build = (typeof BUILDS)[number];

@@ -6,7 +6,7 @@ import { defineService, type Service } from '../../src/engine/contract/define.js
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { stampTextFrom } from '../../src/timestamp/stamp.js';
-import { MemoryStore } from '../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../lab/sim/hosts/memory-store.js';
 
 const NOTES = 'CREATE TABLE Notes (id TEXT PRIMARY KEY) WITHOUT ROWID';
 const TAGS =

@@ -6,7 +6,7 @@ import { FatalError } from '../../src/base/errors.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { MemoryStore } from '../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../lab/sim/hosts/memory-store.js';
 import { type Changes, NOTES, TASKS, tasksService } from './merged/tasks.js';
 import { OpenService } from './support.js';
 

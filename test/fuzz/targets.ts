@@ -24,7 +24,7 @@ import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import { encodeGroup } from '../../src/wire/journal-group.js';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 import { FakeClient } from '../tools/terminal/fake-client.js';
 import { aBody, aNoOp, anUpdateEntry, aRecord, ballot, originAt } from '../log/support.js';
 import { ask } from '../server/api/support.js';

@@ -25,7 +25,7 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
         confirmedSeq: () => (state) => state.forced.durable.commit,
       }),
     ],
-    test: { file: 'test/world/seals.test.ts', title: 'its creator was rolled back' },
+    test: { file: 'test/world/members/seals.test.ts', title: 'its creator was rolled back' },
   },
   {
     id: 'retire-gives-up',
@@ -48,6 +48,9 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
         onRetired: (real) => (turn, retired) => real(turn, { ...retired, isAwaited: false }),
       }),
     ],
-    test: { file: 'test/world/cut-off-site.test.ts', title: 'whenever its link fails again' },
+    test: {
+      file: 'test/world/network/cut-off-site.test.ts',
+      title: 'whenever its link fails again',
+    },
   },
 ];

@@ -6,7 +6,7 @@ import type * as search from '../../src/server/replica/backlog/search.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
-const file = 'test/world/backlog.test.ts';
+const file = 'test/world/network/backlog.test.ts';
 
 export const BACKLOG_MUTANTS: readonly Mutant[] = [
   {

@@ -19,12 +19,12 @@ import type * as rollout from '../../src/server/replica/rollout.js';
 import type { Mutant } from './mutant.js';
 import { aroundReplica, override, pretending, wrap } from './wrappers.js';
 
-const SERVING = 'test/world/branches.test.ts';
-const CHANGES = 'test/world/branch-changes.test.ts';
-const CLOCKS = 'test/world/branch-clocks.test.ts';
+const SERVING = 'test/world/branches/branches.test.ts';
+const CHANGES = 'test/world/branches/branch-changes.test.ts';
+const CLOCKS = 'test/world/branches/branch-clocks.test.ts';
 const DEAD_DISK = 'test/offline/dead-disk.test.ts';
-const PROBLEMS = 'test/world/branch-problems.test.ts';
-const UPGRADES = 'test/world/branch-upgrades.test.ts';
+const PROBLEMS = 'test/world/branches/branch-problems.test.ts';
+const UPGRADES = 'test/world/branches/branch-upgrades.test.ts';
 
 export const BRANCH_MUTANTS: readonly Mutant[] = [
   {
@@ -50,7 +50,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof links>('src/replica/branch-links.ts', { isHeartbeatDue: () => () => true }),
     ],
-    test: { file: 'test/world/site-traffic.test.ts', title: 'however many there are' },
+    test: { file: 'test/world/network/site-traffic.test.ts', title: 'however many there are' },
   },
   {
     id: 'branch-link-stays-quiet',
@@ -61,7 +61,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
         QuietLinks: (real) => override(real, { quietMsOf: () => 30_000 }),
       }),
     ],
-    test: { file: 'test/world/quiet-links.test.ts', title: 'after an update at br-1' },
+    test: { file: 'test/world/branches/quiet-links.test.ts', title: 'after an update at br-1' },
   },
   {
     id: 'branch-keeps-relay',

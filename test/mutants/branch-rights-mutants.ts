@@ -12,9 +12,9 @@ import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
 
 const RIGHTS = 'src/server/replica/branch-rights.ts';
-const RIGHTS_TESTS = 'test/world/branch-rights.test.ts';
+const RIGHTS_TESTS = 'test/world/branches/branch-rights.test.ts';
 const CREDENTIAL_TESTS = 'test/platform/access/branch-credentials.test.ts';
-const PORT_TESTS = 'test/world/branch-port.test.ts';
+const PORT_TESTS = 'test/world/branches/branch-port.test.ts';
 
 export const BRANCH_RIGHTS_MUTANTS: readonly Mutant[] = [
   {
@@ -67,7 +67,7 @@ export const BRANCH_RIGHTS_MUTANTS: readonly Mutant[] = [
         isWithheld: () => () => false,
       }),
     ],
-    test: { file: 'test/world/branch-withholding.test.ts', title: 'dies with a record' },
+    test: { file: 'test/world/branches/branch-withholding.test.ts', title: 'dies with a record' },
   },
   {
     id: 'branch-claims-primary',
@@ -101,7 +101,10 @@ export const BRANCH_RIGHTS_MUTANTS: readonly Mutant[] = [
         BranchGuard: (BranchGuard) => override(BranchGuard, { follow() {} }),
       }),
     ],
-    test: { file: 'test/world/branch-revocation.test.ts', title: 'closes its links at once' },
+    test: {
+      file: 'test/world/branches/branch-revocation.test.ts',
+      title: 'closes its links at once',
+    },
   },
   {
     id: 'succession-unsigned',

@@ -41,7 +41,7 @@ export const BURST_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/dry-runs.test.ts', title: 'at the exact update' },
+    test: { file: 'test/world/updates/dry-runs.test.ts', title: 'at the exact update' },
   },
   {
     id: 'check-seems-to-read-nothing',
@@ -55,7 +55,7 @@ export const BURST_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/dry-runs.test.ts', title: 'whose own check reads no table' },
+    test: { file: 'test/world/updates/dry-runs.test.ts', title: 'whose own check reads no table' },
   },
   {
     id: 'check-overtakes-predecessor',

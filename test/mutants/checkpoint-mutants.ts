@@ -6,7 +6,7 @@ import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
 const PAGED = 'src/engine/sqlite/pages/paged-database.ts';
-const test = { file: 'test/world/checkpoints.test.ts', title: 'wherever it dies' };
+const test = { file: 'test/world/state/checkpoints.test.ts', title: 'wherever it dies' };
 
 export const CHECKPOINT_MUTANTS: readonly Mutant[] = [
   {

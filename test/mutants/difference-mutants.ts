@@ -7,7 +7,7 @@ import type * as differences from '../../src/server/frontend/live/differences.js
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
-const WORLD = 'test/world/differences.test.ts';
+const WORLD = 'test/world/queries/differences.test.ts';
 const SIMULATED = { file: 'test/sim/tables-and-watches.test.ts', title: 'sends differences' };
 
 export const DIFFERENCE_MUTANTS: readonly Mutant[] = [

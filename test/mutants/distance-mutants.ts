@@ -7,7 +7,7 @@ import type * as deltas from '../../src/wire/delta-frames.js';
 import type { Mutant } from './mutant.js';
 import { aroundFrontend, aroundReplica, wrap } from './wrappers.js';
 
-const REGIONS = 'test/world/regions.test.ts';
+const REGIONS = 'test/world/network/regions.test.ts';
 const NEAREST = 'test/frontend/nearest.test.ts';
 
 export const DISTANCE_MUTANTS: readonly Mutant[] = [

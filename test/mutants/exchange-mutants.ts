@@ -137,7 +137,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/server/large-snapshots.test.ts',
+      file: 'test/server/snapshots/large-snapshots.test.ts',
       title: 'keeps the log for a slow joiner, and compacts it afterwards',
     },
   },
@@ -156,7 +156,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/server/large-snapshots.test.ts',
+      file: 'test/server/snapshots/large-snapshots.test.ts',
       title: 'takes one snapshot at a time, also if a replica dies in its turn',
     },
   },
@@ -187,7 +187,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       ),
     ],
     test: {
-      file: 'test/server/snapshot-saver.test.ts',
+      file: 'test/server/snapshots/snapshot-saver.test.ts',
       title: 'saves it once the log is durable as far as it goes',
     },
   },

@@ -46,7 +46,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'while the backup writes' },
+    test: { file: 'test/world/forced/forced-elections.test.ts', title: 'while the backup writes' },
   },
   // 1
   {
@@ -59,7 +59,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         commitWhatQuorumHolds: beforeSync,
       }),
     ],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'while the primary writes' },
+    test: { file: 'test/world/forced/forced-elections.test.ts', title: 'while the primary writes' },
   },
   // 2
   {
@@ -67,7 +67,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     rule: 'B8',
     about: 'a vote is told before the promise is durable',
     wrappers: [wrap<typeof election>('src/replica/order/election.ts', { keepPromise: beforeSync })],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'right after its vote' },
+    test: { file: 'test/world/forced/forced-elections.test.ts', title: 'right after its vote' },
   },
   // 3
   {
@@ -99,7 +99,10 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'between a view and its log' },
+    test: {
+      file: 'test/world/forced/forced-elections.test.ts',
+      title: 'between a view and its log',
+    },
   },
   // 4
   {
@@ -223,7 +226,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         return step(state, { ...event, message: { ...message, lnv, op } });
       }),
     ],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'while the backup writes' },
+    test: { file: 'test/world/forced/forced-elections.test.ts', title: 'while the backup writes' },
   },
   {
     id: 'longer-log-elected',
@@ -240,7 +243,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/world/forced-elections.test.ts',
+      file: 'test/world/forced/forced-elections.test.ts',
       title: 'a longer log of an older view',
     },
   },
@@ -287,7 +290,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'has a damaged journal' },
+    test: { file: 'test/world/forced/forced-elections.test.ts', title: 'has a damaged journal' },
   },
   // 15
   {
@@ -302,7 +305,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
       ),
     ],
     test: {
-      file: 'test/world/forced-partitions.test.ts',
+      file: 'test/world/forced/forced-partitions.test.ts',
       title: 'a chain with the primary at its end',
     },
   },
@@ -319,7 +322,10 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/forced-partitions.test.ts', title: 'a primary that cannot receive' },
+    test: {
+      file: 'test/world/forced/forced-partitions.test.ts',
+      title: 'a primary that cannot receive',
+    },
   },
   // 20
   {
@@ -334,7 +340,10 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
           ),
       ),
     ],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'that one member has voted for' },
+    test: {
+      file: 'test/world/forced/forced-elections.test.ts',
+      title: 'that one member has voted for',
+    },
   },
   // 21
   {
@@ -349,6 +358,9 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         return step(state, { ...event, message: { ...event.message, isBehind: false } });
       }),
     ],
-    test: { file: 'test/world/forced-partitions.test.ts', title: 'a star whose centre has missed' },
+    test: {
+      file: 'test/world/forced/forced-partitions.test.ts',
+      title: 'a star whose centre has missed',
+    },
   },
 ];

@@ -55,7 +55,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
       executingAgain,
     ],
     test: {
-      file: 'test/world/forced-elections.test.ts',
+      file: 'test/world/forced/forced-elections.test.ts',
       title: 'before it knows that a backup has the entry',
     },
   },
@@ -87,7 +87,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
         }),
       }),
     ],
-    test: { file: 'test/world/forced-answers.test.ts', title: 'after a restart of all' },
+    test: { file: 'test/world/forced/forced-answers.test.ts', title: 'after a restart of all' },
   },
   {
     id: 'refusal-forgotten',
@@ -102,7 +102,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/forced-answers.test.ts', title: 'stays refused' },
+    test: { file: 'test/world/forced/forced-answers.test.ts', title: 'stays refused' },
   },
   // 8
   {
@@ -132,7 +132,10 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
     wrappers: ['src/frontend/queries/target.ts', 'src/replica/gossip/waiting.ts'].map((seenBy) =>
       wrap<typeof ballots>('src/timestamp/ballot.ts', { isLater: () => () => false }, seenBy),
     ),
-    test: { file: 'test/world/forced-answers.test.ts', title: 'that a later view has discarded' },
+    test: {
+      file: 'test/world/forced/forced-answers.test.ts',
+      title: 'that a later view has discarded',
+    },
   },
   // 16
   {
@@ -188,7 +191,10 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
         isExpired: ({ physicalMs }) => physicalMs < wallAt(state, nowMs) - state.tuning.resultTtlMs,
       })),
     ],
-    test: { file: 'test/world/forced-answers.test.ts', title: 'with its clock an hour ahead' },
+    test: {
+      file: 'test/world/forced/forced-answers.test.ts',
+      title: 'with its clock an hour ahead',
+    },
   },
   // 18
   {

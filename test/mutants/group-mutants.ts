@@ -17,7 +17,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/world/groups.test.ts',
+      file: 'test/world/updates/groups.test.ts',
       title: 'although its retries arrive in other groups',
     },
   },

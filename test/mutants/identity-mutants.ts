@@ -347,7 +347,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/server/second-cluster.test.ts',
+      file: 'test/server/lifecycle/second-cluster.test.ts',
       title: 'founds nothing where members miss it',
     },
   },
@@ -388,7 +388,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/server/two-clusters.test.ts',
+      file: 'test/server/lifecycle/two-clusters.test.ts',
       title: 'serves neither, names both',
     },
   },
@@ -401,6 +401,6 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
         unretiredLatecomers: () => () => [],
       }),
     ],
-    test: { file: 'test/world/forming.test.ts', title: 'served alone from an empty disk' },
+    test: { file: 'test/world/members/forming.test.ts', title: 'served alone from an empty disk' },
   },
 ];

@@ -4,7 +4,7 @@ import type * as deferred from '../../src/replica/gossip/links/deferred-executio
 import type { Mutant } from './mutant.js';
 import { aroundFrontend, aroundReplica, wrap } from './wrappers.js';
 
-const file = 'test/world/laziness.test.ts';
+const file = 'test/world/queries/laziness.test.ts';
 
 export const LAZINESS_MUTANTS: readonly Mutant[] = [
   {

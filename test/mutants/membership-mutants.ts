@@ -371,7 +371,10 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         omittedPast: () => () => 0,
       }),
     ],
-    test: { file: 'test/world/dropped-order.test.ts', title: 'when a replica replays its log' },
+    test: {
+      file: 'test/world/members/dropped-order.test.ts',
+      title: 'when a replica replays its log',
+    },
   },
   {
     id: 'absence-not-noted',
@@ -384,7 +387,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/world/cut-off-site.test.ts',
+      file: 'test/world/network/cut-off-site.test.ts',
       title: 'their own writes throughout the merge',
     },
   },
@@ -402,7 +405,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/cut-off-site.test.ts', title: 'revives no deleted key' },
+    test: { file: 'test/world/network/cut-off-site.test.ts', title: 'revives no deleted key' },
   },
   {
     id: 'clipped-without-cut',

@@ -97,7 +97,7 @@ export interface Mutant {
 
 /** A test of a scene that is set up on purpose: it fails with the bug, and passes without. */
 export interface DirectedTest {
-  /** Path in the project, `test/world/forced-elections.test.ts`. */
+  /** Path in the project, `test/world/forced/forced-elections.test.ts`. */
   readonly file: string;
   /** Its name, or a part of it that no other test of the file has. */
   readonly title: string;

@@ -72,7 +72,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/world/shared-runs.test.ts', title: 'part and join again' },
+    test: { file: 'test/world/queries/shared-runs.test.ts', title: 'part and join again' },
   },
   {
     id: 'undeclared-run-is-shared',
@@ -86,7 +86,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
         }),
       }),
     ],
-    test: { file: 'test/world/passed-callers.test.ts', title: 'authorize' },
+    test: { file: 'test/world/queries/passed-callers.test.ts', title: 'authorize' },
   },
   {
     id: 'shared-run-skips-rule',
@@ -104,6 +104,6 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/world/shared-runs.test.ts', title: 'share a fresh run' },
+    test: { file: 'test/world/queries/shared-runs.test.ts', title: 'share a fresh run' },
   },
 ];

@@ -20,7 +20,7 @@ import { override, wrap } from './wrappers.js';
 const RELEASES = { file: 'test/sim/releases.test.ts', title: 'holds the strict rule through' };
 const TICKETS = { file: 'test/sim/tables-and-watches.test.ts', title: 'refuses exactly the edits' };
 const TRANSACTIONS = { ...TICKETS, title: 'gives each transaction the result of a serial replay' };
-const MIGRATION = 'test/world/forced-migration.test.ts';
+const MIGRATION = 'test/world/forced/forced-migration.test.ts';
 
 export const RECORDING_MUTANTS: readonly Mutant[] = [
   {
@@ -84,7 +84,10 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
         FrontendRollout: (Real) => override(Real, { allStoreWrites: true }),
       }),
     ],
-    test: { file: 'test/world/one-body.test.ts', title: 'is recorded as soon as the last replica' },
+    test: {
+      file: 'test/world/releases/one-body.test.ts',
+      title: 'is recorded as soon as the last replica',
+    },
   },
   {
     id: 'trials-ignore-each-other',
@@ -98,7 +101,7 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
             bodies.flatMap((body) => real(init, [body], ...rest)),
       }),
     ],
-    test: { file: 'test/world/recorded-forced.test.ts', title: 'runs once in a crowd' },
+    test: { file: 'test/world/forced/recorded-forced.test.ts', title: 'runs once in a crowd' },
   },
   {
     id: 'saves-before-migration',

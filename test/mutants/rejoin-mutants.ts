@@ -15,7 +15,7 @@ import type * as stored from '../../src/server/replica/rejoin/stored-updates.js'
 import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
 
-const file = 'test/world/rejoin.test.ts';
+const file = 'test/world/branches/rejoin.test.ts';
 const FOLDER = 'src/server/replica/rejoin';
 
 /** The archive of ids hides a wrong position, until it has dropped those ids. So the mutants of positions run without it. */
@@ -66,7 +66,7 @@ export const REJOIN_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/world/inherited-order.test.ts',
+      file: 'test/world/branches/inherited-order.test.ts',
       title: 'supplies what the holder has lost',
     },
   },
@@ -75,7 +75,10 @@ export const REJOIN_MUTANTS: readonly Mutant[] = [
     rule: 'D',
     about: 'the ids of forgotten sessions are not archived',
     wrappers: [WITHOUT_ARCHIVE],
-    test: { file: 'test/world/second-mishap.test.ts', title: 'that an earlier rejoin has brought' },
+    test: {
+      file: 'test/world/branches/second-mishap.test.ts',
+      title: 'that an earlier rejoin has brought',
+    },
   },
   {
     id: 'nothing-is-salvaged',

@@ -25,7 +25,10 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
         'src/server/replica/lifecycle/start.ts',
       ),
     ],
-    test: { file: 'test/server/lifecycle.test.ts', title: 'has a new origin after a restart' },
+    test: {
+      file: 'test/server/lifecycle/lifecycle.test.ts',
+      title: 'has a new origin after a restart',
+    },
   },
   {
     id: 'acknowledge-before-sync',
@@ -87,7 +90,10 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/server/journal-writer.test.ts', title: 'writes what waits as one group' },
+    test: {
+      file: 'test/server/replica/journal-writer.test.ts',
+      title: 'writes what waits as one group',
+    },
   },
   {
     id: 'one-record-too-many',

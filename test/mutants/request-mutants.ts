@@ -58,7 +58,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     rule: 'A23',
     about: 'a new watcher gets the kept answer, however old',
     wrappers: [askingShared((asked) => ({ ...asked, sinceMs: -Infinity }))],
-    test: { file: 'test/world/live-queries.test.ts', title: 'give a new watcher a fresh answer' },
+    test: {
+      file: 'test/world/queries/live-queries.test.ts',
+      title: 'give a new watcher a fresh answer',
+    },
   },
   {
     id: 'shared-answer-for-any-session',
@@ -70,7 +73,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
         request: { ...asked.request, prev: VectorTimestamp.zero },
       })),
     ],
-    test: { file: 'test/world/live-queries.test.ts', title: "show a session's later writes" },
+    test: {
+      file: 'test/world/queries/live-queries.test.ts',
+      title: "show a session's later writes",
+    },
   },
   {
     id: 'retry-with-new-number',
@@ -223,7 +229,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
       firstRefusalOfUpdates(),
     ],
     test: {
-      file: 'test/server/service-state.test.ts',
+      file: 'test/server/state/service-state.test.ts',
       title: 'looks at no state, also where the update has a precondition',
     },
   },

@@ -23,7 +23,7 @@ export const SAFEGUARD_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/world/busy-comparison.test.ts', title: 'in memory' },
+    test: { file: 'test/world/state/busy-comparison.test.ts', title: 'in memory' },
   },
   {
     id: 'quota-is-skipped-after-waiting',
@@ -50,7 +50,7 @@ export const SAFEGUARD_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/world/overruns.test.ts',
+      file: 'test/world/service/overruns.test.ts',
       title: 'lets an operator retry the failed update',
     },
   },
@@ -83,7 +83,7 @@ export const SAFEGUARD_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/world/overruns.test.ts',
+      file: 'test/world/service/overruns.test.ts',
       title: 'gives a caller who repeats it little time',
     },
   },
@@ -105,7 +105,7 @@ export const SAFEGUARD_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/world/overruns.test.ts',
+      file: 'test/world/service/overruns.test.ts',
       title: 'does not fail an update that a learner has executed',
     },
   },

@@ -125,7 +125,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/world/forced-merged.test.ts',
+      file: 'test/world/forced/forced-merged.test.ts',
       title: 'committed days after it was ordered',
     },
   },

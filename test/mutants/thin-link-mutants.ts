@@ -6,7 +6,7 @@ import type * as window from '../../src/server/shared/pacing/send-window.js';
 import type { Mutant } from './mutant.js';
 import { aroundFrontend, wrap } from './wrappers.js';
 
-const file = 'test/world/thin-links.test.ts';
+const file = 'test/world/network/thin-links.test.ts';
 
 export const THIN_LINK_MUTANTS: readonly Mutant[] = [
   {

@@ -1,7 +1,7 @@
 /** Live queries show each update once, and never go back in time (rule A29). */
 
 import { expect } from 'chai';
-import type { StorageStep } from '../../lab/sim/memory-log.js';
+import type { StorageStep } from '../../lab/sim/hosts/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { between, cut } from '../world/crowd.js';

@@ -1,7 +1,7 @@
 /** A store writes the differences between answers, and unchanged rows keep their identity (rule A29). */
 
 import { expect } from 'chai';
-import type { StorageStep } from '../../lab/sim/memory-log.js';
+import type { StorageStep } from '../../lab/sim/hosts/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Optimistic } from '../../src/offline/api.js';
 import type { Answered } from '../../src/wire/messages.js';

@@ -1,7 +1,7 @@
 /** A live query shows an update within the call, before the storage has the update. */
 
 import { expect } from 'chai';
-import type { StorageStep } from '../../lab/sim/memory-log.js';
+import type { StorageStep } from '../../lab/sim/hosts/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { changesOf, errorOf, Scene, type Tab } from './scene.js';
 

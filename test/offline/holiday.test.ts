@@ -1,7 +1,7 @@
 /** After weeks away, a store learns what became of its unanswered updates (rule A39). */
 
 import { expect } from 'chai';
-import type { StorageStep } from '../../lab/sim/memory-log.js';
+import type { StorageStep } from '../../lab/sim/hosts/memory-log.js';
 import { between, cut, mend } from '../world/crowd.js';
 import { DAY_MS, Scene, type Tab } from './scene.js';
 

@@ -1,12 +1,12 @@
 /** The outbox sends each update once and in order, or lists it as failed (rule A29). */
 
 import { expect } from 'chai';
-import { MemoryDevice, type StorageStep } from '../../lab/sim/memory-log.js';
+import { MemoryDevice, type StorageStep } from '../../lab/sim/hosts/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { TAKE_OVER_MS } from '../../src/offline/sending/sender.js';
 import { between, cut } from '../world/crowd.js';
-import { PLACES } from '../world/places.js';
+import { PLACES } from '../world/updates/places.js';
 import { DAY_MS, errorOf, Scene, type Tab } from './scene.js';
 import { shopOf } from './shop.js';
 

@@ -1,8 +1,8 @@
 /** A failed update can be repeated with one effect, also if a restore has lost it (rule A29). */
 
 import { expect } from 'chai';
-import type { MemoryDevice } from '../../lab/sim/memory-log.js';
-import { type Backup, backUp } from '../../lab/sim/restore.js';
+import type { MemoryDevice } from '../../lab/sim/hosts/memory-log.js';
+import { type Backup, backUp } from '../../lab/sim/scenarios/restore.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { DAY_MS, Scene, type Step, type Tab } from './scene.js';
 import { shopOf } from './shop.js';

@@ -1,8 +1,8 @@
 /** A simulated cluster of the shop, and tabs that keep their stores on simulated devices. */
 
-import { HostScheduler } from '../../lab/sim/host-scheduler.js';
-import { MemoryDevice, type StorageHooks } from '../../lab/sim/memory-log.js';
-import { TappedTransport } from '../../lab/sim/tapped-transport.js';
+import { HostScheduler } from '../../lab/sim/hosts/host-scheduler.js';
+import { MemoryDevice, type StorageHooks } from '../../lab/sim/hosts/memory-log.js';
+import { TappedTransport } from '../../lab/sim/hosts/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Store, StoreOptions } from '../../src/offline/api.js';
 import { OfflineStore } from '../../src/offline/store.js';

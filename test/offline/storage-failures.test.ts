@@ -1,7 +1,7 @@
 /** If `update` rejects, the update has no effect, or the error says that it may have one. */
 
 import { expect } from 'chai';
-import type { StorageStep } from '../../lab/sim/memory-log.js';
+import type { StorageStep } from '../../lab/sim/hosts/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { errorOf, Scene, type Tab } from './scene.js';
 

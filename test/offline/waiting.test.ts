@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { between, cut, mend } from '../world/crowd.js';
-import { PLACES } from '../world/places.js';
+import { PLACES } from '../world/updates/places.js';
 import { changesOf, DAY_MS, Scene, type Tab } from './scene.js';
 
 const TEA = { item: 'tea' };

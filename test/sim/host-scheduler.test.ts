@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { HostScheduler } from '../../lab/sim/host-scheduler.js';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { HostScheduler } from '../../lab/sim/hosts/host-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 import { MemoryWorld } from '../platform/transport/memory-world.js';
 import { bytes } from '../platform/transport/support.js';
 

@@ -1,6 +1,6 @@
 /** Waiting in virtual time. */
 
-import type { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import type { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 
 /** Virtual time passes until this is settled, or nothing is due any more. */
 export async function passing<Value>(

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
-import { HistoryRecorder } from '../../lab/sim/recorder.js';
+import { HistoryRecorder } from '../../lab/sim/checks/recorder.js';
 
 /** A client whose requests end as the test says, at the front end that it names. */
 class FakeClient {

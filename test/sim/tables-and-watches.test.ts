@@ -7,7 +7,7 @@ import { observeExecutions } from '../../lab/sim/audit/executions.js';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
 import { serviceFaults } from '../../lab/sim/faults/service-code.js';
-import type { MarkedService } from '../../lab/sim/marks.js';
+import type { MarkedService } from '../../lab/sim/clients/marks.js';
 import type { Plan } from '../../lab/sim/plan.js';
 import { playSeed, simulatedServiceOf } from '../../lab/sim/play.js';
 import { mergedRows, paidRows } from '../../lab/sim/workloads/boards.js';

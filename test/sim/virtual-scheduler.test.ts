@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 
 describe('VirtualScheduler', () => {
   it('runs timers in the order of their due time, equal ones in the order of setting', () => {

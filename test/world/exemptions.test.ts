@@ -1,7 +1,7 @@
 /** The simulator exempts only the updates that a fault has really taken. */
 
 import { expect } from 'chai';
-import { unreturned, withLosses } from '../../lab/sim/losses.js';
+import { unreturned, withLosses } from '../../lab/sim/checks/losses.js';
 import type { MemberId } from '../../src/base/ids.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { between, type Caller, Crowd, cut, ended } from './crowd.js';

@@ -5,7 +5,7 @@ import type { ClientOptions } from '../../src/client/api.js';
 import { SessionClient } from '../../src/client/client.js';
 import type { ClientComponents } from '../../src/client/frontend-connection.js';
 import type { Message } from '../../src/wire/messages.js';
-import { TappedTransport } from '../../lab/sim/tapped-transport.js';
+import { TappedTransport } from '../../lab/sim/hosts/tapped-transport.js';
 
 export class TravellingClient {
   readonly client: SessionClient;

@@ -6,7 +6,7 @@ import { SeededRandom } from '../../../src/base/random.js';
 import { checkHistory } from '../../check/check-history.js';
 import { countPartialChecks, waiverLines } from '../../check/exemptions.js';
 import type { History } from '../../check/history.js';
-import { HistoryRecorder } from '../../sim/recorder.js';
+import { HistoryRecorder } from '../../sim/checks/recorder.js';
 import { WORKLOADS } from '../../sim/workloads/all.js';
 import { ChaosConsumer } from '../consumer.js';
 import { requestFigures } from '../figures.js';

@@ -2,7 +2,7 @@
 
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { History, HistoryOperation } from '../../check/history.js';
-import type { MarkedService } from '../marks.js';
+import type { MarkedService } from '../clients/marks.js';
 import { BURST_PREFIX } from '../workloads/bursts.js';
 import { observeExecutions } from './executions.js';
 

@@ -1,7 +1,7 @@
 /** Notes which cases of differences (rule A23) the watches of a run have met. */
 
 import type { Transport } from '../../../src/platform/ports/transport.js';
-import { type Tap, TappedTransport } from '../tapped-transport.js';
+import { type Tap, TappedTransport } from '../hosts/tapped-transport.js';
 
 export const notingDifferences =
   (features: Set<string>) =>

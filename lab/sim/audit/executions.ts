@@ -7,7 +7,7 @@ import type { UpdateBody } from '../../../src/log/record.js';
 import type { ForcedResult } from '../../../src/log/results-table.js';
 import type { StatementDatabase } from '../../../src/platform/ports/database.js';
 import { stampText } from '../../../src/timestamp/stamp.js';
-import type { MarkedService } from '../marks.js';
+import type { MarkedService } from '../clients/marks.js';
 
 export interface Execution {
   /** Identifies the replica's state. */

@@ -11,7 +11,7 @@ import { numberOf } from '../../../src/log/record.js';
 import type { Transport } from '../../../src/platform/ports/transport.js';
 import type { Boot } from '../../../src/wire/messages/membership.js';
 import type { Message } from '../../../src/wire/messages.js';
-import { type Tap, TappedTransport } from '../tapped-transport.js';
+import { type Tap, TappedTransport } from '../hosts/tapped-transport.js';
 import { firstViolation, hasIdentity } from '../../invariants/book.js';
 import { epochOf, needsClaim } from '../../invariants/epochs.js';
 import { CutCounter } from './cut-counter.js';

@@ -6,9 +6,9 @@
 import { isReservedOrigin, type Origin } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
 import { between } from '../../faults/partitions.js';
-import type { ClientHost } from '../client-host.js';
-import { converge, shrinks } from '../liveness.js';
-import type { ReplicaHost } from '../replica-host.js';
+import type { ClientHost } from '../hosts/client-host.js';
+import { converge, shrinks } from '../checks/liveness.js';
+import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { World } from '../world.js';
 import { Operator } from './operator.js';
 import { readableSales, salesIn } from './readable-sales.js';

@@ -2,8 +2,8 @@
 
 import type { Random } from '../../../src/base/random.js';
 import type { StoredIdentity } from '../../../src/server/storage/memory-storage.js';
-import type { ReplicaHost } from '../replica-host.js';
-import { type Backup, backUp } from '../restore.js';
+import type { ReplicaHost } from '../hosts/replica-host.js';
+import { type Backup, backUp } from '../scenarios/restore.js';
 import type { World } from '../world.js';
 import type { Calendar, Day } from './calendar.js';
 

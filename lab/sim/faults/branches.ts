@@ -5,8 +5,8 @@ import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
 import type { BranchReport } from '../../../src/base/peer-lag.js';
 import { between } from '../../faults/partitions.js';
 import { drawMs } from '../../faults/scene.js';
-import { converge } from '../liveness.js';
-import type { ReplicaHost } from '../replica-host.js';
+import { converge } from '../checks/liveness.js';
+import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { SimulatedScene } from '../scene.js';
 import type { FaultKind } from './fault.js';
 

@@ -2,7 +2,7 @@
 
 import { between } from '../../faults/partitions.js';
 import { drawMs } from '../../faults/scene.js';
-import type { Host } from '../host.js';
+import type { Host } from '../hosts/host.js';
 import type { SimulatedScene } from '../scene.js';
 import type { FaultKind } from './fault.js';
 

@@ -2,7 +2,7 @@
 
 import { lostDisk } from '../../faults/processes.js';
 import { drawMs } from '../../faults/scene.js';
-import type { ReplicaHost } from '../replica-host.js';
+import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { FaultKind } from './fault.js';
 
 /** A replica that writes nothing for this long never notices its full disk. */

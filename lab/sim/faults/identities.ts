@@ -2,7 +2,7 @@
 
 import type { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
 import { drawMs } from '../../faults/scene.js';
-import type { ReplicaHost } from '../replica-host.js';
+import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { SimulatedScene } from '../scene.js';
 import type { FaultKind } from './fault.js';
 

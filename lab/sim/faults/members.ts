@@ -5,7 +5,7 @@
 
 import { between, drawCutMs, split } from '../../faults/partitions.js';
 import { drawMs, processNames } from '../../faults/scene.js';
-import type { ReplicaHost } from '../replica-host.js';
+import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { SimulatedScene } from '../scene.js';
 import type { FaultKind } from './fault.js';
 

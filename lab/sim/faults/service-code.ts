@@ -4,7 +4,7 @@ import type { HearsayError } from '../../../src/base/errors.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import type { Edition } from '../../../src/platform/ports/database.js';
 import { drawMs } from '../../faults/scene.js';
-import { type Mark, type MarkedService, markProblems } from '../marks.js';
+import { type Mark, type MarkedService, markProblems } from '../clients/marks.js';
 import type { SimulatedScene } from '../scene.js';
 import { failureOf } from './failing-apply.js';
 import type { FaultKind } from './fault.js';

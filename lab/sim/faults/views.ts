@@ -3,7 +3,7 @@
 import { cutOffPrimary, drawCutMs, star } from '../../faults/partitions.js';
 import { pauseOfPrimary } from '../../faults/processes.js';
 import { drawMs } from '../../faults/scene.js';
-import type { DiskSpeed } from '../replica-host.js';
+import type { DiskSpeed } from '../hosts/replica-host.js';
 import type { FaultKind } from './fault.js';
 
 /** Ordering one update takes about this many frames and writes. */

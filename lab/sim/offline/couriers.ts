@@ -4,8 +4,8 @@ import { HearsayError } from '../../../src/base/errors.js';
 import type { Random } from '../../../src/base/random.js';
 import type { PreparedUpdate } from '../../../src/client/api.js';
 import type { Transport } from '../../../src/platform/ports/transport.js';
-import type { ClientHost } from '../client-host.js';
-import { TappedTransport } from '../tapped-transport.js';
+import type { ClientHost } from '../hosts/client-host.js';
+import { TappedTransport } from '../hosts/tapped-transport.js';
 import type { World } from '../world.js';
 import type { Ledger, MarkUpdate } from './ledger.js';
 

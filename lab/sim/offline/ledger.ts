@@ -10,8 +10,8 @@ import type { Database } from '../../../src/platform/ports/database.js';
 import { compareStamps, type Stamp } from '../../../src/timestamp/stamp.js';
 import type { ClientUpdate, Message } from '../../../src/wire/messages.js';
 import { type Execution, observeExecutions } from '../audit/executions.js';
-import type { MarkedService } from '../marks.js';
-import type { Tap } from '../tapped-transport.js';
+import type { MarkedService } from '../clients/marks.js';
+import type { Tap } from '../hosts/tapped-transport.js';
 
 /** All keys of offline clients begin with this. */
 export const KEY_PREFIX = 'offline/';

@@ -1,7 +1,7 @@
 /** Judges every state that the live query of one tab shows. */
 
 import type { QueryState, StoreStatus } from '../../../src/offline/api.js';
-import type { MarksAnswer } from '../marks.js';
+import type { MarksAnswer } from '../clients/marks.js';
 import type { Ledger, MarkUpdate } from './ledger.js';
 
 /** What the tabs of one device have stored, and so what a new tab must show. */

@@ -2,7 +2,7 @@
 
 import type { Name } from '../../../src/base/ids.js';
 import type { ClientComponents } from '../../../src/client/frontend-connection.js';
-import { Host, type Surroundings } from '../host.js';
+import { Host, type Surroundings } from '../hosts/host.js';
 
 export class TabHost extends Host {
   readonly components: ClientComponents;

@@ -2,7 +2,7 @@
 
 import type { Random } from '../../../src/base/random.js';
 import type { PreparedUpdate } from '../../../src/client/api.js';
-import type { ClientHost } from '../client-host.js';
+import type { ClientHost } from '../hosts/client-host.js';
 import type { World } from '../world.js';
 import { type Call, isRefusalOfSeat, type Ledger } from './ledger.js';
 import { USUAL_SIZE } from './till-service.js';

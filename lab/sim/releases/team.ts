@@ -4,8 +4,8 @@
  */
 
 import type { Random } from '../../../src/base/random.js';
-import { CONVERGENCE_MS } from '../liveness.js';
-import type { ReplicaHost } from '../replica-host.js';
+import { CONVERGENCE_MS } from '../checks/liveness.js';
+import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { World } from '../world.js';
 import type { Callers } from './callers.js';
 import { addsValues, type Build, type EditName, isAdditive } from './edits.js';

@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../src/base/assert.js';
-import type { ReplicaHost } from '../replica-host.js';
+import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { World } from '../world.js';
 import type { Build } from './edits.js';
 import { type Call, isRefusalOfSeat, type Ledger, outcomeOf } from './ledger.js';

@@ -5,7 +5,7 @@
  */
 
 import type { Random } from '../../../src/base/random.js';
-import type { RecordingClient } from '../recorder.js';
+import type { RecordingClient } from '../checks/recorder.js';
 
 /** The services that can be simulated. */
 export type ServiceName = 'kv' | 'movies' | 'hungry' | 'boards';

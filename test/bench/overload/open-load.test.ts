@@ -5,7 +5,7 @@ import { OpenLoad } from '../../../bench/overload/open-load.js';
 import type { Requester } from '../../../bench/workloads.js';
 import { HearsayError } from '../../../src/base/errors.js';
 import { SeededRandom } from '../../../src/base/random.js';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import { runFor } from '../support.js';
 
 describe('bench open loop', () => {

@@ -7,7 +7,7 @@ import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { checkConvergence, type RandomUpdate, simulate } from '../../../src/testing.js';
-import { MemoryStore } from '../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 import { OpenService } from '../support.js';
 import { NOTES, randomOrder, randomWrites, type Row, tasksService, type Write } from './tasks.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { z } from 'zod';
-import { MemoryStore } from '../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 import { type Random, SeededRandom } from '../../../src/base/random.js';
 import { defineService, type Service } from '../../../src/engine/contract/define.js';
 import type { TableDefinition } from '../../../src/engine/merged/definition.js';

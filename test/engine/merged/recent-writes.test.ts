@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { MemoryStore } from '../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -1,7 +1,7 @@
 /** A service in which one forced update charges a gift card and records the sale in merged tables. */
 
 import { z } from 'zod';
-import { spend } from '../../../lab/sim/simulated-watchdog.js';
+import { spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
 import { refuse } from '../../../src/base/refusal.js';
 import { defineService, type Service } from '../../../src/engine/contract/define.js';
 

@@ -10,7 +10,7 @@ import {
 } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { until } from '../../../lab/processes/until.js';
-import { MemoryStore } from '../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 
 const SCHEMA = `
   PRAGMA foreign_keys = ON;

@@ -8,7 +8,7 @@ import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-databa
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { awaitingStorage, shielded } from '../../../src/engine/limits/signals.js';
 import { threadWatchdog } from '../../../src/engine/limits/thread-watchdog.js';
-import { MemoryStore } from '../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 
 const BRIEF: Allowance = { operation: 'test', ms: 40, bytes: 2 ** 40, countsStorage: true };
 const SMALL: Allowance = {

@@ -3,7 +3,7 @@ import { tableOf } from '../../../src/base/rows/range-names.js';
 import type { StateDatabase, TableTracking } from '../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
-import { MemoryStore } from '../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 
 const ENGINES = {
   'in memory': openSqlDatabase,

@@ -2,7 +2,7 @@
 
 import type { DiscoveryComponents, Say } from '../../../src/platform/discovery/polling.js';
 import { SeededRandom } from '../../../src/base/random.js';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 
 export class Surroundings {
   readonly scheduler = new VirtualScheduler();

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import { FatalError } from '../../../src/base/errors.js';
 import { CoreLoop } from '../../../src/platform/runtime/core-loop.js';
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { type LinkProblem, ProblemLog } from '../../../src/platform/runtime/problem-log.js';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 
 describe('the log of problems with connections', () => {
   let scheduler: VirtualScheduler;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { SeededRandom } from '../../../src/base/random.js';
 import type { Connection, Listener, Transport } from '../../../src/platform/ports/transport.js';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import { type Dialer, keepConnected } from '../../../src/platform/transport/dialer.js';
 import { MemoryNetwork, type MemoryTransport } from '../../../lab/network/memory-transport.js';
 import { bytes, turn } from './support.js';

@@ -2,7 +2,7 @@
 
 import { SeededRandom } from '../../../src/base/random.js';
 import type { Connection } from '../../../src/platform/ports/transport.js';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import { MemoryNetwork, type MemoryNetworkInit } from '../../../lab/network/memory-transport.js';
 import { turn } from './support.js';
 

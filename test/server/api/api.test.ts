@@ -14,7 +14,7 @@ import { ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 import { encodeBatch } from '../../../src/wire/history/batch.js';
 import { cursorText } from '../../../src/wire/history/cursor.js';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import { passing } from '../../sim/passing.js';
 import { after, ask, type Asked } from './support.js';
 

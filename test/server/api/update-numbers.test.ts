@@ -5,7 +5,7 @@ import { nonceOf } from '../../../src/base/session-owner.js';
 import { keyText, readKey } from '../../../src/platform/runtime/session-text.js';
 import { UpdateNumbers } from '../../../src/server/http/sessions.js';
 import { compareStamps, type Stamp, ZERO_STAMP } from '../../../src/timestamp/stamp.js';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import { passing } from '../../sim/passing.js';
 
 const CLOCK_MS = 1_700_000_000_000;

@@ -5,7 +5,7 @@ import { SeededRandom } from '../../../src/base/random.js';
 import type { BackupClient, ClientOptions } from '../../../src/client/api.js';
 import type { RunningCluster } from '../../../src/tools/cli/running-clusters.js';
 import type { EndSignal, Surroundings, Terminal } from '../../../src/tools/cli/surroundings.js';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import type { OperationDescription, TraceEvent } from '../../../src/wire/messages.js';
 
 /** A stream that keeps what is written to it. */

@@ -1,7 +1,7 @@
 /** Which parts a local cluster has, and how its start gets round what stands in the way. */
 
 import { expect } from 'chai';
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import { HearsayError } from '../../../src/base/errors.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { commandLineOf } from '../../../src/tools/cluster/child-process.js';

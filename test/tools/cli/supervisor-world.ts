@@ -1,6 +1,6 @@
 /** A supervisor on virtual time, with processes that only exist in the test. */
 
-import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import type { Ending } from '../../../src/tools/cluster/child-process.js';
 import type { ProcessSpec } from '../../../src/tools/cluster/runner.js';
 import { ProcessSupervisor } from '../../../src/tools/cluster/supervisor.js';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Page } from 'playwright-core';
-import { MemoryDevice } from '../../../lab/sim/memory-log.js';
+import { MemoryDevice } from '../../../lab/sim/hosts/memory-log.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { openFolder } from '../../../src/offline/storage/folder.js';
 import type { SharedLog } from '../../../src/platform/ports/shared-log.js';

@@ -5,7 +5,7 @@ import type { Database } from '../../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../../src/engine/sqlite/sql-database.js';
 import { databaseContract } from '../../../platform/contract/database-contract.js';
-import { MemoryStore } from '../../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../../lab/sim/hosts/memory-store.js';
 
 databaseContract('a paged database', () => openPagedDatabase(new MemoryStore()));
 

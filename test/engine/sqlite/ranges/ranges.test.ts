@@ -1,7 +1,7 @@
 /** Rule A23: the exact ranges of the statements that applications write. */
 
 import { expect } from 'chai';
-import { MemoryStore } from '../../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../../lab/sim/hosts/memory-store.js';
 import { LIMITS } from '../../../../src/base/limits.js';
 import { openPagedDatabase } from '../../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../../src/engine/sqlite/sql-database.js';

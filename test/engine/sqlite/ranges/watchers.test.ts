@@ -1,7 +1,7 @@
 /** Rule A23: after each write, a watcher that is not notified still has the answer of a new run. */
 
 import { expect } from 'chai';
-import { MemoryStore } from '../../../../lab/sim/memory-store.js';
+import { MemoryStore } from '../../../../lab/sim/hosts/memory-store.js';
 import { Intervals } from '../../../../src/base/rows/intervals.js';
 import { SeededRandom } from '../../../../src/base/random.js';
 import { groupingOf } from '../../../../src/base/rows/range-names.js';

@@ -1,0 +1,31 @@
+/** Derives from an update's arguments which rows of merged tables it writes. The change feed must list those keys. */
+
+import type { Edition } from '../../../src/platform/ports/database.js';
+import type { Change, WrittenKey } from '../../../src/wire/history/change.js';
+import { keysOfWrites, type TableWrite } from '../../check/boards-model.js';
+import { keysInMarks } from '../clients/marks.js';
+import { keysInRooms } from '../rows/rooms-service.js';
+import { keysInOffice } from '../transactions/office-service.js';
+import { keysInKv } from '../workloads/editions.js';
+
+export function keysWrittenBy(change: Change, edition: Edition): unknown[] {
+  const { operation, args } = change;
+  const { board, tag, key, ticket, writes = [] } = args;
+  const ofAllEditions = [
+    ...keysOfWrites(Number(board), writes as TableWrite[]),
+    ...keysInRooms(operation, args),
+  ];
+  if (edition < 3) return ofAllEditions;
+  return [
+    ...ofAllEditions,
+    ...keysInKv(operation, String(key)),
+    ...keysInMarks(operation, String(key)),
+    ...keysInOffice(change),
+    ...(operation === 'edit' ? [{ table: 'edits', key: { board, tag } }] : []),
+    ...(ticket === undefined ? [] : [{ table: 'tickets', key: { ticket } }]),
+  ];
+}
+
+/** Only the next version declares `paints`, so an earlier replica reports that whole table (rule N14). */
+export const keyAtEarlierBuild = (written: unknown): unknown =>
+  (written as WrittenKey).table === 'paints' ? { table: 'paints', key: {} } : written;

@@ -1,0 +1,138 @@
+/** The write times at a branch whose clock is wrong (rule K10). */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { defineService } from '../../../src/engine/contract/define.js';
+import { statusTable } from '../../../src/tools/lines/status-table.js';
+import { BranchScene } from './branch-scene.js';
+import type { World } from '../world.js';
+
+const HOUR_MS = 3_600_000;
+const YEAR_MS = 365 * 24 * HOUR_MS;
+const NIGHT_HOURS = 14;
+const HEARD_MS = 5000;
+
+const service = defineService({
+  name: 'shop',
+  version: 1,
+  edition: 2,
+  tables: { sales: { key: { id: z.int() }, columns: { atMs: z.number() } } },
+  queries: {
+    times: {
+      about: 'Lists the times of the sales',
+      args: z.object({}),
+      run: (db) =>
+        db.all<{ atMs: number }>('SELECT atMs FROM sales ORDER BY id').map(({ atMs }) => atMs),
+    },
+  },
+  updates: {
+    sell: {
+      about: 'Records a sale',
+      ordering: 'causal',
+      args: z.object({ id: z.int() }),
+      apply: (db, { id }) => db.put('sales', { id, atMs: Date.now() }),
+    },
+  },
+});
+
+describe('a branch', function () {
+  this.timeout(60_000);
+  let scene: BranchScene;
+  let world: World;
+  let times: number[];
+  afterEach(() => world.close());
+
+  async function start(replicas = 1): Promise<void> {
+    scene = new BranchScene({ service, replicas, branches: 1 });
+    ({ world } = scene);
+    times = [];
+    await world.start();
+    await sell();
+    await world.run(HEARD_MS);
+  }
+
+  /** All sites are off for a night, and the branch's clock moves by a further `errorMs`. */
+  async function night(errorMs: number): Promise<void> {
+    for (const site of world.sites) await world.until(site.shutDown());
+    await world.run(NIGHT_HOURS * HOUR_MS);
+    world.replica('br-1').stepClock(errorMs);
+    for (const site of world.sites) await world.until(site.start());
+    await world.run(HEARD_MS);
+  }
+
+  /** Returns by how many hours the sale is dated too early. */
+  async function sell(): Promise<number> {
+    const till = await scene.clientAt('br-1');
+    await world.until(till.update('sell', { id: times.length }));
+    times = (await world.until(till.query('times'))).value as number[];
+    await world.until(till.close());
+    return Math.round(Math.abs(world.scheduler.wallMs() - (times.at(-1) ?? 0)) / HOUR_MS);
+  }
+
+  const status = async (): Promise<string> =>
+    statusTable('shop', await world.until((await scene.clientAt('br-1')).status()));
+
+  it("uses the members' time after its clock has stood still for a night", async () => {
+    await start();
+    await night(-NIGHT_HOURS * HOUR_MS);
+    expect(await sell()).to.equal(0);
+  });
+
+  for (const [side, errorMs, doubt] of [
+    ['behind', -8 * YEAR_MS, /br-1 dates updates \d+ days after its clock/],
+    ['ahead', 8 * YEAR_MS, /br-1 dates updates \d+ days before its clock/],
+  ] as const) {
+    it(`continues from its data while its clock is years ${side} and its link is down`, async () => {
+      await start();
+      await night(errorMs);
+      expect(await sell()).to.equal(0);
+      await scene.cutOff('br-1');
+      await night(0);
+      expect(await sell()).to.equal(NIGHT_HOURS);
+      await world.run(60_000);
+      await sell();
+      expect((times.at(-1) ?? 0) - (times.at(-2) ?? 0)).to.be.within(60_000, 70_000);
+      expect(await status()).to.match(doubt);
+      scene.reconnect('br-1');
+      await world.run(3 * HEARD_MS);
+      expect(await sell()).to.equal(0);
+      expect(await status()).not.to.match(doubt);
+      const office = await scene.clientAt('rm-1');
+      expect((await world.until(office.query('times'))).value).to.deep.equal(times);
+    });
+  }
+
+  it("uses the members' time while it waits to rejoin", async () => {
+    await start(3);
+    const shop = world.replica('br-1');
+    const image = shop.copyDisk() ?? expect.fail('no disk');
+    await scene.restart('br-1');
+    await world.run(HEARD_MS);
+    for (const site of world.sites) await world.until(site.shutDown());
+    await world.run(72 * HOUR_MS);
+    shop.putBack(image);
+    // The primary replaces a branch only while all members answer.
+    for (const name of ['rm-1', 'rm-2', 'br-1']) await world.until(world.replica(name).start());
+    await world.run(3 * HEARD_MS);
+    expect(await sell()).to.equal(0);
+    expect(scene.report('br-1')['standsIn']).to.equal(true);
+  });
+
+  it('is not misled by the clock of the only member that it reaches', async () => {
+    await start(3);
+    await scene.cutOff('br-1', ['rm-2', 'rm-3']);
+    world.replica('rm-1').stepClock(YEAR_MS);
+    await world.run(30_000);
+    expect(await sell()).to.equal(0);
+  });
+
+  it('is like a voting member, whose front end ignores a clock that is years behind', async () => {
+    await start(3);
+    world.replica('rm-1').stepClock(-8 * YEAR_MS);
+    await night(0);
+    const till = await scene.clientAt('rm-1');
+    await world.until(till.update('sell', { id: 1 }));
+    const [, atMs] = (await world.until(till.query('times'))).value as number[];
+    expect(atMs).to.be.closeTo(world.scheduler.wallMs(), 10_000);
+  });
+});

@@ -1,0 +1,130 @@
+/** A shop that starts without a link dates its sales by its own clock, or warns that it does not (rule A31). */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { defineService } from '../../../src/engine/contract/define.js';
+import type { ReplicaTuning } from '../../../src/replica/state.js';
+import { statusTable } from '../../../src/tools/lines/status-table.js';
+import { between, cut, mend } from '../crowd.js';
+import { startWorld, type World } from '../world.js';
+
+const HOUR_MS = 3_600_000;
+const HEARD_MS = 5000;
+
+const service = defineService({
+  name: 'shop',
+  version: 1,
+  edition: 2,
+  tables: { prices: { key: { item: z.string() }, columns: { price: z.int(), atMs: z.number() } } },
+  queries: {
+    price: {
+      about: 'Returns the price and its time',
+      args: z.object({}),
+      run: (db) => db.get('SELECT price, atMs FROM prices') ?? null,
+    },
+  },
+  updates: {
+    setPrice: {
+      about: 'Sets the price',
+      ordering: 'causal',
+      args: z.object({ price: z.int() }),
+      apply: (db, { price }) => db.put('prices', { item: 'tea', price, atMs: Date.now() }),
+    },
+  },
+});
+
+describe('a shop without a link', () => {
+  const SHOP = 'rm-3';
+  const LINKS = between([SHOP], ['rm-1', 'rm-2']);
+  let world: World;
+  let skippedMs: number;
+  afterEach(() => world.close());
+
+  async function start(tuning: Partial<ReplicaTuning> = {}): Promise<void> {
+    world = await startWorld({ service, frontends: 0, serves: true, tuning });
+    skippedMs = 0;
+    await setPrice(SHOP, 0);
+    cut(world, LINKS, 100);
+    await world.run(HEARD_MS);
+  }
+
+  function skip(hours: number): void {
+    skippedMs += hours * HOUR_MS;
+    for (const host of world.replicas) host.stepClock(hours * HOUR_MS);
+  }
+
+  async function closeFor(hours: number): Promise<void> {
+    await world.until(world.crash(SHOP));
+    skip(hours);
+    await world.until(world.startReplica(SHOP));
+    await world.run(HEARD_MS);
+  }
+
+  /** Returns by how many hours the update is dated too early. */
+  async function setPrice(site: string, price: number): Promise<number> {
+    const client = await world.client([site], { user: 'till' });
+    await world.until(client.update('setPrice', { price }));
+    const { value } = await world.until(client.query('price'));
+    await world.until(client.close());
+    const earlyMs = world.scheduler.wallMs() + skippedMs - (value as { atMs: number }).atMs;
+    return Math.round(Math.abs(earlyMs) / HOUR_MS);
+  }
+
+  const status = async (): Promise<string> =>
+    statusTable('shop', await world.until((await world.client([SHOP])).status()));
+
+  const warnings = (): string[] => world.said.filter((line) => line.includes('dates updates'));
+
+  it("gives each morning's update the morning's time, so its later price wins", async () => {
+    await start();
+    for (const hours of [14, 16, 14, 21]) {
+      await closeFor(hours);
+      await setPrice('rm-1', 1);
+      expect(await setPrice(SHOP, 2)).to.equal(0);
+    }
+    expect(warnings()).to.deep.equal([]);
+    mend(world, LINKS);
+    await world.run(3 * HEARD_MS);
+    const office = await world.client(['rm-1'], { user: 'till' });
+    expect((await world.until(office.query('price'))).value).to.include({ price: 2 });
+  });
+
+  it('warns after a weekend, with the remedy, until it hears a member', async () => {
+    await start();
+    await closeFor(62);
+    expect(await setPrice(SHOP, 1)).to.equal(62);
+    const warning = /rm-3 dates updates 3 days before its clock.* --max-downtime 4d/;
+    expect(await status()).to.match(warning);
+    expect(warnings()).to.have.length(1).and.to.match(warning);
+    mend(world, LINKS);
+    await world.run(3 * HEARD_MS);
+    expect(await setPrice(SHOP, 2)).to.equal(0);
+    expect(await status()).not.to.match(/clock/);
+  });
+
+  it('believes a weekend with that remedy, but not a year', async () => {
+    await start({ maxDowntimeMs: 96 * HOUR_MS });
+    await closeFor(62);
+    expect(await setPrice(SHOP, 1)).to.equal(0);
+    world.replica(SHOP).stepClock(365 * 24 * HOUR_MS);
+    await closeFor(0);
+    expect(await setPrice(SHOP, 2)).to.equal(0);
+    expect(await status()).to.include('365 days before its clock');
+  });
+
+  it('does not believe a date that is one day ahead', async () => {
+    await start();
+    world.replica(SHOP).stepClock(24 * HOUR_MS);
+    await closeFor(0);
+    expect(await setPrice(SHOP, 1)).to.equal(0);
+  });
+
+  it('warns after its machine has slept, until a restart', async () => {
+    await start();
+    skip(14);
+    await world.run(HEARD_MS);
+    expect(await status()).to.include('14 hours before its clock');
+    await closeFor(0);
+    expect(await setPrice(SHOP, 1)).to.equal(0);
+  });
+});

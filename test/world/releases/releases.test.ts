@@ -1,0 +1,23 @@
+/** A few seeds of `npm run sim:releases`: no release doubles or loses a call unnoticed. */
+
+import { expect } from 'chai';
+import { playReleases } from '../../../lab/sim/releases/play-releases.js';
+
+describe('releases of a service', () => {
+  for (const edition of [1, 2, 3] as const) {
+    it(`roll out new transforms, defaults and names in edition ${edition}`, async () => {
+      const releases = [
+        ['trim', 'rename-column'],
+        ['new-default', 'nested-default', 'tighter-bound'],
+      ] as const;
+      const { violations, refusals, outcomes } = await playReleases({
+        seed: 3,
+        edition,
+        releases,
+        forced: edition > 1,
+      });
+      expect([...violations, ...refusals]).to.deep.equal([]);
+      expect(outcomes.filter((outcome) => outcome === 'calls done')).to.have.length.above(20);
+    });
+  }
+});

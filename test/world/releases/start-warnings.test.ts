@@ -1,0 +1,246 @@
+/** A start reports what its release may break, and a harmless start reports nothing (rule A35). */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { Build } from '../../../lab/sim/releases/edits.js';
+import { tillService } from '../../../lab/sim/releases/till-service.js';
+import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { startWorld, type World } from '../world.js';
+
+describe('a start', () => {
+  let world: World;
+  afterEach(() => world.close());
+
+  async function begin(service: Service, operation?: string, args = {}): Promise<void> {
+    world = await startWorld({ service, replicas: 1, frontends: 0, serves: true });
+    if (operation === undefined) return;
+    const client = await world.client([], { user: 'ann' });
+    await world.until(client.update(operation, args));
+  }
+
+  /** Returns the warnings of the start. */
+  async function restart(
+    service: Service,
+    stop: 'shutDown' | 'crash' = 'shutDown',
+  ): Promise<string> {
+    const host = world.replica('rm-1');
+    await world.until(host[stop]());
+    world.said.length = 0;
+    host.service = service;
+    await world.until(host.start());
+    return world.said.filter((line) => /^(warn|error) rm-1:/.test(line)).join('\n');
+  }
+
+  for (const operation of ['sell', 'book']) {
+    const [first, dearer] = [
+      tillService(new Build(), 2),
+      tillService(new Build(['price', 'forced-price']), 2),
+    ];
+    const sale = { call: 'a', item: 'tea', seat: 1, size: 1, parcels: [] };
+
+    it(`warns if it replays ${operation} with other code`, async () => {
+      await begin(first, operation, sale);
+      expect(await restart(first, 'crash')).to.equal('');
+      expect(await restart(dearer, 'crash')).to.include(
+        `replays 1 of its logged updates (${operation})`,
+      );
+    });
+
+    it(`is silent about ${operation} after an orderly stop`, async () => {
+      await begin(first, operation, sale);
+      expect(await restart(dearer)).to.equal('');
+    });
+  }
+
+  it('is silent about a replay of recorded writes', async () => {
+    const sale = { call: 'a', item: 'tea', seat: 1, size: 1, parcels: [] };
+    await begin(tillService(new Build(), 3), 'sell', sale);
+    expect(await restart(tillService(new Build(['price']), 3), 'crash')).to.equal('');
+  });
+
+  describe('with a changed object column', () => {
+    const people = (
+      schema: z.ZodType,
+      { table = 'people', column = 'settings', sql = null as string | null } = {},
+      edition: Service['edition'] = 2,
+    ): Service =>
+      defineService({
+        ...{ name: 'people', edition, queries: {}, version: sql === null ? 1 : 2 },
+        migrations: sql === null ? {} : { 2: sql },
+        tables: { [table]: { key: { user: z.string() }, columns: { [column]: schema } } },
+        updates: {
+          join: {
+            about: 'Creates a profile',
+            ordering: 'causal',
+            args: z.object({ value: z.json() }),
+            apply: (db, { value }, { user }) => db.put(table, { user, [column]: value }),
+          },
+        },
+      });
+    const theme = z.object({ theme: z.enum(['dark', 'light']), font: z.string().optional() });
+    const alerts = theme.extend({ alerts: z.boolean().default(true) });
+    const CHANGES: Record<string, [z.ZodType, z.ZodType, string?]> = {
+      'a new default': [theme, alerts, 'settings.alerts is newly required'],
+      'a field that was optional': [theme, theme.required(), 'settings.font is newly required'],
+      'a default in a list': [
+        z.array(theme).nullable(),
+        z.array(alerts).nullable(),
+        'settings[].alerts is',
+      ],
+      'a default in a record': [
+        z.record(z.string(), theme),
+        z.record(z.string(), alerts),
+        'settings.*.alerts is',
+      ],
+      'fewer values': [
+        theme,
+        theme.extend({ theme: z.enum(['dark']) }),
+        'settings.theme accepts fewer',
+      ],
+      'another type': [
+        theme,
+        theme.extend({ font: z.int().optional() }),
+        'settings.font accepts fewer',
+      ],
+      'a new pattern': [z.array(z.string()), z.array(z.email()), 'settings[] accepts fewer'],
+      'a removed field': [theme, theme.omit({ font: true }), 'settings.font is removed'],
+      'an optional field': [theme, theme.extend({ alerts: z.boolean().optional() })],
+      'more values': [theme, theme.extend({ theme: z.string().nullable() })],
+      'a further variant': [theme, z.union([z.object({ preset: z.int() }), theme])],
+      'a further type': [
+        z.array(z.string().nullable()),
+        z.array(z.union([z.string(), z.null(), z.int()])),
+      ],
+      'further values in a union': [
+        z.array(z.enum(['a', 'b'])),
+        z.array(z.union([z.literal('a'), z.literal('b'), z.literal('c')])),
+      ],
+      'a help text': [theme, theme.describe('The look')],
+    };
+
+    for (const [title, [before, after, warning]] of Object.entries(CHANGES)) {
+      it(`${warning === undefined ? 'is silent about' : 'warns once of'} ${title}`, async () => {
+        await begin(people(before));
+        const said = await restart(people(after));
+        if (warning === undefined) expect(said).to.equal('');
+        else expect(said).to.include(`CHANGED COLUMN: people.${warning}`);
+        expect(await restart(people(after))).to.equal('');
+      });
+    }
+
+    for (const usesPages of [false, true]) {
+      it(`is refused in edition 3, and leaves its ${usesPages ? 'pages' : 'snapshot'} to the earlier build`, async () => {
+        const earlier = people(theme, {}, 3);
+        world = await startWorld({
+          service: earlier,
+          replicas: 1,
+          frontends: 1,
+          usesPages: () => usesPages,
+        });
+        const client = await world.client([], { user: 'ann' });
+        await world.until(client.update('join', { value: { theme: 'dark' } }));
+        for (let attempt = 0; attempt < 2; attempt++)
+          expect(await restart(people(alerts, { sql: '' }, 3)).catch(String)).to.match(
+            /a stored row with no alerts.* the data are unchanged: .*\.optional\(\)/,
+          );
+        expect(await restart(earlier)).to.equal('');
+        const harmless = theme.omit({ font: true }).extend({ alerts: z.boolean().optional() });
+        expect(await restart(people(harmless, { sql: '' }, 3))).to.equal('');
+      });
+    }
+
+    it('only warns in edition 3 if no row misfits, or if the replica has run that schema before', async () => {
+      await begin(people(theme, {}, 3));
+      expect(await restart(people(alerts, {}, 3))).to.include('warn rm-1: CHANGED COLUMN');
+      await restart(people(theme, {}, 3));
+      const client = await world.client([], { user: 'ann' });
+      await world.until(client.update('join', { value: { theme: 'dark' } }));
+      expect(await restart(people(alerts, {}, 3))).to.match(/^warn .* a stored row with no alerts/);
+    });
+
+    it('follows renames', async () => {
+      await begin(people(theme));
+      const sql =
+        'ALTER TABLE people RENAME COLUMN settings TO look; ALTER TABLE people RENAME TO users';
+      expect(await restart(people(alerts, { table: 'users', column: 'look', sql }))).to.include(
+        'users.look.alerts is',
+      );
+    });
+
+    it('checks the rows of an earlier release, which has stored no shapes', async () => {
+      await begin({ ...people(theme), objectColumns: [] }, 'join', { value: { theme: 'dark' } });
+      expect(await restart(people(alerts, { sql: '' }))).to.include('a stored row with no alerts');
+    });
+
+    it('accepts the rows of an earlier release that the same schema has written', async () => {
+      const note = z
+        .string()
+        .optional()
+        .transform((text) => text?.trim());
+      const schema = z.object({ note, price: z.number().multipleOf(0.01) });
+      const value = { price: 123456789.07 };
+      await begin({ ...people(schema), objectColumns: [] }, 'join', { value });
+      expect(await restart(people(schema, { sql: '' }, 3))).to.equal('');
+    });
+
+    it('accepts a wider built-in format in edition 3, but not another prefix', async () => {
+      const column = (offset: boolean, prefix: string) =>
+        z.object({ at: z.iso.datetime({ offset }), code: z.string().startsWith(prefix) });
+      await begin(people(column(false, 'a'), {}, 3));
+      expect(await restart(people(column(true, 'a'), {}, 3))).to.equal('');
+      expect(await restart(people(column(true, 'b'), {}, 3)).catch(String)).to.include(
+        'settings.code accepts fewer',
+      );
+    });
+
+    it('checks the rows if a removed field returns with another type', async () => {
+      await begin(people(theme), 'join', { value: { theme: 'dark', font: 'serif' } });
+      await restart(people(theme.omit({ font: true })));
+      expect(await restart(people(theme.extend({ font: z.int().optional() })))).to.include(
+        'this value of font',
+      );
+    });
+  });
+
+  describe('with a migration', () => {
+    const COLUMNS = 'id TEXT PRIMARY KEY, mail TEXT, age INTEGER CHECK (age >= 0)';
+    const table = (columns = COLUMNS, name = 'people'): string =>
+      `CREATE TABLE ${name} (${columns}) WITHOUT ROWID;`;
+    const service = (forced: string, sql?: string): Service =>
+      defineService({
+        ...{ name: 'people', edition: 2, schema: { forced }, queries: {}, updates: {} },
+        ...(sql === undefined ? { version: 1 } : { version: 2, migrations: { 2: sql } }),
+      });
+    const rebuilt = (columns: string): Service =>
+      service(
+        table(columns),
+        `${table(columns, 'next')} INSERT INTO next SELECT * FROM people; DROP TABLE people; ALTER TABLE next RENAME TO people`,
+      );
+    const index = 'CREATE UNIQUE INDEX mails ON people (mail)';
+    const MIGRATIONS: Record<string, [Service, string?]> = {
+      'a unique index': [service(table() + index, index), 'UNIQUE (mail)'],
+      'a tighter check': [rebuilt(COLUMNS.replace('>= 0', '> (17)')), 'CHECK (age > (17))'],
+      'a required column': [
+        rebuilt(COLUMNS.replace('mail TEXT', 'mail TEXT NOT NULL')),
+        'NOT NULL (mail)',
+      ],
+      'a rebuilt table': [rebuilt(COLUMNS)],
+      'a new table': [service(table() + table(COLUMNS, 'guests'), table(COLUMNS, 'guests'))],
+      'a renamed column': [
+        service(
+          table(COLUMNS.replaceAll('age', 'years')),
+          'ALTER TABLE people RENAME age TO years',
+        ),
+      ],
+    };
+
+    for (const [title, [next, constraint]] of Object.entries(MIGRATIONS)) {
+      it(`${constraint === undefined ? 'is silent about' : 'warns of'} ${title}`, async () => {
+        await begin(service(table()));
+        const said = await restart(next);
+        if (constraint === undefined) expect(said).to.equal('');
+        else expect(said).to.include(`adds ${constraint} on people;`).and.not.to.include('\n');
+      });
+    }
+  });
+});
