@@ -80,8 +80,15 @@ const FENCES = {
   },
   'device/compat/guesses': { guesses: 'device/local-service' },
   'device/compat/rows': {
-    'positional-rows': 'device/scope-copies device/storage/lenders',
-    'row-slots': 'device/storage/row-storage',
+    'positional-rows': 'device/scope-copies',
+    'released-lender': 'device/storage/lenders',
+    'released-rows': 'device/storage/row-storage',
+  },
+  'offline/compat': {
+    'plain-log': 'offline/storage/folder',
+    'row-files':
+      'offline/store offline/stored-rows device/storage/row-storage device/compat/rows/row-slots',
+    'unchecked-texts': 'offline/storage/folder-texts',
   },
 };
 

@@ -17,7 +17,7 @@ import {
 import { FOLDER_ROWS } from '../../src/offline/storage/folder.js';
 import { keyAt } from '../../src/offline/storage/folder-keys.js';
 import { openLevel } from '../../src/platform/journal/level-database.js';
-import { closing } from '../../src/offline/stored-rows.js';
+import { closing } from '../../src/offline/storage/row-platform.js';
 import { openStore, type QueryState, type Store } from '../../src/offline-node.js';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import type { TextExchange } from '../../src/platform/ports/text-store.js';

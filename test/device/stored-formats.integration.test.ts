@@ -11,7 +11,8 @@ import { RowSlots } from '../../src/device/compat/rows/row-slots.js';
 import { defineService } from '../../src/index.js';
 import { openStore } from '../../src/offline-node.js';
 import { FOLDER_ROWS, openFolder } from '../../src/offline/storage/folder.js';
-import { closing, rowFilesOf } from '../../src/offline/stored-rows.js';
+import { rowFilesOf } from '../../src/offline/compat/row-files.js';
+import { closing } from '../../src/offline/storage/row-platform.js';
 import { PACKAGE } from '../../src/tools/cli/package.js';
 
 const TEAM = 'Zoë 😀 東京 "x"';

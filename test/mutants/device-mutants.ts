@@ -23,7 +23,7 @@ import type * as pages from '../../src/engine/scopes/page-cache.js';
 import type * as request from '../../src/engine/scopes/rows-request.js';
 import type * as index from '../../src/engine/scopes/scope-index.js';
 import type * as server from '../../src/engine/scopes/scope-server.js';
-import type * as stored from '../../src/offline/stored-rows.js';
+import type * as stored from '../../src/offline/compat/row-files.js';
 import type * as signature from '../../src/server/shared/signatures/signature.js';
 import type { DirectedTest, Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
@@ -161,7 +161,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A42',
     about: 'a page without rows leaves the stored rows at a logout',
     wrappers: [
-      wrap<typeof stored>('src/offline/stored-rows.ts', { clearRows: () => async () => {} }),
+      wrap<typeof stored>('src/offline/compat/row-files.ts', { clearRows: () => async () => {} }),
     ],
     test: inFile('stored-rows', 'leave the device at a logout'),
   },

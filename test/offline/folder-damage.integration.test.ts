@@ -16,7 +16,7 @@ import { type Cluster, connect, startCluster } from '../../src/index.js';
 import { FOLDER_ROWS, openFolder } from '../../src/offline/storage/folder.js';
 import { keyAt } from '../../src/offline/storage/folder-keys.js';
 import { entryText } from '../../src/offline/log/format.js';
-import { closing } from '../../src/offline/stored-rows.js';
+import { closing } from '../../src/offline/storage/row-platform.js';
 import { openStore, type Store, type StoreStatus } from '../../src/offline-node.js';
 import { openLevel } from '../../src/platform/journal/level-database.js';
 import { badSector, SECTOR_BYTES } from '../platform/files/bad-sector.js';

@@ -1,6 +1,7 @@
 /** All storage of one simulated device: the store's own log, its rows, and the logs of rows of release 0.3.0. */
 
-import { type RowPlatform, TEXTS_SLOT } from '../../../src/offline/stored-rows.js';
+import { TEXTS_SLOT } from '../../../src/offline/compat/row-files.js';
+import type { RowPlatform } from '../../../src/offline/storage/row-platform.js';
 import type { TextExchange } from '../../../src/platform/ports/text-store.js';
 import { MemoryDevice, type StorageHooks } from './memory-log.js';
 

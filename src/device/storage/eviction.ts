@@ -4,7 +4,6 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
-import { ROWS } from '../../base/rows/rows-query.js';
 import type { TabContext } from '../../offline/context.js';
 import type { StoredGroup } from './row-keys.js';
 import type { RowLog } from './row-log.js';
@@ -17,8 +16,6 @@ const RENEWAL_MS = 240_000;
 const PROTECTED_MS = 600_000;
 /** The storage is also measured after so many written characters. */
 const CHECKED_LENGTH = LIMITS.storedRowBytes / 32;
-/** The rows of release 0.3.0 stay for so long after its last answer, in case a page of that release returns. */
-const RELEASED_MS = 30 * 86_400_000;
 
 type KeptLog = Pick<RowLog, 'isStored' | 'forget'>;
 
@@ -79,7 +76,7 @@ export class Eviction {
     const storage = this.#storage;
     const found = await storage.groups();
     if (found === null) return;
-    // A page of release 0.3.0 leaves these rows behind when it logs out.
+    // An earlier page's logout may have left these rows behind.
     const isErased = ({ erasures }: StoredGroup): boolean =>
       erasures < this.#context.journal.state.erasures;
     const groups = found.filter((group) => !isErased(group));
@@ -93,7 +90,7 @@ export class Eviction {
     if (evicted.length > 0) await storage.drop(evicted.map(({ name }) => name));
     // Another tab may have deleted these rows while this tab was frozen. They are then stored again.
     for (const [name, log] of this.#kept) if (!stored.has(name)) log.forget();
-    await this.#dropReleased(stored);
+    await storage.released.dropConverted([...stored]);
   }
 
   /** If the device has less room than the limit, half of the rows make room. */
@@ -110,13 +107,5 @@ export class Eviction {
       excess -= group.length;
     }
     return evicted;
-  }
-
-  async #dropReleased(converted: ReadonlySet<string>): Promise<void> {
-    const { scheduler, journal } = this.#context;
-    const sinceMs = scheduler.wallMs() - RELEASED_MS;
-    for (const { operation, args, answeredAtMs } of journal.state.answers.values())
-      if (operation === ROWS.name && !('layouts' in args) && answeredAtMs > sinceMs) return;
-    await this.#storage.dropReleased([...converted]);
   }
 }

@@ -61,7 +61,7 @@ function idsOf({ ids }: Image, moves: Moves): Map<number, Map<string, string>> {
 }
 
 function unknownValuesIn(db: DeviceDatabase): Map<string, string> {
-  // An image of release 0.3.0 lacks the table.
+  // An image from `compat/rows` lacks the table.
   const hasTable = db.get('SELECT 1 FROM sqlite_schema WHERE name = ?', [UNKNOWN_VALUES]);
   const stored = hasTable ? db.arrays(`SELECT key, fields FROM ${UNKNOWN_VALUES}`, []) : [];
   return new Map(stored as [string, string][]);

@@ -6,7 +6,7 @@ import type { Image, Step } from './row-changes.js';
 type Header = { readonly owner: string } & (
   | ({ readonly kind: 'step' } & Omit<Step, 'put'>)
   | ({ readonly kind: 'image'; readonly idsLength: number } & Pick<Image, 'digest' | 'schema'>)
-  /** Release 0.3.0 has reserved the position of an image with such an entry. */
+  /** Only the logs of `compat/rows` have such entries. */
   | { readonly kind: 'mark' }
 );
 

@@ -36,11 +36,19 @@ interface Known {
   readonly imageDigest?: string;
 }
 
+type ReadTexts = () => Promise<string[] | null>;
+
+/** The log of another group, from which a group takes rows. */
+export interface LentLog {
+  readImage(): Promise<Image | null>;
+  path(from: string, to: string): Iterable<Step> | null;
+}
+
 export class RowLog {
   readonly #storage: RowStorage;
   readonly #name: string;
   readonly #owner: string;
-  readonly #isReleased: boolean;
+  readonly #readForeign: ReadTexts | undefined;
   /** By key. The other fields follow from these entries. */
   readonly #known = new Map<string, Known>();
   #image = { digest: NO_ROWS, length: 0 };
@@ -52,12 +60,12 @@ export class RowLog {
   /** The digest that `has` has found last. */
   #reached = NO_ROWS;
 
-  /** With `isReleased`, the log has the entries of release 0.3.0, and only `readImage` may read it. */
-  constructor(storage: RowStorage, name: string, isReleased = false) {
+  /** With `readForeign`, the log has those entries whatever their owner, and only `readImage` may read it. */
+  constructor(storage: RowStorage, name: string, readForeign?: ReadTexts) {
     this.#storage = storage;
     this.#name = name;
     this.#owner = digestOf(`${FORMAT} ${name}`);
-    this.#isReleased = isReleased;
+    this.#readForeign = readForeign;
   }
 
   /** Whether the storage has entries, as far as this tab has read. */
@@ -150,10 +158,8 @@ export class RowLog {
   }
 
   async #readAll(): Promise<Iterable<readonly [key: string, text: string]>> {
-    if (this.#isReleased) {
-      const texts = await this.#storage.releasedTexts(this.#name);
-      return (texts ?? []).map((text, at) => [String(at), text]);
-    }
+    if (this.#readForeign !== undefined)
+      return ((await this.#readForeign()) ?? []).map((text, at) => [String(at), text]);
     const found = await this.#storage.read([{ prefix: entriesPrefix(this.#name), hasTexts: true }]);
     return found?.[0] ?? [];
   }
@@ -189,8 +195,7 @@ export class RowLog {
     // An image replaces a damaged entry.
     const entry = orElse(() => readEntry(text), null);
     const { length } = text;
-    // Release 0.3.0 has named the owner after its page's indexes, which a later page cannot know.
-    const header = this.#isReleased || entry?.header.owner === this.#owner ? entry?.header : null;
+    const header = this.#readForeign || entry?.header.owner === this.#owner ? entry?.header : null;
     if (header?.kind === 'image') this.#note(key, { length, imageDigest: header.digest });
     else if (header?.kind === 'step') {
       const { from, to, removedKeys } = header;

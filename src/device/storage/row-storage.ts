@@ -4,7 +4,8 @@
  */
 
 import { HearsayError, thrownText } from '../../base/errors.js';
-import { clearRows, type DeviceHost } from '../../offline/stored-rows.js';
+import { clearRows } from '../../offline/compat/row-files.js';
+import type { DeviceHost } from '../../offline/stored-rows.js';
 import type {
   TextChange,
   TextExchange,
@@ -20,7 +21,7 @@ import {
   type StoredGroup,
   useOf,
 } from './row-keys.js';
-import { RowSlots } from '../compat/rows/row-slots.js';
+import { ReleasedRows } from '../compat/rows/released-rows.js';
 
 /** After a failure, a tab stores no rows for this long. */
 const PAUSE_MS = 10_000;
@@ -41,11 +42,9 @@ interface Batch {
 export class RowStorage {
   /** The latest failure, until a write succeeds. */
   error: HearsayError | null = null;
+  readonly released: ReleasedRows;
   readonly #host: Pick<DeviceHost, 'context' | 'files'>;
-  readonly #slots: RowSlots;
   #texts: Promise<TextStore> | null = null;
-  /** A tab of release 0.3.0 may take the text store's slot at any time, so this tab renews its reservation. */
-  #reservedUntilMs = Number.NEGATIVE_INFINITY;
   #pausedUntilMs = -Infinity;
   #queue: Promise<unknown> = Promise.resolve();
   /** The last task of the queue, while further requests may join it. */
@@ -54,7 +53,11 @@ export class RowStorage {
 
   constructor(host: Pick<DeviceHost, 'context' | 'files'>) {
     this.#host = host;
-    this.#slots = new RowSlots(host.files, (request) => this.#exchange(request));
+    this.released = new ReleasedRows(
+      host,
+      (request) => this.#exchange(request),
+      (work) => this.#attempt(work),
+    );
   }
 
   get mayWrite(): boolean {
@@ -70,23 +73,10 @@ export class RowStorage {
     return this.#attempt(async () => groupsIn(await this.#exchange({ reads: CATALOGUE })));
   }
 
-  /** Resolves with the names of the stored groups, also of those that release 0.3.0 has stored. */
+  /** Resolves with the names of the stored groups, also of those in `released`. */
   async names(): Promise<string[]> {
-    const [groups, released] = await Promise.all([this.groups(), this.releasedNames()]);
+    const [groups, released] = await Promise.all([this.groups(), this.released.names()]);
     return [...new Set([...released, ...(groups ?? []).map(({ name }) => name)])];
-  }
-
-  async releasedNames(): Promise<string[]> {
-    return (await this.#attempt(() => this.#slots.names())) ?? [];
-  }
-
-  /** Resolves with the entries that release 0.3.0 has stored for a scope. */
-  releasedTexts(name: string): Promise<string[] | null> {
-    return this.#attempt(() => this.#slots.texts(name));
-  }
-
-  async dropReleased(names: readonly string[]): Promise<void> {
-    await this.#attempt(() => this.#slots.drop(names));
   }
 
   read(reads: readonly TextRead[]): Promise<Found | null> {
@@ -116,7 +106,7 @@ export class RowStorage {
   async drop(names: readonly string[]): Promise<boolean> {
     const results = await Promise.all([
       this.#attempt(() => this.#exchange({ changes: names.flatMap(deletionOf), erases: true })),
-      this.#attempt(() => this.#slots.drop(names)),
+      this.released.drop(names),
     ]);
     return !results.includes(null);
   }
@@ -157,14 +147,9 @@ export class RowStorage {
   }
 
   async #exchange(request: TextExchange): Promise<Found> {
-    const nowMs = this.#host.context.scheduler.monotonicMs();
-    if (
-      nowMs >= this.#reservedUntilMs &&
-      request.changes?.some((change) => 'text' in change) === true
-    ) {
-      await this.#slots.reserveTextsSlot();
-      this.#reservedUntilMs = nowMs + PAUSE_MS;
-    }
+    const addsText = request.changes?.some((change) => 'text' in change) === true;
+    const reservation = addsText ? this.released.reserveTexts() : null;
+    if (reservation !== null) await reservation;
     return (await (this.#texts ??= this.#host.files.openTexts())).exchange(request);
   }
 
@@ -187,7 +172,7 @@ export class RowStorage {
   async #closeTexts(): Promise<void> {
     const texts = this.#texts;
     this.#texts = null;
-    this.#reservedUntilMs = Number.NEGATIVE_INFINITY;
+    this.released.onTextsClosed();
     await texts?.then((open) => open.close()).catch(() => {});
   }
 }

@@ -5,32 +5,21 @@ import { join } from 'node:path';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { writeAt } from '../../platform/files/file-bytes.js';
-import { destroyLevel, type Level } from '../../platform/journal/level-database.js';
+import type { Level } from '../../platform/journal/level-database.js';
 import type { LogEntry, SharedLog } from '../../platform/ports/shared-log.js';
-import { FIRST, keyAt, positionOf, SPARE } from './folder-keys.js';
-import { type Change, openCache, put, valuesIn, writeDurably } from './folder-level.js';
+import { keyAt, positionOf, SPARE } from './folder-keys.js';
+import { type Change, writeDurably } from './folder-level.js';
 import { type Outline, outlineAfter, recordsIn } from './folder-records.js';
 import { changesFor, encodeEnd, openCheckedLog, TAIL_FILE } from './folder-recovery.js';
 
 /** How a log stores its texts. */
-interface Form {
+export interface Form {
   changesFor(entry: LogEntry, role: 'entry' | 'summary', writtenFrom: number): Change[];
   /** Throws if the value is damaged. */
   textIn(value: Buffer, position: number): string;
   onDurable(): void;
   close(): void;
 }
-
-/** The form that release 0.3.0 reads. */
-const PLAIN: Form = {
-  changesFor: ({ position, text }, role) => [
-    ...(role === 'summary' ? [put(FIRST, String(position))] : []),
-    put(keyAt(position), text),
-  ],
-  textIn: (value) => value.toString(),
-  onDurable() {},
-  close() {},
-};
 
 class CheckedForm implements Form {
   #tail: number | null;
@@ -80,18 +69,7 @@ export async function openStoreLog(folder: string): Promise<SharedLog> {
   }
 }
 
-/** Opens a log of rows that release 0.3.0 may use too. The log is a cache, so the store empties a damaged log. */
-export async function openRowLog(folder: string): Promise<SharedLog> {
-  const level = await openCache(folder);
-  const found = await valuesIn(level).catch(() => null);
-  if (found !== null)
-    return new FolderLog(level, PLAIN, found.first, found.first + found.values.length - 1);
-  await level.close();
-  await destroyLevel(folder);
-  return new FolderLog(await openCache(folder), PLAIN, 1, 0);
-}
-
-class FolderLog implements SharedLog {
+export class FolderLog implements SharedLog {
   onAppend = (): void => {};
   readonly #level: Level;
   readonly #form: Form;

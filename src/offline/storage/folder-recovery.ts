@@ -36,7 +36,7 @@ import {
 } from './folder-records.js';
 import { entryText, readEntry, summaryText } from '../log/format.js';
 import { salvageState } from '../log/salvage.js';
-import { closing } from '../stored-rows.js';
+import { closing } from './row-platform.js';
 
 /** Has the outline of the last record, because LevelDB silently drops a damaged end of its log. No earlier release has this file. */
 export const TAIL_FILE = 'tail';

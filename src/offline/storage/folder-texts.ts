@@ -1,5 +1,5 @@
 /**
- * A text store in a LevelDB. Each text is an entry of a log without gaps, because a logout by release 0.3.0 can clear
+ * A text store in a LevelDB. Each text is an entry of a log without gaps, because an earlier page's logout can clear
  * only such a log (rule A42). The caller runs one exchange at a time.
  */
 
@@ -8,12 +8,12 @@ import { HearsayError, thrownText } from '../../base/errors.js';
 import type { Level } from '../../platform/journal/level-database.js';
 import {
   KEY_END,
-  LOG_ENTRIES,
   type TextChange,
   type TextExchange,
   type TextRead,
   type TextStore,
 } from '../../platform/ports/text-store.js';
+import { bodyOfUnchecked } from '../compat/unchecked-texts.js';
 import { CHECKED, FIRST, keyAt, positionOf } from './folder-keys.js';
 import { type Change, openCache, put, writeDurably } from './folder-level.js';
 
@@ -29,12 +29,6 @@ const isIntact = (entry: Buffer): boolean =>
   entry.toString('latin1', 0, BODY_AT) === headOf(entry.subarray(BODY_AT));
 
 const keyIn = (entry: Buffer): string => entry.toString('latin1', BODY_AT, entry.indexOf('\n'));
-
-/** Release 0.4.0 wrote `#` in place of the checksum. An entry of release 0.3.0 is only a text. */
-function fromRelease(entry: string, position: number): string {
-  const key = LOG_ENTRIES + keyAt(position).toString('hex');
-  return entryOf(entry.startsWith('#') ? entry.slice(1) : `${key}\n${entry}`);
-}
 
 export class FolderTexts implements TextStore {
   readonly #level: Level;
@@ -97,14 +91,16 @@ export class FolderTexts implements TextStore {
       highWaterMarkBytes: 1 << 20,
     })) {
       const position = positionOf(key);
-      // Damage leaves gaps, with which release 0.3.0 could not open the log.
+      // Damage leaves gaps, and the log must have none.
       for (let gap = this.#last + 1; gap < position; gap++) {
         rewritten.set(gap, '');
         this.#free.push(gap);
       }
       this.#last = position;
       const converted =
-        isChecked || stored.length === 0 ? null : fromRelease(stored.toString(), position);
+        isChecked || stored.length === 0
+          ? null
+          : entryOf(bodyOfUnchecked(stored.toString(), position));
       if (converted !== null) rewritten.set(position, converted);
       const entry = converted === null ? stored : Buffer.from(converted);
       if (entry.length === 0) this.#free.push(position);

@@ -8,9 +8,10 @@ import { makeDirectory } from '../../platform/files/atomic-file.js';
 import { isOpenInThisProcess } from '../../platform/journal/level-database.js';
 import type { SharedLog } from '../../platform/ports/shared-log.js';
 import type { UnsentOptions } from '../api.js';
-import { openRowLog, openStoreLog } from './folder-log.js';
+import { openRowLog } from '../compat/plain-log.js';
+import { openStoreLog } from './folder-log.js';
 import { FolderTexts } from './folder-texts.js';
-import type { RowPlatform } from '../stored-rows.js';
+import type { RowPlatform } from './row-platform.js';
 import type { UserLog } from './unsent.js';
 
 /** A user's name may be no valid file name, or differ from another name only in case. */

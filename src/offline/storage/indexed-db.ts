@@ -20,7 +20,7 @@ import type {
   IdbRequest,
   IdbTransaction,
 } from './indexed-db-types.js';
-import type { RowPlatform } from '../stored-rows.js';
+import type { RowPlatform } from './row-platform.js';
 import type { UserLog } from './unsent.js';
 
 declare const indexedDB: {

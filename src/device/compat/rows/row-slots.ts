@@ -4,12 +4,12 @@
  */
 
 import {
-  closing,
   type RowFiles,
   type RowLogName,
   SLOTS,
   TEXTS_SLOT,
-} from '../../../offline/stored-rows.js';
+} from '../../../offline/compat/row-files.js';
+import { closing } from '../../../offline/storage/row-platform.js';
 import type { LogEntry, SharedLog } from '../../../platform/ports/shared-log.js';
 import { LOG_ENTRIES, type TextStore } from '../../../platform/ports/text-store.js';
 
