@@ -2,9 +2,8 @@
 
 import { isBytes } from '../../base/any-realm.js';
 import { assert } from '../../base/assert.js';
-import type { HeldBytes } from '../../base/byte-source.js';
-import { FatalError } from '../../base/errors.js';
-import { freeBytes } from '../../base/free-bytes.js';
+import type { HeldBytes, Spool } from '../../base/byte-source.js';
+import { FatalError, thrownText } from '../../base/errors.js';
 import type {
   Edition,
   ExactValue,
@@ -14,6 +13,7 @@ import type {
   StateDatabase,
 } from '../../platform/ports/database.js';
 import { GrowthMeter } from './growth-meter.js';
+import { MemoryPages } from './pages/memory-pages.js';
 import { SqliteFile } from './space/file-format.js';
 import { sparseShare } from './space/page-merging.js';
 import { FileShrinker } from './space/file-shrinker.js';
@@ -75,8 +75,9 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
   /** The open copies, which run on this database's module. */
   readonly #copies = new Set<SqlDatabase>();
   #original: SqlDatabase | null = null;
-  /** The file that this database started with, if it is a copy in memory. */
-  #copiedBytes: Uint8Array | null = null;
+  /** The view of the original that this database reads, if it is a copy. */
+  #view: HeldBytes | null = null;
+  #pages: MemoryPages;
   /** Set in a copy whose module is damaged, and must not be called again. */
   isLost = false;
   isInTrial = false;
@@ -106,6 +107,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     super(edition);
     this.#engine = engine;
     this.#connection = openConnection(engine, bytes);
+    this.#pages = new MemoryPages(this.#connection.file);
     this.#begin = this.#connection.prepare('BEGIN');
     this.#commit = this.#connection.prepare('COMMIT');
     const { spare } = engine;
@@ -234,6 +236,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     } catch (cause) {
       throw this.#fail(cause);
     }
+    this.#pages.continueOn(connection.file);
     this.#use(connection);
     this.begin();
     this.#restartWith(writes ?? []);
@@ -366,13 +369,27 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     return this.#connection.export();
   }
 
+  fileView(spool?: Spool): HeldBytes {
+    this.commit();
+    return this.#pages.view(spool);
+  }
+
+  get mayShrink(): boolean {
+    return this.#pages.beforeChange.size === 0;
+  }
+
   liveView(): HeldBytes {
-    const bytes = this.export();
-    return Object.assign(liveImage(bytes), { close: () => freeBytes(bytes) });
+    const view = this.fileView();
+    const image = liveImage(view);
+    return {
+      length: image.length,
+      subarray: (start, end) => image.subarray(start, end),
+      close: () => view.close(),
+    };
   }
 
   copy(): SqlDatabase {
-    const copy = this.openCopy();
+    const copy = this.#openCopy();
     try {
       const foreignKeys = Number(this.get('PRAGMA foreign_keys')?.['foreign_keys']);
       copy.exec(
@@ -387,13 +404,27 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     }
   }
 
-  protected openCopy(): SqlDatabase {
-    const { buffer, byteOffset, byteLength } = this.export();
-    // sql.js adopts a Buffer without copying it once more.
-    const bytes = Buffer.from(buffer, byteOffset, byteLength);
-    const copy = new SqlDatabase(this.#engine, this.edition, bytes);
-    copy.#copiedBytes = bytes;
-    return copy;
+  #openCopy(): SqlDatabase {
+    const view = this.fileView();
+    const subarray = (start: number, end: number): Uint8Array => {
+      try {
+        return view.subarray(start, end);
+      } catch (cause) {
+        // Any other error would pass for a failure of the update that needs the page.
+        throw new FatalError(thrownText(cause), { cause });
+      }
+    };
+    try {
+      const copy = new SqlDatabase(
+        this.#engine.on({ length: view.length, subarray }),
+        this.edition,
+      );
+      copy.#view = view;
+      return copy;
+    } catch (error) {
+      view.close();
+      throw error;
+    }
   }
 
   /** Throws, and keeps the current state, if `bytes` are not a database. */
@@ -408,6 +439,8 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     this.#forgetConnection();
     this.#connection.close();
     this.#use(connection);
+    // Open views keep the former file.
+    this.#pages = new MemoryPages(connection.file);
     this.#fault = null;
     this.#hasFailedInUpdate = false;
     this.tracking.onUnknownWrites();
@@ -424,7 +457,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     if (this.#original !== null) this.#original.#copies.delete(this);
     this.#forgetConnection();
     if (!this.isLost) this.#connection.close();
-    if (this.#copiedBytes !== null) freeBytes(this.#copiedBytes);
+    this.#view?.close();
   }
 
   #forgetConnection(): void {

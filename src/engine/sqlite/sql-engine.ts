@@ -1,6 +1,6 @@
 /** The interface between `SqlDatabase` and a build of SQLite, and its implementation on sql.js. */
 
-import { wholeOf } from '../../base/byte-source.js';
+import { type ByteSource, wholeOf } from '../../base/byte-source.js';
 import type { Edition } from '../../platform/ports/database.js';
 import { ReplaceableModule } from './replaceable-module.js';
 import type { SqlConnection } from './sql-connection.js';
@@ -10,6 +10,8 @@ import { loadSqlJsModule, openWithFile, type SqlJsModule } from './sql-js-module
 export interface SqlEngine {
   /** Opens the database in `bytes`, or an empty one. Throws if the bytes are not a database. */
   open(bytes: Uint8Array | null): SqlConnection;
+  /** Returns an engine on the same module, whose connection reads `image` on demand. Writes stay in memory. */
+  on(image: ByteSource): SqlEngine;
   /** Present if the database has the WebAssembly module to itself. */
   readonly spare?: {
     load(): Promise<void>;
@@ -40,13 +42,19 @@ export async function loadSqlJs({
   const loading = shared.get(edition) ?? load();
   shared.set(edition, loading);
   const sqlJs = await loading;
-  return { open: (bytes) => connectionOf(sqlJs, bytes) };
+  return plainEngine(sqlJs);
 }
+
+const plainEngine = (sqlJs: SqlJsModule, image?: ByteSource): SqlEngine => ({
+  open: (bytes) => connectionOf(sqlJs, bytes, image),
+  on: (other) => plainEngine(sqlJs, other),
+});
 
 function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine {
   const open = (bytes: Uint8Array | null): SqlConnection => connectionOf(module.current, bytes);
   return {
     open,
+    on: (image) => plainEngine(module.current, image),
     spare: {
       load: () => module.loadSpare(),
       takeOver(connection) {
@@ -58,7 +66,11 @@ function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine 
   };
 }
 
-function connectionOf(sqlJs: SqlJsModule, bytes: Uint8Array | null): SqlConnection {
-  const { database, file } = openWithFile(sqlJs, bytes);
+function connectionOf(
+  sqlJs: SqlJsModule,
+  bytes: Uint8Array | null,
+  image?: ByteSource,
+): SqlConnection {
+  const { database, file } = openWithFile(sqlJs, bytes, image);
   return { file, ...connectionTo(sqlJs, database) };
 }

@@ -6,7 +6,9 @@ import { dirname } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Database } from 'sql.js';
 import { assert } from '../../base/assert.js';
+import type { ByteSource } from '../../base/byte-source.js';
 import type { Edition } from '../../platform/ports/database.js';
+import { fileOn } from './pages/page-file.js';
 import type { EditableFile } from './space/file-shrinker.js';
 import { type SqlJs, type SqlJsInit, startSqlJs } from './sql-js.js';
 import { wasm } from './webassembly.js';
@@ -17,6 +19,7 @@ interface MemoryFile {
   Ya: Uint8Array;
   /** The length of the content. */
   Za: number;
+  beforeChange?: (start: number, end: number) => void;
 }
 
 export type SqlJsModule = SqlJs & {
@@ -28,6 +31,9 @@ export type SqlJsModule = SqlJs & {
 const FILE_CREATED = 'this.rdev=c;';
 /** Names the file of a database. A test may have made `Math.random` constant, so a counter takes its place. */
 const FILE_NUMBER = '4294967295*Math.random()';
+/** The places where SQLite writes `c` bytes at `e` to the file `a`, and where it cuts that file to `b` bytes. */
+const FILE_WRITTEN = 'a=a.node;a.mtime=a.ctime=Date.now();';
+const FILE_CUT = 'a.Za!=b&&(';
 const OTHER_VERSION = 'sql.js is not the version that hearsay pins: run npm install';
 
 let compiled: { readonly newInit: () => SqlJsInit; readonly module: object } | null = null;
@@ -37,9 +43,12 @@ function compile(): NonNullable<typeof compiled> {
   const require = createRequire(import.meta.url);
   const filename = require.resolve('sql.js');
   const source = readFileSync(filename, 'utf8');
-  assert(source.includes(FILE_CREATED) && source.includes(FILE_NUMBER), OTHER_VERSION);
+  for (const text of [FILE_CREATED, FILE_NUMBER, FILE_WRITTEN, FILE_CUT])
+    assert(source.includes(text), OTHER_VERSION);
   const adapted = source
     .replace(FILE_CREATED, '$&k.onFile?.(this);')
+    .replace(FILE_WRITTEN, '$&a.beforeChange?.(e,e+c);')
+    .replace(FILE_CUT, '$&a.beforeChange?.(b,a.Za),')
     .replace(FILE_NUMBER, '++fileCount');
   const script = compileFunction(
     `let fileCount = 0; ${adapted}\nreturn initSqlJs;`,
@@ -57,10 +66,11 @@ export async function loadSqlJsModule(edition: Edition): Promise<SqlJsModule> {
   return startSqlJs(compiled.newInit(), compiled.module, edition);
 }
 
-/** Opens a database, and returns its file, which does not call the WebAssembly module. */
+/** Opens the database in `bytes` or in `image`, and returns its file, which does not call the WebAssembly module. */
 export function openWithFile(
   sqlJs: SqlJsModule,
   bytes: Uint8Array | null,
+  image?: ByteSource,
 ): { readonly database: Database; readonly file: EditableFile } {
   const files: MemoryFile[] = [];
   sqlJs.onFile = (created) => void files.push(created);
@@ -68,7 +78,23 @@ export function openWithFile(
   sqlJs.onFile = undefined;
   const [file] = files;
   assert(file?.Ya instanceof Uint8Array, OTHER_VERSION);
-  return { database, file: editable(file) };
+  if (image === undefined) return { database, file: editable(file) };
+  const content = contentOn(image);
+  Object.assign(file, { Ya: content, Za: image.length });
+  return { database, file: Object.assign(editable(file), { subarray: content.subarray }) };
+}
+
+/** Stands in for the array of a file. It reads `image` on demand, and keeps writes in memory. */
+function contentOn(image: ByteSource) {
+  const pages = fileOn(image);
+  return {
+    length: Number.POSITIVE_INFINITY,
+    set: (bytes: Uint8Array, at: number): void => pages.write(at, bytes),
+    subarray: (start: number, end: number): Uint8Array => {
+      const bytes = new Uint8Array(end - start);
+      return bytes.subarray(0, pages.read(start, bytes));
+    },
+  };
 }
 
 const editable = (file: MemoryFile): EditableFile => ({
@@ -77,8 +103,15 @@ const editable = (file: MemoryFile): EditableFile => ({
   },
   subarray: (start, end) =>
     Buffer.from(file.Ya.buffer, file.Ya.byteOffset, file.Za).subarray(start, end),
-  write: (offset, bytes) => file.Ya.set(bytes, offset),
+  onChange(listener) {
+    file.beforeChange = listener;
+  },
+  write(offset, bytes) {
+    file.beforeChange?.(offset, offset + bytes.length);
+    file.Ya.set(bytes, offset);
+  },
   truncate(length) {
+    file.beforeChange?.(length, file.Za);
     file.Za = length;
     // Only a copy returns the memory.
     if (length <= file.Ya.length / 2) file.Ya = new Uint8Array(file.Ya.subarray(0, length));

@@ -3,7 +3,7 @@
  * parameters.
  */
 
-import type { ByteSource, HeldBytes } from '../../base/byte-source.js';
+import type { ByteSource, HeldBytes, Spool } from '../../base/byte-source.js';
 
 export type SqlValue = string | number | null | Uint8Array;
 /** A value whose integer may lie beyond 2^53. */
@@ -192,6 +192,13 @@ export interface StateDatabase extends StatementDatabase {
   commit(): void;
   /** The whole database as bytes; commits first. */
   export(): Uint8Array;
+  /**
+   * The database file as it is now, without a copy; commits first. Later writes do not change the result, because
+   * `spool` gets the former content of their pages.
+   */
+  fileView(spool?: Spool): HeldBytes;
+  /** False while a view is open, which would have to keep each page that `shrink` moves. */
+  readonly mayShrink: boolean;
   /** The database file as it is now, without free pages and deleted values. Later writes do not change the result. */
   liveView(): HeldBytes;
   /**

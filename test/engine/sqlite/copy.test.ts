@@ -1,7 +1,7 @@
 /** A private copy of a database, as a comparison of states uses it (rule A17). */
 
 import { expect } from 'chai';
-import { MemorySpool } from '../../../src/base/byte-source.js';
+import { MemorySpool, wholeOf } from '../../../src/base/byte-source.js';
 import { FatalError } from '../../../src/base/errors.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import {
@@ -9,7 +9,6 @@ import {
   UNSAVED_LIMITS,
 } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
-import { until } from '../../../lab/processes/until.js';
 import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 
 const SCHEMA = `
@@ -49,21 +48,16 @@ describe('a copy of a database', () => {
     });
   }
 
-  it('returns its memory when it is closed, without a full garbage collection', async () => {
+  it('copies nothing of a state in memory, and neither does a view', async () => {
     const MB = 1_000_000;
     const db = filled(await openSqlDatabase());
     db.exec(`CREATE TABLE large AS SELECT zeroblob(${30 * MB})`);
-    // These references keep every collection from freeing the copies by itself.
-    const copies = [db.copy(), db.liveView()];
+    db.commit();
     const before = process.memoryUsage().arrayBuffers;
-    for (const copy of copies) copy.close();
-    await until('the memory is free', async () => {
-      Array.from({ length: 100_000 }, () => ({}));
-      return process.memoryUsage().arrayBuffers < before - 59 * MB;
-    });
-    expect([copies.length, sales(db)]).to.deep.equal([2, [1, 2]]);
-    db.close();
-  }).timeout(90_000);
+    const opened = [db.copy(), db.liveView(), db.fileView()];
+    expect(process.memoryUsage().arrayBuffers - before).to.be.below(5 * MB);
+    for (const each of [...opened, db]) each.close();
+  });
 
   it('is lost when its original recovers from an interruption', async () => {
     const db = filled(await openSqlDatabase({ isInterruptible: true }));
@@ -88,4 +82,40 @@ describe('a copy of a database', () => {
     copy.close();
     db.close();
   });
+});
+
+describe('a view of a state in memory', () => {
+  const GROW = `WITH RECURSIVE n(i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM n WHERE i < 20000)
+    INSERT INTO shops SELECT i FROM n`;
+  const changes: Record<string, (db: StateDatabase) => void> = {
+    'a growing file': (db) => write(db, 'INSERT INTO sales SELECT id FROM shops'),
+    'a shrinking file'(db) {
+      write(db, 'DELETE FROM shops');
+      while (db.shrink());
+    },
+    'an interruption'(db) {
+      write(db, 'DELETE FROM shops WHERE id > 10000');
+      db.recovery?.recover();
+      write(db, 'DELETE FROM shops');
+    },
+    'the load of another state'(db) {
+      db.load(db.export());
+      write(db, 'DELETE FROM shops');
+    },
+  };
+  for (const [name, change] of Object.entries(changes)) {
+    it(`keeps its bytes through ${name}`, async () => {
+      const db = filled(await openSqlDatabase({ edition: 2, isInterruptible: true }));
+      await db.recovery?.prepare();
+      write(db, GROW);
+      const view = db.fileView();
+      const before = Buffer.from(wholeOf(view));
+      change(db);
+      db.commit();
+      expect(before.equals(wholeOf(view))).to.equal(true);
+      view.close();
+      expect(db.mayShrink).to.equal(true);
+      db.close();
+    });
+  }
 });

@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../../../base/assert.js';
+import type { ByteSource } from '../../../base/byte-source.js';
 
 /** SQLite's default since 2016. All snapshots use this page size. */
 export const PAGE_BYTES = 4096;
@@ -218,6 +219,13 @@ export class PageFile {
       if (this.#clean.size <= CLEAN_PAGES - EVICTED_PAGES) return;
     }
   }
+}
+
+/** Returns a file that reads `image` on demand. Writes stay in memory. */
+export function fileOn(image: ByteSource): PageFile {
+  const read = (first: number, count: number): Uint8Array[] =>
+    pagesIn(image.subarray(first * PAGE_BYTES, (first + count) * PAGE_BYTES));
+  return new PageFile({ read }, Math.ceil(image.length / PAGE_BYTES));
 }
 
 /** What has changed since the last save. */

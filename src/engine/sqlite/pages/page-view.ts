@@ -1,6 +1,6 @@
 /**
- * A page file as it was at one instant, for a joining replica or a backup. Opening a view copies nothing. Before
- * a page changes for the first time, its old content goes to a spool.
+ * A database file as it was at one instant, for a save, a copy, a joining replica or a backup. Opening a view copies
+ * nothing. Before a page changes for the first time, its old content goes to a spool.
  */
 
 import { assert } from '../../../base/assert.js';
@@ -8,19 +8,24 @@ import type { HeldBytes, Spool } from '../../../base/byte-source.js';
 import { HearsayError, thrownText } from '../../../base/errors.js';
 import { PAGE_BYTES, type PageFile } from './page-file.js';
 
+export type ViewedPages = Pick<
+  PageFile,
+  'size' | 'beforeChange' | 'page' | 'copyOfPages' | 'copyOfScattered'
+>;
+
 export class PageView implements HeldBytes {
-  readonly #file: PageFile;
+  readonly #file: ViewedPages;
   readonly #spool: Spool;
   /** For each page, its position in the spool, counted from 1; 0 if the page is unchanged. */
   readonly #slots: Uint32Array;
   #failure: string | null = null;
   readonly length: number;
 
-  constructor(file: PageFile, spool: Spool) {
+  constructor(file: ViewedPages, spool: Spool) {
     this.#file = file;
     this.#spool = spool;
     this.length = file.size;
-    this.#slots = new Uint32Array(file.size / PAGE_BYTES);
+    this.#slots = new Uint32Array(Math.ceil(file.size / PAGE_BYTES));
     file.beforeChange.add(this.#preserve);
   }
 

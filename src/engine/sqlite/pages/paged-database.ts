@@ -10,13 +10,19 @@ import {
   MemorySpool,
   type Spool,
 } from '../../../base/byte-source.js';
-import { FatalError, thrownText } from '../../../base/errors.js';
 import type { Edition, KeptState, StateDatabase } from '../../../platform/ports/database.js';
 import { ReplaceableModule } from '../replaceable-module.js';
-import { liveImage } from '../space/live-image.js';
 import { SqlDatabase } from '../sql-database.js';
 import type { SqlEngine, SqlEngineOptions } from '../sql-engine.js';
-import { headOf, NO_STATE, PAGE_BYTES, PageFile, type PageStore, pagesIn } from './page-file.js';
+import {
+  fileOn,
+  headOf,
+  NO_STATE,
+  PAGE_BYTES,
+  PageFile,
+  type PageStore,
+  pagesIn,
+} from './page-file.js';
 import { PageView } from './page-view.js';
 import { PagedConnection } from './sqlite-connection.js';
 import { SqliteFiles } from './sqlite-files.js';
@@ -64,14 +70,8 @@ export async function openPagedDatabase(
 }
 
 /** Opens an SQLite file without loading it. Writes stay in memory. */
-export async function openImage(image: ByteSource): Promise<StateDatabase> {
-  return new SqlDatabase(await engineOn(fileOn(image), false));
-}
-
-function fileOn(image: ByteSource): PageFile {
-  const read = (first: number, count: number): Uint8Array[] =>
-    pagesIn(image.subarray(first * PAGE_BYTES, (first + count) * PAGE_BYTES));
-  return new PageFile({ read }, Math.ceil(image.length / PAGE_BYTES));
+export async function openImage(image: ByteSource, edition?: Edition): Promise<StateDatabase> {
+  return new SqlDatabase(await engineOn(fileOn(image), false), edition);
 }
 
 /** How much of a state may be in memory and nowhere else. */
@@ -126,31 +126,8 @@ class PageEngine implements SqlEngine {
     return connection;
   }
 
-  on(file: PageFile): PageEngine {
-    return new PageEngine(this.#module, file, false);
-  }
-}
-
-/** A copy that reads its pages from a view of the original. Writes stay in memory. */
-class ViewDatabase extends SqlDatabase {
-  readonly #view: HeldBytes;
-
-  constructor(engine: PageEngine, edition: Edition, view: HeldBytes) {
-    const subarray = (start: number, end: number): Uint8Array => {
-      try {
-        return view.subarray(start, end);
-      } catch (cause) {
-        // Any other error would pass for a failure of the update that needs the page.
-        throw new FatalError(thrownText(cause), { cause });
-      }
-    };
-    super(engine.on(fileOn({ length: view.length, subarray })), edition);
-    this.#view = view;
-  }
-
-  override close(): void {
-    super.close();
-    this.#view.close();
+  on(image: ByteSource): PageEngine {
+    return new PageEngine(this.#module, fileOn(image), false);
   }
 }
 
@@ -158,6 +135,7 @@ class PagedDatabase extends SqlDatabase {
   readonly #engine: PageEngine;
   readonly #store: PageStore;
   readonly #limits: UnsavedLimits;
+  readonly #newSpool: () => Spool;
   #file: PageFile;
   readonly kept: KeptState;
 
@@ -173,6 +151,7 @@ class PagedDatabase extends SqlDatabase {
     this.#limits = limits;
     this.#engine = engine;
     this.#store = store;
+    this.#newSpool = newSpool;
     this.#file = engine.file;
     const fileNow = (): PageFile => this.#file;
     this.kept = {
@@ -185,10 +164,7 @@ class PagedDatabase extends SqlDatabase {
         return fileNow().beforeChange.size === 0 && !hasManyChanges(fileNow(), limits);
       },
       freeze: () => this.#freeze(),
-      view: () => {
-        this.commit();
-        return new PageView(this.#file, newSpool());
-      },
+      view: () => this.fileView(),
       replace: (image, head) => this.#replace(image, head),
     };
   }
@@ -199,14 +175,13 @@ class PagedDatabase extends SqlDatabase {
     super.begin();
   }
 
-  override liveView(): HeldBytes {
-    const view = this.kept.view();
-    const image = liveImage(view);
-    return {
-      length: image.length,
-      subarray: (start, end) => image.subarray(start, end),
-      close: () => view.close(),
-    };
+  override fileView(spool = this.#newSpool()): HeldBytes {
+    this.commit();
+    return new PageView(this.#file, spool);
+  }
+
+  override get mayShrink(): boolean {
+    return this.kept.mayShrink;
   }
 
   override load(bytes: Uint8Array): void {
@@ -216,16 +191,6 @@ class PagedDatabase extends SqlDatabase {
   override close(): void {
     super.close();
     this.#store.close();
-  }
-
-  protected override openCopy(): SqlDatabase {
-    const view = this.kept.view();
-    try {
-      return new ViewDatabase(this.#engine, this.edition, view);
-    } catch (error) {
-      view.close();
-      throw error;
-    }
   }
 
   #openFile(pageCount: number, bytes: Uint8Array | null): void {

@@ -204,7 +204,7 @@ export class ReplicaDisk implements DriverPart {
     return scheduler.monotonicMs() - atMs >= Math.min(pauseMs, FAILURE_SNAPSHOT_MS);
   }
 
-  /** Whether the state may be captured now. Pages on disk or in PostgreSQL are captured without a pause. */
+  /** Whether the state may be captured now. Only a state in memory is written whole, which loads its replica. */
   #mayCopy(): boolean {
     const { service, state } = this.#context;
     if (!service.settle()) return false;

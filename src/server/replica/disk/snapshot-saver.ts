@@ -65,7 +65,7 @@ export class SnapshotSaver {
   #takenAtBytes = 0;
   #lastSize = 0;
   #isWaiting = false;
-  /** Snapshots in memory. Each is a copy of the state, so they must not queue up before a slow disk. */
+  /** Snapshots in memory. Each may grow to the size of the state, so they must not queue up before a slow disk. */
   #unsaved = 0;
   /** A snapshot that waits for its log to become durable. */
   #taken: TakenSnapshot | null = null;

@@ -1,6 +1,6 @@
 /**
- * Collects the timestamps at which the other members have copied their states (rule A17). Copying a state in memory
- * pauses its replica, so the members are asked one after another.
+ * Collects the timestamps at which the other members have copied their states (rule A17). A member of 0.7.0 or
+ * earlier pauses to copy a state in memory, so the members are asked one after another.
  */
 
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';

@@ -1,8 +1,7 @@
 /** The service's state at one replica: its engine, with shared transactions, sizes, views and the hash. */
 
-import type { HeldBytes } from '../../../base/byte-source.js';
+import type { ByteSource, HeldBytes } from '../../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
-import { freeBytes } from '../../../base/free-bytes.js';
 import { LIMITS } from '../../../base/limits.js';
 import { tableOf } from '../../../base/rows/range-names.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
@@ -49,7 +48,7 @@ interface Backlog {
 type ShrinkOutcome = 'postponed' | 'unfinished' | 'finished';
 
 export interface FrozenState {
-  readonly image: Uint8Array;
+  readonly image: ByteSource;
   /** Saves the state with the snapshot that has this image. @default the image is the state */
   readonly save?: (snapshot: Uint8Array) => Promise<void>;
   /** Frees the image. */
@@ -245,7 +244,7 @@ export class ServiceState {
 
   /** Takes a step towards a file without free pages. No query sees a difference. */
   shrink(): ShrinkOutcome {
-    if (this.#database.kept?.mayShrink === false) return 'postponed';
+    if (!this.#database.mayShrink) return 'postponed';
     this.#usedBytes = null;
     this.#sparseShare = null;
     this.#stopHashing();
@@ -348,13 +347,12 @@ export class ServiceState {
   freeze(): FrozenState {
     const { kept } = this.#database;
     if (kept !== undefined) return { image: NO_DATABASE, save: kept.freeze(), close: () => {} };
-    const image = this.export();
-    return { image, close: () => freeBytes(image) };
+    const image = this.#database.fileView();
+    return { image, close: () => image.close() };
   }
 
-  /** The live data as an SQLite file, as they are now. Only a state in memory has to be copied for that. */
+  /** The live data as an SQLite file, as they are now. */
   view(): HeldBytes {
-    if (this.isInMemory) this.#stopHashing();
     return this.#database.liveView();
   }
 
