@@ -9,7 +9,7 @@ import { openingOf, storeOf } from '../base/session-owner.js';
 import type { Stamp } from '../timestamp/stamp.js';
 import { type Interval, Intervals } from './executed-table.js';
 import type { UpdateBody, UpdateId } from './record.js';
-import type { ForcedResult } from './results-table.js';
+import { type ForcedResult, withoutWritten } from './results-table.js';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -110,7 +110,8 @@ export class StoreTable {
     const results = record[5].filter(([, number]) => number > answered);
     const fits = (value: unknown): boolean =>
       JSON.stringify(value).length <= LIMITS.storeResultsBytes;
-    if (fits(result)) results.push([openingOf(session), n, position, result]);
+    if (fits(withoutWritten(result))) results.push([openingOf(session), n, position, result]);
+    if (!fits(results)) for (const kept of results) kept[3] = withoutWritten(kept[3]);
     while (!fits(results)) results.shift();
     record[5] = results;
   }

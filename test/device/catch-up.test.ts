@@ -10,6 +10,7 @@ import { CatchUp, type GroupHoldings } from '../../src/device/catch-up.js';
 import { Copy } from '../../src/device/copy.js';
 import type { Group } from '../../src/device/group.js';
 import { LocalService } from '../../src/device/local-service.js';
+import { SharedRuns } from '../../src/device/prediction/shared-runs.js';
 import { recordWrites } from '../../src/device/prediction/prediction.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { Engine } from '../../src/engine/engine.js';
@@ -106,7 +107,8 @@ describe('catching up with a scope', function () {
           title: 'New',
         }),
       ).writes;
-    copy.predict([ensure(copy.db.get('SELECT id FROM issues')?.['id']), ensure('other')]);
+    const runs = new SharedRuns({ get: () => undefined, all: () => [] }, () => {});
+    copy.predict([ensure(copy.db.get('SELECT id FROM issues')?.['id']), ensure('other')], runs);
     expect(copy.db.arrays('SELECT title FROM issues ORDER BY 1', [])).to.deep.equal([
       ['New'],
       ['Old'],

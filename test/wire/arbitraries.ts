@@ -195,6 +195,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     latest: aStamp,
     result: json,
     repeated: maybe(fc.boolean()),
+    written: maybe(text),
   }),
   answered: of('answered', {
     requestId,

@@ -1,12 +1,15 @@
 /** One of the service's updates on a device, which runs it to learn its writes before the cluster does (rule A43). */
 
-import { HearsayError } from '../../base/errors.js';
+import { HearsayError, thrownText } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { ArgumentCheck } from '../../engine/contract/argument-check.js';
 import type { Update } from '../../engine/contract/contract.js';
 import { atTime } from '../../engine/environment/update-time.js';
+import { type Part, partsIn } from '../../engine/merged/needs.js';
+import type { Scope } from '../../engine/merged/scope.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import type { QueuedUpdate } from '../../offline/api.js';
-import { copyArguments } from '../../wire/arguments.js';
+import { type Arguments, copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import type { Prediction, Recording } from './prediction.js';
 
@@ -39,15 +42,30 @@ export class LocalUpdate {
   }
 
   /** Returns why the schema rejects a call, or null. */
-  objectionTo({ id, args, timeMs }: QueuedUpdate): string | null {
+  objectionTo(update: QueuedUpdate): string | null {
     try {
-      atTime(timeMs, id, () => this.callCheck.parse(copyArguments(withoutMark(args))));
+      this.#parse(update);
       return null;
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       // A schema may throw only in a page, as `crypto.randomUUID` does on plain HTTP.
       return error.cause === undefined ? error.message : null;
     }
+  }
+
+  /** Throws HearsayError INVALID if `creates` throws or returns a wrong list. The cluster reports invalid arguments. */
+  partsCreatedBy(update: QueuedUpdate, user: string, scopes: ReadonlyMap<string, Scope>): Part[] {
+    const args = orElse(() => this.#parse(update), null);
+    try {
+      return args ? partsIn(this.definition.creates?.(args, { id: update.id, user }), scopes) : [];
+    } catch (cause) {
+      const message = `\`creates\` of the update ${this.operation} is wrong: ${thrownText(cause)}`;
+      throw new HearsayError('INVALID', message, { cause });
+    }
+  }
+
+  #parse({ id, args, timeMs }: QueuedUpdate): Arguments {
+    return atTime(timeMs, id, () => this.callCheck.parse(copyArguments(withoutMark(args))));
   }
 
   /** Returns the writes to the tables that a scope lists. */

@@ -16,6 +16,7 @@ import type {
   ServiceFields,
   ServiceInput,
   TypedAttempt,
+  TypedCreates,
   TypedNeeds,
 } from './contract.js';
 import type { Edition } from '../../platform/ports/database.js';
@@ -135,6 +136,7 @@ export function defineService<
     Outcomes<Values, Orderings, Results> &
     ScopeColumns<Bys> &
     TypedNeeds<NoInfer<keyof Queries>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
+    TypedCreates<NoInfer<keyof Updates>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
     JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
 ): TypedService<CallsOf<Queries, Updates, Values, Orderings, Results>>;
 export function defineService(fields: ServiceFields<Schemas, Schemas>): Service {

@@ -16,6 +16,7 @@ import {
   type EntryOf,
   frozen,
   see,
+  settledOf,
   type StoreState,
   timestampOf,
 } from './state.js';
@@ -133,7 +134,7 @@ function replaceAnswer(
   predict: Predict,
 ): void {
   const answer = withLaterDone(state, given, predict);
-  dropAnswer(state, key);
+  removeAnswer(state, key);
   // The cache holds the answers of one set of claims, so that an earlier tenant's data never show offline.
   const [oldest] = state.answers.values();
   if (oldest?.claimsDigest !== answer.claimsDigest) dropAnswers(state);
@@ -168,6 +169,12 @@ const isOfScope = ({ operation }: CachedAnswer): boolean => operation.startsWith
 
 export function dropAnswer(state: StoreState, key: string): void {
   const answer = state.answers.get(key);
+  if (answer !== undefined && isOfScope(answer)) state.scopeLostAt = settledOf(state);
+  removeAnswer(state, key);
+}
+
+function removeAnswer(state: StoreState, key: string): void {
+  const answer = state.answers.get(key);
   if (answer === undefined) return;
   state.answers.delete(key);
   state.answerBytes -= key.length + answer.length;
@@ -175,6 +182,7 @@ export function dropAnswer(state: StoreState, key: string): void {
 }
 
 export function dropAnswers(state: StoreState): void {
+  if (state.scopeAnswers > 0) state.scopeLostAt = settledOf(state);
   state.answers.clear();
   state.answerBytes = state.scopeAnswers = 0;
 }

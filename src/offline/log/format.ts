@@ -64,6 +64,7 @@ type LaterField =
   | 'replaced'
   | 'settled'
   | 'doneRuns'
+  | 'scopeLostAt'
   | 'lost';
 
 interface Summary

@@ -31,7 +31,11 @@ import { dropIfReplaced, successorOf, supersedeEarlier } from './replacements.js
 /** Returns the id of the new update. */
 export function queue(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {
   if (entry.isFixed !== true) return queueAtItsTime(state, entry);
-  return queueAtItsTime(state, { ...entry, timeMs: takeCallTime(state, entry) });
+  const id = `${state.session}:${state.n + 1}`;
+  const newKeys = entry.newKeys?.map((key) =>
+    (key.assumedId ?? id) === id ? key : { ...key, isUncertain: true as const },
+  );
+  return queueAtItsTime(state, { ...entry, newKeys, timeMs: takeCallTime(state, entry) });
 }
 
 export function queueAtItsTime(state: StoreState, entry: EntryOf<'queue'> & Authorship): string {

@@ -127,7 +127,10 @@ function keepSuccessorsAbove(
   for (const [number, next] of openIn(state))
     if (
       number > n &&
-      (next.dependsOn === update.id || (edits !== undefined && next.edits === edits))
+      (next.dependsOn === update.id ||
+        next.newKeys?.some(({ creator, mark }) => creator === update.id && mark !== undefined) ===
+          true ||
+        (edits !== undefined && next.edits === edits))
     )
       next.rank = { ...next.rank, least: shifted(state.stamp, number - n) };
 }

@@ -179,8 +179,11 @@ export class Replay {
       const decided = this.#engine.applyForced(body);
       if (this.#engine.failures > failures)
         throw unexecutable(body, 'its writes do not fit the tables');
-      // The feed has only the text of a refusal.
-      return this.#noteResult(update, 'issues' in decided ? decided : original);
+      // The feed has only the value, or the text of a refusal.
+      return this.#noteResult(
+        update,
+        'issues' in decided || 'written' in decided ? decided : original,
+      );
     }
     if (error === undefined || !isForcedFailure(this.#init.service.name, body.operation, error)) {
       const [replayed, wanted] = [

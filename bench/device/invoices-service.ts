@@ -1,0 +1,6 @@
+/** The file that a server loads. */
+
+import { invoicesOf } from '../../lab/device/invoices.js';
+import { defineService, file, refuse } from '../../src/index.js';
+
+export const service = invoicesOf({ defineService, file, refuse });

@@ -1,0 +1,48 @@
+/**
+ * The text by which a forced update reports its rows to its device (rule N12). It has one word for each row: the row's
+ * **mark**, which is a short digest of its table and key.
+ */
+
+import { digestOf } from '../digest.js';
+import { LIMITS } from '../limits.js';
+
+const MARK_DIGITS = 12;
+
+/** Precedes the mark of a row that the update has only changed. */
+const CHANGED = '~';
+/** Stands for the writes that no device can see, and for removals. */
+const OTHERS = '-';
+/** Stands for the rows beyond the limit. */
+const MORE = '+';
+
+export interface WrittenRow {
+  /** The table's identity (rule N4). */
+  readonly table: string;
+  readonly key: readonly unknown[];
+  readonly isCreated: boolean;
+}
+
+export const markOfRow = (table: string, key: readonly unknown[]): string =>
+  digestOf(JSON.stringify([table, key])).slice(0, MARK_DIGITS);
+
+/** The text is empty only if the update has written nothing. */
+export function describeWritten(rows: readonly WrittenRow[], hasOthers: boolean): string {
+  const words = rows
+    .toSorted((one, other) => Number(other.isCreated) - Number(one.isCreated))
+    .slice(0, LIMITS.reportedRows)
+    .map(({ table, key, isCreated }) => (isCreated ? '' : CHANGED) + markOfRow(table, key));
+  if (hasOthers) words.push(OTHERS);
+  if (rows.length > LIMITS.reportedRows) words.push(MORE);
+  return [...new Set(words)].join(' ');
+}
+
+/** Returns what an update has done to the row with this mark, or undefined if the text has no room for that row. */
+export function writeOfRow(
+  written: string,
+  mark: string,
+): 'created' | 'changed' | 'none' | undefined {
+  const words = written.split(' ');
+  if (words.includes(mark)) return 'created';
+  if (words.includes(CHANGED + mark)) return 'changed';
+  return words.includes(MORE) ? undefined : 'none';
+}

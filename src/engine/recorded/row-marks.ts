@@ -1,0 +1,45 @@
+/** Names rows alike on a device and at the cluster, also if a migration between their versions renames a table (rule N12). */
+
+import { describeWritten, markOfRow } from '../../base/rows/written-rows.js';
+import type { Schemas, ScopeDefinition, ServiceInput, Update } from '../contract/contract.js';
+import { movesIn } from '../merged/moved-names.js';
+import type { RowKey } from '../merged/table.js';
+import type { MergedWrite } from '../merged/write.js';
+import { Identities } from './identities.js';
+
+export const isPredicted = (update: Update): boolean =>
+  update.ordering === 'forced' && update.predict === true;
+
+/** A service of an earlier release may use a field of this name for its own purpose. */
+export const declaresCreates = (update: Update): boolean => typeof update.creates === 'function';
+
+export class RowMarks {
+  readonly #identities: Identities;
+  readonly #heldTables: ReadonlySet<string>;
+
+  constructor({ version, migrations, scopes = {} }: ServiceInput<Schemas, Schemas>) {
+    this.#identities = new Identities(movesIn(version, migrations));
+    this.#heldTables = new Set(
+      Object.values<ScopeDefinition>(scopes).flatMap(({ tables }) => tables),
+    );
+  }
+
+  of(table: string, key: RowKey): string {
+    return markOfRow(this.#identities.ofTable(table), key);
+  }
+
+  /** Returns the fields that a forced update's result gains. Only a device needs them. */
+  reportOf(update: Update, writes: readonly MergedWrite[], hasSql: boolean): { written?: string } {
+    if (this.#heldTables.size === 0 || !(isPredicted(update) || declaresCreates(update))) return {};
+    const rows = writes
+      .filter(
+        ({ table, method }) => this.#heldTables.has(table.name) && !method.startsWith('remove'),
+      )
+      .map((write) => ({
+        table: this.#identities.ofTable(write.table.name),
+        key: write.key,
+        isCreated: 'values' in write,
+      }));
+    return { written: describeWritten(rows, hasSql || rows.length < writes.length) };
+  }
+}
