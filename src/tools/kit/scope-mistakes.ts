@@ -11,6 +11,7 @@ import type { Service } from '../../engine/contract/define.js';
 import { RowReader } from '../../engine/scopes/row-reader.js';
 import type { SqlJs } from '../../engine/sqlite/sql-js.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
+import type { RandomUpdate } from './convergence/kit.js';
 
 /** A query may run further statements once it has found rows. This many rows of each table suffice for that. */
 const ROWS_A_TABLE = 200;
@@ -23,6 +24,15 @@ export class ScopeMistakes {
 
   constructor(service: Service) {
     this.#local = new LocalService(service);
+  }
+
+  get heldTables(): readonly string[] {
+    return this.#local.heldTables;
+  }
+
+  /** Throws HearsayError INVALID if the update's `creates` fails, or returns a wrong list. */
+  expectCreates({ operation, args, user = '' }: RandomUpdate): void {
+    this.#local.partsCreatedBy({ id: 'kit:1', operation, args, timeMs: 0 }, user);
   }
 
   isLocal(query: string): boolean {

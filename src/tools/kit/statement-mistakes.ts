@@ -22,6 +22,9 @@ import { ignoringConditions } from '../../engine/sql/running-calls.js';
 /** The latest updates lend their callers and arguments to the queries. */
 const LENDERS = 24;
 
+/** The first updates serve to try `creates` and `predict`. */
+const SAMPLES = 200;
+
 const GUESSED_NUMBER = 1;
 
 /** A guess can make a correct query allocate without end. Only a time limit can stop that in every thread. */
@@ -36,6 +39,7 @@ export class StatementMistakes {
   readonly warnings: string[] = [];
   readonly #observer = new StatementWarnings((warning) => this.warnings.push(warning));
   readonly #updates: RandomUpdate[] = [];
+  readonly #samples: RandomUpdate[] = [];
   readonly #database: StateDatabase;
 
   constructor(database: StateDatabase) {
@@ -45,6 +49,7 @@ export class StatementMistakes {
 
   note(update: RandomUpdate): RandomUpdate {
     if (this.#updates.unshift(update) > LENDERS) this.#updates.pop();
+    if (this.#samples.length < SAMPLES) this.#samples.push(update);
     return update;
   }
 
@@ -95,7 +100,11 @@ export class StatementMistakes {
       }
     }
     mistakes.expectNone();
+    for (const update of this.#samples) mistakes.expectCreates(update);
     this.warnings.push(...mistakes.warnings.values());
+    const { predictedKeyWarnings } = await import('./predicted-keys.js');
+    const keys = { service: given, heldTables: mistakes.heldTables, sqlite, state: database };
+    this.warnings.push(...predictedKeyWarnings(keys, this.#samples));
   }
 }
 
