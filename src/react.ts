@@ -50,9 +50,16 @@ export interface Status<Known extends Operations = Operations>
   readonly error: HearsayError | null;
 }
 
+export interface QueryOptions {
+  /** After a change of the arguments, keeps the previous value until the new query has a value or an error. @default false */
+  readonly keepPrevious?: boolean;
+}
+
 // The compiler can write out these unexported aliases in the declarations of an application that exports its hooks.
 type Skippable<Args> =
-  Record<string, never> extends Args ? [args?: Args | 'skip'] : [args: Args | 'skip'];
+  Record<string, never> extends Args
+    ? [args?: Args | 'skip', options?: QueryOptions]
+    : [args: Args | 'skip', options?: QueryOptions];
 type Queueable<Args> =
   Record<string, never> extends Args
     ? [args?: Args, options?: QueueOptions]
@@ -161,7 +168,11 @@ export function createHooks<Known extends Operations, Props = unknown>(
 
   const useStore = (): Store | null => useStoreOf(useHolder());
 
-  function useQuery(operation: string, given: Args | 'skip' = {}): QueryState {
+  function useQuery(
+    operation: string,
+    given: Args | 'skip' = {},
+    options?: QueryOptions,
+  ): QueryState {
     const store = useStore();
     const [, renderAgain] = useReducer((renders: number) => renders + 1, 0);
     const damper = useMemo(
@@ -174,10 +185,15 @@ export function createHooks<Known extends Operations, Props = unknown>(
     const query = useMemo(() => latest, [store, key]);
     const state = useStateOf(query);
     const standIn = isAnswered(state) ? null : damper.standInFor(args);
-    const standInState = useStateOf(standIn ?? NO_ANSWER);
+    const previous = options?.keepPrevious && !isAnswered(state) ? damper.previous : null;
+    const other = useStateOf(standIn ?? previous ?? NO_ANSWER);
     useEffect(() => damper.onCommit({ args, query, state }, hasUnshownAnswer));
     useEffect(() => () => damper.stop(), [damper]);
-    return standIn === null ? state : standInState;
+    const kept = useMemo(
+      () => (other.value === undefined ? state : asPrevious(other, state)),
+      [other, state],
+    );
+    return standIn === null ? kept : other;
   }
 
   function useUpdate(
@@ -231,6 +247,17 @@ export function createHooks<Known extends Operations, Props = unknown>(
 /** Returns null during hydration, as on the server, even if the store is already open. */
 const useStoreOf = (holder: StoreHolder): Store | null =>
   useSyncExternalStore(holder.subscribe, () => holder.store, nothing);
+
+/** A page still learns why the new value takes time. */
+const asPrevious = (
+  previous: QueryState,
+  { progress = null, isMissing = false }: QueryState,
+): QueryState => ({
+  ...previous,
+  progress,
+  isMissing,
+  isPrevious: true,
+});
 
 const useStateOf = ({ subscribe, get }: Readable<QueryState>): QueryState =>
   useSyncExternalStore(subscribe, get, NO_ANSWER.get);

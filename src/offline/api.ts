@@ -130,6 +130,8 @@ export interface QueryState<Value = unknown> {
   readonly progress?: number | null;
   /** A local query has no value, because the device lacks its rows and reaches no front end. Show that, not an empty list. */
   readonly isMissing?: boolean;
+  /** With the option `keepPrevious` of `useQuery`: `value` belongs to earlier arguments. */
+  readonly isPrevious?: boolean;
 }
 
 /** A test of `operation` narrows the type of `args`. */

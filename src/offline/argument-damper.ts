@@ -48,6 +48,11 @@ export class ArgumentDamper<Args> {
     return this.#hold !== undefined && this.#isLike(this.#last, given) ? this.#last.args : given;
   }
 
+  /** The latest query that a render has shown with an answer. */
+  get previous(): Readable<QueryState> | null {
+    return this.#lastAnswered?.query ?? null;
+  }
+
   /** Returns the query to show until the query with these arguments has an answer. */
   standInFor(args: Args): Readable<QueryState> | null {
     return this.#isLike(this.#lastAnswered, args) ? this.#lastAnswered.query : null;

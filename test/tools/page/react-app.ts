@@ -88,6 +88,15 @@ export function Restless({ counter }: AppProps): ReactElement {
   return createElement('button', null, text);
 }
 
+/** Keeps the previous counter's value until the next counter has a value. */
+export function Keeping({ user, counter }: AppProps): ReactElement {
+  const args = counter === null ? 'skip' : { key: counter };
+  const { value, isPrevious } = useQuery('count', args, { keepPrevious: true });
+  const text = `${user}: ${value ?? 'no value'}${isPrevious ? ', previous' : ''}`;
+  seen.renders.push(text);
+  return createElement('button', null, text);
+}
+
 /** Crashes on the value 0, as a page does on an answer of an earlier shape. */
 export function Brittle({ counter }: AppProps): ReactElement {
   const { value } = useQuery('count', { key: counter ?? '' });

@@ -2,9 +2,9 @@
 
 import { flushSync } from 'react-dom';
 import { createRoot, hydrateRoot, type Root } from 'react-dom/client';
-import { appOf, type AppProps, Brittle, Field, Restless, seen } from './react-app.js';
+import { appOf, type AppProps, Brittle, Field, Keeping, Restless, seen } from './react-app.js';
 
-export { Brittle, Field, Restless, seen };
+export { Brittle, Field, Keeping, Restless, seen };
 
 declare const document: { querySelector(selector: string): Element & { innerHTML: string } };
 

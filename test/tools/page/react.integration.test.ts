@@ -258,6 +258,30 @@ describe('the React hooks in Chromium', () => {
     expect(warnings[0]).to.include("useQuery('scan') change at each render (after)");
   });
 
+  it('keeps the previous value on request, but not through a skip or for another user', async () => {
+    const show = (changes: Partial<AppProps>) =>
+      page.evaluate((given) => tab.render(given, tab.Keeping), { ...props, ...changes });
+    const rendersUntil = async (text: string): Promise<string[]> => {
+      await untilShown(text);
+      return [...new Set(await page.evaluate(() => tab.seen.renders.splice(0)))];
+    };
+    await show({});
+    await untilShown('ann: 0');
+    await page.evaluate(
+      (key) => tab.seen.stores.at(-1)?.update('add', { key, amount: 5 }),
+      props.counter,
+    );
+    await rendersUntil('ann: 5');
+    await page.waitForFunction(() => tab.seen.stores.at(-1)?.status.get().pending.length === 0);
+    await show({ counter: 'unused' });
+    expect((await rendersUntil('ann: 0')).slice(-2)).to.deep.equal(['ann: 5, previous', 'ann: 0']);
+    await show({ counter: null });
+    await show({ counter: 'unused too' });
+    expect(await rendersUntil('ann: 0')).to.deep.equal(['ann: no value', 'ann: 0']);
+    await show({ user: 'bob', counter: 'unused again' });
+    expect((await rendersUntil('bob: no value')).join()).not.to.include('previous');
+  });
+
   it('calls the latest token function of the provider', async () => {
     await page.evaluate((given) => tab.render({ ...given, getToken: () => '' }), props);
     await page.getByText('unauthorized').waitFor();
