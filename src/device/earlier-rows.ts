@@ -1,22 +1,52 @@
 /**
  * A tab's last rows from before a replica had spare values in their group (rule N14). A query that reads such a value
- * runs on these rows, as if the device were offline, and so still shows the store's own updates.
+ * runs on these rows, as if the device were offline, and so still shows the store's own updates. The storage keeps them for a reload.
  */
 
-import type { StoreState } from '../offline/log/state.js';
-import type { Basis } from './basis.js';
-import type { Copy } from './copy.js';
-import type { Reading } from './group.js';
+import type { SqlJs } from '../engine/sqlite/sql-js.js';
+import type { CachedAnswer, StoreState } from '../offline/log/state.js';
+import { Basis, type BasisDevice } from './basis.js';
+import { Copy } from './copy.js';
+import type { Group, Reading } from './group.js';
+import type { CachedRows } from './storage/lenders.js';
+import type { Image } from './storage/row-changes.js';
+import { imageIn, imageText, readEntry } from './storage/row-entries.js';
+
+/** Returns the stored form: a line with the answer, and then an image. */
+export const earlierText = (image: Image, answer: CachedAnswer, era: number): string =>
+  `${JSON.stringify({ answer: { ...answer, logged: null }, era })}\n${imageText('', image)}`;
 
 export class EarlierRows {
   readonly basis: Basis;
   readonly reading: Reading;
   readonly #copy: Copy;
 
-  constructor(shown: Copy, basis: Basis, reading: Reading) {
+  /** Resolves with null if the rows belong to other claims than the `current` answer, or to a page with other tables. */
+  static async read(
+    text: string,
+    current: CachedAnswer,
+    device: BasisDevice & { sqlite(): Promise<SqlJs> },
+    group: Group,
+  ): Promise<EarlierRows | null> {
+    const end = text.indexOf('\n');
+    const { answer, era } = JSON.parse(text.slice(0, end)) as Pick<Basis, 'answer' | 'era'>;
+    const entry = readEntry(text.slice(end + 1));
+    const image = entry && imageIn(entry);
+    if (image?.schema !== group.schema.text || answer.claimsDigest !== current.claimsDigest)
+      return null;
+    const { layouts } = answer.value as CachedRows;
+    return new EarlierRows(
+      new Copy(await device.sqlite(), group, image),
+      new Basis(answer, era, device, group),
+      group.readingOf(layouts, device.service.edition.translatesReused),
+    );
+  }
+
+  /** This object closes `copy`. */
+  constructor(copy: Copy, basis: Basis, reading: Reading) {
     this.basis = basis;
     this.reading = reading;
-    this.#copy = shown.fork();
+    this.#copy = copy;
   }
 
   /** Returns false if the rows can no longer show all updates of the store. */

@@ -9,6 +9,7 @@ import type { HeldScope } from './held-scope.js';
 import type { LocalCall, LocalService } from './local-service.js';
 import { type Gap, mayRead } from './row-gaps.js';
 import { ScopeGuard } from './scope-guard.js';
+import { OTHER_COLUMNS } from './version-errors.js';
 import type { LiveQuery } from '../offline/stored-rows.js';
 
 interface Run {
@@ -28,11 +29,6 @@ export const withoutAnswer = (error: HearsayError | null, progress: number | nul
   error,
   progress,
 });
-
-const OTHER_COLUMNS = new HearsayError(
-  'VERSION',
-  'the query reads a column or table that the cluster lacks, or defines otherwise: reload the page, or upgrade the cluster',
-);
 
 const readBy = ({ statements }: Run, gaps: readonly Gap[]): Gap[] =>
   gaps.filter((gap) =>

@@ -126,6 +126,12 @@ export class ScopeCopies {
     return reply;
   }
 
+  /** Resolves with null if neither the tab nor the storage has the rows with this digest. */
+  async imageOf(digest: string): Promise<Image | null> {
+    await this.load(digest);
+    return [this.shown, this.#draft].find((copy) => copy?.digest === digest)?.image() ?? null;
+  }
+
   close(): void {
     this.shown?.close();
     this.#draft?.close();

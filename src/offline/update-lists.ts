@@ -16,7 +16,7 @@ type Lists = Pick<StoreStatus, 'pending' | 'waiting' | 'failed' | 'lost'>;
 
 function asCalled<Update extends StoredUpdate>(update: Update): Update {
   if (update.isFixed !== true && !isMarked(update.args)) return update;
-  const { isFixed: _, ...called } = update;
+  const { isFixed: _, filled: __, ...called } = update;
   return frozen({ ...called, args: withoutMark(update.args) }) as Update;
 }
 

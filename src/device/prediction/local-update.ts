@@ -9,6 +9,8 @@ import { type Part, partsIn } from '../../engine/merged/needs.js';
 import type { Scope } from '../../engine/merged/scope.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import type { QueuedUpdate } from '../../offline/api.js';
+import { withoutPaths } from '../../offline/filled-arguments.js';
+import type { StoredUpdate } from '../../offline/log/state.js';
 import { type Arguments, copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import type { Prediction, Recording } from './prediction.js';
@@ -43,14 +45,26 @@ export class LocalUpdate {
 
   /** Returns why the schema rejects a call, or null. */
   objectionTo(update: QueuedUpdate): string | null {
-    try {
-      this.#parse(update);
-      return null;
-    } catch (error) {
-      if (!(error instanceof HearsayError)) throw error;
-      // A schema may throw only in a page, as `crypto.randomUUID` does on plain HTTP.
-      return error.cause === undefined ? error.message : null;
-    }
+    const error = this.#errorOf(update);
+    // A schema may throw only in a page, as `crypto.randomUUID` does on plain HTTP.
+    return error !== null && error.cause === undefined ? error.message : null;
+  }
+
+  /** Returns an update without the filled values that this schema rejects. Another build has filled those in. */
+  asKnown(update: StoredUpdate): StoredUpdate {
+    const { filled = [] } = update;
+    const issues = filled.length === 0 ? [] : (this.#errorOf(update)?.issues ?? []);
+    const rejected = filled.filter((path) =>
+      issues.some((issue) => path.every((step, at) => issue.path[at] === step)),
+    );
+    if (rejected.length === 0) return update;
+    // The schema reports only some of its issues at once.
+    const args = withoutPaths(update.args, rejected);
+    return this.asKnown({
+      ...update,
+      args,
+      filled: filled.filter((path) => !rejected.includes(path)),
+    });
   }
 
   /** Throws HearsayError INVALID if `creates` throws or returns a wrong list. The cluster reports invalid arguments. */
@@ -61,6 +75,16 @@ export class LocalUpdate {
     } catch (cause) {
       const message = `\`creates\` of the update ${this.operation} is wrong: ${thrownText(cause)}`;
       throw new HearsayError('INVALID', message, { cause });
+    }
+  }
+
+  #errorOf(update: QueuedUpdate): HearsayError | null {
+    try {
+      this.#parse(update);
+      return null;
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      return error;
     }
   }
 

@@ -17,7 +17,7 @@ import type { RowStorage } from './row-storage.js';
 const FORMAT = '2';
 
 /** The ids of entries begin with these letters. */
-const [IMAGE, STEP] = ['i', 's'];
+const [ASIDE, IMAGE, STEP] = ['a', 'i', 's'];
 
 /** A new image is due once the steps have this share of its length. A start replays those steps. */
 const STEPS_SHARE = 1 / 16;
@@ -45,9 +45,12 @@ export interface LentLog {
 }
 
 export class RowLog {
+  /** Whether the storage has a text of `setAside`, as far as this tab has read. */
+  hasAside = false;
   readonly #storage: RowStorage;
   readonly #name: string;
   readonly #owner: string;
+  readonly #asidePrefix: string;
   readonly #readForeign: ReadTexts | undefined;
   /** By key. The other fields follow from these entries. */
   readonly #known = new Map<string, Known>();
@@ -65,6 +68,7 @@ export class RowLog {
     this.#storage = storage;
     this.#name = name;
     this.#owner = digestOf(`${FORMAT} ${name}`);
+    this.#asidePrefix = entriesPrefix(name) + ASIDE;
     this.#readForeign = readForeign;
   }
 
@@ -103,6 +107,7 @@ export class RowLog {
     this.forget();
     let image: RowEntry | null = null;
     for (const [key, text] of texts) {
+      if (this.#isAside(key)) continue;
       const entry = this.#add(key, text);
       if (this.#known.get(key)?.imageDigest !== undefined) image = entry;
     }
@@ -114,6 +119,19 @@ export class RowLog {
       return;
     const text = stepText(this.#owner, step);
     await this.#write(STEP + digestOf(`${step.from}>${step.to}`), text, { step }, []);
+  }
+
+  /** Keeps one text beside the log until the group is deleted. Null deletes that text. */
+  async setAside(text: string | null): Promise<void> {
+    const added = text === null ? [] : [{ key: entryKey(this.#name, ASIDE, text), text }];
+    this.hasAside = text !== null;
+    await this.#storage.write(this.#name, [{ deleted: this.#asidePrefix }, ...added]);
+  }
+
+  async readAside(): Promise<string | undefined> {
+    const found = await this.#storage.read([{ prefix: this.#asidePrefix, hasTexts: true }]);
+    const [text] = found?.[0]?.values() ?? [];
+    return text;
   }
 
   /** Makes a new image due, because each start would convert the present one. */
@@ -157,6 +175,12 @@ export class RowLog {
     this.#reached = NO_ROWS;
   }
 
+  #isAside(key: string): boolean {
+    const isAside = key.startsWith(this.#asidePrefix);
+    this.hasAside ||= isAside;
+    return isAside;
+  }
+
   async #readAll(): Promise<Iterable<readonly [key: string, text: string]>> {
     if (this.#readForeign !== undefined)
       return ((await this.#readForeign()) ?? []).map((text, at) => [String(at), text]);
@@ -185,7 +209,7 @@ export class RowLog {
       this.forget();
       for (const [key, known] of staying) this.#note(key, known);
     }
-    const added = [...stored].filter((key) => !this.#known.has(key));
+    const added = [...stored].filter((key) => !this.#known.has(key) && !this.#isAside(key));
     if (added.length === 0) return;
     const found = await this.#storage.read(added.map((prefix) => ({ prefix, hasTexts: true })));
     for (const texts of found ?? []) for (const [key, text] of texts) this.#add(key, text);

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { defineService, type Service } from '../../../src/engine/contract/define.js';
 import type { Database } from '../../../src/platform/ports/database.js';
-import { RowScene } from '../../device/scene.js';
+import { RowScene, sqlite } from '../../device/scene.js';
 import { expectRest } from '../crowd.js';
 import { World } from '../world.js';
 
@@ -255,6 +255,54 @@ describe('a page that is ahead of its replicas', function () {
       await rows.agrees(sales, 'sales');
       expect(sales.flatMap(({ value }) => value)).not.to.include('w,2,0');
     }));
+
+  for (const isOpen of [true, false])
+    it(`keeps its earlier rows through a reload, if the spare values arrive ${isOpen ? 'in an open tab' : 'while SQLite loads'}`, () =>
+      RowScene.playIn({ service: OLD }, async (rows) => {
+        const { world } = rows.scene;
+        await rows.update('sell', { id: 1 });
+        await release(world, NEW, world.officeFrontends.join(' '));
+        const first = await rows.open({ service: NEW });
+        const shown = first.watch('sales');
+        await rows.answered(shown);
+        if (!isOpen) first.tab.crash();
+        await rows.update('sell', { id: 2 });
+        const load = () => world.pause(1000).then(() => sqlite);
+        const second = isOpen ? first : await rows.open({ service: NEW, load });
+        await rows.becomes(
+          second.watch('sales'),
+          'an error',
+          ({ error }) => error?.code === 'VERSION',
+        );
+        await second.store.update('sell', { ws: 'w', id: 3 });
+        await rows.drained(second.store);
+        second.tab.crash();
+        const { watch, tab } = await rows.open({ service: NEW, isOffline: true });
+        const sales = watch('sales');
+        const { value, error } = await rows.answered(sales);
+        expect([value, error?.code]).to.deep.equal([['w,1,0', 'w,3,20'], 'VERSION']);
+        expect(rows.holds('"era"')).to.equal(true);
+        tab.goOnline();
+        await rows.release(NEW);
+        await rows.agrees(sales, 'sales');
+        await rows.scene.becomes('no earlier rows', () => !rows.holds('"era"'));
+      }));
+
+  it('names the upgrade of its branch as the remedy', () =>
+    RowScene.playIn(
+      { service: OLD, replicas: 1, branches: 1, frontends: 0, serves: true },
+      async (rows) => {
+        const { world } = rows.scene;
+        await release(world, NEW, 'rm-1');
+        const { watch, store } = await rows.open({ service: NEW, site: 'br-1' });
+        const sales = watch('sales');
+        await rows.answered(sales);
+        await world.newClient(['rm-1'], { user: 'bob' }).client.update('sell', { ws: 'w', id: 1 });
+        const { error } = await rows.becomes(sales, 'an error', (state) => state.error !== null);
+        for (const each of [error, store.status.get().error])
+          expect(each?.message).to.include('upgrade the branch').and.not.include('reload');
+      },
+    ));
 
   it('is disturbed only by the spare values of its own scope', () =>
     RowScene.playIn({ service: OLD }, async (rows) => {
