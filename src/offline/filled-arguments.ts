@@ -25,8 +25,8 @@ export function withoutPaths(args: Arguments, paths: readonly ArgumentPath[]): A
   for (const path of paths) {
     const parent = path
       .slice(0, -1)
-      .reduce<unknown>((part, step) => Reflect.get(Object(part), step), copy);
-    Reflect.deleteProperty(Object(parent), path.at(-1) ?? '');
+      .reduce<unknown>((part, step) => (isContainer(part) ? part[step] : undefined), copy);
+    if (isContainer(parent)) Reflect.deleteProperty(parent, path.at(-1) ?? '');
   }
   return copy;
 }

@@ -48,7 +48,7 @@ export function counterOf(version: 1 | 2) {
     edition: 3,
     migrations: version === 1 ? {} : { 2: 'ALTER TABLE orders RENAME TO bills' },
     tables: {
-      ...({ [orders]: orderTable } as { orders: typeof orderTable }),
+      [orders]: orderTable,
       members: { ordering: 'forced', key: { ws, user: text } },
       lines: { key: { ws, n: int, id: text }, removeBy: [['ws', 'n']] },
       seats: { key: { ws, seat: int }, columns: { user: text, meal: text.default('fish') } },

@@ -155,7 +155,7 @@ export class CallTrial {
     const other = typeof last === 'number' ? last + FAR : `${String(last)}~`;
     const move = `UPDATE OR REPLACE "${table}" SET "${keyNamesOf(rows, table).at(-1)}" = ? WHERE ${whereOf(rows, table)}`;
     const run = tried(rows, this.#reader.run, [move, [other, ...key]]);
-    return run?.writes.some((each) => isAt(each, table, key.with(-1, other))) === true;
+    return run?.writes.some((each) => isAt(each, table, [...key.slice(0, -1), other])) === true;
   }
 }
 

@@ -90,7 +90,6 @@ class PredictedKeys {
   readonly #tables: MergedTables;
   readonly #heldTables: readonly string[];
   readonly #db: DeviceDatabase;
-  // oxlint-disable-next-line no-restricted-globals -- `makeUpdate` may have read the real clock
   readonly #timeMs = Date.now();
 
   constructor({ service, heldTables, sqlite, state }: Subject) {
