@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import { defineService, type Service } from '../src/engine/contract/define.js';
+import { defineService, type Service } from '../src/engine/service/define.js';
 import { openSqlDatabase } from '../src/engine/sqlite/sql-database.js';
 
 const SIZES = [100_000, 1_000_000];

@@ -17,6 +17,10 @@ const REPLICA_CORE = ['interface', 'state', 'step', 'questions', 'snapshots', 'l
   .map((name) => `replica/${name}`)
   .join(' ');
 const CLIENT = 'base timestamp wire compat platform type:engine';
+const DATABASES = 'sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string';
+/** A folder of the engine gets the values of the listed lower folders, and the types of all. */
+const engine = (lower) =>
+  `${FORMATS} platform node zod type:engine ${lower.replace(/\w+/g, 'engine/$&')}`;
 
 /**
  * What each folder may import besides itself, from the lowest layer to the highest. The longest matching row applies.
@@ -41,11 +45,31 @@ const MAY_IMPORT = {
   'platform/observe': `${CORE} platform/ports`,
   platform: `${FORMATS} node ws https-proxy-agent jose zod classic-level`,
 
-  engine: `${FORMATS} platform node zod sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string`,
-  // Kysely is optional, so only `hearsay/kysely` may load it.
-  'engine/typed': 'base platform/ports engine zod kysely',
+  'engine/environment': engine(''),
   // The compiler loads only if two machines round differently.
-  'engine/environment/math-uses': 'engine node esbuild',
+  'engine/environment/math-uses': `${engine('environment')} esbuild`,
+  'engine/compat': engine('environment'),
+  'engine/contract': engine('environment compat'),
+  'engine/limits': engine('environment'),
+  'engine/csv': engine('contract'),
+  'engine/calls': engine('contract sql'),
+  'engine/sql': engine('environment'),
+  'engine/merged': engine('environment compat contract sql'),
+  'engine/sqlite': `${engine('environment sql merged')} ${DATABASES}`,
+  // Kysely is optional, so only `hearsay/kysely` may load it.
+  'engine/typed': 'base platform/ports type:engine engine/sql engine/merged zod kysely',
+  'engine/scopes': engine('environment merged'),
+  'engine/guard': engine('environment sql merged'),
+  'engine/spare': engine('merged'),
+  'engine/recorded': engine('contract calls sql merged guard spare'),
+  'engine/releases': engine('environment contract sql merged guard spare recorded'),
+  'engine/compat/service': engine('merged releases'),
+  'engine/compat/earlier-replica': engine('recorded'),
+  'engine/service': engine(
+    'environment compat contract calls csv sql merged guard spare recorded releases',
+  ),
+  'engine/execution': engine('environment contract calls merged scopes guard recorded'),
+  engine: engine(''),
   services: 'base platform/ports engine zod postcode',
 
   'server/metrics': 'platform/ports',
@@ -71,7 +95,9 @@ const MAY_IMPORT = {
 const FENCES = {
   'engine/compat': {
     'earlier-shapes': 'engine/merged/scope',
+    'earlier-replica': 'engine/service/recording',
     'id-patterns': 'engine/contract/generated-values',
+    'released-types': 'engine/service/service',
     service: 'tools/cluster/in-process tools/kit/check-convergence tools/service-file/own-service',
   },
   'engine/typed/compat': {
@@ -117,7 +143,8 @@ function* faultsIn(path, text) {
   const module = moduleAt(path);
   const folders = Object.keys(MAY_IMPORT).filter((folder) => isWithin(module, folder));
   const [folder] = folders.toSorted((a, b) => b.length - a.length);
-  if (folder === undefined) {
+  // The row `engine` would let a new folder of the engine import all the others.
+  if (folder === undefined || (folder === 'engine' && module.split('/').length > 2)) {
     if (!isFree(module)) yield `${path}:1: its folder has no row in scripts/check-imports.mjs`;
     return;
   }

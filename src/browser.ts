@@ -11,7 +11,7 @@ export type { TraceEvent } from './wire/messages.js';
 export { connect } from './client/browser-connect.js';
 export { refuse } from './base/refusal.js';
 export { defineQuery, defineUpdate } from './engine/contract/contract.js';
-export { defineService } from './engine/contract/define-in-page.js';
+export { defineService } from './engine/service/define-in-page.js';
 export type { FileReference, ScopeKey } from './base/file-reference.js';
 export { file } from './engine/merged/file.js';
 export type { FileOptions } from './engine/merged/file.js';

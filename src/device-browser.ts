@@ -7,7 +7,7 @@
 import { loadEmbeddedSqlite, loadSqliteFrom } from './device/browser-sqlite.js';
 import type { SqlJs } from './engine/sqlite/sql-js.js';
 import { deviceOf } from './device/device-rows.js';
-import type { Service } from './engine/contract/define.js';
+import type { Service } from './engine/service/define.js';
 import type { OnDevice } from './offline/api.js';
 
 let sqlite: Promise<SqlJs> | undefined;

@@ -5,7 +5,7 @@
  */
 
 import { deviceOf } from './device/device-rows.js';
-import type { Service } from './engine/contract/define.js';
+import type { Service } from './engine/service/define.js';
 import { SCOPE_EDITION } from './engine/merged/scope.js';
 import type { SqlJs } from './engine/sqlite/sql-js.js';
 import { loadSqlJsModule } from './engine/sqlite/sql-js-module.js';

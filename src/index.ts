@@ -50,14 +50,14 @@ export type {
   ApplyContext,
   WriteTime,
 } from './engine/contract/contract.js';
-export { defineService } from './engine/contract/define.js';
+export { defineService } from './engine/service/define.js';
 export type {
   CallsOf,
   Decision,
   Service,
   ServiceScopes,
   TypedService,
-} from './engine/contract/define.js';
+} from './engine/service/define.js';
 export { rowsAsArrays } from './engine/sql/rows-as-arrays.js';
 export type { FileReference, ScopeKey } from './base/file-reference.js';
 export { file } from './engine/merged/file.js';

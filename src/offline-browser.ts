@@ -11,7 +11,7 @@ import { INDEXED_DB_ROWS, listIndexedDbs, openIndexedDb } from './offline/storag
 import { expectUnsentOptions } from './offline/input.js';
 import { OfflineStore } from './offline/store.js';
 import { countIn } from './offline/storage/unsent.js';
-import type { Service } from './engine/contract/define.js';
+import type { Service } from './engine/service/define.js';
 
 export { withFiles } from './files/indexed-db.js';
 export {

@@ -11,7 +11,7 @@ import { FOLDER_ROWS, listFolders, openFolder } from './offline/storage/folder.j
 import { expectUnsentOptions } from './offline/input.js';
 import { OfflineStore } from './offline/store.js';
 import { countIn } from './offline/storage/unsent.js';
-import type { Service } from './engine/contract/define.js';
+import type { Service } from './engine/service/define.js';
 
 export { withFiles } from './files/folder.js';
 export {

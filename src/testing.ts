@@ -6,7 +6,7 @@
 
 import { HearsayError } from './base/errors.js';
 import { upgradeService } from './engine/compat/service.js';
-import type { Service } from './engine/contract/define.js';
+import type { Service } from './engine/service/define.js';
 import { noteFormatters } from './engine/environment/formatters.js';
 import type { Workload } from './tools/kit/workload.js';
 

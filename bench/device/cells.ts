@@ -1,7 +1,7 @@
 /** Workspaces of small rows, with keys as long as the ids of updates. */
 
 import { z } from 'zod';
-import type { defineService } from '../../src/engine/contract/define.js';
+import type { defineService } from '../../src/engine/service/define.js';
 
 const [ws, n, value] = [z.int(), z.int(), z.int()];
 const keyOf = (cell: number): string => `cell-${String(cell).padStart(19, '0')}`;

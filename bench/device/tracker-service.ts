@@ -1,6 +1,6 @@
 /** The file that the benchmark's servers load. */
 
 import { trackerOf } from '../../lab/device/tracker.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 
 export const service = trackerOf(defineService);

@@ -1,7 +1,7 @@
 /** A service for long queues. Its queries cost the same with any number of rows. */
 
 import { z } from 'zod';
-import type { defineService } from '../../src/engine/contract/define.js';
+import type { defineService } from '../../src/engine/service/define.js';
 
 const [about, ordering, text] = ['Reports', 'causal', z.string()] as const;
 const key = { ws: text, id: text };

@@ -1,7 +1,7 @@
 /** The script of a tab that holds the tracker's rows. It gets the built package, as an application would. */
 
 import type { onDevice } from '../../src/device-browser.js';
-import type { defineService } from '../../src/engine/contract/define.js';
+import type { defineService } from '../../src/engine/service/define.js';
 import type { openStore, Store } from '../../src/offline-browser.js';
 import { trackerOf } from './tracker.js';
 

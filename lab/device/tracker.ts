@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
-import type { defineService } from '../../src/engine/contract/define.js';
+import type { defineService } from '../../src/engine/service/define.js';
 
 const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
 const WS = z.object({ ws: text });

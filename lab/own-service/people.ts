@@ -7,7 +7,7 @@ import type { Claims } from '../../src/base/claims.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
 import type { RandomUpdate } from '../../src/tools/kit/convergence/kit.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import type { ClientHost } from '../sim/hosts/client-host.js';
 import type { Movable } from '../sim/scene.js';
 import type { World } from '../sim/world.js';

@@ -6,7 +6,7 @@
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Source } from '../../src/platform/ports/source.js';
 import type { RandomUpdate } from '../../src/tools/kit/convergence/kit.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import type { Promises } from '../../src/tools/kit/convergence/promises.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { Nemesis } from '../faults/nemesis.js';

@@ -12,8 +12,8 @@ import {
   namesOf,
 } from '../../src/tools/kit/convergence/report.js';
 import type { Promises } from '../../src/tools/kit/convergence/promises.js';
-import { Trial, withoutOne } from '../../src/tools/kit/convergence/trial.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import { Trial, withoutOne } from '../../src/tools/kit/convergence/two-orders.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import type { Finding, Sight } from './witness.js';
 

@@ -11,11 +11,11 @@ import type { HistoryUpdate } from '../../src/tools/kit/convergence/history.js';
 import { brokenPromise, type Promises } from '../../src/tools/kit/convergence/promises.js';
 import { rowsChanged } from '../../src/tools/kit/convergence/replica.js';
 import { withRemedy } from '../../src/tools/kit/convergence/report.js';
-import { rowsOf } from '../../src/tools/kit/convergence/trial.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import { rowsOf } from '../../src/tools/kit/convergence/two-orders.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { isReturnedRefusal } from '../../src/engine/contract/returned-values.js';
 import { contextOf } from '../../src/engine/calls/call-runner.js';
-import type { Recording } from '../../src/engine/recorded/recording.js';
+import type { Recording } from '../../src/engine/service/recording.js';
 import type { TriedUpdate } from '../../src/engine/recorded/trial-state.js';
 import type { UpdateBody } from '../../src/log/record.js';
 
@@ -126,7 +126,7 @@ export class Witness {
       decide: (...call) => {
         const [db, operation, args, , , , tried] = call;
         const decide = () => recording.decide(...call);
-        return this.#record(this.#nameOf(db), operation, args, decide, tried);
+        return this.#record(this.#nameOf(db), operation, args, decide, tried as TriedUpdate);
       },
       replay: (db, body, writes) =>
         execute(db, body, 'causal', () => recording.replay(db, body, writes)),

@@ -1,7 +1,7 @@
 /** What the simulator is given from outside: SQLite, and a turn of the event loop. */
 
 import type { Source } from '../../src/platform/ports/source.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { hungry } from '../../src/services/hungry/hungry.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';

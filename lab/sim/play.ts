@@ -43,7 +43,7 @@ import { userOf } from './workloads/movies.js';
 import type { Play, Step } from './workloads/workload.js';
 import type { SqlJs } from '../../src/engine/sqlite/sql-js.js';
 import type { Outside } from '../../src/engine/contract/contract.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { World, type WorldComponents } from './world.js';
 
 /** What a service needs to be simulated. */

@@ -17,7 +17,7 @@ import type { EventSink } from '../../src/platform/ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../src/platform/ports/transport.js';
 import type { ReplicaTuning } from '../../src/replica/state.js';
 import type { Outside } from '../../src/engine/contract/contract.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { keepConnected } from '../../src/platform/transport/dialer.js';
 import {
   MemoryNetwork,

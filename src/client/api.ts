@@ -6,7 +6,7 @@ import type { Inspection } from '../base/inspection.js';
 import type { Change, ChangesOptions } from '../wire/history/change.js';
 import type { ChangeBatch } from '../wire/history/batch.js';
 import type { OperationDescription } from '../base/operation-description.js';
-import type { Service, TypedService } from '../engine/contract/define.js';
+import type { Service, TypedService } from '../engine/service/define.js';
 import type { UnsettledPage, UnsettledRequest } from '../wire/messages/membership.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {

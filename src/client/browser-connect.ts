@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import { RealScheduler, SystemRandom } from '../platform/runtime/system.js';
-import type { Service } from '../engine/contract/define.js';
+import type { Service } from '../engine/service/define.js';
 import { schemeOf, webSocketUrl } from '../platform/transport/address.js';
 import { BrowserTransport, type BrowserWebSocket } from '../platform/transport/browser.js';
 import type { ClientOf, ConnectInput, PageClient } from './api.js';

@@ -5,7 +5,7 @@ import { openDiscovery } from '../platform/discovery/open.js';
 import { dnsNameIn } from '../platform/discovery/place.js';
 import type { Transport } from '../platform/ports/transport.js';
 import { RealScheduler, SystemRandom } from '../platform/runtime/system.js';
-import type { Service } from '../engine/contract/define.js';
+import type { Service } from '../engine/service/define.js';
 import { schemeOf, webSocketUrl } from '../platform/transport/address.js';
 import { bunTransport, IS_BUN } from '../platform/transport/bun.js';
 import { SharedTransport } from '../platform/transport/shared.js';

@@ -2,8 +2,10 @@
 
 import { digestOf } from '../base/digest.js';
 import type { ScopeLayout } from '../base/rows/rows-query.js';
+import { KINDS } from '../engine/merged/column-kinds.js';
 import type { Scope, ScopeTable } from '../engine/merged/scope.js';
-import { listOf, type MergedTable } from '../engine/merged/table.js';
+import { listOf } from '../engine/merged/stored-layout.js';
+import type { MergedTable } from '../engine/merged/table.js';
 
 /** Keeps the values for which the page has no column or table, because another build may need them. */
 export const UNKNOWN_VALUES = 'hearsay_unknown';
@@ -44,10 +46,9 @@ const narrowestFirst = (scopes: readonly Scope[]): Scope[] =>
  * is NOT NULL, because another version may allow null or lack the column.
  */
 function statementsOf({ table, layout }: ScopeTable, by: readonly string[]): string[] {
-  const { name, key, columns, counters, indexes } = table;
+  const { name, columns, indexes } = table.description;
   const declarations = [
-    ...[...key, ...columns].map((column) => `"${column.name}" ${column.type}`),
-    ...counters.map((counter) => `"${counter}" INTEGER DEFAULT 0`),
+    ...columns.map((column) => `"${column.name}" ${KINDS[column.kind].typeOnDevice(column.type)}`),
     `PRIMARY KEY (${listOf(Object.keys(layout.key))})`,
   ];
   return [

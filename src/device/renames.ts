@@ -1,15 +1,9 @@
 /** Gives the rows of another version the page's names, by the migrations between the two versions (rule A44). */
 
 import { isSameJson } from '../base/json/same-values.js';
-import type {
-  NameStep,
-  RowValue,
-  ScopeLayout,
-  SentRow,
-  TableLayout,
-} from '../base/rows/rows-query.js';
-import { haveLikeKeys } from '../engine/merged/layout.js';
-import { markOfName } from '../engine/merged/moved-names.js';
+import type { RowValue, ScopeLayout, SentRow, SentTable } from '../base/rows/rows-query.js';
+import { haveLikeKeys } from '../engine/merged/sent-layout.js';
+import { markOfName, type Name, nameAcross } from '../engine/merged/name-history.js';
 import { type Gap, gapsIn } from './row-gaps.js';
 import type { PartChanges } from './storage/row-changes.js';
 
@@ -26,23 +20,6 @@ export interface Translation {
   isNeeded: boolean;
 }
 
-type Marks = readonly [table: string, column: string | null];
-
-/** Follows a name through the steps. Returns null if the other version lacks that table or column. */
-function trace(name: Marks, steps: readonly NameStep[], isBackwards: boolean): Marks | null {
-  let [table, column] = name;
-  for (const [, ofTable, ofColumn, given] of isBackwards ? steps.toReversed() : steps) {
-    if (ofColumn !== null && (column === null || ofTable !== table)) continue;
-    const [own, old] = ofColumn === null ? [table, ofTable] : [column, ofColumn];
-    const [from, to] = isBackwards ? [given, old] : [old, given];
-    if (own !== from && own !== to) continue;
-    if (own !== from || to === null) return null;
-    if (ofColumn === null) table = to;
-    else column = to;
-  }
-  return [table, column];
-}
-
 const entryWith = <Value>(
   mark: string | null | undefined,
   named: Readonly<Record<string, Value>>,
@@ -55,12 +32,16 @@ export function translationOf(page: ScopeLayout, rows: ScopeLayout): Translation
   const steps = history?.steps?.filter(([version]) => version > earlier) ?? [];
   if (history === undefined || history.knownAfter > earlier || steps.length === 0) return null;
   const translation: Translation = { renames: {}, gaps: [], isNeeded: false };
-  const sourceOf = (table: string, column?: string): Marks | null =>
-    trace([markOfName(table), column === undefined ? null : markOfName(column)], steps, isAhead);
+  const sourceOf = (table: string, column?: string): Name | null =>
+    nameAcross(
+      [markOfName(table), column === undefined ? null : markOfName(column)],
+      steps,
+      isAhead,
+    );
   const addGap = (table: string, column: string | null, isReused: boolean): void =>
     void translation.gaps.push({ table, column, cause: isReused ? 'reused' : 'missing' });
 
-  function addColumns(table: string, own: TableLayout, name: string, stored: TableLayout): void {
+  function addColumns(table: string, own: SentTable, name: string, stored: SentTable): void {
     // The stored copy has put the rows into the page's table of their name, whose types and defaults may change values.
     const holder = page.tables[name] ?? stored;
     if (!haveLikeKeys(own, stored) || !haveLikeKeys(holder, stored))

@@ -1,9 +1,9 @@
 /** Decides what a page may read of the rows of another version under their own names (rule A44). */
 
-import type { ScopeLayout, TableLayout } from '../base/rows/rows-query.js';
+import type { ScopeLayout, SentTable } from '../base/rows/rows-query.js';
 import { isSameJson } from '../base/json/same-values.js';
-import { markOf } from '../engine/merged/layout.js';
-import { markOfName } from '../engine/merged/moved-names.js';
+import { markOf } from '../engine/merged/sent-layout.js';
+import { markOfName } from '../engine/merged/name-history.js';
 import { wordsOf } from '../engine/sql/schema.js';
 
 /** A table or column of the page that the rows cannot fill. */
@@ -30,7 +30,7 @@ export function gapsIn(page: ScopeLayout, rows: ScopeLayout): Gap[] {
   const isSpare = (table: string, column?: string): boolean =>
     rows.spare?.includes(markOfName(table, column)) === true;
 
-  function causeOfTable(table: string, { key, columns }: TableLayout): Gap['cause'] | null {
+  function causeOfTable(table: string, { key, columns }: SentTable): Gap['cause'] | null {
     const stored = rows.tables[table];
     const exists = stored !== undefined || rows.merged.includes(markOf(table));
     if (hasMoved(table)) return exists ? 'reused' : 'missing';

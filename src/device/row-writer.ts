@@ -2,7 +2,8 @@
 
 import type { RowValue, SentRow } from '../base/rows/rows-query.js';
 import type { Part } from '../engine/merged/needs.js';
-import { listOf, type MergedTable } from '../engine/merged/table.js';
+import { listOf } from '../engine/merged/stored-layout.js';
+import type { MergedTable } from '../engine/merged/table.js';
 import type { DeviceDatabase } from './device-database.js';
 import { UNKNOWN_VALUES } from './group-schema.js';
 import type { Group } from './group.js';

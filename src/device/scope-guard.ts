@@ -4,7 +4,7 @@ import { thrownText } from '../base/errors.js';
 import { SCOPE_EDITION } from '../engine/merged/scope.js';
 import { DEVICE_FUNCTIONS } from '../engine/sql/functions.js';
 import { rowsAsArrays } from '../engine/sql/rows-as-arrays.js';
-import { StatementGuard, STATEMENTS_MAX } from '../engine/sql/statement-guard.js';
+import { StatementGuard, STATEMENTS_MAX } from '../engine/guard/statement-guard.js';
 import { type Footprint, footprintOf } from '../engine/sqlite/ranges/footprint.js';
 import { Layouts } from '../engine/sqlite/ranges/layouts.js';
 import type { Database, SqlRow, SqlValue } from '../platform/ports/database.js';

@@ -9,7 +9,7 @@ import type { ForcedResult } from '../log/results-table.js';
 import type { DatabaseCopy, Growth, StateDatabase } from '../platform/ports/database.js';
 import type { ProblemLog } from '../platform/runtime/problem-log.js';
 import type { Outcome, QueryCall } from '../wire/messages.js';
-import type { Service } from './contract/define.js';
+import type { Service } from './service/define.js';
 import type { FailedUpdates } from './execution/failed-updates.js';
 import { QueryReader } from './execution/query-reader.js';
 import type { SharedRuns } from './execution/shared-runs.js';
@@ -17,7 +17,7 @@ import { type UnjudgedUpdate, UpdateBodies } from './execution/update-bodies.js'
 import { UpdateRunner } from './execution/update-runner.js';
 import { type Supervision, Supervisor } from './limits/supervisor.js';
 import type { ScopeHost, ScopeServer } from './scopes/scope-server.js';
-import { type Tried, tryForced } from './recorded/trial.js';
+import { type Tried, tryForced } from './recorded/try-forced.js';
 import type { Stamp } from '../timestamp/stamp.js';
 
 export interface EngineInit<Db extends StateDatabase> {

@@ -5,7 +5,7 @@
 import type { ErrorCode, HearsayError, ArgumentIssue } from '../base/errors.js';
 import type { ConnectInput, Given, Queries, Updates } from '../client/api.js';
 import type { ReconnectOptions } from '../client/api.js';
-import type { Service, TypedService } from '../engine/contract/define.js';
+import type { Service, TypedService } from '../engine/service/define.js';
 import type { FilesStatus, WithFiles } from '../files/api.js';
 
 type Args = Readonly<Record<string, unknown>>;

@@ -33,7 +33,7 @@ import {
   wholeNumber,
   wrongValue,
 } from '../platform/flags/values.js';
-import type { Service } from '../engine/contract/define.js';
+import type { Service } from '../engine/service/define.js';
 import { services } from '../services/registry.js';
 import { isWebAddress, settingsOf } from '../engine/contract/settings.js';
 

@@ -1,7 +1,7 @@
 /** The services that can be chosen by name. */
 
 import { HearsayError } from '../base/errors.js';
-import type { Service } from '../engine/contract/define.js';
+import type { Service } from '../engine/service/define.js';
 import { hungry } from './hungry/hungry.js';
 import { kv } from './kv/kv.js';
 import { alternatives, show } from '../base/text/phrases.js';

@@ -125,6 +125,10 @@ export interface MemberStatus extends ProcessVersions {
   readonly arithmetic?: string | null;
   /** Why the service may compute other last digits here than at a peer, or than before a replay. */
   readonly mathWarnings?: readonly string[];
+  /** The columns to which another member gives another key position, type or default (rule N18). */
+  readonly tableConflicts?: readonly string[];
+  /** The release of hearsay whose engine runs the service, if that is not this process's release. */
+  readonly importedRelease?: string | null;
 }
 
 /** Fields that the first releases do not report. The front end fills them with null. */
@@ -169,6 +173,8 @@ export interface ClusterStatus {
     readonly zone?: string | null;
     /** As for a member. Present only for the front end that answered, while its limits are off. */
     readonly limitsOff?: string;
+    /** As for a member. Present only for the front end that answered. */
+    readonly importedRelease?: string;
   })[];
 }
 

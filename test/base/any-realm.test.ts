@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { isBytes, isError, isPlainObject, isPromise } from '../../src/base/any-realm.js';
 import { areClaims } from '../../src/base/claims.js';
 import { thrownText } from '../../src/base/errors.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { isJson } from '../../src/engine/contract/returned-values.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { hasCode } from '../../src/platform/files/atomic-file.js';

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { ROOT } from '../docs/pages.js';
 import { ProjectCopy } from '../tooling/project-copy.js';
 import { HearsayProcess, until } from '../tools/cli/hearsay-process.js';
@@ -27,12 +27,13 @@ export class Installation {
   readonly #Process: typeof HearsayProcess;
   #serviceCount = 0;
 
-  constructor(build = ROOT) {
+  /** `build` has the command, and `imported` is the project's dependency. */
+  constructor(build = ROOT, imported = build) {
     this.#Process = class extends HearsayProcess {
       static override readonly program = join(build, 'dist/src/program/main.js');
     };
     mkdirSync(this.path('node_modules'));
-    symlinkSync(build, this.path('node_modules/hearsay'), 'junction');
+    symlinkSync(imported, this.path('node_modules/hearsay'), 'junction');
     symlinkSync(join(build, 'node_modules/zod'), this.path('node_modules/zod'), 'junction');
     cpSync(recorded('services'), this.#project.folder, { recursive: true });
     this.#project.write('load.mjs', 'export const load = (name) => import(name);');

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { type ReleasedService, upgradeService } from '../../src/engine/compat/service.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { UpdateBodies } from '../../src/engine/execution/update-bodies.js';
 import { session } from '../log/support.js';
 
 /** Returns a service as an older copy of the package would define it. */
-function serviceWithout(member: string): ReleasedService {
+function serviceWithout(...members: string[]): ReleasedService {
   const args = z.object({ pence: z.string().transform((digits) => BigInt(digits)) });
   const service = {
     ...defineService({
@@ -18,7 +18,7 @@ function serviceWithout(member: string): ReleasedService {
       updates: { sell: { about: '', ordering: 'causal', args, apply() {} } },
     }),
   };
-  Reflect.deleteProperty(service, member);
+  for (const member of members) Reflect.deleteProperty(service, member);
   return service;
 }
 
@@ -30,6 +30,20 @@ describe('a service from an older copy of the package', () => {
     expect(() => bodies.bodyOf(update, true))
       .to.throw('must return JSON')
       .with.property('code', 'INVALID');
+  });
+
+  it('shows its release by its members', () => {
+    const lacking = [
+      'release',
+      'declaredTables',
+      'declaredTypeOf',
+      'objectColumns',
+      'foundingFaults',
+    ];
+    const releases = [2, 3, 4, 5].map(
+      (count) => upgradeService(serviceWithout(...lacking.slice(0, count))).release,
+    );
+    expect(releases).to.deep.equal(['0.7.0', '0.6.0', '0.2.0 to 0.5.0', '0.1.0']);
   });
 
   it('keeps its own limits if it lacks another member', () => {

@@ -12,7 +12,7 @@ import type { Group } from '../../src/device/group.js';
 import { LocalService } from '../../src/device/local-service.js';
 import { SharedRuns } from '../../src/device/prediction/shared-runs.js';
 import { recordWrites } from '../../src/device/prediction/prediction.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { Engine } from '../../src/engine/engine.js';
 import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
 import type { Scope } from '../../src/engine/merged/scope.js';

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import type { Database } from '../../src/platform/ports/database.js';
 import type { QueryState, QueueOptions } from '../../src/offline/api.js';
 import { RowScene } from './scene.js';

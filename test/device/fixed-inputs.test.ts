@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
 import type { ApplyContext, WriteTime } from '../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import { recordWarnings, RowScene } from './scene.js';
 
 const [about, ordering, text] = ['A test', 'causal', z.string()] as const;

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { LocalService } from '../../src/device/local-service.js';
 import { shownIn } from '../../src/device/prediction/prediction.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
 import { recordWarnings, RowScene } from './scene.js';
 

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Query, ScopeDefinition } from '../../src/engine/contract/contract.js';
-import { defineService, inputOfService } from '../../src/engine/contract/define.js';
+import { defineService, inputOfService } from '../../src/engine/service/define.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { checkConvergence } from '../../src/tools/kit/check-convergence.js';
 import { changesOf } from '../offline/scene.js';

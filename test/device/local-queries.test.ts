@@ -2,8 +2,8 @@
 
 import { expect } from 'chai';
 import type { Query } from '../../src/engine/contract/contract.js';
-import { inputOfService } from '../../src/engine/contract/define.js';
-import { STATEMENTS_MAX } from '../../src/engine/sql/statement-guard.js';
+import { inputOfService } from '../../src/engine/service/define.js';
+import { STATEMENTS_MAX } from '../../src/engine/guard/statement-guard.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { changesOf } from '../offline/scene.js';
 import { RowScene, TRACKER } from './scene.js';

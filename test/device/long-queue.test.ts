@@ -5,7 +5,7 @@ import { reportsOf } from '../../lab/device/reports.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { DeviceDatabase } from '../../src/device/device-database.js';
 import { LocalService } from '../../src/device/local-service.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import type { QueryState, QueueOptions } from '../../src/offline/api.js';
 import { RowScene, type RowTab } from './scene.js';
 

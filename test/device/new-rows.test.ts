@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { MemoryLogs } from '../../lab/sim/hosts/memory-logs.js';
 import { refuse } from '../../src/base/refusal.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import type { Store } from '../../src/offline/api.js';
 import { DAY_MS } from '../offline/scene.js';
 import { backUp } from '../../lab/sim/scenarios/restore.js';

@@ -1,7 +1,7 @@
 /** A service whose queries read several scopes. */
 
 import { z } from 'zod';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 
 const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
 const WS = z.object({ ws: text });

@@ -8,7 +8,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { ID_DIGITS, RowSet } from '../../src/base/rows/row-set.js';
 import { type Holdings, ROWS, type RowsAnswer } from '../../src/base/rows/rows-query.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { Engine } from '../../src/engine/engine.js';
 import { PageCache } from '../../src/engine/scopes/page-cache.js';
 import { PagedRows } from '../../src/engine/scopes/paged-rows.js';

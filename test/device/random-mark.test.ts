@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { applyContextOf } from '../../src/engine/contract/apply-context.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { withMark } from '../../src/wire/random-mark.js';
 import { RowScene } from './scene.js';
@@ -30,7 +30,10 @@ const VOUCHERS: Service = defineService({
   },
 });
 
-const { followsMark: _, ...earlierScopes } = VOUCHERS.scopes as NonNullable<Service['scopes']>;
+const earlierScopes = {
+  ...(VOUCHERS.scopes as NonNullable<Service['scopes']>),
+  followsMark: false,
+};
 /** As release 0.4.0 defines the service. */
 const EARLIER: Service = { ...VOUCHERS, scopes: earlierScopes };
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
 import type { QueryState } from '../../src/offline/api.js';
 import type { Message } from '../../src/wire/messages.js';

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
 import { ROWS } from '../../src/base/rows/rows-query.js';
 import type { ScopeDefinition } from '../../src/engine/contract/contract.js';
-import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../src/engine/service/define.js';
 import { Engine } from '../../src/engine/engine.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { RowScene, TRACKER } from './scene.js';

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import { canStandIn } from '../../src/device/compat/guesses/stand-in.js';
 import { type Gap, mayRead } from '../../src/device/row-gaps.js';
-import { markOfName, nameHistoryOf } from '../../src/engine/merged/moved-names.js';
+import { markOfName, NameHistory } from '../../src/engine/merged/name-history.js';
 
 const GAP: Gap = { table: 'tasks', column: 'dueAt', cause: 'missing' };
 
 describe('the gaps in the rows of another version', () => {
   it('follow from each form of a rename or drop', () => {
-    const history = nameHistoryOf(4, {
+    const history = new NameHistory(4, {
       3: `alter table "Tasks" rename title to [name]; -- DROP TABLE kept
           ALTER TABLE main.tasks DROP COLUMN dueAt; ALTER TABLE tasks ADD COLUMN note TEXT`,
       4: "DROP TABLE IF EXISTS tags; ALTER TABLE a RENAME TO b; ALTER TABLE tasks DROP 'title'",
-    });
+    }).toSent();
     const moved = { 'tasks name': 3, 'tasks dueAt': 3, 'tasks title': 4, tags: 4, a: 4, b: 4 };
     const marks = Object.entries(moved).map(([name, version]) => {
       const [table = '', column] = name.split(' ');

@@ -10,7 +10,7 @@ import { type RowList, rowsInList } from '../../src/base/rows/row-list.js';
 import type { RowsAnswer } from '../../src/base/rows/rows-query.js';
 import type { Client } from '../../src/client/api.js';
 import { deviceOf } from '../../src/device/device-rows.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
 import type { QueryState, Store } from '../../src/offline/api.js';
 import { OfflineStore } from '../../src/offline/store.js';

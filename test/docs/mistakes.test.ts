@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { FatalError } from '../../src/base/errors.js';
 import { defineService, defineUpdate, HearsayError, type Lookup } from '../../src/index.js';
 import { prepareInitialState } from '../../src/server/process/initial-state.js';
-import { inputOfService } from '../../src/engine/contract/define.js';
+import { inputOfService } from '../../src/engine/service/define.js';
 import { startWorld, type World } from '../world/world.js';
 import { tableRows } from './pages.js';
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { MemoryStore } from '../../lab/sim/hosts/memory-store.js';

@@ -4,7 +4,7 @@ import { InvariantError } from '../../src/base/assert.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { refuse } from '../../src/base/refusal.js';
 import { defineQuery, defineUpdate, type Json } from '../../src/engine/contract/contract.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { openService } from './support.js';
 
 const nothing = z.object({});

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { thrownText } from '../../src/base/errors.js';
 import { asShown } from '../../src/compat/stored-errors.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import { fieldsOf } from '../../src/engine/contract/field-names.js';
 import { services } from '../../src/services/registry.js';
 import { openBuild } from './editions.js';

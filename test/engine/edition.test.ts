@@ -6,7 +6,7 @@ import { SeededRandom } from '../../src/base/random.js';
 import type { Database, Edition, SqlValue } from '../../src/platform/ports/database.js';
 import { StatementWarnings } from '../../src/engine/execution/statement-warnings.js';
 import { convergenceProperty } from '../../src/tools/kit/convergence/kit.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import { hungry } from '../../src/services/hungry/hungry.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';

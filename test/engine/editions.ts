@@ -7,7 +7,7 @@ import type {
   EditionDifference,
   StateDatabase,
 } from '../../src/platform/ports/database.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { MemoryStore } from '../../lab/sim/hosts/memory-store.js';

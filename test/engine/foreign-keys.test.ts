@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import type { Schemas, ServiceDefinition } from '../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { stampTextFrom } from '../../src/timestamp/stamp.js';

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
 import { defineQuery } from '../../src/engine/contract/contract.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 
 const TABLES = 3;
 const GUEST = z.string();

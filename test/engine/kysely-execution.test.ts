@@ -18,7 +18,7 @@ import {
 } from 'kysely';
 import { jsonArrayFrom, jsonBuildObject, jsonObjectFrom } from 'kysely/helpers/sqlite';
 import { z } from 'zod';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { countStoppedCall } from '../../src/engine/environment/stopped-calls.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { keepsRows, withKysely } from '../../src/kysely.js';

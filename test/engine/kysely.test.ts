@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { sql } from 'kysely';
 import { jsonArrayFrom, jsonBuildObject, jsonObjectFrom } from 'kysely/helpers/sqlite';
 import { z } from 'zod';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { type RowOf, withKysely } from '../../src/kysely.js';
 import type { Json } from '../../src/engine/contract/contract.js';

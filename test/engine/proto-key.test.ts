@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { openService } from './support.js';
 

@@ -3,8 +3,8 @@ import { z } from 'zod';
 import { LIMITS } from '../../src/base/limits.js';
 import type { SqlAnswer } from '../../src/base/sql-query.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
-import { defineService } from '../../src/engine/contract/define.js';
-import { answerSql } from '../../src/engine/sql/read-only-sql.js';
+import { defineService } from '../../src/engine/service/define.js';
+import { answerSql } from '../../src/engine/guard/read-only-sql.js';
 import { BUILDS, openBuild } from './editions.js';
 
 const shop = defineService({

@@ -12,7 +12,7 @@ import {
   type ServiceDefinition,
   type ServiceInput,
 } from '../../src/engine/contract/contract.js';
-import { defineService, type TypedService } from '../../src/engine/contract/define.js';
+import { defineService, type TypedService } from '../../src/engine/service/define.js';
 
 // The compiler checks these lines.
 ({}) as ConnectOptions satisfies ClientOptions;

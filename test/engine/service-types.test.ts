@@ -14,11 +14,7 @@ import {
   type ServiceInput,
   type Update,
 } from '../../src/engine/contract/contract.js';
-import {
-  defineService,
-  type Service,
-  type TypedService,
-} from '../../src/engine/contract/define.js';
+import { defineService, type Service, type TypedService } from '../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import type { Database } from '../../src/platform/ports/database.js';
 import { sameType } from './same-type.js';

@@ -3,7 +3,7 @@ import { InvariantError } from '../../src/base/assert.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { countStoppedCall } from '../../src/engine/environment/stopped-calls.js';
 import { tablesOf } from '../../src/engine/sql/schema.js';
-import { type Access, StatementGuard } from '../../src/engine/sql/statement-guard.js';
+import { type Access, StatementGuard } from '../../src/engine/guard/statement-guard.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 const SCHEMA = `

@@ -4,7 +4,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import type { Source } from '../../src/platform/ports/source.js';
 import type { Json } from '../../src/engine/contract/contract.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 /** A source whose files are lists of rows, header first; row n stands on line n. */

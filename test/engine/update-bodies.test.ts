@@ -8,7 +8,7 @@ import type { UpdateBody } from '../../src/log/record.js';
 import { upgradeService } from '../../src/engine/compat/service.js';
 import { UpdateBodies } from '../../src/engine/execution/update-bodies.js';
 import type { Update as Definition } from '../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import type { Forward } from '../../src/wire/messages/forced.js';
 import type { Arguments, Query } from '../../src/wire/messages.js';
 import { aRecord, ORIGINS, session } from '../log/support.js';

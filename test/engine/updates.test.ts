@@ -10,7 +10,7 @@ import {
   type Json,
   type Outside,
 } from '../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import { openService } from './support.js';
 
 const KEY = z.object({ key: z.string().max(9) });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { mock as spies } from 'node:test';
 import { expect } from 'chai';
 import { z } from 'zod';
-import { inputOfService } from '../../src/engine/contract/define.js';
+import { inputOfService } from '../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { defineService, describeFile } from '../../src/index.js';
 import { FollowedUpdates } from '../../src/server/files/followed-updates.js';

@@ -14,9 +14,9 @@ import type * as storage from '../../src/device/storage/row-storage.js';
 import type * as writer from '../../src/device/row-writer.js';
 import type * as unknownGroup from '../../src/device/unknown-group.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
-import type * as marked from '../../src/engine/execution/marked-updates.js';
-import type * as layout from '../../src/engine/merged/layout.js';
-import type * as movedNames from '../../src/engine/merged/moved-names.js';
+import type * as marked from '../../src/engine/calls/marked-updates.js';
+import type * as layout from '../../src/engine/merged/sent-layout.js';
+import type * as movedNames from '../../src/engine/merged/name-history.js';
 import type * as scope from '../../src/engine/merged/scope.js';
 import type * as footprint from '../../src/engine/sqlite/ranges/footprint.js';
 import type * as pages from '../../src/engine/scopes/page-cache.js';
@@ -229,7 +229,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A44',
     about: 'a row names its defaults too, so a new column changes every id',
     wrappers: [
-      wrap<typeof layout>('src/engine/merged/layout.ts', {
+      wrap<typeof layout>('src/engine/merged/sent-layout.ts', {
         valueNamer:
           (namer) =>
           ({ key, columns }, selected) => {
@@ -273,12 +273,13 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A44',
     about: 'a page ignores which names the migrations have moved',
     wrappers: [
-      wrap<typeof movedNames>('src/engine/merged/moved-names.ts', {
-        nameHistoryOf: (original) => (version, migrations) => ({
-          ...original(version, migrations),
-          moved: {},
-          steps: [],
-        }),
+      wrap<typeof movedNames>('src/engine/merged/name-history.ts', {
+        NameHistory: (Real) =>
+          class extends Real {
+            override toSent(): ReturnType<movedNames.NameHistory['toSent']> {
+              return { ...super.toSent(), moved: {}, steps: [] };
+            }
+          },
       }),
     ],
     test: inFile('releases', 'show removals and pending updates in a renamed table'),
@@ -384,7 +385,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     rule: 'A24',
     about: 'a replica lists the mark although its service ignores it',
     wrappers: [
-      wrap<typeof marked>('src/engine/execution/marked-updates.ts', {
+      wrap<typeof marked>('src/engine/calls/marked-updates.ts', {
         acceptsMark: () => () => true,
       }),
     ],

@@ -16,7 +16,7 @@ import { answerWith } from '../../src/replica/order/pending.js';
 import type * as snapshots from '../../src/replica/snapshots.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import type * as kvForced from '../../src/services/kv/forced.js';
-import type * as guard from '../../src/engine/sql/statement-guard.js';
+import type * as guard from '../../src/engine/guard/statement-guard.js';
 import type * as ballots from '../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Mutant, Wrapper } from './mutant.js';
@@ -213,7 +213,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
           return take;
         },
       }),
-      wrap<typeof guard>('src/engine/sql/statement-guard.ts', {
+      wrap<typeof guard>('src/engine/guard/statement-guard.ts', {
         StatementGuard: (StatementGuard) =>
           class extends StatementGuard {
             override open(...[db, access, operation]: Parameters<guard.StatementGuard['open']>) {

@@ -1,15 +1,15 @@
 /** Bugs in recorded writes (rules N). */
 
-import type * as callCheck from '../../src/engine/calls/call-check.js';
+import type * as callCheck from '../../src/engine/recorded/call-check.js';
 import type * as applyContext from '../../src/engine/contract/apply-context.js';
 import type * as unique from '../../src/engine/merged/unique.js';
 import type * as additions from '../../src/engine/recorded/additions.js';
-import type * as identities from '../../src/engine/recorded/identities.js';
+import type * as names from '../../src/engine/merged/name-history.js';
 import type * as neededRows from '../../src/engine/recorded/needed-rows.js';
 import type * as recordCall from '../../src/engine/recorded/record-call.js';
 import type * as trialState from '../../src/engine/recorded/trial-state.js';
-import type * as trial from '../../src/engine/recorded/trial.js';
-import type * as hide from '../../src/engine/spare/hide.js';
+import type * as trial from '../../src/engine/recorded/try-forced.js';
+import type * as hide from '../../src/engine/releases/rollback/hide.js';
 import type * as order from '../../src/replica/order/order.js';
 import type * as rollout from '../../src/server/frontend/rollout.js';
 import type * as migrator from '../../src/server/replica/state/migrator.js';
@@ -53,11 +53,11 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     rule: 'N4',
     about: 'writes name a table or column by its present name',
     wrappers: [
-      wrap<typeof identities>('src/engine/recorded/identities.ts', {
-        Identities: (Real) =>
+      wrap<typeof names>('src/engine/merged/name-history.ts', {
+        NameHistory: (Real) =>
           class extends Real {
-            constructor(...[moves]: ConstructorParameters<typeof Real>) {
-              super(moves.filter(({ to }) => to === null));
+            override identityOf(table: string, column?: string): string {
+              return (column ?? table).toLowerCase();
             }
           },
       }),
@@ -94,7 +94,7 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     rule: 'N6',
     about: 'the primary tries each update of a group without the earlier updates',
     wrappers: [
-      wrap<typeof trial>('src/engine/recorded/trial.ts', {
+      wrap<typeof trial>('src/engine/recorded/try-forced.ts', {
         tryForced:
           (real) =>
           (init, bodies, ...rest) =>
@@ -160,7 +160,9 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     rule: 'N9',
     about: 'a logged call that edits a missing row is done',
     wrappers: [
-      wrap<typeof callCheck>('src/engine/calls/call-check.ts', { missingInCall: () => () => null }),
+      wrap<typeof callCheck>('src/engine/recorded/call-check.ts', {
+        missingInCall: () => () => null,
+      }),
     ],
     test: TICKETS,
   },
@@ -223,7 +225,7 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     rule: 'N15',
     about: 'a rollback deletes the values that it should hide',
     wrappers: [
-      wrap<typeof hide>('src/engine/spare/hide.ts', {
+      wrap<typeof hide>('src/engine/releases/rollback/hide.ts', {
         hideSurplus: (real) => (db, tables, names) => {
           real(db, tables, names);
           db.run('DELETE FROM hearsay_spare');

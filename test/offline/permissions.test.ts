@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import type { Claims } from '../../src/base/claims.js';
 import { refuse } from '../../src/base/refusal.js';
-import { defineService, inputOfService } from '../../src/engine/contract/define.js';
+import { defineService, inputOfService } from '../../src/engine/service/define.js';
 import { changesOf, Scene, type Tab } from './scene.js';
 import { SHOP } from './shop.js';
 

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { OperationsOf, Optimistic } from '../../src/offline/api.js';
 import { refuse } from '../../src/base/refusal.js';
-import { defineService } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 
 const ITEM = z.object({ item: z.string() });
 

@@ -8,7 +8,7 @@ import { drawPlan } from '../../lab/sim/plan.js';
 import { simulatedServiceOf } from '../../lab/sim/play.js';
 import { service as chaosBoards } from '../../lab/sim/workloads/boards-service.js';
 import { orElse } from '../../src/base/or-else.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { ServiceEdition } from '../../src/engine/sql/edition.js';
 import type { Edition } from '../../src/platform/ports/database.js';
 

@@ -97,6 +97,8 @@ const FORBIDDEN_IMPORTS = `
   platform/runtime/import-transport < ../transport/dialer.js
   platform/transport/import-engine < type ../../engine/engine.js
   platform/transport/import-sql < sql.js
+  engine/sql/import-guard < ../guard/statement-guard.js
+  engine/nowhere/import < ../sql/schema.js
   engine/import-replica < type ../replica/step.js
   engine/import-server < ../server/replica/driver.js
   services/import-wire < ../wire/codec.js

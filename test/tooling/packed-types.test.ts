@@ -18,7 +18,7 @@ describe('the list of packed files', () => {
       for (const path of captured(read(file), /(?:from |import\()['"](\.[^'"]*)\.js['"]/g))
         needed.add(posix.join(file, '..', `${path}.d.ts`));
     }
-    expect(needed).to.include('dist/src/engine/contract/service.d.ts');
+    expect(needed).to.include('dist/src/engine/service/service.d.ts');
     const patterns = files.filter((pattern) => !pattern.startsWith('!'));
     const isPacked = (file: string) => patterns.some((pattern) => posix.matchesGlob(file, pattern));
     expect([...needed].filter((file) => !isPacked(file))).to.deep.equal([]);

@@ -97,6 +97,11 @@ export const UNHEALTHY: Readonly<Record<WarningKind, readonly [ClusterStatus, ..
   ],
   limits: [statusWith({ limitsOff: 'no thread' }), 'LIMITS OFF: rm-1'],
   math: [statusWith({ mathWarnings: ['<b>pow</b>'] }), 'MATH DIFFERS at rm-1: <b>pow</b>'],
+  tables: [statusWith({ tableConflicts: ['<b>days</b>'] }), 'TABLES DIFFER at rm-1: <b>days</b>'],
+  importedRelease: [
+    statusWith({ importedRelease: '0.6.0' }),
+    'rm-1 runs the service on the engine of hearsay 0.6.0',
+  ],
   absences: [
     statusWith({ unsettledUpdates: 3, lostUpdates: 4 }),
     'unsettled updates: 3 at rm-1',

@@ -6,7 +6,7 @@
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handshake.js';
 import type { Connection, Transport } from '../../src/platform/ports/transport.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import type { Service } from '../../src/engine/service/define.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type {

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 
 const EXPECTED = {

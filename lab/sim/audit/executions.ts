@@ -2,7 +2,7 @@
 
 import type { Arguments } from '../../../src/engine/contract/contract.js';
 import { recordingVersionIn } from '../../../src/engine/recorded/format.js';
-import type { Recording } from '../../../src/engine/recorded/recording.js';
+import type { Recording } from '../../../src/engine/service/recording.js';
 import type { UpdateBody } from '../../../src/log/record.js';
 import type { ForcedResult } from '../../../src/log/results-table.js';
 import type { StatementDatabase } from '../../../src/platform/ports/database.js';

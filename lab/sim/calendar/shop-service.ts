@@ -1,7 +1,7 @@
 /** A shop's service in two versions. Each sale counts its own executions, so a double shows. */
 
 import { z } from 'zod';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 
 const key = { id: z.string() };
 const args = z.object(key);

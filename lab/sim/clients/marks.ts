@@ -8,11 +8,7 @@ import { HearsayError } from '../../../src/base/errors.js';
 import type { Database, Edition } from '../../../src/platform/ports/database.js';
 import { type Refusal, refuse } from '../../../src/base/refusal.js';
 import { defineUpdate, type Ordering } from '../../../src/engine/contract/contract.js';
-import {
-  defineService,
-  inputOfService,
-  type Service,
-} from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import type { WrittenKey } from '../../../src/wire/history/change.js';
 import { withTraps } from '../faults/failing-apply.js';

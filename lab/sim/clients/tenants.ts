@@ -13,11 +13,7 @@ import type { Database } from '../../../src/platform/ports/database.js';
 import type { Connection, Transport } from '../../../src/platform/ports/transport.js';
 import { refuse } from '../../../src/base/refusal.js';
 import { defineQuery } from '../../../src/engine/contract/contract.js';
-import {
-  defineService,
-  inputOfService,
-  type Service,
-} from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import { encodeFrames } from '../../../src/wire/codec.js';
 import { marksAt } from './marks.js';
 import { judgeRoom } from '../rows/rooms-service.js';

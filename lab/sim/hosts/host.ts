@@ -12,7 +12,7 @@ import type { Scheduler } from '../../../src/platform/ports/scheduler.js';
 import type { KeepConnected, Transport } from '../../../src/platform/ports/transport.js';
 import type { Outside } from '../../../src/engine/contract/contract.js';
 import type { Visitor } from '../../../src/platform/ports/visitor.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import type { MemoryNetwork } from '../../network/memory-transport.js';
 import type { MemberAddress } from '../../../src/wire/messages.js';
 import { HostScheduler } from './host-scheduler.js';

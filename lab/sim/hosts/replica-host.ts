@@ -37,7 +37,7 @@ import type { LogAudit } from '../audit/log-audit.js';
 import { copyPages, losePages, openFormerPages, openPages } from './disk-pages.js';
 import { newFrontend } from './frontend-host.js';
 import { Host, type Surroundings } from './host.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { SimulatedWatchdog } from './simulated-watchdog.js';
 
 export interface ReplicaHostInit {

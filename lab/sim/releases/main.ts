@@ -1,7 +1,7 @@
 /** `npm run sim:releases`: plays a range of seeds of the test of releases, and prints the failures and the counts. */
 
 import { HearsayError, thrownText } from '../../../src/base/errors.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { helpText } from '../../../src/platform/flags/help.js';
 import { flag, readValues, toggle, type Values } from '../../../src/platform/flags/options.js';
 import { splitWords } from '../../../src/platform/flags/split.js';

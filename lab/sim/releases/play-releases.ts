@@ -2,7 +2,7 @@
 
 import { thrownText } from '../../../src/base/errors.js';
 import { SeededRandom } from '../../../src/base/random.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
 import { WORLD_COMPONENTS } from '../components.js';

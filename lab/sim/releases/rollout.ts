@@ -2,7 +2,7 @@
 
 import { FatalError } from '../../../src/base/errors.js';
 import type { Random } from '../../../src/base/random.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { spareReportOf } from '../../../src/engine/spare/summary.js';
 import { between } from '../../faults/partitions.js';
 import { CONVERGENCE_MS } from '../checks/liveness.js';

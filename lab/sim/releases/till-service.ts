@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { digestOf } from '../../../src/base/digest.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { type Build, UNIQUE_SEATS } from './edits.js';

@@ -10,11 +10,7 @@ import {
   type Attempt,
   defineQuery,
 } from '../../../src/engine/contract/contract.js';
-import {
-  defineService,
-  inputOfService,
-  type Service,
-} from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { WrittenKey } from '../../../src/wire/history/change.js';

@@ -1,11 +1,7 @@
 /** Adds tickets to a service of edition 3. A punch edits a ticket's row, on each of the paths of rule N9. */
 
 import { z } from 'zod';
-import {
-  defineService,
-  inputOfService,
-  type Service,
-} from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { NO_BOARD, notePayment } from '../workloads/boards-service.js';

@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { missingRowText } from '../../../src/base/text/missing-row.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { refusalOfDuplicate } from '../../../src/engine/merged/unique.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { type Execution, observeExecutions } from '../audit/executions.js';

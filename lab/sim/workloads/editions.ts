@@ -2,11 +2,7 @@
 
 import { z } from 'zod';
 import { STANDARD_LIMITS } from '../../../src/base/service-limits.js';
-import {
-  defineService,
-  inputOfService,
-  type Service,
-} from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import { add, remove, set } from '../../../src/services/kv/causal.js';
 import { cas, FORCED_SCHEMA, put, stock, take } from '../../../src/services/kv/forced.js';
 import { jsonOf } from '../../../src/services/kv/forms.js';

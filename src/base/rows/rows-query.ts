@@ -56,27 +56,27 @@ export type PositionalRow = readonly [id: string, table: number, ...values: RowV
 export const ROW_FORMS = ['named', 'positional'] as const;
 export type RowForm = (typeof ROW_FORMS)[number];
 
-export type TableLayout = {
+export type SentTable = {
   /** The SQL type of each key column, in the order of the key. */
   readonly key: Readonly<Record<string, string>>;
-  /** The other columns and the counters, sorted by name. */
+  /** All other columns, sorted by name. */
   readonly columns: Readonly<Record<string, readonly [type: string, omitted: RowValue]>>;
 };
 
 /** The tables of a scope in one version of a service. */
 export type ScopeLayout = {
   readonly version: number;
-  readonly tables: Readonly<Record<string, TableLayout>>;
+  readonly tables: Readonly<Record<string, SentTable>>;
   /** A short digest of the name of each merged table, also outside the scope. */
   readonly merged: readonly string[];
   /** Release 0.4.0 omits this. It follows from the version, so the layout's digest omits it too. */
-  readonly history?: NameHistory;
+  readonly history?: SentHistory;
   /** A short digest of each table and column whose values the replica keeps, but cannot send (rule N14). */
   readonly spare?: readonly string[];
 };
 
 /** The migrations that a version knows. */
-export type NameHistory = {
+export type SentHistory = {
   /** The oldest version that they start from. */
   readonly knownAfter: number;
   /** By a short digest of a table's or column's name, the last version that has dropped, renamed or given that name. */
@@ -85,7 +85,7 @@ export type NameHistory = {
   readonly steps?: readonly NameStep[];
 };
 
-/** A rename or a drop, with a short digest of each name. `column` is null if the table moves, and `to` is null for a drop. */
+/** A rename or a drop. Devices get a short digest of each name. `column` is null if the table moves, and `to` is null for a drop. */
 export type NameStep = readonly [
   version: number,
   table: string,

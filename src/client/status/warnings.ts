@@ -18,6 +18,7 @@ import {
   majorityNotes,
   replicasOf,
 } from './member-notes.js';
+import { IMPORT_REMEDY, importedReleaseText } from '../../base/text/imported-release.js';
 import { SECOND_BODY_REMEDY, secondBodyText } from '../../base/text/second-bodies.js';
 
 /** The most branches that a screen names, unless the user asks for all. */
@@ -144,6 +145,20 @@ const WARNINGS = {
     find: eachReplica(({ name, mathWarnings = [] }) =>
       mathWarnings.map((warning) => `MATH DIFFERS at ${name}: ${warning}`),
     ),
+  },
+  tables: {
+    severity: 'fault',
+    find: eachReplica(({ name, tableConflicts = [] }) =>
+      tableConflicts.map((conflict) => `TABLES DIFFER at ${name}: ${conflict}`),
+    ),
+  },
+  importedRelease: {
+    severity: 'notice',
+    find: (status) =>
+      [...replicasOf(status), ...status.frontends].flatMap(({ name, importedRelease = null }) =>
+        importedRelease === null ? [] : `${name} ${importedReleaseText(importedRelease)}`,
+      ),
+    remedies: () => [IMPORT_REMEDY],
   },
   absences: {
     severity: 'fault',

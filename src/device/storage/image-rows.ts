@@ -1,7 +1,7 @@
 /** Reads the rows out of an image that another build or another group has written (rules A44, A45). */
 
-import type { RowValue, SentRow, TableLayout } from '../../base/rows/rows-query.js';
-import { exactly, isRedefined, valueNamer } from '../../engine/merged/layout.js';
+import type { RowValue, SentRow, SentTable } from '../../base/rows/rows-query.js';
+import { exactly, isRedefined, valueNamer } from '../../engine/merged/sent-layout.js';
 import type { Part } from '../../engine/merged/needs.js';
 import type { SqlJs } from '../../engine/sqlite/sql-js.js';
 import { DeviceDatabase } from '../device-database.js';
@@ -76,7 +76,7 @@ function rowWithKey(key: string): SentRow {
 function* rowsOfTable(
   db: DeviceDatabase,
   table: string,
-  layout: TableLayout,
+  layout: SentTable,
   prefix: Part['prefix'],
 ): Generator<SentRow> {
   const keys = Object.keys(layout.key);

@@ -6,8 +6,8 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 import { stampText } from '../../timestamp/stamp.js';
 import { isMarked, withoutMark } from '../../wire/random-mark.js';
 import type { RunContext } from '../contract/apply-context.js';
-import type { Service } from '../contract/define.js';
-import { ReturnedRefusal } from '../contract/returned-values.js';
+import type { Service } from '../service/define.js';
+import { isReturnedRefusal, ReturnedRefusal } from '../contract/returned-values.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import type { KnownCalls } from './known-calls.js';
 
@@ -29,8 +29,7 @@ export function runCausalCall(runner: CallRunner, body: UpdateBody): void {
 }
 
 /**
- * Repeats the writes of an `apply` that refused, and returns whether a row changed. Earlier builds keep such writes,
- * so their logs must replay alike. A second run saves counting the rows of every update.
+ * Repeats the writes of an `apply` that refused, and returns whether a row changed. A second run saves counting the rows of every update.
  */
 export function redoUpToRefusal(runner: CallRunner, body: UpdateBody): boolean {
   const changes = (): unknown => runner.database.get('SELECT total_changes() AS count')?.['count'];
@@ -38,7 +37,7 @@ export function redoUpToRefusal(runner: CallRunner, body: UpdateBody): boolean {
   try {
     runCausalCall(runner, body);
   } catch (error) {
-    if (!(error instanceof ReturnedRefusal)) throw error;
+    if (!isReturnedRefusal(error)) throw error;
   }
   return changes() !== before;
 }

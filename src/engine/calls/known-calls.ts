@@ -5,8 +5,8 @@ import type { OperationDescription } from '../../base/operation-description.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Arguments } from '../../wire/messages.js';
 import { isMarked } from '../../wire/random-mark.js';
-import type { Service } from '../contract/define.js';
-import { argumentsForSchema } from '../execution/marked-updates.js';
+import type { Service } from '../service/define.js';
+import { argumentsForSchema } from './marked-updates.js';
 
 type Call = Omit<UpdateBody, 'digest'>;
 /** Throws HearsayError INVALID. */

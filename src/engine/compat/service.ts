@@ -3,7 +3,10 @@
 import { HearsayError } from '../../base/errors.js';
 import { differingArgument } from '../../base/json/same-values.js';
 import { defaultLimitsOf } from '../../base/service-limits.js';
-import type { Service } from '../contract/define.js';
+import { NameHistory } from '../merged/name-history.js';
+import { DeclaredTables } from '../releases/fit/declared-tables.js';
+import type { Recording } from '../service/recording.js';
+import type { Service, ServiceScopes } from '../service/define.js';
 
 /** The members that a released `defineService` may omit. */
 const ADDED = {
@@ -28,21 +31,61 @@ const ADDED = {
   foundingFaults: () => [],
   // After 0.2.0, whose services cannot say which runs are safe to share.
   sharing: { allowed: [], declared: [], isOwn: () => true },
+  // Since 0.6.0.
+  objectColumns: [],
+  defaultsOf: () => null,
+  // Since 0.7.0.
+  declaredTypeOf: () => undefined,
+  // After 0.7.0. No engine has recognized the refusals of another copy, so their writes never stayed.
+  declaredTables: new DeclaredTables([], new NameHistory()),
+  keepsRefusedWrites: false,
 } satisfies Partial<Service>;
 
-export type ReleasedService = Omit<Service, keyof typeof ADDED | 'limitsOf'>;
+/** Since 0.5.0. */
+const ADDED_TO_SCOPES = {
+  followsMark: false,
+  idPatterns: () => [],
+} satisfies Partial<ServiceScopes>;
+
+/** Since 0.7.0. */
+const ADDED_TO_RECORDING = {
+  unique: [],
+  spareMarksIn: () => [],
+  editedMigrations: () => [],
+} satisfies Partial<Recording>;
+
+/** The first of these members that a service has shows its release. Later releases name themselves. */
+const RELEASE_BY_MEMBER = {
+  declaredTypeOf: '0.7.0',
+  objectColumns: '0.6.0',
+  foundingFaults: '0.2.0 to 0.5.0',
+  name: '0.1.0',
+};
+
+export type ReleasedService = Omit<Service, keyof typeof ADDED | 'limitsOf' | 'release'>;
 
 /** Returns a service that has every member. A complete service is returned as it is. */
 export function upgradeService(service: ReleasedService): Service {
   const isComplete = [...Object.keys(ADDED), 'limitsOf'].every((member) => member in service);
   if (isComplete) return withSafeSharing(service as Service);
   const upgraded = { ...ADDED, ...service };
-  return withSafeSharing({ limitsOf: () => defaultLimitsOf(upgraded.edition), ...upgraded });
+  const { scopes, recording } = service;
+  const [, release = ''] =
+    Object.entries(RELEASE_BY_MEMBER).find(([member]) => member in service) ?? [];
+  return withSafeSharing({
+    release,
+    limitsOf: () => defaultLimitsOf(upgraded.edition),
+    ...upgraded,
+    ...(scopes && { scopes: { ...ADDED_TO_SCOPES, ...scopes } }),
+    ...(recording && {
+      recording: { ...ADDED_TO_RECORDING, ...recording, keepsSpare: 'spareMarksIn' in recording },
+    }),
+  });
 }
 
 /** A service that a program has wrapped shares only its declared queries (rule A23). */
 function withSafeSharing(service: Service): Service {
-  const { sharing = ADDED.sharing } = service;
+  const { sharing } = service;
   if (sharing.isOwn(service)) return service;
   return { ...service, sharing: { ...sharing, allowed: sharing.declared } };
 }

@@ -14,10 +14,7 @@ export class ReturnedRefusal extends HearsayError {
   readonly isReturned = true;
 }
 
-/**
- * Also matches a refusal from another copy of this package, which a service file imports. Logged calls use `instanceof`, so
- * that they replay as they first ran.
- */
+/** Also matches a refusal from another copy of this package, which a service file imports. */
 export const isReturnedRefusal = (error: unknown): error is ReturnedRefusal =>
   error instanceof HearsayError && 'isReturned' in error;
 

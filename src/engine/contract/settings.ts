@@ -1,7 +1,7 @@
 /** Validates the lookup settings that a front end is started with. */
 
 import { HearsayError } from '../../base/errors.js';
-import type { Service } from './define.js';
+import type { Service } from '../service/define.js';
 import { show } from '../../base/text/phrases.js';
 
 /**

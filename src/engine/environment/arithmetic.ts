@@ -5,7 +5,7 @@
 
 import { arch, version } from 'node:process';
 import { crc32 } from 'node:zlib';
-import type { Service } from '../contract/define.js';
+import type { Service } from '../service/define.js';
 import { GLOBALS } from './globals.js';
 import { type MathUses, mathUsesIn } from './math-uses.js';
 import { globalAt } from './replace-global.js';

@@ -7,7 +7,7 @@ import type { EventSink } from '../../platform/ports/event-sink.js';
 import { RealScheduler } from '../../platform/runtime/system.js';
 import { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
-import type { Service } from '../contract/define.js';
+import type { Service } from '../service/define.js';
 import { faultWords } from '../../base/text/failure-text.js';
 import { warnerOfDropped } from './dropped-refusals.js';
 import { installDateFollower } from './followers.js';

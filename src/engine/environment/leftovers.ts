@@ -1,8 +1,8 @@
 /** Contains what a service's functions leave behind: promises, timers, sockets and listeners (rule A19). */
 
 import type { Outside } from '../contract/contract.js';
-import type { Service } from '../contract/define.js';
-import { isUnfulfilled } from '../contract/promise-state.js';
+import type { Service } from '../service/define.js';
+import { isUnfulfilled } from './promise-state.js';
 import { observeRefusals, type OnDropped } from './dropped-refusals.js';
 import { FINALIZER, listenersOfService, PROCESS_LISTENER } from './process-guard.js';
 import { type Resource, runAs, type ServiceCall } from './service-calls.js';

@@ -8,7 +8,7 @@
 /* oxlint-disable no-restricted-globals -- this file follows the real event loop */
 
 import { createHook, executionAsyncResource } from 'node:async_hooks';
-import { offerStop } from '../limits/signals.js';
+import { offerStop } from './signals.js';
 import { countStoppedCall } from './stopped-calls.js';
 
 export interface ServiceCall {

@@ -7,25 +7,25 @@ import { LIMITS } from '../../base/limits.js';
 import { NOW } from '../../base/operation-description.js';
 import { isProbe } from '../../compat/probes.js';
 import { formOfRequest } from '../../log/update-form.js';
-import { BUILT_INS } from '../built-ins.js';
+import { BUILT_INS } from './built-ins.js';
 import { fileColumnsOf } from '../merged/file-columns.js';
 import { FileMoves } from '../merged/file-moves.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Outcome, QueryCall } from '../../wire/messages.js';
 import type { Json } from '../contract/contract.js';
-import type { Service } from '../contract/define.js';
+import type { Service } from '../service/define.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { serviceBug } from '../contract/returned-values.js';
 import { runAs } from '../environment/service-calls.js';
-import { shielded } from '../limits/signals.js';
+import { shielded } from '../environment/signals.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { type ScopeHost, ScopeServer } from '../scopes/scope-server.js';
 import { RoundedIntegers } from './rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
 import { madeBodyOf, type UpdateBodies } from './update-bodies.js';
 import { contextOf } from '../calls/call-runner.js';
-import { argumentsForSchema } from './marked-updates.js';
+import { argumentsForSchema } from '../calls/marked-updates.js';
 import type { UpdateId } from '../../log/record.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
@@ -155,7 +155,7 @@ export class QueryReader {
       this.#rounded.exactAnswerOf(() =>
         this.#service.query(this.#database, operation, args, user, claims, around),
       );
-    if (tracking?.recordsReads !== true || !this.#service.sharing?.allowed.includes(operation))
+    if (tracking?.recordsReads !== true || !this.#service.sharing.allowed.includes(operation))
       return fitting(operation, query());
     return this.shared.answer(call, tracking, query, (value) => fitting(operation, value));
   }

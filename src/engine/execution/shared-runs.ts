@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { TableTracking } from '../../platform/ports/database.js';
 import type { QueryCall } from '../../wire/messages.js';
 import type { Arguments, CallerContext, Json } from '../contract/contract.js';
-import type { Service } from '../contract/define.js';
+import type { Service } from '../service/define.js';
 
 export type AroundRun = NonNullable<Parameters<Service['query']>[5]>;
 

@@ -23,9 +23,9 @@ import {
   isParsedBy,
   withTermsOf,
 } from '../../log/update-form.js';
-import { isBuiltInUpdate } from '../built-ins.js';
+import { isBuiltInUpdate } from './built-ins.js';
 import { KnownCalls } from '../calls/known-calls.js';
-import type { Service } from '../contract/define.js';
+import type { Service } from '../service/define.js';
 import { atPresent, atTime } from '../environment/update-time.js';
 import { appliedArguments } from '../recorded/applied-arguments.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
@@ -34,7 +34,7 @@ import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/messages/forced.js';
 import type { Arguments, QueryCall } from '../../wire/messages.js';
 import { withMark, withoutMark } from '../../wire/random-mark.js';
-import { argumentsForSchema } from './marked-updates.js';
+import { argumentsForSchema } from '../calls/marked-updates.js';
 import type { OfferedUpdate } from '../../wire/log-fields.js';
 import { MIGRATE } from '../../wire/forced-migration.js';
 

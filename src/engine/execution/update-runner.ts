@@ -11,17 +11,18 @@ import { formOfBody, isRecorded } from '../../log/update-form.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../platform/ports/database.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
-import { BUILT_INS } from '../built-ins.js';
+import { BUILT_INS } from './built-ins.js';
 import {
   type CallRunner,
   redoUpToRefusal,
   runCausalCall,
   runForcedCall,
 } from '../calls/call-runner.js';
-import type { Service } from '../contract/define.js';
+import { keepsRefusedWrites } from '../calls/refused-writes.js';
+import type { Service } from '../service/define.js';
 import { failureText } from '../../base/text/failure-text.js';
-import { ReturnedRefusal } from '../contract/returned-values.js';
-import { atWriteTime } from '../environment/timed-service.js';
+import { isReturnedRefusal } from '../contract/returned-values.js';
+import { atWriteTime } from './timed-service.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { droppedWritesOf } from '../recorded/dropped-writes.js';
 import { isRecordedBy } from '../recorded/record-call.js';
@@ -70,7 +71,7 @@ export class UpdateRunner {
       this.#database.atomically(() => this.#apply(body));
     } catch (error) {
       const text = this.#report(body.operation, error);
-      if (error instanceof ReturnedRefusal && this.#redoUpToRefusal(body))
+      if (isReturnedRefusal(error) && this.#redoUpToRefusal(body))
         this.failed.keepErrorOnly(body, withRemainingWrites(text));
       else this.failed.keep(body, text);
       return;
@@ -107,6 +108,7 @@ export class UpdateRunner {
   }
 
   #redoUpToRefusal(body: UpdateBody): boolean {
+    if (!keepsRefusedWrites(this.#service, this.#database)) return false;
     try {
       return this.#database.atomically(() => redoUpToRefusal(this.#calls, body));
     } catch (error) {
@@ -143,7 +145,7 @@ export class UpdateRunner {
     try {
       return this.#database.atomically(() => runForcedCall(this.#calls, body));
     } catch (error) {
-      if (error instanceof ReturnedRefusal) return { kind: 'refused', message: error.message };
+      if (isReturnedRefusal(error)) return { kind: 'refused', message: error.message };
       return this.#refusalOf(body.operation, error);
     }
   }

@@ -10,7 +10,7 @@ import { Session } from 'node:inspector';
 import { getHeapStatistics } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
 import { residentOrPeakBytes } from './memory-growth.js';
-import { HEAP_MEBIBYTES, YOUNG_MEBIBYTES } from './signals.js';
+import { HEAP_MEBIBYTES, YOUNG_MEBIBYTES } from '../environment/signals.js';
 
 const MEBIBYTE = 2 ** 20;
 /** Covers what greedy code allocates between a sample and the debugger's start. In a small heap it is a quarter. */

@@ -2,7 +2,7 @@
 
 import { Worker } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
-import { IS_ENDING, IS_PARKED, signals } from './signals.js';
+import { IS_ENDING, IS_PARKED, signals } from '../environment/signals.js';
 
 /** The pause before a new thread doubles from the first value to the second. */
 const [RETRY_MIN_MS, RETRY_MAX_MS] = [250, 60_000];

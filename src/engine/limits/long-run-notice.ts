@@ -4,7 +4,7 @@
  */
 
 import { writeSync } from 'node:fs';
-import { MS, NAME, NAME_LENGTH, NAME_LENGTH_MAX } from './signals.js';
+import { MS, NAME, NAME_LENGTH, NAME_LENGTH_MAX } from '../environment/signals.js';
 
 export const NOTICE_AFTER_MS = 10_000;
 

@@ -11,7 +11,7 @@ import {
   type Undo,
   undoAll,
 } from '../environment/replace-global.js';
-import { shielded } from './signals.js';
+import { shielded } from '../environment/signals.js';
 
 const TIMER_FUNCTIONS = ['Timeout', 'Interval', 'Immediate'].flatMap((kind) => [
   `set${kind}`,

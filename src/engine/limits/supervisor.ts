@@ -4,8 +4,8 @@ import { describeBytes } from '../../base/bytes.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import type { Recovery } from '../../platform/ports/database.js';
 import type { Excess, Watchdog } from '../../platform/ports/watchdog.js';
-import type { Service } from '../contract/define.js';
-import { restoreRealTime } from '../environment/timed-service.js';
+import type { Service } from '../service/define.js';
+import { restoreRealTime } from '../environment/real-time.js';
 import type { SlowOperations } from './slow-operations.js';
 
 /** Why service code was stopped. A FatalError means that the code exhausted SQLite or an allocation. */

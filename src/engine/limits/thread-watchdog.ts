@@ -34,7 +34,7 @@ import {
   STATE,
   STOPPING,
   TIME,
-} from './signals.js';
+} from '../environment/signals.js';
 
 const INT32_MAX = 2 ** 31 - 1;
 

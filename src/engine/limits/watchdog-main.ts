@@ -30,7 +30,7 @@ import {
   STATE,
   STOPPING,
   TIME,
-} from './signals.js';
+} from '../environment/signals.js';
 
 const SAMPLE_MS = 20;
 /** A wait ends up to 16 ms late on Windows. A longer delay is a pause of the process, and does not count. */

@@ -1,5 +1,6 @@
 /** Names the declared types of columns for the console. SQLite knows a boolean only as an integer, and a file as text. */
 
+import { KINDS, kindOfType } from './column-kinds.js';
 import type { MergedTables } from './tables.js';
 
 const NAMES: Readonly<Record<string, string>> = { string: 'text', array: 'list' };
@@ -10,10 +11,11 @@ export function declaredTypeOf(
   table: string,
   name: string,
 ): string | undefined {
-  const { key = [], columns = [], counters = [] } = tables.get(table) ?? {};
-  if (counters.includes(name)) return 'counter';
-  const column = [...key, ...columns].find((each) => each.name === name);
-  if (column?.isFile) return 'file';
-  const [kind, ...others] = column?.kinds ?? [];
-  return kind === undefined || others.length > 0 ? undefined : (NAMES[kind] ?? kind);
+  const column = tables.get(table)?.description.columns.find((each) => each.name === name);
+  if (column === undefined) return undefined;
+  // A kind with its own SQL type is named as that kind.
+  if (kindOfType(column.type) !== KINDS.value) return column.kind;
+  if (column.isFile) return 'file';
+  const [type, ...others] = column.jsonTypes;
+  return type === undefined || others.length > 0 ? undefined : (NAMES[type] ?? type);
 }

@@ -7,7 +7,7 @@ import { LIMITS } from '../../base/limits.js';
 import { jsonIn } from '../../base/or-else.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import type { Scope } from './scope.js';
-import { listOf } from './table.js';
+import { listOf } from './stored-layout.js';
 import type { MergedTables } from './tables.js';
 
 const PAGE_ROWS = 250;

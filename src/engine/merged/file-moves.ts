@@ -7,7 +7,7 @@ import { LIMITS } from '../../base/limits.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import { countRowsNaming, type FileColumn, type Place, referenceIn } from './file-columns.js';
-import { listOf } from './table.js';
+import { listOf } from './stored-layout.js';
 
 /** So many of the places that a file has left, or that an update has emptied, count as sources. */
 const SOURCES = 16;

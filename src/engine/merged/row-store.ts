@@ -8,6 +8,8 @@ export type RowKey = readonly SqlValue[];
 /** Undefined stands for the default of a spare column, which this build does not know. */
 export type RowValues = readonly (SqlValue | undefined)[];
 
+export type Changes = readonly (readonly [column: string, value: SqlValue])[];
+
 export interface StoreColumn {
   readonly name: string;
   readonly constantDefault: SqlValue | undefined;
@@ -29,6 +31,8 @@ export interface RowStore {
   upsert(db: Database, key: RowKey, values: RowValues): void;
   /** Does nothing if the row is missing. */
   set(db: Database, key: RowKey, column: string, value: SqlValue): void;
+  /** Sets several columns. Does nothing if the row is missing. */
+  patch(db: Database, key: RowKey, changes: Changes): void;
   delete(db: Database, key: RowKey): void;
   /** Deletes the rows under `prefix`, except those with the `kept` keys, which ascend. */
   deleteUnder(db: Database, prefix: RowKey, kept: readonly RowKey[]): void;

@@ -9,9 +9,9 @@
  * is remembered even if the row exists, because an earlier remove may still arrive.
  */
 
-import type { Database, SqlValue } from '../../platform/ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { RecentWrites } from './recent-writes.js';
-import type { RowKey, RowStore, RowValues } from './row-store.js';
+import type { Changes, RowKey, RowStore, RowValues } from './row-store.js';
 
 export class MergedRow {
   readonly #db: Database;
@@ -62,19 +62,22 @@ export class MergedRow {
     this.#countFrom(stamp);
   }
 
-  patch(stamp: string, changes: readonly (readonly [string, SqlValue])[]): void {
+  patch(stamp: string, changes: Changes): void {
     if (this.#isVoid(stamp)) return;
     const lastPut = this.#writes.last('put');
     // After a later remove the values could never show, and must not stay in the state.
     if (stamp < lastPut || (lastPut === '' && stamp < this.#writes.last('remove'))) return;
     const existed = lastPut !== '' || stamp >= this.#writes.last('create');
-    for (const [column, value] of changes) {
+    const latest: Changes[number][] = [];
+    for (const change of changes) {
+      const [column, value] = change;
       const lastPatch = this.#writes.last('patch', column);
       if (stamp < lastPatch) continue;
       if (lastPatch !== '') this.#writes.drop('patch', column);
       this.#writes.append(stamp, 'patch', column, value);
-      if (existed) this.#table.set(this.#db, this.#key, column, value);
+      latest.push(change);
     }
+    if (existed) this.#table.patch(this.#db, this.#key, latest);
   }
 
   add(stamp: string, amounts: readonly (readonly [string, number])[]): void {

@@ -8,16 +8,16 @@ import { LIMITS } from '../../base/limits.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { fieldsOf } from '../contract/field-names.js';
 import type {
-  NameHistory,
   ScopeLayout,
   ScopePrefix,
-  TableLayout,
+  SentHistory,
+  SentTable,
 } from '../../base/rows/rows-query.js';
 import type { Schemas, ScopeDefinition, ServiceInput } from '../contract/contract.js';
 import type { Column } from './column.js';
 import { type Addition, earlierShapesOf, shapeOf } from '../compat/earlier-shapes.js';
-import { scopeLayoutOf, tableLayoutOf } from './layout.js';
-import { nameHistoryOf } from './moved-names.js';
+import { scopeLayoutOf, sentTableOf } from './sent-layout.js';
+import { NameHistory } from './name-history.js';
 import type { MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 
@@ -36,9 +36,9 @@ type Definition = ServiceInput<Schemas, Schemas>;
 export interface ScopeTable {
   readonly table: MergedTable;
   readonly keys: readonly string[];
-  /** The keys, the other columns and the counters, in their declared order. */
+  /** The keys and all other columns, in their stored order. */
   readonly columns: readonly string[];
-  readonly layout: TableLayout;
+  readonly layout: SentTable;
 }
 
 export class Scope {
@@ -62,7 +62,7 @@ export class Scope {
     name: string,
     definition: ScopeDefinition,
     merged: MergedTables,
-    { version, history }: { readonly version: number; readonly history: NameHistory },
+    { version, history }: { readonly version: number; readonly history: SentHistory },
     lacking: readonly Addition[] = [],
   ) {
     const { by, tables, queries } = definition;
@@ -77,9 +77,9 @@ export class Scope {
       .filter((table) => has(table.name))
       .map((table) => {
         const keys = table.key.slice(by.length).map((column) => column.name);
-        const others = [...table.columns.map((column) => column.name), ...table.counters];
-        const columns = [...keys, ...others.filter((column) => has(table.name, column))];
-        return { table, keys, columns, layout: tableLayoutOf(table, columns) };
+        const names = table.description.columns.slice(by.length).map((column) => column.name);
+        const columns = names.filter((column) => has(table.name, column));
+        return { table, keys, columns, layout: sentTableOf(table.description, columns) };
       });
     const layout = scopeLayoutOf(version, this.tables, merged);
     this.layout = { ...layout, history };
@@ -140,7 +140,7 @@ export function scopesOf(definition: Definition, merged: MergedTables): Map<stri
   if (!isPlainObject(scopes) || !Object.values(scopes).some(isScope)) return found;
   const local = new Set<string>();
   const { version, migrations } = definition;
-  const history = nameHistoryOf(version, migrations);
+  const history = new NameHistory(version, migrations).toSent();
   for (const [name, scope] of Object.entries(scopes as Record<string, ScopeDefinition>)) {
     assert(edition >= SCOPE_EDITION, `${service} has scopes, so it needs \`edition: 3\``);
     checkOutline(definition, name, scope);

@@ -1,45 +1,34 @@
-/** A merged table's checked definition, and the SQL for its rows. The table itself holds only live rows. */
+/** Validates the writes to a merged table, and runs the SQL for its rows. The table itself holds only live rows. */
 
+import type { z } from 'zod';
 import { isPlainObject } from '../../base/any-realm.js';
 import { assert, InvariantError } from '../../base/assert.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import { alternatives, show } from '../../base/text/phrases.js';
-import { fieldsOf } from '../contract/field-names.js';
-import { Column } from './column.js';
-import type { TableDefinition } from './definition.js';
+import { show } from '../../base/text/phrases.js';
+import { type Column, columnOf } from './column.js';
+import { type ColumnKind, KINDS } from './column-kinds.js';
+import { listed } from './definition-check.js';
+import type { ColumnDescription, TableDescription } from './description.js';
 import { PrefixTombstones } from './recent-writes.js';
-import type { RowKey, RowStore } from './row-store.js';
+import type { Changes, RowKey, RowStore } from './row-store.js';
+import {
+  additionsOf,
+  type LayoutAddition,
+  layoutOf,
+  listOf,
+  prefixLengthsIn,
+  schemaOf,
+} from './stored-layout.js';
 
-/** The name of the primary key, which marks a table as merged in stored data. */
-export const MERGED_MARK = 'hearsay_merged';
-/**
- * Begins the name of a constraint that records a list of `removeBy` in stored data. A replica must not ignore the list's
- * tombstones, so the list belongs to the schema and needs a new version of the service.
- */
-const PREFIX_MARK = 'hearsay_remove_by_';
-export const COUNTER_TYPE = 'INTEGER COUNTER';
-
-export const NEEDS_ORDER =
-  'two replicas can each accept a write that breaks it only together with the other; ' +
-  "in edition 3, give the table and its updates `ordering: 'forced'`, then list the columns in `unique`, or read and refuse in `apply`";
-
-const NAME = /^[A-Za-z]\w*$/;
-const FIELDS = fieldsOf<TableDefinition>()([
-  'key',
-  'columns',
-  'counters',
-  'indexes',
-  'removeBy',
-  'ordering',
-  'unique',
-]);
-const CONSTRAINT = /^(?:unique|check|references|foreign|constraint)/i;
+/** Each set of patched columns needs its own statement. Further sets run column by column, so that few statements are prepared. */
+const PATCH_STATEMENTS = 32;
 
 export type Fields = Readonly<Record<string, unknown>>;
 type Use = 'key' | 'put' | 'ensure' | 'patch' | 'add';
 export type { RowKey };
 
 export class MergedTable implements RowStore {
+  readonly description: TableDescription;
   readonly name: string;
   readonly writesName: string;
   readonly mayCount: boolean;
@@ -51,81 +40,50 @@ export class MergedTable implements RowStore {
   readonly columns: readonly Column[];
   readonly counters: readonly string[];
   readonly indexes: readonly (readonly string[])[];
-  /** Only forced updates and `seed` may write the table (rule N11). */
   readonly isForced: boolean;
   readonly unique: readonly (readonly string[])[];
   /** What follows the name in CREATE TABLE. */
   readonly layout: string;
-  /** The parts of `layout` that a migration may have added. A list of `removeBy` has no column. */
-  readonly additions: readonly { readonly declaration: string; readonly column: string | null }[];
+  readonly additions: readonly LayoutAddition[];
   /** Creates the table and its indexes. */
   readonly schema: string;
   readonly visibleState: string;
   /** Null if the table has no `removeBy`. */
   readonly prefixTombstones: PrefixTombstones | null;
-  /** The number of columns in each list of `removeBy`. */
   readonly prefixLengths: readonly number[];
-  readonly #declarations: readonly string[];
   readonly #names: Readonly<Record<Use, readonly string[]>>;
   readonly #where: string;
   readonly #upsert: string;
   readonly #has: string;
-  /** By column. A new text for each run would be hashed to find its prepared statement. */
+  /** By their columns. A new text for each run would be hashed to find its prepared statement. */
   readonly #setters = new Map<string, string>();
+  readonly #patchers = new Map<string, string>();
   readonly #adders = new Map<string, string>();
 
-  /** Throws InvariantError for a malformed definition, or a constraint that needs ordering. */
-  constructor(name: string, definition: TableDefinition) {
-    checkDefinition(name, definition);
-    const { key, columns = {}, counters = [], indexes = [], removeBy = [] } = definition;
-    const columnsOf = (schemas: typeof key): Column[] =>
-      Object.entries(schemas).map(([column, schema]) => new Column(name, column, schema));
-    this.name = this.writesName = name;
-    this.mayCount = counters.length > 0;
-    this.key = columnsOf(key);
-    this.columns = columnsOf(columns);
-    this.counters = counters;
-    this.isForced = definition.ordering === 'forced';
-    this.unique = definition.unique ?? [];
-    // A replica finds a file's rows by its hash.
-    this.indexes = [
-      ...indexes,
-      ...this.columns.flatMap((each) => (each.isFile ? [[each.name]] : [])),
-      ...this.unique.filter((list) => !indexes.some((index) => index.join() === list.join())),
-    ];
-    assert(
-      this.key.every(({ canBeKey }) => canBeKey),
-      `each key column of ${name} must be a text, number or boolean, without null or a default`,
-    );
-
-    const [keys, others] = [Object.keys(key), Object.keys(columns)];
+  constructor(description: TableDescription, schemas: Readonly<Record<string, z.ZodType>>) {
+    const { name, prefixLengths } = description;
+    const byKind: Record<ColumnKind, ColumnDescription[]> = { key: [], value: [], counter: [] };
+    for (const column of description.columns) byKind[column.kind].push(column);
+    const withSchema = (column: ColumnDescription): Column =>
+      columnOf(name, column, schemas[column.name] as z.ZodType);
+    const [keys, others] = [namesOf(byKind.key), namesOf(byKind.value)];
     const written = [...keys, ...others];
-    this.#names = { key: keys, put: written, ensure: written, patch: others, add: counters };
-    const lengths = [...new Set(removeBy.map(({ length }) => length))].sort((a, b) => a - b);
-    this.prefixLengths = lengths;
-    this.prefixTombstones = lengths.length === 0 ? null : new PrefixTombstones(name, lengths);
-    const counted = counters.map((column) => ({
-      column,
-      declaration: `"${column}" ${COUNTER_TYPE} NOT NULL DEFAULT 0`,
-    }));
-    const marks = lengths.map((length) => ({
-      column: null,
-      declaration: `CONSTRAINT ${PREFIX_MARK}${length} CHECK (1)`,
-    }));
-    const primary = { declaration: `CONSTRAINT ${MERGED_MARK} PRIMARY KEY (${listOf(keys)})` };
-    const declared = [...this.key, ...this.columns, ...counted, primary, ...marks];
-    this.#declarations = declared.map(({ declaration }) => declaration);
-    this.layout = this.layoutWithout([]);
-    const optional = this.columns
-      .filter(({ constantDefault }) => constantDefault !== undefined)
-      .map(({ name: column, declaration }) => ({ column, declaration }));
-    this.additions = [...optional, ...counted, ...marks];
-    this.schema = [
-      `CREATE TABLE "${name}" ${this.layout}`,
-      ...this.indexes.map(
-        (index, n) => `CREATE INDEX hearsay_${name}_${n} ON "${name}" (${listOf(index)})`,
-      ),
-    ].join(';\n');
+    this.description = description;
+    this.name = this.writesName = name;
+    this.mayCount = description.columns.some(({ kind }) => KINDS[kind].needsCreation);
+    this.key = byKind.key.map(withSchema);
+    this.columns = byKind.value.map(withSchema);
+    this.counters = namesOf(byKind.counter);
+    this.isForced = description.isForced;
+    this.unique = description.unique;
+    this.indexes = description.indexes;
+    this.#names = { key: keys, put: written, ensure: written, patch: others, add: this.counters };
+    this.prefixLengths = prefixLengths;
+    this.prefixTombstones =
+      prefixLengths.length === 0 ? null : new PrefixTombstones(name, prefixLengths);
+    this.layout = layoutOf(description);
+    this.additions = additionsOf(description);
+    this.schema = schemaOf(description);
     this.visibleState = `SELECT * FROM "${name}" ORDER BY ${listOf(keys)}`;
     this.#where = `WHERE ${keys.map((column) => `"${column}" = ?`).join(' AND ')}`;
     this.#has = `SELECT 1 FROM "${name}" ${this.#where}`;
@@ -136,8 +94,7 @@ export class MergedTable implements RowStore {
 
   /** Returns the `layout` of a version that has lacked some of the `additions`. */
   layoutWithout(declarations: readonly string[]): string {
-    const kept = this.#declarations.filter((each) => !declarations.includes(each));
-    return `(${kept.join(', ')}) WITHOUT ROWID`;
+    return layoutOf(this.description, declarations);
   }
 
   /** Throws InvariantError unless `fields` is an object whose names are all allowed in this use. */
@@ -230,6 +187,25 @@ export class MergedTable implements RowStore {
     db.run(sql, [value, ...key]);
   }
 
+  patch(db: Database, key: RowKey, changes: Changes): void {
+    const sql = changes.length < 2 ? undefined : this.#patcherOf(changes);
+    if (sql !== undefined) db.run(sql, [...changes.map(([, value]) => value), ...key]);
+    else for (const [column, value] of changes) this.set(db, key, column, value);
+  }
+
+  #patcherOf(changes: Changes): string | undefined {
+    let columns = '';
+    for (const [column] of changes) columns += `${column},`;
+    let sql = this.#patchers.get(columns);
+    if (sql !== undefined || this.#patchers.size === PATCH_STATEMENTS) return sql;
+    const terms = changes.map(([column]) => `"${column}" = ?`);
+    this.#patchers.set(
+      columns,
+      (sql = `UPDATE "${this.name}" SET ${terms.join(', ')} ${this.#where}`),
+    );
+    return sql;
+  }
+
   delete(db: Database, key: RowKey): void {
     db.run(`DELETE FROM "${this.name}" ${this.#where}`, key);
   }
@@ -302,97 +278,7 @@ export class MergedTable implements RowStore {
   }
 }
 
-/** Returns the length of each list of `removeBy` that a stored table has. */
-export const prefixLengthsIn = (storedSql: string): number[] =>
-  Array.from(
-    storedSql.matchAll(new RegExp(`CONSTRAINT ${PREFIX_MARK}(\\d+) CHECK`, 'g')),
-    ([, length]) => Number(length),
-  );
-
-export const listOf = (names: readonly string[]): string =>
-  names.map((name) => `"${name}"`).join(', ');
-
 const braced = (names: readonly string[]): string => `{ ${names.join(', ')} }`;
 
-const listed = (names: readonly string[]): string =>
-  `[${names.map((name) => `'${name}'`).join(', ')}]`;
-
-function checkDefinition(table: string, definition: TableDefinition): void {
-  const { ordering = 'causal', unique = [] } = definition;
-  assert(
-    ordering === 'causal' || ordering === 'forced',
-    `the ordering of the table ${table} must be 'causal' or 'forced', not ${show(ordering)}`,
-  );
-  for (const field of Object.keys(definition)) {
-    assert(
-      !CONSTRAINT.test(field) || (field === 'unique' && ordering === 'forced'),
-      `the merged table ${table} cannot have \`${field}\`: ${NEEDS_ORDER}`,
-    );
-    assert(
-      FIELDS.includes(field),
-      `the merged table ${table} has no field ${show(field)}; ${alternatives(field, FIELDS)}`,
-    );
-  }
-  const { key, columns = {}, counters = [], indexes = [] } = definition;
-  assert(
-    isPlainObject(key) && Object.keys(key).length > 0 && isPlainObject(columns),
-    `${table} needs a \`key\`, and may have \`columns\`, each in the form { id: z.string() }`,
-  );
-  assert(
-    isNameList(counters),
-    `the counters of ${table} must be names, as in ['likes']. A counter cannot have a limit: ${NEEDS_ORDER}`,
-  );
-  assert(
-    areColumnLists(unique),
-    `\`unique\` of ${table} must be lists of columns, as in [['email'], ['room', 'day']]`,
-  );
-  assert(
-    areColumnLists(indexes),
-    `the indexes of ${table} must be lists of columns, as in [['owner']]. An index cannot be unique: ${NEEDS_ORDER}`,
-  );
-  const names = [...Object.keys(key), ...Object.keys(columns), ...counters];
-  for (const name of [table, ...names]) {
-    assert(
-      NAME.test(name) && !(name in Object.prototype),
-      `${show(name)} cannot name a table or column: use a letter, then letters, digits or "_"`,
-    );
-  }
-  assert(
-    new Set(names.map((name) => name.toLowerCase())).size === names.length,
-    `${table} repeats a name in ${names.join(', ')}: list each in only one of key, columns and counters`,
-  );
-  for (const name of definition.indexes?.flat() ?? []) {
-    assert(
-      names.includes(name),
-      `an index of ${table} has the unknown column ${show(name)}; ${alternatives(name, names)}`,
-    );
-  }
-  for (const name of unique.flat()) {
-    assert(
-      names.includes(name),
-      `\`unique\` of ${table} has the unknown column ${show(name)}; ${alternatives(name, names)}`,
-    );
-  }
-  assert(
-    unique.every((list) => new Set(list).size === list.length),
-    `\`unique\` of ${table} repeats a column in one list: name each column once`,
-  );
-  checkPrefixes(table, definition);
-}
-
-function checkPrefixes(table: string, { key, removeBy = [] }: TableDefinition): void {
-  const keys = Object.keys(key);
-  const possible = keys.map((_, length) => listed(keys.slice(0, length)));
-  assert(
-    Array.isArray(removeBy) &&
-      removeBy.every((names) => isNameList(names) && possible.includes(listed(names))),
-    `\`removeBy\` of ${table} must list leading columns of the key, as in [${possible.at(-1)}]; ` +
-      `each list is one of ${possible.join(', ')}, and [] removes all rows`,
-  );
-}
-
-const areColumnLists = (value: unknown): boolean =>
-  Array.isArray(value) && value.every((list) => isNameList(list) && list.length > 0);
-
-const isNameList = (value: unknown): value is readonly string[] =>
-  Array.isArray(value) && value.every((name) => typeof name === 'string');
+const namesOf = (columns: readonly ColumnDescription[]): string[] =>
+  columns.map(({ name }) => name);

@@ -5,17 +5,25 @@ import type { Schema } from '../contract/contract.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { tablesMadeBy } from '../sql/schema.js';
 import type { EditOptions, TableDefinitions } from './definition.js';
-import { type Fields, MergedTable, NEEDS_ORDER, type RowKey } from './table.js';
+import { NEEDS_ORDER } from './definition-check.js';
+import { describeTable } from './description.js';
+import { NameHistory } from './name-history.js';
+import { type Fields, MergedTable, type RowKey } from './table.js';
 import type { MergedWrite } from './write.js';
 
 export type MergedTables = ReadonlyMap<string, MergedTable>;
 
 /** Throws InvariantError for a malformed table, or if the hand-written `schema` constrains a merged table. */
-export function mergedTablesOf(definitions: TableDefinitions, schema: Schema): MergedTables {
+export function mergedTablesOf(
+  definitions: TableDefinitions,
+  schema: Schema,
+  history = new NameHistory(),
+): MergedTables {
   const statements = tablesMadeBy(`${schema.causal ?? ''}\n;${schema.forced ?? ''}`).tables;
   const tables = new Map<string, MergedTable>();
   for (const [name, definition] of Object.entries(definitions)) {
-    tables.set(name, new MergedTable(name, definition));
+    const description = describeTable(name, definition, history);
+    tables.set(name, new MergedTable(description, { ...definition.key, ...definition.columns }));
     const constraint = new RegExp(`(?:^create unique index \\S+ on| references) ${name} `, 'i');
     assert(
       !statements.some((statement) => constraint.test(statement)),

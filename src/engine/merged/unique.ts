@@ -5,7 +5,7 @@
 
 import type { ArgumentIssue } from '../../base/errors.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import { listOf } from './table.js';
+import { listOf } from './stored-layout.js';
 import type { MergedWrite } from './write.js';
 
 export interface UniqueList {

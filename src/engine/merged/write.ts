@@ -3,7 +3,7 @@
 import type { Database, SqlValue, StatementDatabase } from '../../platform/ports/database.js';
 import { removePrefix, TRIAL_ROWS, tryRemovePrefix } from './prefix.js';
 import { MergedRow } from './row.js';
-import type { RowStore, RowValues } from './row-store.js';
+import type { Changes, RowStore, RowValues } from './row-store.js';
 import type { MergedTable, RowKey } from './table.js';
 
 export type MergedWrite = WriteTo<MergedTable, readonly SqlValue[]>;
@@ -18,7 +18,7 @@ type WriteTo<Table, Values> = {
   readonly ifMissing?: unknown;
 } & (
   | { readonly method: 'put' | 'ensure'; readonly values: Values }
-  | { readonly method: 'patch'; readonly changes: readonly (readonly [string, SqlValue])[] }
+  | { readonly method: 'patch'; readonly changes: Changes }
   | { readonly method: 'add'; readonly changes: readonly (readonly [string, number])[] }
   | { readonly method: 'remove' | 'removeAll' }
 );
@@ -63,10 +63,9 @@ export function writePlainly(db: Database, write: StoreWrite, isMeasuring = fals
       if (write.method === 'put' || !table.has(db, key)) table.upsert(db, key, write.values);
       return;
     case 'patch':
-      for (const [column, value] of write.changes) table.set(db, key, column, value);
-      return;
+      return table.patch(db, key, write.changes);
     case 'add':
-      for (const [counter, amount] of write.changes) table.increase(db, key, counter, amount);
+      for (const [column, amount] of write.changes) table.increase(db, key, column, amount);
       return;
     case 'remove':
       return table.delete(db, key);

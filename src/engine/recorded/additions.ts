@@ -62,7 +62,7 @@ export function retractRivals(db: StatementDatabase, body: UpdateBody, spare: Sp
       if (notes.length > 1) announce(db, write);
       const row = new MergedRow(db, write.table, key);
       for (const stamp of stamps)
-        for (const [counter] of write.changes) row.retract(numbered(stamp, position), counter);
+        for (const [column] of write.changes) row.retract(numbered(stamp, position), column);
     }
   }
 }

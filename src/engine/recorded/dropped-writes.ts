@@ -4,8 +4,8 @@ import { LIMITS } from '../../base/limits.js';
 import { orElse } from '../../base/or-else.js';
 import { shortened } from '../../base/text/phrases.js';
 import type { UpdateBody } from '../../log/record.js';
-import type { Service } from '../contract/define.js';
-import { firstNameOf } from '../spare/storage.js';
+import type { Service } from '../service/define.js';
+import { firstNameOf } from '../merged/name-history.js';
 import { mergedWritesOf } from './decision.js';
 import { decodeWrites } from './format.js';
 

@@ -1,16 +1,15 @@
 /** Describes which writes a version of a service can store. Signatures carry the description (rule N4). */
 
-/// <reference lib="es2024.string" />
-
 import * as z from 'zod';
 import type { SqlValue } from '../../platform/ports/database.js';
-import { COUNTER_TYPE, type MergedTable } from '../merged/table.js';
+import { isOfType, kindOfType, kindWrittenBy } from '../merged/column-kinds.js';
+import { keyColumnsOf, otherColumnsOf, type TableDescription } from '../merged/description.js';
+import type { NameHistory } from '../merged/name-history.js';
 import type { MergedTables } from '../merged/tables.js';
 import { RESERVED_PREFIX } from '../sql/schema.js';
 import type { LoggedWrite } from './format.js';
-import type { Identities } from './identities.js';
 
-const TABLE_LAYOUT = z.object({
+const WRITABLE_TABLE = z.object({
   /** The SQL type of each key column. */
   key: z.array(z.string()),
   columns: z.record(z.string(), z.object({ type: z.string(), isNullable: z.boolean() })),
@@ -21,32 +20,30 @@ const TABLE_LAYOUT = z.object({
 
 /** All names are identities. */
 export const WRITE_LAYOUT = z.object({
-  tables: z.record(z.string(), TABLE_LAYOUT),
+  tables: z.record(z.string(), WRITABLE_TABLE),
   dropped: z.array(z.string()),
 });
 
-type TableLayout = z.output<typeof TABLE_LAYOUT>;
+type WritableTable = z.output<typeof WRITABLE_TABLE>;
 export type WriteLayout = z.output<typeof WRITE_LAYOUT>;
 
-export function writeLayoutOf(tables: MergedTables, identities: Identities): WriteLayout {
+export function writeLayoutOf(tables: MergedTables, { dropped }: NameHistory): WriteLayout {
   const layouts = [...tables.values()].map(
-    (table) => [identities.ofTable(table.name), layoutOf(table, identities)] as const,
+    ({ description }) => [description.identity, writableTableOf(description)] as const,
   );
-  return { tables: Object.fromEntries(layouts), dropped: identities.dropped };
+  return { tables: Object.fromEntries(layouts), dropped: [...dropped] };
 }
 
-function layoutOf(table: MergedTable, identities: Identities): TableLayout {
-  const counters = table.counters.map((name) => ({ name, type: COUNTER_TYPE, isNullable: false }));
-  const columns = [...table.columns, ...counters].map(
-    ({ name, type, isNullable }) =>
-      [identities.ofColumn(table.name, name), { type, isNullable }] as const,
-  );
+function writableTableOf(table: TableDescription): WritableTable {
+  const others = otherColumnsOf(table);
   return {
-    key: table.key.map(({ type }) => type),
-    columns: Object.fromEntries(columns),
-    required: table.columns
+    key: keyColumnsOf(table).map(({ type }) => type),
+    columns: Object.fromEntries(
+      others.map(({ identity, type, isNullable }) => [identity, { type, isNullable }]),
+    ),
+    required: others
       .filter(({ valueIfUnwritten }) => valueIfUnwritten === undefined)
-      .map(({ name }) => identities.ofColumn(table.name, name)),
+      .map(({ identity }) => identity),
     prefixLengths: table.prefixLengths,
   };
 }
@@ -70,11 +67,11 @@ export function unstorableIn(
 const valueIn = (table: string, column: string): string => `this value of ${table}.${column}`;
 
 /** Returns what `unstorableIn` reports for a wrong computed default, which zod does not validate. */
-export const computedValuesOf = (tables: MergedTables, identities: Identities): string[] =>
-  [...tables.values()].flatMap(({ name, columns }) =>
+export const computedValuesOf = (tables: MergedTables): string[] =>
+  [...tables.values()].flatMap(({ description: { identity, columns } }) =>
     columns
       .filter(({ hasComputedDefault }) => hasComputedDefault)
-      .map((column) => valueIn(identities.ofTable(name), identities.ofColumn(name, column.name))),
+      .map((column) => valueIn(identity, column.identity)),
   );
 
 const IDENTITY = /^[a-z][a-z\d_]*'*$/;
@@ -83,13 +80,13 @@ const IDENTITY = /^[a-z][a-z\d_]*'*$/;
 const SPARE_KEY_LENGTH = 64;
 
 const isScalar = (value: SqlValue): boolean =>
-  isOf(typeof value === 'number' ? 'REAL' : 'TEXT', value);
+  isOfType(typeof value === 'number' ? 'REAL' : 'TEXT', value);
 
 function isSpareValue({ method, values }: LoggedWrite, name: string): boolean {
   const value = values[name] as SqlValue;
   return (
     IDENTITY.test(name) &&
-    (method === 'add' ? isOf(COUNTER_TYPE, value) : value === null || isScalar(value))
+    (method === 'add' ? isOfType('INTEGER', value) : value === null || isScalar(value))
   );
 }
 
@@ -102,8 +99,8 @@ const isSpareRow = (write: LoggedWrite): boolean =>
   write.key.every(isScalar) &&
   Object.keys(write.values).every((name) => isSpareValue(write, name));
 
-const hasCounter = ({ columns }: TableLayout): boolean =>
-  Object.values(columns).some(({ type }) => type === COUNTER_TYPE);
+const remembersCreation = ({ columns }: WritableTable): boolean =>
+  Object.values(columns).some(({ type }) => kindOfType(type).needsCreation);
 
 function unstorablePart(
   { tables, dropped }: WriteLayout,
@@ -115,32 +112,31 @@ function unstorablePart(
     return dropped.includes(table) || (keepsSpare && isSpareRow(write))
       ? null
       : `the table ${table}`;
-  const layout = tables[table] as TableLayout;
+  const layout = tables[table] as WritableTable;
   const isPrefix = keepsSpare
     ? key.length < layout.key.length
     : layout.prefixLengths.includes(key.length);
   const hasLength = method === 'removeAll' ? isPrefix : key.length === layout.key.length;
-  if (!hasLength || !key.every((value, at) => isOf(layout.key[at], value)))
+  if (!hasLength || !key.every((value, at) => isOfType(layout.key[at], value)))
     return `${method} by this key of ${table}`;
+  const kind = kindWrittenBy(method);
   for (const name in values) {
     const column = Object.hasOwn(layout.columns, name) ? layout.columns[name] : undefined;
     if (column === undefined) {
       if (dropped.includes(`${table}.${name}`)) continue;
-      if (keepsSpare && isSpareValue(write, name) && (method !== 'add' || hasCounter(layout)))
+      if (
+        keepsSpare &&
+        isSpareValue(write, name) &&
+        (!kind.needsCreation || remembersCreation(layout))
+      )
         continue;
       return `the column ${table}.${name}`;
     }
     const value = values[name] as SqlValue;
-    const fits = value === null ? column.isNullable : isOf(column.type, value);
-    if (!fits || (column.type === COUNTER_TYPE) !== (method === 'add')) return valueIn(table, name);
+    const fits = value === null ? column.isNullable : isOfType(column.type, value);
+    if (!fits || kindOfType(column.type) !== kind) return valueIn(table, name);
   }
   if (method !== 'put' && method !== 'ensure') return null;
   const missing = layout.required.find((name) => !Object.hasOwn(values, name));
   return missing === undefined ? null : `a row without ${table}.${missing}`;
-}
-
-export function isOf(type: string | undefined, value: SqlValue): boolean {
-  if (type === 'REAL') return Number.isFinite(value);
-  if (type === 'INTEGER' || type === COUNTER_TYPE) return Number.isSafeInteger(value);
-  return typeof value === 'string' && value.isWellFormed();
 }

@@ -8,7 +8,6 @@ import type { Database, StateDatabase } from '../../platform/ports/database.js';
 import type { MergedTable } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
 import { readNote, writeNote } from '../sql/schema-notes.js';
-import type { Identities } from './identities.js';
 
 const NOTE = 'hearsay_plain_tables';
 
@@ -20,8 +19,8 @@ export class PlainTables {
   readonly #declared: readonly (readonly [identity: string, table: MergedTable])[];
   readonly #noted = new WeakMap<Database, ReadonlySet<string>>();
 
-  constructor(tables: MergedTables, identities: Identities) {
-    this.#declared = [...tables.values()].map((table) => [identities.ofTable(table.name), table]);
+  constructor(tables: MergedTables) {
+    this.#declared = [...tables.values()].map((table) => [table.description.identity, table]);
     for (const [identity, table] of this.#declared)
       if (table.isForced) table.isPlainIn = (db) => this.has(db, identity);
   }

@@ -11,8 +11,9 @@ import type { ClientUpdate } from '../../wire/messages.js';
 import { packWellFormed } from '../../wire/msgpack.js';
 import { isMarked, withoutMark } from '../../wire/random-mark.js';
 import { during } from '../contract/apply-context.js';
-import type { Service } from '../contract/define.js';
-import type { Recorded, Recording } from './recording.js';
+import type { Service } from '../service/define.js';
+import type { Recording } from '../service/recording.js';
+import type { Recorded } from './recording.js';
 
 type Call = Pick<
   ClientUpdate,

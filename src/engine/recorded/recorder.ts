@@ -4,7 +4,7 @@ import { assert, InvariantError } from '../../base/assert.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { isRefusal, orRefusal } from '../../base/refusal.js';
 import type { Database } from '../../platform/ports/database.js';
-import { expectFinished } from '../contract/promise-state.js';
+import { expectFinished } from '../contract/finished.js';
 import { ReturnedRefusal } from '../contract/returned-values.js';
 import { type MergedTables, TableWriter } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';

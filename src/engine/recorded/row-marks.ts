@@ -2,10 +2,9 @@
 
 import { describeWritten, markOfRow } from '../../base/rows/written-rows.js';
 import type { Schemas, ScopeDefinition, ServiceInput, Update } from '../contract/contract.js';
-import { movesIn } from '../merged/moved-names.js';
+import { NameHistory } from '../merged/name-history.js';
 import type { RowKey } from '../merged/table.js';
 import type { MergedWrite } from '../merged/write.js';
-import { Identities } from './identities.js';
 
 export const isPredicted = (update: Update): boolean =>
   update.ordering === 'forced' && update.predict === true;
@@ -14,18 +13,18 @@ export const isPredicted = (update: Update): boolean =>
 export const declaresCreates = (update: Update): boolean => typeof update.creates === 'function';
 
 export class RowMarks {
-  readonly #identities: Identities;
+  readonly #history: NameHistory;
   readonly #heldTables: ReadonlySet<string>;
 
   constructor({ version, migrations, scopes = {} }: ServiceInput<Schemas, Schemas>) {
-    this.#identities = new Identities(movesIn(version, migrations));
+    this.#history = new NameHistory(version, migrations);
     this.#heldTables = new Set(
       Object.values<ScopeDefinition>(scopes).flatMap(({ tables }) => tables),
     );
   }
 
   of(table: string, key: RowKey): string {
-    return markOfRow(this.#identities.ofTable(table), key);
+    return markOfRow(this.#history.identityOf(table), key);
   }
 
   /** Returns the fields that a forced update's result gains. Only a device needs them. */
@@ -36,7 +35,7 @@ export class RowMarks {
         ({ table, method }) => this.#heldTables.has(table.name) && !method.startsWith('remove'),
       )
       .map((write) => ({
-        table: this.#identities.ofTable(write.table.name),
+        table: this.#history.identityOf(write.table.name),
         key: write.key,
         isCreated: 'values' in write,
       }));

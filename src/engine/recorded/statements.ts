@@ -5,7 +5,7 @@ import { FatalError } from '../../base/errors.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { type MergedTables, TableWriter } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
-import type { LentDatabase } from '../sql/statement-guard.js';
+import type { LentDatabase } from '../guard/statement-guard.js';
 import { loggedParameter, type LoggedStatement, parameterOf } from './decision.js';
 
 /** The `db` of an `apply` in a trial. Statements run, and writes to merged tables only join the list. */

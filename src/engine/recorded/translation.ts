@@ -1,16 +1,16 @@
 /** Translates between the writes of this version's tables and logged writes, which hold for every version (rule N4). */
 
 import type { SqlValue } from '../../platform/ports/database.js';
+import { otherColumnsOf } from '../merged/description.js';
 import type { MergedTable } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
 import type { LoggedWrite } from './format.js';
-import type { Identities } from './identities.js';
 
 interface TableNames {
   readonly table: MergedTable;
   readonly identity: string;
-  /** The names of the columns and then of the counters, and their identities in the same order. */
+  /** The names of the columns outside the key, and their identities in the same order. */
   readonly names: readonly string[];
   readonly identities: readonly string[];
 }
@@ -19,11 +19,12 @@ export class Translation {
   readonly #byTable = new Map<MergedTable, TableNames>();
   readonly #byIdentity = new Map<string, TableNames>();
 
-  constructor(tables: MergedTables, all: Identities) {
+  constructor(tables: MergedTables) {
     for (const table of tables.values()) {
-      const names = [...table.columns.map(({ name }) => name), ...table.counters];
-      const identities = names.map((name) => all.ofColumn(table.name, name));
-      const entry = { table, identity: all.ofTable(table.name), names, identities };
+      const columns = otherColumnsOf(table.description);
+      const names = columns.map(({ name }) => name);
+      const identities = columns.map(({ identity }) => identity);
+      const entry = { table, identity: table.description.identity, names, identities };
       this.#byTable.set(table, entry);
       this.#byIdentity.set(entry.identity, entry);
     }

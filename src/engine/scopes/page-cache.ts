@@ -1,7 +1,7 @@
 /** Keeps the pages of scopes' indexes that were used last in memory, and all others in a spool (rule A46). */
 
 import type { Spool } from '../../base/byte-source.js';
-import { awaitingStorage } from '../limits/signals.js';
+import { awaitingStorage } from '../environment/signals.js';
 
 /** A page without entries counts as this many. */
 const PAGE_ENTRIES = 4;

@@ -6,9 +6,9 @@ import { headingOf, type RowTexts } from '../../base/rows/row-list.js';
 import { ID_DIGITS } from '../../base/rows/row-set.js';
 import type { RowForm, RowValue, ScopePrefix } from '../../base/rows/rows-query.js';
 import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
-import { exactly, valueNamer } from '../merged/layout.js';
+import { exactly, valueNamer } from '../merged/sent-layout.js';
 import type { Scope, ScopeTable } from '../merged/scope.js';
-import { listOf } from '../merged/table.js';
+import { listOf } from '../merged/stored-layout.js';
 
 /** In the positional form, `heading` is empty and `text` is a `PositionalRow`. */
 export interface ReadRow extends RowTexts {

@@ -15,9 +15,9 @@ import type {
 } from '../../base/rows/rows-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { QueryCall } from '../../wire/messages.js';
-import type { ServiceScopes } from '../contract/define.js';
+import type { ServiceScopes } from '../service/define.js';
 import { runAs } from '../environment/service-calls.js';
-import { shielded } from '../limits/signals.js';
+import { shielded } from '../environment/signals.js';
 import type { Scope } from '../merged/scope.js';
 import { lackingRows } from './lacking-rows.js';
 import { ignore, type OpenScope, OpenScopes } from './open-scopes.js';

@@ -7,11 +7,9 @@ import type { StoreWrite } from '../merged/write.js';
 import type { LoggedWrite } from '../recorded/format.js';
 import type { WriteLayout } from '../recorded/layout.js';
 import type { Translation } from '../recorded/translation.js';
-import { markOfName } from '../merged/moved-names.js';
+import { kindWrittenBy } from '../merged/column-kinds.js';
+import { firstNameOf, markOfName } from '../merged/name-history.js';
 import {
-  COLUMN,
-  COUNTER,
-  firstNameOf,
   isCellName,
   PREFIX,
   readSpareNames,
@@ -81,7 +79,7 @@ export class SpareWrites {
     for (const column in values) {
       const isKnown =
         (own && Object.hasOwn(own.columns, column)) || dropped.includes(`${table}.${column}`);
-      if (!isKnown) names.push((method === 'add' ? COUNTER : COLUMN) + column);
+      if (!isKnown) names.push(kindWrittenBy(method).spareMark + column);
     }
     return names;
   }

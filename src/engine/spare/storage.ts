@@ -4,6 +4,7 @@
  */
 
 import type { Database, SqlValue } from '../../platform/ports/database.js';
+import { kindOfSpareName } from '../merged/column-kinds.js';
 import { keyRangeOf } from '../merged/recent-writes.js';
 import type { RowKey } from '../merged/row-store.js';
 
@@ -18,20 +19,19 @@ export const SPARE_SCHEMA = `
     table_id TEXT NOT NULL, name TEXT NOT NULL, PRIMARY KEY (table_id, name)
   ) WITHOUT ROWID`;
 
-/** A spare name begins with its kind. No declared name does, so both can share the recent writes. */
-export const [COLUMN, COUNTER, PREFIX] = ['?', '+', '#'];
+/**
+ * Begins the spare name of a list of `removeBy`, as a column's begins with the mark of its kind. No declared name has a mark,
+ * so both can share the recent writes.
+ */
+export const PREFIX = '#';
 /** The name of a table that is spare as a whole. */
 export const WHOLE_TABLE = '*';
 
 export const writesNameOf = (table: string): string => WHOLE_TABLE + table;
 
-export const isCellName = (name: string): boolean =>
-  name.startsWith(COLUMN) || name.startsWith(COUNTER);
+export const isCellName = (name: string): boolean => kindOfSpareName(name) !== undefined;
 
-/** Returns the name that an identity had at first. */
-export const firstNameOf = (identity: string): string => identity.replaceAll("'", '');
-
-/** One row's values by their spare names. An absent value is the default, and a counter is text. */
+/** One row's values by their spare names. An absent value is the default, and a value of 64 bits is text. */
 export type Cells = Record<string, SqlValue>;
 
 /** Returns the spare names of each table. Data that only release 0.6.0 has opened have no such list. */

@@ -2,7 +2,8 @@
 
 import type { Database } from '../../platform/ports/database.js';
 import type { SpareReport } from '../../wire/status.js';
-import { firstNameOf, isCellName, SPARE_ROWS, spareNamesIn, WHOLE_TABLE } from './storage.js';
+import { firstNameOf } from '../merged/name-history.js';
+import { isCellName, SPARE_ROWS, spareNamesIn, WHOLE_TABLE } from './storage.js';
 
 /** A status request must stay cheap and small. */
 const [COUNTED_ROWS, LISTED_NAMES] = [100_000, 20];

@@ -1,18 +1,12 @@
 /** A table together with its spare names, so that spare values merge by the rules of all other values (rule N14). */
 
 import type { Database, SqlValue } from '../../platform/ports/database.js';
+import { KINDS } from '../merged/column-kinds.js';
+import { firstNameOf } from '../merged/name-history.js';
 import { PrefixTombstones } from '../merged/recent-writes.js';
-import type { RowKey, RowStore, RowValues, StoreColumn } from '../merged/row-store.js';
+import type { Changes, RowKey, RowStore, RowValues, StoreColumn } from '../merged/row-store.js';
 import type { MergedTable } from '../merged/table.js';
-import {
-  COLUMN,
-  COUNTER,
-  firstNameOf,
-  isCellName,
-  PREFIX,
-  SpareRows,
-  writesNameOf,
-} from './storage.js';
+import { isCellName, PREFIX, SpareRows, writesNameOf } from './storage.js';
 
 const UNKNOWN_DEFAULT = {
   constantDefault: undefined,
@@ -41,12 +35,12 @@ export class WideTable implements RowStore {
     this.name = own?.name ?? firstNameOf(identity);
     this.writesName = own?.name ?? writesNameOf(identity);
     this.spareNames = spareNames;
-    this.spareColumns = namesOf(COLUMN);
+    this.spareColumns = namesOf(KINDS.value.spareMark);
     this.columns = [
       ...(own?.columns ?? []),
       ...this.spareColumns.map((name) => ({ name, ...UNKNOWN_DEFAULT })),
     ];
-    this.counters = [...(own?.counters ?? []), ...namesOf(COUNTER)];
+    this.counters = [...(own?.counters ?? []), ...namesOf(KINDS.counter.spareMark)];
     this.mayCount = own?.mayCount ?? true;
     const lengths = [
       ...(own?.prefixLengths ?? []),
@@ -83,6 +77,10 @@ export class WideTable implements RowStore {
     const cells = this.#rows(db).get(key) ?? (this.#own?.has(db, key) === true ? {} : undefined);
     if (cells !== undefined)
       this.#rows(db).set(key, Object.assign(cells, { [column]: value }), false);
+  }
+
+  patch(db: Database, key: RowKey, changes: Changes): void {
+    for (const [column, value] of changes) this.set(db, key, column, value);
   }
 
   delete(db: Database, key: RowKey): void {

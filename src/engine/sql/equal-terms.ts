@@ -60,8 +60,8 @@ export function relationsOf(merged: MergedTables): Relations {
   return new Map(
     [...merged.values()].map((table) => {
       const key = table.key.map(({ name }) => lower(name));
-      const others = [...table.columns.map(({ name }) => name), ...table.counters].map(lower);
-      return [lower(table.name), keyed([...key, ...others], key, true)];
+      const all = table.description.columns.map(({ name }) => lower(name));
+      return [lower(table.name), keyed(all, key, true)];
     }),
   );
 }

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import type { Schema } from '../contract/contract.js';
 import type { TableDefinition, TableDefinitions } from '../merged/definition.js';
+import type { TableDescription } from '../merged/description.js';
 import { mergedTablesOf } from '../merged/tables.js';
 import { type CreatedTable, createdTablesOf, textOf } from '../sql/created-tables.js';
 import { wordsOf } from '../sql/schema.js';
@@ -28,10 +29,9 @@ const ENCODED_TYPES: ReadonlyMap<string, Encoding> = new Map([
 
 /** Throws InvariantError for a malformed merged table, as `defineService` would. */
 export function declaredTables(merged: TableDefinitions, schema: Schema): TableColumns {
-  mergedTablesOf(merged, schema);
   const tables = new Map<string, Columns>();
-  for (const [name, table] of Object.entries(merged))
-    tables.set(name.toLowerCase(), mergedColumnsOf(table));
+  for (const [name, { description }] of mergedTablesOf(merged, schema))
+    tables.set(name.toLowerCase(), mergedColumnsOf(description, merged[name] as TableDefinition));
   for (const table of createdTablesOf(schema)) tables.set(table.name, createdColumnsOf(table));
   return tables;
 }
@@ -45,12 +45,13 @@ const shapeOf = (schema: z.ZodType): z.core.JSONSchema.JSONSchema =>
     },
   });
 
-const mergedColumnsOf = ({ key, columns, counters = [] }: TableDefinition): Columns => [
-  ...Object.entries({ ...key, ...columns }).map(
-    ([name, schema]) => [name, encodingOfShape(shapeOf(schema))] as const,
-  ),
-  ...counters.map((name) => [name, NUMBER] as const),
-];
+function mergedColumnsOf(table: TableDescription, { key, columns }: TableDefinition): Columns {
+  const schemas = new Map(Object.entries({ ...key, ...columns }));
+  return table.columns.map(({ name }) => {
+    const schema = schemas.get(name);
+    return [name, schema === undefined ? NUMBER : encodingOfShape(shapeOf(schema))];
+  });
+}
 
 const createdColumnsOf = ({ statement, columns }: CreatedTable): Columns =>
   columns.map((column) => {

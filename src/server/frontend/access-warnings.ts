@@ -3,7 +3,7 @@
 import type { Claims } from '../../base/claims.js';
 import type { HttpRequest } from '../../platform/ports/transport.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { ProblemLog } from '../../platform/runtime/problem-log.js';
 

@@ -5,9 +5,9 @@
 
 import { assert } from '../../base/assert.js';
 import { HearsayError, reasonOf } from '../../base/errors.js';
-import { BUILT_INS } from '../../engine/built-ins.js';
+import { BUILT_INS } from '../../engine/execution/built-ins.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { show } from '../../base/text/phrases.js';
 import type {
   Answered,

@@ -3,10 +3,11 @@
 import { HearsayError } from '../../base/errors.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { AWAITS_EDITION_3 } from '../../compat/wording.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { isUnchanged, UpdateBodies } from '../../engine/execution/update-bodies.js';
 import { callTimeOf, expectFitting, recordCall } from '../../engine/recorded/record-call.js';
-import type { Recorded, Recording } from '../../engine/recorded/recording.js';
+import type { Recording } from '../../engine/service/recording.js';
+import type { Recorded } from '../../engine/recorded/recording.js';
 import { formOf, type MadeUpdate } from '../../frontend/state.js';
 import {
   CALL,

@@ -2,7 +2,7 @@
 
 import { isAtBranch, isOwnBranch } from '../../frontend/branch.js';
 import type { FrontendState } from '../../frontend/state.js';
-import { isBuiltInUpdate } from '../../engine/built-ins.js';
+import { isBuiltInUpdate } from '../../engine/execution/built-ins.js';
 import type { ClientToFrontend } from '../../wire/messages.js';
 
 /** Takes an operator's request, or a client's update or query. */

@@ -29,6 +29,7 @@ export interface Observer {
   /** The versions of this front end or of a member; null if they are unknown. */
   readonly versionsOf: (name: Name) => ProcessVersions | null;
   readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
+  readonly importedRelease?: string | null;
   /** The zone of this front end. */
   readonly zone?: string | null;
 }
@@ -164,9 +165,15 @@ function peersOf(member: Name, reports: Reports): Name[] {
 
 type FrontendDetails = Omit<ClusterStatus['frontends'][number], 'name' | 'address' | 'pid'>;
 
-function ownDetails({ state, zone = null, versionsOf, watchdog }: Observer): FrontendDetails {
+function ownDetails(observer: Observer): FrontendDetails {
+  const { state, zone = null, versionsOf, watchdog, importedRelease = null } = observer;
   const limitsOff = watchdog?.whyOff ?? null;
-  return { zone, ...versionsOf(state.self.name), ...(limitsOff !== null && { limitsOff }) };
+  return {
+    zone,
+    ...versionsOf(state.self.name),
+    ...(limitsOff !== null && { limitsOff }),
+    ...(importedRelease !== null && { importedRelease }),
+  };
 }
 
 /** Returns the zone and the versions of another front end, as the replicas report them. */

@@ -27,7 +27,7 @@ import { FrontendRollout } from './rollout.js';
 import type { FrontendComponents, FrontendInit, FrontendParts } from './parts.js';
 import { partsOf } from './parts.js';
 import { onMessage, onRequest } from './messages.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import type { SessionId } from '../../base/ids.js';
 import { candidates, UNTRIED } from '../../frontend/routing.js';
 import type { FilesHost } from './files-part.js';
@@ -234,7 +234,7 @@ export class FrontendDriver {
   }
 
   #hello(): FrontendHello {
-    const idPatterns = this.#parts.service.scopes?.idPatterns?.() ?? [];
+    const idPatterns = this.#parts.service.scopes?.idPatterns() ?? [];
     return {
       kind: 'hello',
       role: 'frontend',

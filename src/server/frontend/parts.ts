@@ -24,11 +24,12 @@ import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Outside } from '../../engine/contract/contract.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address, FrontendFlags } from '../flags.js';
 import type { OperationMeter } from './metrics.js';
 import { EventLog } from '../shared/event-log.js';
+import { importedReleaseOf } from '../shared/imported-release.js';
 import { ChangeRelay } from './change-relay.js';
 import { ClientAccess } from './client-access.js';
 import { Callers } from './callers.js';
@@ -151,6 +152,12 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     lookups: new FrontendLookups({ ...context, service: limitedService, send: answer }),
     live: new LiveQueries({ ...context, differences, moves }),
     changes: new ChangeRelay(context),
-    operators: new OperatorRequests({ ...context, versionsOf, zone, control }),
+    operators: new OperatorRequests({
+      ...context,
+      versionsOf,
+      zone,
+      control,
+      importedRelease: importedReleaseOf(context.service),
+    }),
   };
 }

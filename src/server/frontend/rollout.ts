@@ -22,7 +22,7 @@ import {
 } from '../../frontend/state.js';
 import type { Rejection } from '../../log/update-form.js';
 import type { LinkId } from '../../platform/runtime/links.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { failureText } from '../../base/text/failure-text.js';
 import type { Answer, Arguments, Collected, Declined, ReplicaHello } from '../../wire/messages.js';
 import { NEWEST_PROTOCOL } from '../../wire/versions.js';

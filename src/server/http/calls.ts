@@ -18,7 +18,7 @@ import {
   type Seen,
   seenText,
 } from '../../platform/runtime/session-text.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { atTime } from '../../engine/environment/update-time.js';
 import { learn, needsTrimming } from '../../timestamp/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';

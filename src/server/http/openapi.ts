@@ -3,7 +3,7 @@
 import { ERROR_CODES } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import { SQL } from '../../base/sql-query.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { STATUS_OF } from './answers.js';
 import { fileColumnsOf } from '../../engine/merged/file-columns.js';
 

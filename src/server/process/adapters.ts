@@ -11,7 +11,7 @@ import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/text/printable.js';
 import { type Undo, undoAll } from '../../engine/environment/replace-global.js';
 import { shieldProcess } from '../../engine/limits/process-state.js';
-import { shielded } from '../../engine/limits/signals.js';
+import { shielded } from '../../engine/environment/signals.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { openDiscovery, SeedList } from '../../platform/discovery/open.js';
 import { dnsNameIn } from '../../platform/discovery/place.js';

@@ -24,6 +24,7 @@ import { fileColumnsOf } from '../../engine/merged/file-columns.js';
 import { newSessionId } from '../../base/session-owner.js';
 import { FrontendFiles } from '../files/frontend-files.js';
 import { answerFileRequest } from '../files/http.js';
+import { importWarnings } from '../shared/imported-release.js';
 import { Tickets } from '../files/tickets.js';
 
 /** Starts a front end; resolves once it serves. Rejects with FatalError or HearsayError. */
@@ -51,6 +52,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     const cause = '--user-claims is for a front end without tokens';
     throw new HearsayError('INVALID', `${cause}; remove it, and put the claims into the tokens`);
   }
+  for (const warning of importWarnings(service)) sinks.sink.say('warn', warning);
   const isLocalOnly = gate === null && !options.insecure;
   if (isLocalOnly && allowOrigins?.length) {
     const risk = `pages of ${allowOrigins.join(', ')} can act as any user, including the administrator`;

@@ -1,6 +1,6 @@
 /** Describes the build of this process (rule A35). */
 
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import type { ServiceBuild } from '../../engine/environment/build.js';
 
 /** Peers compare the offsets at these times, so the times must never change. */

@@ -13,7 +13,7 @@ import { CLUSTER_VERSIONS } from '../../compat/capabilities.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ReplicaStorage } from '../../platform/ports/replica-storage.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../replica/state.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { hasInitialState, initialStateFile, readInitialState } from '../storage/initial-state.js';
 import { MemoryStorage } from '../storage/memory-storage.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
@@ -44,6 +44,7 @@ import type {
 } from '../replica/lifecycle/components.js';
 import { ReplicaLifecycle } from '../replica/lifecycle/lifecycle.js';
 import { quotaFrom } from '../replica/state/quota.js';
+import { importWarnings } from '../shared/imported-release.js';
 import { Resources } from './replica-resources.js';
 
 /** Callbacks for a replica that stops by itself. */
@@ -68,7 +69,11 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   );
   const { name, service, sinks, discovery, components, listen } = adapters;
   const { scheduler } = components;
-  for (const warning of [...service.warnings, ...(options.sqlWarnings ?? [])])
+  for (const warning of [
+    ...importWarnings(service),
+    ...service.warnings,
+    ...(options.sqlWarnings ?? []),
+  ])
     sinks.sink.say('warn', warning);
   const meter = options.metrics ? new ReplicaMeter(scheduler) : null;
   let stopAnnouncing = (): void => {};

@@ -33,6 +33,8 @@ import type { SlowOperations } from '../../engine/limits/slow-operations.js';
 import type { Builds } from './state/builds.js';
 import type { MathWarnings } from './state/math-warnings.js';
 import { Quota } from './state/quota.js';
+import { lateRowReview } from './tables/late-review.js';
+import type { TableReview } from './tables/table-review.js';
 import { StateComparison } from './state/comparison.js';
 import { TableNotices } from './state/table-notices.js';
 import { WholeTableReads } from './state/whole-table-reads.js';
@@ -56,7 +58,7 @@ export interface Recovery {
   readonly builds: Builds;
   readonly history: RecoveredHistory;
   readonly reports: StoredReports;
-  readonly noteTables: () => Promise<void>;
+  readonly tables: TableReview;
 }
 
 interface Driver {
@@ -76,7 +78,7 @@ export function assemble(
   driver: Driver,
 ) {
   const { init, state, scheduler, sink } = context;
-  const { backlog, rollout, math, builds, reports } = recovery;
+  const { backlog, rollout, math, builds, reports, tables } = recovery;
   const { problems, address, report } = driver;
   const peerConnections = connectPeers(components, context, recovery, {
     address,
@@ -123,6 +125,7 @@ export function assemble(
     rollout.peers,
     signatureNews,
     migrator,
+    lateRowReview(context, () => tables.reviewRows(rollout.peers.declaring)),
     duplicates,
     math,
     builds,
@@ -137,7 +140,7 @@ export function assemble(
     ...resubmission,
     ...{ context, parts, partByKind: partsByKind(parts), address, problems, rollout, math, builds },
     ...{ peerConnections, status, branchGuard, rebuilder, rejections, eventLog },
-    ...{ branchReports, branchQuestions, signatureNews, secondBodies, duplicates, files },
+    ...{ branchReports, branchQuestions, signatureNews, secondBodies, duplicates, files, tables },
   };
 }
 
@@ -188,11 +191,15 @@ function connectPeers(
 function executionParts(
   components: ReplicaComponents,
   context: ReplicaContext,
-  { recovered, backlog, standings, rollout, builds, history, noteTables }: Recovery,
+  { recovered, backlog, standings, rollout, builds, history, tables }: Recovery,
   { problems, operations }: Driver,
 ) {
   const { init, state, service, loop, links } = context;
-  const migrator = new Migrator(context, { ...components, rollout, noteTables });
+  const migrator = new Migrator(context, {
+    ...components,
+    rollout,
+    noteTables: () => tables.note(),
+  });
   const updates = { executed: 0 };
   const work = serviceWork(context, {
     problems,
@@ -224,7 +231,7 @@ function executionParts(
     backlog,
     () => comparison.isHashing,
     feed.history,
-    () => migrator.permitSnapshot(),
+    () => tables.isPassed && migrator.permitSnapshot(),
   );
   const { comparison, notices, wholeTables } = stateObservers(components, context, builds);
   const sweeper = new TombstoneSweeper(context);

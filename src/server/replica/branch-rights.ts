@@ -3,7 +3,7 @@
 import { frontendName, memberOf, type Name, nameOf, type Origin } from '../../base/ids.js';
 import { ZERO_BALLOT } from '../../timestamp/ballot.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { isBuiltInUpdate } from '../../engine/built-ins.js';
+import { isBuiltInUpdate } from '../../engine/execution/built-ins.js';
 import type { Hello, Message, MessageKind } from '../../wire/messages.js';
 import { ANONYMOUS } from '../shared/ask.js';
 

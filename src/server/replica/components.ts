@@ -31,7 +31,7 @@ import type { AddressSource } from '../../platform/runtime/address-book.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { Links } from '../../platform/runtime/links.js';
 import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import type { KeptUpdate } from '../../wire/kept-updates.js';
 import type { Boot } from '../../wire/messages/membership.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';

@@ -58,8 +58,8 @@ import { obstacleOf, type ReplicaFigures, replicaFigures, replicaReport } from '
 import { replayedBodies, Rollout } from './rollout.js';
 import { SlowOperations } from '../../engine/limits/slow-operations.js';
 import { Builds } from './state/builds.js';
-import { notedIn } from '../../engine/sql/migrations/migrations.js';
-import { migrateTables } from './state/table-changes.js';
+import { notedIn } from '../../engine/releases/migrations.js';
+import { TableReview } from './tables/table-review.js';
 import { MathWarnings } from './state/math-warnings.js';
 import { ServiceState } from './state/service-state.js';
 import { Standings } from './work/standings.js';
@@ -89,7 +89,7 @@ export class ReplicaDriver {
       init.branch === true,
     );
     const isRollback = notedIn(database) > components.service.version;
-    const noteTables = await migrateTables(components);
+    const tables = await TableReview.open(components);
     await database.recovery?.prepare();
     const standings = await Standings.read(journal);
     const backlog = await recoverBacklog(components, recovered.snapshot);
@@ -128,13 +128,19 @@ export class ReplicaDriver {
       builds,
       history,
       reports,
-      noteTables,
+      tables,
     };
     const driver = new ReplicaDriver(components, init, state, recovery);
-    if (!driver.awaitsMigration) await noteTables();
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
+    try {
+      if (!driver.#loop.isStopped) tables.reviewRows(rollout.peers.declaring);
+    } catch (error) {
+      driver.#stop(thrownText(error));
+      throw error;
+    }
     driver.#loop.flush();
+    if (tables.isPassed && !driver.awaitsMigration) await tables.note();
     // The stored snapshot would refuse another release with the undone version's number.
     if (isRollback && !driver.#loop.isStopped) driver.#replica.disk.requestSnapshot();
     if (standings.isNew && components.watchdog !== undefined) await standings.save();
@@ -431,6 +437,8 @@ export class ReplicaDriver {
     if (refusal === null) {
       this.#replica.math.onHello(link, hello);
       this.#replica.builds.onHello(link, hello);
+      const peer = rollout.peers.declaringAt(link);
+      if (peer !== null) this.#replica.tables.onPeer(peer).catch(this.#replica.onWriteFailure);
     }
     reviewRollout(this.#replica);
     return refusal;

@@ -5,6 +5,7 @@ import { REJOIN_CLUSTER } from '../../base/text/damage-remedies.js';
 import { damaged } from '../../base/errors.js';
 import type { MemberId, Origin } from '../../base/ids.js';
 import { orElse } from '../../base/or-else.js';
+import { DECLARATIONS, TABLE_FORMS } from '../../engine/releases/fit/declarations.js';
 import type { Journal } from '../../platform/ports/journal.js';
 import { REJOIN_REASONS } from '../../replica/interface/events.js';
 import { pack, unpack } from '../../wire/msgpack.js';
@@ -26,8 +27,10 @@ const SCHEMAS = {
   arithmetic: z.string(),
   /** The service's code at the latest start, and when a start last had other code than its predecessor (rule A35). */
   code: z.object({ digest: z.string(), changedAtMs: z.number().nullable() }),
-  /** The JSON Schema of each object column at the latest start, by `table.column` of that version (rule A35). */
+  /** The JSON Schema of each object column at the latest start, by `table.column` of that version (rule N18). */
   'object-columns': z.object({ version: z.number(), shapes: z.record(z.string(), z.string()) }),
+  /** The tables at the latest start, those that only other builds declare, and a mark for each declaration that has run (rule N18). */
+  tables: z.object({ declarations: DECLARATIONS, hidden: TABLE_FORMS, ran: listOf(z.string()) }),
   /** The scope of each table with files at the latest start. */
   'file-scopes': listOf(z.tuple([z.string(), z.string(), z.number()]).readonly()),
   /** The donor of a rebuild. Without it, a crash would turn the rebuild into a retirement (rule C6). */

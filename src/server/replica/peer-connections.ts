@@ -23,7 +23,7 @@ import {
 } from '../../replica/questions.js';
 import { AddressBook, type AddressSource } from '../../platform/runtime/address-book.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Hello, MemberAddress, ReplicaHello } from '../../wire/messages.js';
 import { anonymous, askAll } from '../shared/ask.js';

@@ -8,6 +8,7 @@ import { type Name, nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { hearsayVersionOf, supports, isAtLeast } from '../../compat/capabilities.js';
 import { branchesIn, type Member, replicasIn } from '../../log/membership.js';
+import type { Declarations } from '../../engine/releases/fit/declarations.js';
 import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import { type KnownSignatures, knownSignatures } from '../../wire/messages/hello.js';
@@ -41,6 +42,11 @@ const PASSED_ON = 2;
 const GREETING_MS = 3000;
 
 type PeerVersionsInit = Pick<ReplicaComponents, 'journal' | 'scheduler' | 'service'>;
+
+export interface DeclaringPeer {
+  readonly name: Name;
+  readonly declarations: Declarations;
+}
 
 interface Connected {
   readonly role: 'frontend' | 'replica';
@@ -304,6 +310,22 @@ export class PeerVersions {
       return signature === undefined ? [] : [{ name: member.name, signature }];
     });
     return [{ name: this.#state.self.name, signature: this.own }, ...peers];
+  }
+
+  /** How the other members have declared their tables at their latest known start (rule N18). */
+  get declaring(): DeclaringPeer[] {
+    return this.#peers.flatMap((member) => {
+      const { declarations } = this.#replicas.of(member)?.signature ?? {};
+      return declarations === undefined ? [] : { name: member.name, declarations };
+    });
+  }
+
+  /** Returns null for a branch, whose declarations must refuse no start of a member. */
+  declaringAt(link: LinkId): DeclaringPeer | null {
+    const { role, name = '' as Name, signature } = this.#connected.get(link) ?? {};
+    const declarations = signature?.declarations;
+    const isTrusted = role === 'frontend' || this.#peers.some((member) => member.name === name);
+    return isTrusted && declarations !== undefined ? { name, declarations } : null;
   }
 
   /** A member that was never heard of may run the oldest version. */

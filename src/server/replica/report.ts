@@ -3,6 +3,7 @@
 import { nameOf } from '../../base/ids.js';
 import type { BranchReport, PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
+import { importedReleaseOf } from '../shared/imported-release.js';
 import { branchesIn } from '../../log/membership.js';
 import { absentReplicas, OTHER_BRANCHES } from '../../log/refill.js';
 import {
@@ -77,6 +78,8 @@ export function replicaReport(replica: Assembly, withHash: boolean): MemberRepor
     disk: replica.disk.reserve.reading,
     limitsOff: watchdog?.whyOff ?? null,
     arithmetic: replica.arithmetic?.own ?? null,
+    tableConflicts: replica.tables.conflictsWith(rollout.peers.declaring),
+    importedRelease: importedReleaseOf(service.engine.service),
     mathWarnings: replica.math.current,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),

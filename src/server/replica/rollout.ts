@@ -5,7 +5,7 @@
 
 import { FatalError, HearsayError, reasonOf } from '../../base/errors.js';
 import { type Name } from '../../base/ids.js';
-import { guardedOperationsOf } from '../../engine/built-ins.js';
+import { guardedOperationsOf } from '../../engine/execution/built-ins.js';
 import { listed } from '../../base/text/phrases.js';
 import { bodiesIn, type ForcedEntry } from '../../log/forced-log.js';
 import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
@@ -14,7 +14,7 @@ import { isBranch } from '../../replica/questions.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects.js';
 import type { LinkId, Objection } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { failureText } from '../../base/text/failure-text.js';
 import type { Arguments, Message, Query, QueryCall } from '../../wire/messages.js';
 import {
@@ -64,6 +64,12 @@ export class Rollout {
         `VERSION: ${cause}; start the code that ran here last, or a newer version`,
       );
     }
+    const lost = lostWriteIn(peers, () => replayedBodies(state, replay));
+    if (lost !== null)
+      throw new FatalError(
+        `another release has stored ${lost}, which this build cannot store, and the log of ${name} keeps that write; ` +
+          'the data are unchanged: declare that name as the other release did, or choose a new name',
+      );
     await peers.review();
     return rollout;
   }
@@ -342,6 +348,17 @@ export class Rollout {
     }
     return null;
   }
+}
+
+/** Names a logged write that the previous build has stored, and that the replay would turn into a failed update (rule N18). */
+function lostWriteIn({ previous, own }: PeerVersions, bodies: () => UpdateBody[]): string | null {
+  if (previous === null || previous === own) return null;
+  for (const body of bodies()) {
+    const writes = mergedWritesOf(body);
+    const part = writes && unstorableAt(own, body.args, writes);
+    if (part && unstorableAt(previous, body.args, writes) === null) return part;
+  }
+  return null;
 }
 
 /** Returns the updates that a start with these effects executes from its logs. */

@@ -5,7 +5,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Connection, Transport } from '../../platform/ports/transport.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { errorCodeOf, isTlsProblem } from '../../platform/runtime/network-errors.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import type { Message, ReplicaHello } from '../../wire/messages.js';

@@ -2,7 +2,7 @@
 
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
 import type { ClusterIdentity, ReplicaHello } from '../../wire/messages.js';
 import { pack } from '../../wire/msgpack.js';

@@ -8,7 +8,7 @@ import type {
   FollowDisturbance,
 } from '../../platform/ports/disturbance.js';
 import type { Transport } from '../../platform/ports/transport.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import type { Address, FrontendFlags, ReplicaFlags } from '../flags.js';
 
 /** The options that a command line cannot express. */

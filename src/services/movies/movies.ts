@@ -6,7 +6,7 @@
  */
 
 import { STANDARD_LIMITS } from '../../base/service-limits.js';
-import { defineService } from '../../engine/contract/define.js';
+import { defineService } from '../../engine/service/define.js';
 import { USER } from './forms.js';
 import * as queries from './queries.js';
 import { SCHEMA, VISIBLE_STATE } from './schema.js';

@@ -10,7 +10,7 @@ import { flag, type Values } from '../../platform/flags/options.js';
 import { numberOf } from '../../log/record.js';
 import { packSnapshot } from '../../server/replica/disk/snapshot.js';
 import { Replay } from '../../server/replica/state/replay.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { isRecordedBy } from '../../engine/recorded/record-call.js';
 import { TimestampBuilder } from '../../timestamp/vector-timestamp.js';
 import { services } from '../../services/registry.js';

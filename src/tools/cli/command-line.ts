@@ -15,7 +15,7 @@ import {
 } from '../../platform/flags/options.js';
 import { splitWords } from '../../platform/flags/split.js';
 import { SERVICE, settingFlag } from '../../server/flags.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { type Command, type Commands, tableOf } from './command.js';
 import { commandHelp, overview, serviceHelp } from './help.js';

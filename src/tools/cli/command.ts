@@ -2,7 +2,7 @@
 
 import { type Given, type Table, toggle, type Values } from '../../platform/flags/options.js';
 import { DEFAULT_SERVICE } from '../../server/flags.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { serviceByName } from '../../services/registry.js';
 import { yieldingTo } from './setting-conflicts.js';
 import type { Surroundings } from './surroundings.js';

@@ -4,7 +4,7 @@ import { usageOf } from '../lines/pairs.js';
 import { columns, helpText, type Row, rowOf } from '../../platform/flags/help.js';
 import { syntaxOf } from '../../platform/flags/options.js';
 import { settingFlagsOf } from '../../server/flags.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { services } from '../../services/registry.js';
 import { type Command, type Commands, loadAll, tableOf } from './command.js';
 

@@ -1,7 +1,7 @@
 /** The library's interface to a local cluster. */
 
 import type { Claims } from '../../base/claims.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 
 export interface ClusterOptions {
   /**

@@ -14,7 +14,7 @@ import { runFrontend } from '../../server/process/frontend.js';
 import { runReplica } from '../../server/process/replica.js';
 import type { Running } from '../../server/shared/options.js';
 import { upgradeService } from '../../engine/compat/service.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { guardProcess } from '../../engine/environment/process-guard.js';
 import { expectNodeForServers } from '../../platform/transport/bun.js';

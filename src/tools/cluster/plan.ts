@@ -18,7 +18,7 @@ import {
   type Import,
   stateHashIn,
 } from '../../server/shared/initial-hash.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { ifMissing, makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { hasIdentity, readIdentity } from '../../server/storage/replica-directory.js';
 import { lockFolder } from '../../platform/journal/level-database.js';

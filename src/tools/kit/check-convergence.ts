@@ -3,7 +3,7 @@
 import { upgradeService } from '../../engine/compat/service.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import type { OnDropped } from '../../engine/environment/dropped-refusals.js';
 import type { PromisesOf } from './workload.js';
 
@@ -73,7 +73,7 @@ async function check<Known extends Service>(
 
 /** Throws what the start of a replica would throw. The synchronous property would miss the failure of an `async` seed. */
 async function trySeed(service: Service, source: Source): Promise<void> {
-  const { fillTables } = await import('../../engine/contract/fill-tables.js');
+  const { fillTables } = await import('../../engine/service/fill-tables.js');
   const { openSqlDatabase } = await import('../../engine/sqlite/sql-database.js');
   const database = await openSqlDatabase({ edition: service.edition });
   try {

@@ -4,7 +4,7 @@ import { uptime } from 'node:process';
 import { assert } from '../../base/assert.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Environment } from './convergence/variation.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { noteFormatters } from '../../engine/environment/formatters.js';
 import type { PageStore } from '../../engine/sqlite/pages/page-file.js';
 import { openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';

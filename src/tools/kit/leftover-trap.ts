@@ -3,7 +3,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { thrownText } from '../../base/errors.js';
 import { faultWords } from '../../base/text/failure-text.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { type OnDropped, warnerOfDropped } from '../../engine/environment/dropped-refusals.js';
 import { containLeftovers, titleOf } from '../../engine/environment/leftovers.js';
 import { guardProcess } from '../../engine/environment/process-guard.js';

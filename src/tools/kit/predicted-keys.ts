@@ -12,8 +12,8 @@ import {
 } from '../../device/prediction/prediction.js';
 import { applyContextOf, during } from '../../engine/contract/apply-context.js';
 import type { Schemas, ServiceInput } from '../../engine/contract/contract.js';
-import type { Service } from '../../engine/contract/define.js';
-import { restoreRealTime } from '../../engine/environment/timed-service.js';
+import type { Service } from '../../engine/service/define.js';
+import { restoreRealTime } from '../../engine/environment/real-time.js';
 import { type MergedTables, mergedTablesOf, TableWriter } from '../../engine/merged/tables.js';
 import { isPredicted } from '../../engine/recorded/row-marks.js';
 import type { SqlJs } from '../../engine/sqlite/sql-js.js';

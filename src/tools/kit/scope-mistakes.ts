@@ -7,7 +7,7 @@ import { LocalService } from '../../device/local-service.js';
 import { ScopeGuard } from '../../device/scope-guard.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import { NeedsError, type Part } from '../../engine/merged/needs.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { RowReader } from '../../engine/scopes/row-reader.js';
 import type { SqlJs } from '../../engine/sqlite/sql-js.js';
 import type { StateDatabase } from '../../platform/ports/database.js';

@@ -4,8 +4,8 @@ import { url as debuggerUrl } from 'node:inspector';
 import { createContext, Script } from 'node:vm';
 import { FatalError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import type { Service } from '../../engine/contract/define.js';
-import { restoreRealTime } from '../../engine/environment/timed-service.js';
+import type { Service } from '../../engine/service/define.js';
+import { restoreRealTime } from '../../engine/environment/real-time.js';
 import { emptyAsyncStack, inAsyncScope } from '../../engine/limits/async-scope.js';
 import { discardSharedModules } from '../../engine/sqlite/sql-engine.js';
 

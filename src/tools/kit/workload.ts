@@ -4,7 +4,7 @@ import type { Claims } from '../../base/claims.js';
 import type { Random } from '../../base/random.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { RandomUpdate } from './convergence/kit.js';
-import type { Service, TypedService } from '../../engine/contract/define.js';
+import type { Service, TypedService } from '../../engine/service/define.js';
 
 /** What an operation takes and gives, by its name. */
 type Queries = Readonly<Record<string, { readonly args: unknown; readonly value: unknown }>>;

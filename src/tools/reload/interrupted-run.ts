@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import { FatalError, thrownText } from '../../base/errors.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { compileOnce, loadCompiled } from '../service-file/own-service.js';
 import { REPLAYS_FIRST, RunningCode, unusableCode } from './running-code.js';
 

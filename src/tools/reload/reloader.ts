@@ -9,7 +9,7 @@ import { readUserClaims } from '../../platform/access/user-claims.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import { pause } from '../../platform/runtime/retry.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { settingsOf } from '../../engine/contract/settings.js';
 import type { LocalCluster } from '../cluster/local-cluster.js';
 import type { ClusterPlan } from '../cluster/plan.js';
@@ -22,7 +22,7 @@ import { examine } from '../service-file/examine.js';
 import { REPLAYS_FIRST, RunningCode, unusableCode } from './running-code.js';
 import { followSources } from './sources.js';
 import { Standbys } from './standbys.js';
-import { VersionTrial, type Version } from './trial.js';
+import { VersionTrial, type Version } from './try-version.js';
 
 /** An editor may remove or empty a file for a moment while it saves. An error waits this long for the next change. */
 const SAVING_MS = 250;

@@ -3,12 +3,12 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';
-import type { Service } from '../../engine/contract/define.js';
-import { noteProgress, progressIn } from '../../engine/sql/migrations/forced/progress.js';
+import type { Service } from '../../engine/service/define.js';
+import { noteProgress, progressIn } from '../../engine/releases/forced/progress.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { loadCompiled, preload } from '../service-file/own-service.js';
 import { examine } from '../service-file/examine.js';
-import type { TrialInput, Verdict } from './trial.js';
+import type { TrialInput, Verdict } from './try-version.js';
 
 async function expectFit(service: Service, data: string, tables: Uint8Array): Promise<void> {
   const database = await openSqlDatabase({ edition: service.edition });

@@ -23,6 +23,7 @@ import {
 import { orElse } from '../../base/or-else.js';
 import { PACKAGE } from '../cli/package.js';
 import { type CompiledService, positionText } from './compiled.js';
+import { hasEarlierHearsay, HEARSAY } from './own-engine.js';
 import { digestOfCode, isOfPackage, PROVIDED, SCRIPT } from './own-files.js';
 
 /** The result of one compilation. A problem is text for the user. */
@@ -154,7 +155,8 @@ async function resolveImport(
     return found.errors.length > 0 || found.external ? undefined : found.path;
   };
   const isProvided = PROVIDED.test(path);
-  const found = (await findFrom(resolveDir)) ?? (isProvided ? await findFrom(PACKAGE) : undefined);
+  const first = HEARSAY.test(path) && hasEarlierHearsay(resolveDir) ? PACKAGE : resolveDir;
+  const found = (await findFrom(first)) ?? (isProvided ? await findFrom(PACKAGE) : undefined);
   if (found === undefined) return undefined;
   // Node.js imports neither TypeScript nor plain JSON.
   const isExternal =

@@ -1,6 +1,6 @@
 /** Checks what can be known of a service before its first call. */
 
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { quotedTextInSchema } from '../../engine/sql/mistakes.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import type { CompiledService } from './compiled.js';

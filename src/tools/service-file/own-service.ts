@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { type ReleasedService, upgradeService } from '../../engine/compat/service.js';
-import type { Service } from '../../engine/contract/define.js';
+import type { Service } from '../../engine/service/define.js';
 import { asServiceFile, withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { serviceByName, services } from '../../services/registry.js';
 import { PACKAGE } from '../cli/package.js';
@@ -17,6 +17,7 @@ import { COMMONJS_NAMES, usesCommonJsNames } from './commonjs-names.js';
 import type { Compilation } from './compile.js';
 import { COMPILED_ENDING, type CompiledService, moduleUrlOf, positionText } from './compiled.js';
 import { LoadError } from './load-error.js';
+import { provideOwnEngine } from './own-engine.js';
 import { digestOfCode, digestOfFiles, isTypeScript, readOwnFiles } from './own-files.js';
 
 /** Limits a top-level await in the module. */
@@ -38,15 +39,7 @@ const MEMBERS: Readonly<
   Record<
     Exclude<
       keyof ReleasedService,
-      | 'permissions'
-      | 'sourceFiles'
-      | 'codeDigest'
-      | 'objectColumns'
-      | 'declaredTypeOf'
-      | 'foundingWarning'
-      | 'scopes'
-      | 'recording'
-      | 'defaultsOf'
+      'permissions' | 'sourceFiles' | 'codeDigest' | 'foundingWarning' | 'scopes' | 'recording'
     >,
     string
   >
@@ -190,13 +183,21 @@ function needsCompiler(error: unknown): boolean {
 }
 
 async function load(url: string, file: string, codeDigest: string | undefined): Promise<Service> {
+  provideOwnEngine(file);
   const service = exportedService(await importModule(url, file), file);
   if (services.has(service.name)) {
     throw invalid(
       `the service in ${file} is called ${service.name}, like a built-in service: rename it`,
     );
   }
-  return withLoggedLeftovers({ ...service, codeDigest, sourceFiles: () => [file] });
+  // No command has kept those writes of a service from a file.
+  const keepsRefusedWrites = false;
+  return withLoggedLeftovers({
+    ...service,
+    codeDigest,
+    keepsRefusedWrites,
+    sourceFiles: () => [file],
+  });
 }
 
 async function importModule(url: string, file: string): Promise<Readonly<Record<string, unknown>>> {

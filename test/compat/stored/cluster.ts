@@ -3,7 +3,7 @@
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { reservePorts } from '../../../lab/processes/ports.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { parseUserClaims } from '../../../src/platform/access/user-claims.js';
 import { withDefaults } from '../../../src/platform/flags/options.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../../src/server/flags.js';

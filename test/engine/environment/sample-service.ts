@@ -1,7 +1,7 @@
 /** A service in which each function calls the code that a test supplies. */
 
 import { z } from 'zod';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 

@@ -3,7 +3,7 @@
 import { runInThisContext } from 'node:vm';
 import { expect } from 'chai';
 import { RealScheduler } from '../../../src/platform/runtime/system.js';
-import { restoreRealTime } from '../../../src/engine/environment/timed-service.js';
+import { restoreRealTime } from '../../../src/engine/environment/real-time.js';
 import { atTime } from '../../../src/engine/environment/update-time.js';
 
 const TIME_MS = Date.UTC(2001, 1, 3);

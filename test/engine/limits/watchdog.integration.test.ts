@@ -145,7 +145,7 @@ describe('the watchdog of a process', () => {
       import('${urlOf('engine/limits/watchdog-main.js')}');`;
     const { stdout } = await start(`
       const { Worker } = await import('node:worker_threads');
-      const { signals, KIBIBYTES, MS, SHIELDED, STATE } = await import('${urlOf('engine/limits/signals.js')}');
+      const { signals, KIBIBYTES, MS, SHIELDED, STATE } = await import('${urlOf('engine/environment/signals.js')}');
       const counts = [];
       for (const code of ${JSON.stringify([20, 31, 60_000].map(inThread))}) {
         Object.assign(signals, { [STATE]: SHIELDED, [MS]: 2000, [KIBIBYTES]: 2 ** 30 });
@@ -243,7 +243,7 @@ describe('the watchdog of a process', () => {
 
   it('ends its thread at an exit without being terminated, because the thread can miss that', async () => {
     const { stdout } = await start(`
-      const { signals, IS_PARKED } = await import('${urlOf('engine/limits/signals.js')}');
+      const { signals, IS_PARKED } = await import('${urlOf('engine/environment/signals.js')}');
       process.on('exit', () => { throw new Error('This listener cancels the exit.'); });
       const watchdog = threadWatchdog();
       await until(() => Atomics.load(signals, IS_PARKED) === 1);

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Random } from '../../../src/base/random.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { defineTable } from '../../../src/engine/merged/definition.js';
 import { type Changes, NOTES, type Row, tasksService, type Write } from './tasks.js';
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 import { type Random, SeededRandom } from '../../../src/base/random.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { TableDefinition } from '../../../src/engine/merged/definition.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { Json, Update } from '../../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
-import { expectFoundable } from '../../../src/engine/contract/founding.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
+import { expectFoundable } from '../../../src/engine/service/founding.js';
 import { openService } from '../support.js';
 
 const escape = (text: string): string => text.replaceAll('&', '&amp;');

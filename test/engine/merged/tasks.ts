@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { Random } from '../../../src/base/random.js';
 import type { Json, Schemas, ServiceInput } from '../../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { defineTable, type TableDefinitions } from '../../../src/engine/merged/definition.js';
 
 export const NOTES = defineTable({

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 
 const common = { about: '', anonymous: true };
 const SALE = z.object({ id: z.string() });

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 
 const [id, book, cents, email] = [z.string(), z.int(), z.int(), z.string().nullable()];
 const none = z.object({});

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import type { SessionId } from '../../../src/base/ids.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { Engine } from '../../../src/engine/engine.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import { countDuplicates } from '../../../src/engine/merged/unique.js';

@@ -2,11 +2,11 @@
 
 import { z } from 'zod';
 import type { SessionId } from '../../../src/base/ids.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { Engine } from '../../../src/engine/engine.js';
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
 import { recordCall } from '../../../src/engine/recorded/record-call.js';
-import type { Recording } from '../../../src/engine/recorded/recording.js';
+import type { Recording } from '../../../src/engine/service/recording.js';
 import type { UpdateBody } from '../../../src/log/record.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import { bodyFrom } from '../../../src/wire/digest.js';

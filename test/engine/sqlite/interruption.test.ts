@@ -6,7 +6,7 @@ import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import type { Allowance, Watchdog } from '../../../src/platform/ports/watchdog.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
-import { awaitingStorage, shielded } from '../../../src/engine/limits/signals.js';
+import { awaitingStorage, shielded } from '../../../src/engine/environment/signals.js';
 import { threadWatchdog } from '../../../src/engine/limits/thread-watchdog.js';
 import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 

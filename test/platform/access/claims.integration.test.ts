@@ -17,7 +17,7 @@ import {
 import { startInProcess } from '../../../src/tools/cluster/in-process.js';
 import { readUserClaims } from '../../../src/platform/access/user-claims.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService, inputOfService } from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService } from '../../../src/engine/service/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { checkConvergence, simulate, type Workload } from '../../../src/testing.js';
 

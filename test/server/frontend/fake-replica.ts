@@ -8,7 +8,7 @@ import type { Configuration } from '../../../src/log/membership.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../../src/server/shared/handshake.js';
 import type { Scheduler, TimerHandle } from '../../../src/platform/ports/scheduler.js';
 import type { Connection, Listener, Transport } from '../../../src/platform/ports/transport.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { ZERO_BALLOT } from '../../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../../src/wire/codec.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { FrontendLookups } from '../../../src/server/frontend/lookups.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import type { Arguments, ClientLookup, Failed, LookedUp } from '../../../src/wire/messages.js';
 

@@ -13,7 +13,7 @@ import type {
 } from '../../../src/server/replica/lifecycle/components.js';
 import { ReplicaLifecycle } from '../../../src/server/replica/lifecycle/lifecycle.js';
 import { DEFAULT_TUNING } from '../../../src/replica/state.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { MemoryStorage } from '../../../src/server/storage/memory-storage.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { RELEASES } from '../../../src/compat/capabilities.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { MemberSignatures } from '../../../src/server/shared/signatures/member-signatures.js';
 import { signatureOf } from '../../../src/server/shared/signatures/signature.js';
 

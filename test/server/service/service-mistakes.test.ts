@@ -8,7 +8,7 @@ import { ServiceState } from '../../../src/server/replica/state/service-state.js
 import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { ApplyContext } from '../../../src/engine/contract/contract.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { stampTextFrom } from '../../../src/timestamp/stamp.js';
 import { DISCARD, RETRY } from '../../../src/wire/failed-updates.js';

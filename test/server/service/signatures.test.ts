@@ -13,7 +13,7 @@ import {
   signatureOf,
 } from '../../../src/server/shared/signatures/signature.js';
 import { defineUpdate } from '../../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { serviceByName } from '../../../src/services/registry.js';
 
 function serviceWith(value: z.ZodType, found?: z.ZodObject): Service {

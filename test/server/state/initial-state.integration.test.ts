@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { strToU8, zipSync } from 'fflate';
 import { prepareInitialState, readImport } from '../../../src/server/process/initial-state.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { movies } from '../../../src/services/movies/movies.js';
 import { writeInitialState } from '../../../src/server/storage/initial-state.js';

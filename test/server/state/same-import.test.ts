@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { Name } from '../../../src/base/ids.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { compareImport, type Import } from '../../../src/server/shared/initial-hash.js';
 import { addressOf, LifecycleWorld, type Machine } from '../lifecycle/lifecycle-world.js';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { zipSync } from 'fflate';
 import { z } from 'zod';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import type { SqlRow } from '../../../src/platform/ports/database.js';
 import type { Source, SourceRow } from '../../../src/platform/ports/source.js';

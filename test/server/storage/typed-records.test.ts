@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
-import { defineService } from '../../../src/engine/contract/define.js';
-import { fillTables } from '../../../src/engine/contract/fill-tables.js';
+import { defineService } from '../../../src/engine/service/define.js';
+import { fillTables } from '../../../src/engine/service/fill-tables.js';
 import { type RecordOptions, withRecords } from '../../../src/engine/csv/records.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import type { Source } from '../../../src/platform/ports/source.js';

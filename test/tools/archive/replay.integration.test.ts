@@ -8,7 +8,7 @@ import type { Watchdog } from '../../../src/platform/ports/watchdog.js';
 import { EMPTY_SNAPSHOT } from '../../../src/replica/state.js';
 import { FailedUpdates } from '../../../src/engine/execution/failed-updates.js';
 import { Replay } from '../../../src/server/replica/state/replay.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { openImage, openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { ScratchStore } from '../../../src/engine/sqlite/pages/scratch-store.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -9,7 +9,7 @@ import { wholeOf } from '../../../src/base/byte-source.js';
 import { prepareInitialState } from '../../../src/server/process/initial-state.js';
 import { encodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT } from '../../../src/replica/state.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { serviceByName } from '../../../src/services/registry.js';
 import { writeBackup } from '../../../src/server/storage/backup-file.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -8,8 +8,8 @@ import { expect } from 'chai';
 import { COMMENT_BEFORE_SEMICOLON, PARAMETERS_AS_LIST } from '../../../src/compat/stored-errors.js';
 import { compileService } from '../../../src/tools/service-file/compile.js';
 import { examine } from '../../../src/tools/service-file/examine.js';
-import type { Service } from '../../../src/engine/contract/define.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { services } from '../../../src/services/registry.js';
 import { z } from 'zod';
 

@@ -9,7 +9,7 @@ import {
   convergenceProperty,
   type RandomUpdate,
 } from '../../../src/tools/kit/convergence/kit.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 
 const SEEDS = [1, 2];

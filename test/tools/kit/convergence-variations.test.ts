@@ -7,11 +7,7 @@ import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { Update } from '../../../src/engine/contract/contract.js';
 import { convergenceProperty, type RandomUpdate } from '../../../src/tools/kit/convergence/kit.js';
-import {
-  defineService,
-  inputOfService,
-  type Service,
-} from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
 import { checkConvergence } from '../../../src/testing.js';
 import { ProcessEnvironment } from '../../../src/tools/kit/environment.js';

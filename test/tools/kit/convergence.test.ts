@@ -7,7 +7,7 @@ import {
   convergenceProperty,
   type ConvergenceSummary,
 } from '../../../src/tools/kit/convergence/kit.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { movies } from '../../../src/services/movies/movies.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { Random } from '../../../src/base/random.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { checkConvergence } from '../../../src/tools/kit/check-convergence.js';
 import { COUNTER } from '../../device/counter-service.js';
 

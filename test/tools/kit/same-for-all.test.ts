@@ -2,7 +2,7 @@ import { rejects } from 'node:assert/strict';
 import { z } from 'zod';
 import type { Random } from '../../../src/base/random.js';
 import { type Refusal, refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { checkConvergence } from '../../../src/tools/kit/check-convergence.js';
 
 let caller = '';

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { type Refusal, refuse } from '../../../src/base/refusal.js';
 import type { Json } from '../../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { hungry } from '../../../src/services/hungry/hungry.js';
 import { simulate } from '../../../src/testing.js';
 import type { Workload } from '../../../src/tools/kit/workload.js';

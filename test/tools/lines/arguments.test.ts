@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import { readArguments } from '../../../src/tools/lines/arguments.js';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { movies } from '../../../src/services/movies/movies.js';
 import type { OperationDescription } from '../../../src/wire/messages.js';

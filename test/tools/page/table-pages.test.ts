@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { declaredTypeOf } from '../../../src/engine/merged/column-types.js';
 import { file } from '../../../src/engine/merged/file.js';
 import { mergedTablesOf } from '../../../src/engine/merged/tables.js';
-import { answerSql } from '../../../src/engine/sql/read-only-sql.js';
+import { answerSql } from '../../../src/engine/guard/read-only-sql.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { cellOfSql } from '../../../src/tools/page/cells.js';
 import { readPage } from '../../../src/tools/page/table-pages.js';

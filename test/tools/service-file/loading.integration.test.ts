@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import type { Service } from '../../../src/engine/contract/define.js';
+import type { Service } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { connect } from '../../../src/index.js';
 import type { Scheduler } from '../../../src/platform/ports/scheduler.js';

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
 import { BranchScene } from './branch-scene.js';
 import type { World } from '../world.js';

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import type { Client } from '../../../src/client/api.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { expectRest } from '../crowd.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { expectRest } from '../crowd.js';
 import { World } from '../world.js';
 

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { ThinLine } from '../../../lab/network/thin-line.js';
 import type { Client } from '../../../src/client/api.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import type { ReplicaTuning } from '../../../src/replica/state.js';
 import { World } from '../world.js';
 

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import * as z from 'zod';
 import { type Tap, TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { Client, QueryResult } from '../../../src/client/api.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import type { Answered, Message } from '../../../src/wire/messages.js';
 import { startWorld, type World } from '../world.js';
 

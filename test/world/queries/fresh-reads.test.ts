@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { type Tap, TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import type { Client } from '../../../src/client/api.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { Regions } from '../network/regions.js';
 
 let runs = 0;

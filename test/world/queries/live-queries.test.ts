@@ -10,7 +10,7 @@ import type { Client, QueryOptions } from '../../../src/client/api.js';
 import { withPings } from '../../../src/client/pinged-connection.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { startWorld, type World } from '../world.js';
 

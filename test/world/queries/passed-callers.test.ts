@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
 import { upgradeService } from '../../../src/engine/compat/service.js';
 import { defineQuery } from '../../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { startWorld } from '../world.js';
 
 const USERS = ['ann', 'bob', 'cy', 'dee'];

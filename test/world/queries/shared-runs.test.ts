@@ -6,7 +6,7 @@ import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { SessionId } from '../../../src/base/ids.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { Client } from '../../../src/client/api.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { ServiceState } from '../../../src/server/replica/state/service-state.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
 import type { Client } from '../../../src/client/api.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { startWorld, type World } from '../world.js';
 

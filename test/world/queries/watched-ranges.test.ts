@@ -6,7 +6,7 @@ import { type Tap, TappedTransport } from '../../../lab/sim/hosts/tapped-transpo
 import type { WorldInit } from '../../../lab/sim/world.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { Client } from '../../../src/client/api.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { startWorld, type World } from '../world.js';
 

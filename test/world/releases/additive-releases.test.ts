@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { RowScene, sqlite } from '../../device/scene.js';
 import { expectRest } from '../crowd.js';

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { startWorld, type World } from '../world.js';
 
 const QUERY = { about: 'Answers', anonymous: true, args: z.object({}), run: () => 'answer' };

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { Api } from '../../../src/server/http/api.js';
 import { ask } from '../../server/api/support.js';
 import { between, cut, expectRest, type Link, mend } from '../crowd.js';

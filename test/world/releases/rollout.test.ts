@@ -11,7 +11,7 @@ import type { Client } from '../../../src/client/api.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
 import { Api } from '../../../src/server/http/api.js';
 import { OTHER_KEYS } from '../../../src/server/replica/metadata.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { ask } from '../../server/api/support.js';
 import { between, cut, expectRest, mend } from '../crowd.js';

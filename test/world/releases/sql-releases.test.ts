@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { expectRest } from '../crowd.js';
 import { World } from '../world.js';
 

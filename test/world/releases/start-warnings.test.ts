@@ -1,10 +1,10 @@
-/** A start reports what its release may break, and a harmless start reports nothing (rule A35). */
+/** A start reports what its release may break, and a harmless start reports nothing (rules A35, N18). */
 
 import { expect } from 'chai';
 import { z } from 'zod';
 import { Build } from '../../../lab/sim/releases/edits.js';
 import { tillService } from '../../../lab/sim/releases/till-service.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { startWorld, type World } from '../world.js';
 
 describe('a start', () => {

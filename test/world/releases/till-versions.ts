@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 
 function till(version: number, isExtended: boolean): Service {
   const more = <Added extends object>(added: Added): Added => (isExtended ? added : ({} as Added));

@@ -7,7 +7,7 @@ import type { BackupClient } from '../../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../../src/client/admin/failed-updates.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { World } from '../world.js';
 
 /** Its author may mend it while it runs. */
@@ -166,7 +166,36 @@ describe('a service that fails', () => {
     expect(await listed()).to.have.lengthOf(1);
   });
 
-  it('by refusing after a write keeps the write, as earlier builds do, and never doubles it', async () => {
+  it('by refusing after a write undoes the write', async () => {
+    expect(String(await errorOf('add', 'late')))
+      .to.contain('too late')
+      .and.not.to.contain('remain');
+    await crashAll();
+    await expectEverywhere([]);
+    expect(await listed()).to.have.lengthOf(1);
+  });
+
+  /** Founds the cluster as release 0.7.0 has done, which noted no rule for refusals. */
+  async function beginWithEarlierData(keepsRefusedWrites: boolean): Promise<void> {
+    await world.close();
+    const createTables: typeof NOTES.createTables = (db) => {
+      NOTES.createTables(db);
+      db.exec('DROP VIEW hearsay_undoes_refusals');
+    };
+    const service = { ...NOTES, createTables, keepsRefusedWrites };
+    world = new World({ seed: 1, service, replicas: 3, frontends: 1 });
+    await world.start();
+    client = (await world.client([], { user: 'ann' })) as BackupClient;
+  }
+
+  it('by refusing after a write undoes the write in earlier data of the command', async () => {
+    await beginWithEarlierData(false);
+    await errorOf('add', 'late');
+    await expectEverywhere([]);
+  });
+
+  it('by refusing after a write keeps the write in earlier data of startCluster, and never doubles it', async () => {
+    await beginWithEarlierData(true);
     const error = String(await errorOf('add', 'late'));
     expect(error).to.contain('too late (its writes before refuse() remain)');
     await expectEverywhere(['late 1']);

@@ -16,10 +16,10 @@ import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
 import { STANDARD_LIMITS } from '../../../src/base/service-limits.js';
 import type { ApplyContext } from '../../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { containLeftovers } from '../../../src/engine/environment/leftovers.js';
 import { guardOwnProcess } from '../../../src/engine/environment/process-guard.js';
-import { expectFoundable } from '../../../src/engine/contract/founding.js';
+import { expectFoundable } from '../../../src/engine/service/founding.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { REALMS } from '../../base/realms.js';
 

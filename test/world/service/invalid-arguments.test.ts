@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { HearsayError } from '../../../src/base/errors.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { World } from '../world.js';
 
 const args = z.object({ to: z.email() });

@@ -9,7 +9,7 @@ import { STANDARD_LIMITS } from '../../../src/base/service-limits.js';
 import type { BackupClient } from '../../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../../src/client/admin/failed-updates.js';
 import type { Database } from '../../../src/platform/ports/database.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { World } from '../world.js';
 
 const ENDLESS = Number.POSITIVE_INFINITY;

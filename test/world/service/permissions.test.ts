@@ -9,11 +9,7 @@ import { LIMITS } from '../../../src/base/limits.js';
 import type { Client, QueryResult } from '../../../src/client/api.js';
 import { refuse } from '../../../src/base/refusal.js';
 import { defineUpdate } from '../../../src/engine/contract/contract.js';
-import {
-  defineService,
-  inputOfService,
-  type Service,
-} from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { startWorld, type World } from '../world.js';
 

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { HearsayError } from '../../../src/base/errors.js';
 import { refuse } from '../../../src/base/refusal.js';
 import { ROWS } from '../../../src/base/rows/rows-query.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { keepsRows, withKysely } from '../../../src/kysely.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { checkConvergence } from '../../../src/testing.js';

@@ -9,7 +9,7 @@ import type { Client } from '../../../src/client/api.js';
 import { upgradeService } from '../../../src/engine/compat/service.js';
 import { OVERRAN } from '../../../src/compat/stored-errors.js';
 import type { Schemas, ServiceInput } from '../../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { signatureOf } from '../../../src/server/shared/signatures/signature.js';
 import { World } from '../world.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { MemorySpool } from '../../../src/base/byte-source.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { decodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
 import { takeBackup } from '../../../src/tools/cli/backups.js';
 import { World } from '../world.js';

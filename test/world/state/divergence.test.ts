@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import type { Client } from '../../../src/client/api.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
-import { defineService, type Service } from '../../../src/engine/contract/define.js';
+import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import { FORMING, World } from '../world.js';
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService, inputOfService } from '../../../src/engine/contract/define.js';
+import { defineService, inputOfService } from '../../../src/engine/service/define.js';
 import { withMarks } from '../../../lab/sim/clients/marks.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { inWorlds } from '../world.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { inWorlds, type World } from '../world.js';
 
 const causal = { about: 'An update', ordering: 'causal' } as const;

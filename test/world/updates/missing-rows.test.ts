@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { HearsayError } from '../../../src/base/errors.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { Client } from '../../../src/client/api.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import { between, cut, expectRest, mend } from '../crowd.js';
 import { World } from '../world.js';
 

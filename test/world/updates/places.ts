@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { HearsayError } from '../../../src/base/errors.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { defineUpdate, type Outside } from '../../../src/engine/contract/contract.js';
-import { defineService } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/service/define.js';
 
 const CODE = z.object({ code: z.string() });
 const TOWN = z.object({ town: z.string() });

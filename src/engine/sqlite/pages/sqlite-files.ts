@@ -5,7 +5,7 @@
  */
 
 import type { Sqlite3Result, Sqlite3Static } from '@sqlite.org/sqlite-wasm';
-import { awaitingStorage } from '../../limits/signals.js';
+import { awaitingStorage } from '../../environment/signals.js';
 import type { PageFile } from './page-file.js';
 
 export const VFS_NAME = 'hearsay-pages';

@@ -16,7 +16,7 @@ import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { KeepConnected, Transport } from '../../../platform/ports/transport.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type {
   Answered,

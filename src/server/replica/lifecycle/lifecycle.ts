@@ -16,7 +16,7 @@ import { giveUpSecond } from '../rejoin/second-cluster.js';
 import type { LifecycleComponents, LifecycleInit } from './components.js';
 import { LifecycleContext } from './context.js';
 import { SharedListener } from './shared-listener.js';
-import { wishAfter } from './joining.js';
+import { wishAfter } from './joined-identity.js';
 import { found, open, probeForCluster, toFirstCluster, toJoining } from './opening.js';
 import {
   driverOf,

@@ -2,7 +2,7 @@
 
 import { withProgress } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
-import { expectFoundable, objectionToFounding } from '../../../engine/contract/founding.js';
+import { expectFoundable, objectionToFounding } from '../../../engine/service/founding.js';
 import type { LogRecord } from '../../../log/record.js';
 import { AddressBook } from '../../../platform/runtime/address-book.js';
 import { anonymous, askAll } from '../../shared/ask.js';
@@ -14,7 +14,7 @@ import type { LifecycleInit, RestoredBackup } from './components.js';
 import type { LifecycleContext } from './context.js';
 import { expectSuitable, makeFirstIdentity } from './identity.js';
 import { ImportCheck } from './import-check.js';
-import { Joining, type JoinWish } from './joining.js';
+import { Joining, type JoinWish } from './joined-identity.js';
 import { type Phase, type PhaseOf, STOPPED } from './phases.js';
 import { describeRestored } from './restored-start.js';
 

@@ -5,7 +5,7 @@ import type { OpenStorage } from '../../../platform/ports/replica-storage.js';
 import type { ClusterProbe } from '../../shared/which-cluster.js';
 import type { ReplicaDriver } from '../driver.js';
 import type { RestoredBackup } from './components.js';
-import type { Joining } from './joining.js';
+import type { Joining } from './joined-identity.js';
 import type { Ending, RunningIdentity } from './running-identity.js';
 import type { Replacement } from './replacement.js';
 

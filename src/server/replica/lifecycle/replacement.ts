@@ -17,7 +17,7 @@ import type { RejoinNote } from '../rejoin/rejoin-note.js';
 import { type FormerIdentity, Interrupted, type Resubmission } from '../rejoin/resubmission.js';
 import { asChecked } from '../rejoin/unsettled.js';
 import type { LifecycleContext } from './context.js';
-import { type JoinWish, wishAfter } from './joining.js';
+import { type JoinWish, wishAfter } from './joined-identity.js';
 import { asksForRefill, type ClusterName } from './other-clusters.js';
 import { describeNoRefill } from './restored-start.js';
 import { Successor } from './successor.js';

@@ -7,7 +7,7 @@ import { fatal, type FatalError, type HearsayError } from '../../../base/errors.
 import type { OpenStorage } from '../../../platform/ports/replica-storage.js';
 import type { ReplicaDriver } from '../driver.js';
 import type { LifecycleContext } from './context.js';
-import { Joining, type JoinWish, wishAfter } from './joining.js';
+import { Joining, type JoinWish, wishAfter } from './joined-identity.js';
 import { damageIn, keepLostForced, startIdentity } from './running-identity.js';
 
 export class Successor {

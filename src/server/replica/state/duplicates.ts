@@ -27,7 +27,7 @@ export class Duplicates implements DriverPart {
       supervisor,
       service: { recording },
     } = service.engine;
-    if (!recording?.unique?.length || !supervisor.isReady) return;
+    if (!recording?.unique.length || !supervisor.isReady) return;
     if (this.#search === null) {
       if (this.#searchedAt?.equals(state.value.value()) === true || !service.settle()) return;
       this.#searchedAt = state.value.value();

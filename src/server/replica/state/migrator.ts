@@ -19,7 +19,7 @@ import type { DriverPart } from '../parts.js';
 import type { Rollout } from '../rollout.js';
 import { clusterSupports } from '../../../compat/capabilities.js';
 import { meaningOf } from '../../../engine/sql/schema.js';
-import { progressIn } from '../../../engine/sql/migrations/forced/progress.js';
+import { progressIn } from '../../../engine/releases/forced/progress.js';
 
 /** The answer to the request goes nowhere, because this replica executes the entry itself. */
 const NO_LINK = -1;
@@ -154,7 +154,7 @@ export class Migrator implements DriverPart {
     const { service, database, rollout } = this.#init;
     if (service.recording === undefined) return;
     this.converted = progressIn(database)?.converted ?? 0;
-    for (const version of service.recording.editedMigrations?.(database) ?? [])
+    for (const version of service.recording.editedMigrations(database))
       this.#warn(
         `EDITED MIGRATION: these data have run another text of migration ${version}, and no migration runs twice; ` +
           'put the earlier text back, and make the correction in a new version',

@@ -19,7 +19,7 @@ import { StoreTable } from '../../../log/store-table.js';
 import type { KeptState, StateDatabase } from '../../../platform/ports/database.js';
 import type { Watchdog } from '../../../platform/ports/watchdog.js';
 import { DEFAULT_TUNING, type SnapshotState } from '../../../replica/state.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 import { laterStamp, type Stamp } from '../../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';

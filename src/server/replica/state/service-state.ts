@@ -13,8 +13,8 @@ import { formOfRequest } from '../../../log/update-form.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase, WholeTableRead } from '../../../platform/ports/database.js';
 import type { AnswerBasis } from '../../../replica/interface/effects.js';
-import type { Service } from '../../../engine/contract/define.js';
-import { mergesForcedWrites } from '../../../engine/contract/state-methods.js';
+import type { Service } from '../../../engine/service/define.js';
+import { mergesForcedWrites } from '../../../engine/service/state-methods.js';
 import { failureText } from '../../../base/text/failure-text.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
 import type {

@@ -5,7 +5,7 @@
 
 import { FatalError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 import type { UnjudgedUpdate } from '../../../engine/execution/update-bodies.js';
 import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
 import type { Supervisor } from '../../../engine/limits/supervisor.js';

@@ -3,7 +3,7 @@
 import { clusterSupports } from '../../../compat/capabilities.js';
 import { PRIMARY_LACKS_ROW } from '../../../compat/wording.js';
 import type { UpdateBody } from '../../../log/record.js';
-import type { Tried } from '../../../engine/recorded/trial.js';
+import type { Tried } from '../../../engine/recorded/try-forced.js';
 import { loggedBodyOf } from '../../../log/update-form.js';
 import type { TrialOutcome } from '../../../replica/interface/events.js';
 import { nextTrial } from '../../../replica/questions.js';

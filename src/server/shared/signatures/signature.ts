@@ -9,14 +9,15 @@ import { digestOf } from '../../../base/digest.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { OperationDescription } from '../../../base/operation-description.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 import type { PermissionsOutline } from '../../../engine/contract/permissions.js';
-import { isContainer } from '../../../base/json/same-values.js';
-import { acceptsMark } from '../../../engine/execution/marked-updates.js';
+import { isContainer, isSameJson } from '../../../base/json/same-values.js';
+import { acceptsMark } from '../../../engine/calls/marked-updates.js';
 import { RANDOM_MARK } from '../../../wire/random-mark.js';
 import { misfit, SCHEMA, type Schema, shortfall } from './schema.js';
 import { type ArgumentPath, lacksArgument } from '../../../engine/contract/argument-defaults.js';
 import { unstorableIn, WRITE_LAYOUT, type WriteLayout } from '../../../engine/recorded/layout.js';
+import { DECLARATIONS, type Declarations } from '../../../engine/releases/fit/declarations.js';
 import { decodeWrites } from '../../../engine/recorded/format.js';
 import { orElse } from '../../../base/or-else.js';
 import { type Arguments, copyArguments } from '../../../wire/arguments.js';
@@ -36,6 +37,8 @@ const CONTENT = z.object({
     .optional(),
   layout: WRITE_LAYOUT.optional(),
   keepsSpare: z.boolean().optional(),
+  /** Releases up to 0.7.0 send none. */
+  declarations: DECLARATIONS.optional(),
 });
 
 type Content = z.output<typeof CONTENT>;
@@ -60,7 +63,9 @@ export interface Signature {
   readonly layout: WriteLayout | undefined;
   /** Both the process and the service's own copy of hearsay keep the values that the layout lacks (rule N14). */
   readonly keepsSpare: boolean;
-  /** Omits the defaults and `keepsSpare`, so that it is the same in every release. */
+  /** Undefined if the process does not send them (rule N18). */
+  readonly declarations: Declarations | undefined;
+  /** Omits the defaults, the declarations and `keepsSpare`, so that it is the same in every release. */
   readonly digest: string;
   /** Equal for equal signatures. */
   readonly fullDigest: string;
@@ -89,28 +94,35 @@ export function signatureOf(service: Service): Signature {
 export const signatureForJoiners = (service: Service): Signature => describe(service, false);
 
 function describe(service: Service, mayListMark: boolean): Signature {
-  const { version, edition, operations, permissions, defaultsOf } = service;
+  const { version, edition, operations, permissions } = service;
   const layout = service.recording?.layout;
-  const keepsSpare = service.recording?.spareMarksIn && true;
-  const defaults =
-    defaultsOf &&
-    operations
-      .map(({ name }): [string, readonly ArgumentPath[]] => [name, defaultsOf(name)])
-      .filter(([, paths]) => paths.length > 0)
-      .sort(([one], [other]) => (one < other ? -1 : 1));
-  const made = (argsOf: (operation: OperationDescription) => unknown): Signature | null =>
+  const keepsSpare = service.recording?.keepsSpare || undefined;
+  const defaults = defaultsIn(service);
+  const made = (argsOf: (operation: OperationDescription) => unknown): Content | null =>
     encode(
       { version, edition, permissions, defaults, layout, keepsSpare },
       operations,
       argsOf,
       (name) => service.limitsOf(name).applyMs,
     );
-  return (
-    made((each) => wholeSchemaOf(service, each, mayListMark && acceptsMark(service, each.name))) ??
+  const content = made((each) =>
+    wholeSchemaOf(service, each, mayListMark && acceptsMark(service, each.name)),
+  ) ??
     made(namesOf) ??
-    made(() => ({})) ??
-    fromContent({ version, edition, operations: [], permissions, layout, keepsSpare })
-  );
+    made(() => ({})) ?? { version, edition, operations: [], permissions, layout, keepsSpare };
+  const { descriptions, declarations } = service.declaredTables;
+  const declaring = descriptions.length > 0 && fitting({ ...content, declarations });
+  return fromContent(declaring || content);
+}
+
+function defaultsIn({ operations, defaultsOf }: Service): Content['defaults'] {
+  const all = operations.map(({ name }) => ({ name, paths: defaultsOf(name) }));
+  if (all.some(({ paths }) => paths === null)) return undefined;
+  return all
+    .flatMap(({ name, paths }): [string, readonly ArgumentPath[]][] =>
+      paths?.length ? [[name, paths]] : [],
+    )
+    .sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
 /** Lists the mark as an argument, so that a process which cannot execute a marked update declines or rejects it. */
@@ -136,11 +148,18 @@ function givenSchemaOf(service: Service, operation: OperationDescription): unkno
 }
 
 /** Returns what the front end of a release without signatures lists: operations and names of arguments. It has no limits. */
-export const outlineOf = (
+export function outlineOf(
   version: number,
   operations: readonly OperationDescription[],
-): Signature | null =>
-  encode({ version, edition: 1 }, operations, namesOf, () => Number.MAX_SAFE_INTEGER);
+): Signature | null {
+  const content = encode(
+    { version, edition: 1 },
+    operations,
+    namesOf,
+    () => Number.MAX_SAFE_INTEGER,
+  );
+  return content && fromContent(content);
+}
 
 const namesOf = (operation: OperationDescription): Schema => ({
   properties: Object.fromEntries(operation.arguments.map(({ name }) => [name, {}])),
@@ -153,7 +172,7 @@ function encode(
   described: readonly OperationDescription[],
   argsOf: (operation: OperationDescription) => unknown,
   applyMsOf: (operation: string) => number,
-): Signature | null {
+): Content | null {
   const operations = described
     .map((each) => ({
       name: each.name,
@@ -175,15 +194,26 @@ function encode(
     layout,
     keepsSpare,
   };
-  if (textOf(content).length > LIMITS.messageBytes) return null;
-  const signature = fromContent(content);
-  return signature.bytes.length <= LIMITS.signatureBytes ? signature : null;
+  return fitting(content);
+}
+
+function fitting(content: Content): Content | null {
+  const text = textOf(content);
+  const fits =
+    text.length <= LIMITS.messageBytes && deflateSync(text).length <= LIMITS.signatureBytes;
+  return fits ? content : null;
 }
 
 const textOf = (content: Content): Uint8Array => new TextEncoder().encode(JSON.stringify(content));
 
 function fromContent(content: Content, bytes?: Uint8Array): Signature {
   const text = textOf(content);
+  const inEveryRelease = {
+    ...content,
+    defaults: undefined,
+    keepsSpare: undefined,
+    declarations: undefined,
+  };
   const operations = content.operations.map(({ name, ...operation }): [string, Operation] => [
     name,
     { ...operation, text: JSON.stringify(operation) },
@@ -198,10 +228,8 @@ function fromContent(content: Content, bytes?: Uint8Array): Signature {
     defaults: content.defaults && new Map(content.defaults),
     layout: content.layout,
     keepsSpare: content.keepsSpare === true,
-    digest: digestOf(textOf({ ...content, defaults: undefined, keepsSpare: undefined })).slice(
-      0,
-      DIGEST_LENGTH,
-    ),
+    declarations: content.declarations,
+    digest: digestOf(textOf(inEveryRelease)).slice(0, DIGEST_LENGTH),
     fullDigest: digestOf(text),
     bytes: bytes ?? deflateSync(text),
   };
@@ -217,11 +245,18 @@ export function decodeSignature(bytes: Uint8Array | undefined, own: Signature): 
     const content = CONTENT.parse(JSON.parse(new TextDecoder().decode(text)));
     // The copy frees the frame that the bytes came in.
     const signature = fromContent(content, Uint8Array.from(bytes));
-    const compared = signature.defaults && own.defaults ? 'fullDigest' : 'digest';
-    return signature[compared] === own[compared] ? own : signature;
+    return isAlike(signature, own) ? own : signature;
   } catch {
     return null;
   }
+}
+
+/** Ignores the parts that an earlier release does not send. */
+function isAlike(one: Signature, other: Signature): boolean {
+  if (one.declarations && other.declarations) return one.fullDigest === other.fullDigest;
+  if (one.digest !== other.digest) return false;
+  if (!one.defaults || !other.defaults) return true;
+  return one.keepsSpare === other.keepsSpare && isSameJson([...one.defaults], [...other.defaults]);
 }
 
 /**

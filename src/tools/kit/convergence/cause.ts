@@ -2,7 +2,7 @@
 
 import type { Database, SqlValue, StateDatabase } from '../../../platform/ports/database.js';
 import type { Arguments } from '../../../engine/contract/contract.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 import type { History } from './history.js';
 import { nameOf, type Stage, stageWords } from './report.js';
 

@@ -13,7 +13,7 @@ import type { Random } from '../../../base/random.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
 import type { Source } from '../../../platform/ports/source.js';
 import type { Arguments } from '../../../engine/contract/contract.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 import {
   clusterStamp,
   type MadeUpdate,
@@ -24,7 +24,7 @@ import {
 import type { Promises } from './promises.js';
 import { isRecordedBy } from '../../../engine/recorded/record-call.js';
 import { SameForAll } from './same-for-all.js';
-import { ConvergenceError, Trial } from './trial.js';
+import { ConvergenceError, Trial } from './two-orders.js';
 import { type Environment, LOCALES, type Variation } from './variation.js';
 
 export { ConvergenceError };

@@ -3,7 +3,7 @@
 import { NO_CLAIMS } from '../../../base/claims.js';
 import { HearsayError } from '../../../base/errors.js';
 import type { Database } from '../../../platform/ports/database.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 import { ignoringConditions } from '../../../engine/sql/running-calls.js';
 
 /** Invariants that tests check after every update, keyed by description. `ask` runs a query on the current state. */

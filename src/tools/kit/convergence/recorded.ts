@@ -6,7 +6,7 @@ import { isReturnedRefusal } from '../../../engine/contract/returned-values.js';
 import { timeOfStamp } from '../../../engine/environment/update-time.js';
 import { encodeRefusal, withSharedTexts } from '../../../engine/recorded/decision.js';
 import { expectFitting } from '../../../engine/recorded/record-call.js';
-import type { Recording } from '../../../engine/recorded/recording.js';
+import type { Recording } from '../../../engine/service/recording.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
 import { TrialState, TriedUpdate } from '../../../engine/recorded/trial-state.js';

@@ -12,8 +12,8 @@ import type { Database, StateDatabase } from '../../../platform/ports/database.j
 import type { Source } from '../../../platform/ports/source.js';
 import type { Outcome, QueryCall } from '../../../wire/messages.js';
 import type { UpdateContext } from '../../../engine/contract/contract.js';
-import type { Service } from '../../../engine/contract/define.js';
-import { restoreRealTime } from '../../../engine/environment/timed-service.js';
+import type { Service } from '../../../engine/service/define.js';
+import { restoreRealTime } from '../../../engine/environment/real-time.js';
 import { atTime, timeOfStamp } from '../../../engine/environment/update-time.js';
 import type { Recorder } from './cause.js';
 import type { History, HistoryUpdate, Order } from './history.js';

@@ -4,7 +4,7 @@ import { type Claims, NO_CLAIMS } from '../../../base/claims.js';
 import { HearsayError } from '../../../base/errors.js';
 import type { Random } from '../../../base/random.js';
 import type { Arguments } from '../../../engine/contract/contract.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 import type { History } from './history.js';
 import type { Promises } from './promises.js';
 
@@ -25,7 +25,7 @@ export class SameForAll {
 
   constructor(service: Service) {
     this.#service = service;
-    for (const query of service.sharing?.declared ?? []) this.#arguments.set(query, new Map());
+    for (const query of service.sharing.declared) this.#arguments.set(query, new Map());
   }
 
   /** Returns promises that behave like the given ones, and contribute their callers and arguments. */
@@ -70,7 +70,7 @@ export class SameForAll {
 
   /** Throws HearsayError INVALID if a declaration was never put to the test. */
   expectAllCompared(): void {
-    const query = this.#service.sharing?.declared.find((name) => !this.#compared.has(name));
+    const query = this.#service.sharing.declared.find((name) => !this.#compared.has(name));
     if (query === undefined) return;
     const cause = `${query} declares \`sameForAllUsers\`, and never answered two callers`;
     const remedy =

@@ -1,7 +1,7 @@
 /** The ways in which two replicas differ although they execute the same updates in the same order. */
 
 import type { StateDatabase } from '../../../platform/ports/database.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type { Service } from '../../../engine/service/define.js';
 
 /** Each variation, as a counterexample names it. */
 export const VARIATIONS = {

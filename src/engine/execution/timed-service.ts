@@ -1,0 +1,15 @@
+/** Runs a service's writing code at the time of its update (rule A24). */
+
+import { during } from '../contract/apply-context.js';
+import type { Service } from '../service/define.js';
+import { atTime, timeOfStamp } from '../environment/update-time.js';
+
+/** The caller pins the time, and not `defineService`, because an older copy of the package may have built the service. */
+export const atWriteTime = (service: Service): Service => ({
+  ...service,
+  apply: (db, operation, args, context) =>
+    during(context, () => service.apply(db, operation, args, context)),
+  applyForced: (db, operation, args, context) =>
+    during(context, () => service.applyForced(db, operation, args, context)),
+  forget: (db, before) => atTime(timeOfStamp(before), before, () => service.forget(db, before)),
+});

@@ -1,0 +1,539 @@
+/**
+ * Rejects SQL that could make replicas diverge. EXPLAIN shows which tables a statement opens and which functions
+ * it calls.
+ * - Queries and checks may read all of the service's tables, and `seed` may write them.
+ * - The SQL of `apply` may touch only tables of its own kind, since replicas interleave causal and forced
+ * updates differently.
+ * - `apply` may not use SQL on a merged table, not even to read: replicas would see different rows.
+ * - Only the primary runs a trial, so there a statement that writes nothing may read every table (rule N10).
+ * - No statement may touch the driver's tables, which share the database.
+ * - No statement may use time, randomness or connection counters, and `apply` may not create hidden row ids.
+ * - In edition 1 only queries and checks may call date and table-valued functions, since a logged update that failed
+ * must fail again. In edition 2 no statement may call a function that depends on the build of SQLite.
+ *
+ * Each statement is analysed once per kind of access. After that it costs one map lookup.
+ */
+
+import { assert, InvariantError } from '../../base/assert.js';
+import { orElse } from '../../base/or-else.js';
+import { PARAMETERS_AS_LIST, withCurrentAdvice } from '../../compat/stored-errors.js';
+import type {
+  Database,
+  Edition,
+  SqlRow,
+  SqlValue,
+  StatementDatabase,
+} from '../../platform/ports/database.js';
+import type { Ordering } from '../contract/contract.js';
+import { stoppedCalls } from '../environment/stopped-calls.js';
+import { RECENT_WRITES } from '../merged/recent-writes.js';
+import type { Fields } from '../merged/table.js';
+import { type MergedTables, TableWriter } from '../merged/tables.js';
+import type { WriteSchedule } from '../merged/write-schedule.js';
+import { alternatives, show } from '../../base/text/phrases.js';
+import {
+  DATE_FUNCTIONS,
+  TABLE_FUNCTIONS,
+  unportableCallIn,
+  UNSETTLED_FUNCTIONS,
+  unsettledCall,
+} from '../sql/functions.js';
+import { explain, functionOf, type Instruction } from '../sql/program.js';
+import { runAsDecider, runAsWriter } from '../sql/running-calls.js';
+import type { ServiceTables } from '../sql/schema.js';
+import {
+  type Analysis,
+  type Caller,
+  expectPlainParameters,
+  FUNCTION_OF_ONE_EDITION,
+  isWriting,
+  report,
+  Statement,
+} from '../sql/statement.js';
+import { callsIn, type FunctionCall, piecesOf, withoutEnding } from '../sql/syntax.js';
+import { withoutPendingHints } from './index-hints.js';
+import { announce, mergeWrite, widened } from '../merged/write.js';
+
+/** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
+export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'trial' | 'seed' | 'merge';
+
+interface AccessRule {
+  readonly writes: boolean;
+  /** Whose tables it may touch; null: all. */
+  readonly owner: Ordering | null;
+  readonly role: Analysis['role'];
+}
+
+const RULES: Readonly<Record<Access, AccessRule>> = {
+  read: { writes: false, owner: null, role: 'read' },
+  'apply-causal': { writes: true, owner: 'causal', role: 'apply' },
+  'apply-forced': { writes: true, owner: 'forced', role: 'apply' },
+  trial: { writes: true, owner: 'forced', role: 'apply' },
+  seed: { writes: true, owner: null, role: 'seed' },
+  merge: { writes: true, owner: 'causal', role: 'merge' },
+};
+
+/** What to do about a statement of an update that touches a table of the other kind. */
+const WAYS_OUT: Readonly<Record<Ordering, string>> = {
+  causal:
+    'replicas execute causal updates at different places among forced ones: make the update forced too, or keep what it needs in a causal table',
+  forced:
+    'replicas execute forced updates with different causal ones applied: pass what it needs as an argument, or keep it in a forced table',
+};
+
+/** The analyses that are kept for one operation. Beyond them, the oldest is dropped. */
+export const STATEMENTS_MAX = 1000;
+
+const USED_LATE = 'an update used the database after it had returned';
+
+export const READING_VERBS = ['SELECT', 'WITH', 'VALUES'];
+const WRITING_VERBS = [...READING_VERBS, 'INSERT', 'UPDATE', 'DELETE', 'REPLACE'];
+/** The other words that begin a statement (https://sqlite.org/lang.html). */
+const FORBIDDEN_VERBS =
+  'ALTER ANALYZE ATTACH BEGIN COMMIT CREATE DETACH DROP END EXPLAIN PRAGMA REINDEX RELEASE ROLLBACK SAVEPOINT VACUUM'.split(
+    ' ',
+  );
+
+/** The differences between a replica's guard and a device's. */
+interface GuardHooks {
+  /** Statements may call these functions, although their results could differ between replicas. */
+  readonly allowedFunctions?: ReadonlySet<string>;
+  /** The forced schema, if its indexes may arrive after the start. */
+  readonly loggedSchema?: string | undefined;
+  /** Called before the first use of each database. */
+  readonly onDatabase?: (db: StatementDatabase) => void;
+  /** Called for each allowed statement whose rows an operation reads. `isFirstOnly` is true for `get`. */
+  readonly onRows?: (caller: Caller, operation: string, sql: string, isFirstOnly: boolean) => void;
+}
+
+export class StatementGuard {
+  readonly service: string;
+  readonly hooks: GuardHooks;
+  readonly #edition: Edition;
+  readonly #tables: ServiceTables;
+  readonly #merged: MergedTables;
+  readonly #allowed: Readonly<Record<Access, Map<string, Statement>>> = {
+    read: new Map(),
+    'apply-causal': new Map(),
+    'apply-forced': new Map(),
+    trial: new Map(),
+    seed: new Map(),
+    merge: new Map(),
+  };
+  /** The texts of `#allowed` that each operation has added, from the oldest. */
+  readonly #added = new Map<string, string[]>();
+  readonly #guarded = new WeakMap<Database, Readonly<Record<Access, GuardedDatabase>>>();
+
+  constructor(
+    service: string,
+    tables: ServiceTables,
+    merged: MergedTables = new Map(),
+    edition: Edition = 1,
+    hooks: GuardHooks = {},
+  ) {
+    this.hooks = hooks;
+    this.#edition = edition;
+    this.#merged = merged;
+    this.service = service;
+    this.#tables = tables;
+  }
+
+  /** The database as a function of `operation` may use it, until the next call for the same access. */
+  open(db: Database, access: Access, operation: string): Required<Database> {
+    return this.#open(db, access, operation);
+  }
+
+  /** Like `open` for reading, for a function that admits or refuses a request. */
+  decide<Result>(db: Database, operation: string, use: (guarded: Database) => Result): Result {
+    const guarded = this.#open(db, 'read', operation);
+    guarded.decides = true;
+    return runAsDecider(guarded, () => use(guarded));
+  }
+
+  /**
+   * Like `open`, but only while `use` runs. A write after an `await` would belong to no update. With a `schedule`,
+   * `use` may write merged tables.
+   */
+  lend<Result>(
+    db: StatementDatabase,
+    access: Access,
+    operation: string,
+    use: (guarded: LentDatabase) => Result,
+    schedule: WriteSchedule | null = null,
+  ): Result {
+    const guarded = this.#open(db, access, operation);
+    if (schedule !== null && this.#merged.size > 0) {
+      const merging = this.#open(db, 'merge', operation);
+      guarded.writer = new TableWriter(this.#merged, (write) => {
+        // The check of a logged call may have seen another branch of `apply` (rule N11).
+        assert(
+          access !== 'apply-causal' || write.table.isPlainIn?.(db) !== true,
+          `only a forced update may write the table ${write.table.name}: declare \`ordering: 'forced'\` in ${operation}`,
+        );
+        announce(db, write);
+        const whole = widened(db, write);
+        // The guard knows no table of spare values.
+        schedule.add((stamp) =>
+          mergeWrite(whole === write ? merging : db, whole, stamp, db.isMeasuring),
+        );
+      });
+    }
+    guarded.stopsBeforeLoan = stoppedCalls();
+    try {
+      return runAsWriter(guarded, () => use(guarded));
+    } finally {
+      guarded.isOpen = false;
+      guarded.writer = null;
+    }
+  }
+
+  #open(db: Database, access: Access, operation: string): GuardedDatabase {
+    let guarded = this.#guarded.get(db);
+    if (guarded === undefined) {
+      this.hooks.onDatabase?.(db);
+      guarded = {
+        read: new GuardedDatabase(this, db, 'read'),
+        'apply-causal': new GuardedDatabase(this, db, 'apply-causal'),
+        'apply-forced': new GuardedDatabase(this, db, 'apply-forced'),
+        trial: new GuardedDatabase(this, db, 'trial'),
+        seed: new GuardedDatabase(this, db, 'seed'),
+        merge: new GuardedDatabase(this, db, 'merge'),
+      };
+      this.#guarded.set(db, guarded);
+    }
+    guarded[access].openFor(operation);
+    return guarded[access];
+  }
+
+  /** Throws InvariantError, naming service, operation and statement, unless the statement is allowed. */
+  check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Statement {
+    guarded.expectUsable();
+    if (!Array.isArray(params)) this.#expectList(guarded, sql, params);
+    if (this.#edition >= 2) expectPlainParameters(guarded, sql, params);
+    const allowed = this.#allowed[guarded.access];
+    const known = allowed.get(sql);
+    if (known !== undefined) return known;
+    const key = `${guarded.access} ${guarded.operation}`;
+    const statement = new Statement(guarded.db, this.#analyse(guarded, sql, params));
+    const added = this.#added.get(key) ?? [];
+    this.#added.set(key, added);
+    if (added.push(sql) > STATEMENTS_MAX) allowed.delete(added.shift() as string);
+    allowed.set(sql, statement);
+    return statement;
+  }
+
+  /** Drops all analyses, because the tables change. */
+  forgetStatements(): void {
+    for (const allowed of Object.values(this.#allowed)) allowed.clear();
+    this.#added.clear();
+  }
+
+  /** Like `check`, for a query whose `db` has further checks to make before a statement runs. */
+  checkRead(db: Database, operation: string, sql: string, params: readonly SqlValue[]): void {
+    this.check(this.#open(db, 'read', operation), sql, params);
+  }
+
+  /** Names the remedy for parameters that fail anyway. An update must keep its stored error, which `asShown` explains. */
+  #expectList({ access, title }: GuardedDatabase, sql: string, params: unknown): void {
+    const passesForList = (this.#edition >= 2 ? 'findIndex' : 'length') in Object(params);
+    assert(
+      passesForList || RULES[access].role === 'apply',
+      `${title} passes ${show(params)} as parameters: ${PARAMETERS_AS_LIST}; in SQL: ${sql}`,
+    );
+  }
+
+  #analyse(guarded: GuardedDatabase, given: string, params: readonly SqlValue[]): Analysis {
+    const { db } = guarded;
+    const { loggedSchema } = this.hooks;
+    const written =
+      loggedSchema === undefined ? given : withoutPendingHints(db, given, loggedSchema);
+    const trialReads = guarded.access === 'trial' ? this.#trialReadsOf(db, written, params) : [];
+    const access = trialReads.length > 0 ? 'read' : guarded.access;
+    const { role } = RULES[access];
+    // An update with a comment after its semicolon has failed in earlier releases, and must fail in a replay.
+    const sql = role === 'apply' ? written : withoutEnding(written);
+    const edition = this.#edition;
+    const forbid = (violation: string | undefined): void =>
+      assert(violation === undefined, `${guarded.title} ${violation}; in SQL: ${sql}`);
+    const forbidInThisEdition = (violation: string | undefined): void => {
+      if (violation !== undefined) report(guarded, sql, FUNCTION_OF_ONE_EDITION);
+      forbid(violation);
+    };
+    const pieces = piecesOf(sql);
+    expectVerb(guarded, pieces[0]?.word ?? '', sql);
+    // Before EXPLAIN, whose error for a missing function would differ between the builds.
+    const isChecked = ({ name }: FunctionCall): boolean =>
+      this.hooks.allowedFunctions?.has(name) !== true;
+    if (edition >= 2) forbidInThisEdition(unportableCallIn(callsIn(pieces).filter(isChecked)));
+    const owners = ownersOf(db);
+    const writers = new Set<number>();
+    const program = explain(db, sql, params);
+    for (const step of program) forbid(this.#violationIn(step, { db, access }, owners, writers));
+    // A database without an edition would let date functions read the clock.
+    const isForAll = role === 'read' && db.edition !== undefined;
+    const newer = isForAll ? undefined : program.find(isNewInEdition2);
+    if (edition === 1 && newer !== undefined) forbidInThisEdition(needsEdition2(newer));
+    const tables = this.#tables.keys();
+    return {
+      sql,
+      pieces,
+      program,
+      params,
+      edition,
+      role,
+      tables,
+      needsEdition2: newer !== undefined,
+      trialReads,
+    };
+  }
+
+  /** Returns no table for a statement that writes, because every replica repeats that. The analysis reports a malformed statement. */
+  #trialReadsOf(db: Database, sql: string, params: readonly SqlValue[]): string[] {
+    if (!READING_VERBS.includes(piecesOf(sql)[0]?.word.toUpperCase() ?? '')) return [];
+    const program = orElse(() => explain(db, withoutEnding(sql), params), []);
+    if (isWriting(program)) return [];
+    const owners = ownersOf(db);
+    return program
+      .filter(({ opcode }) => opcode === 'OpenRead' || opcode === 'ReopenIdx')
+      .map(({ p2 }) => owners.get(p2) ?? '')
+      .filter((table) => this.#tables.get(table) === 'causal');
+  }
+
+  /** `writers` collects the cursors that write a table, in the order of the instructions. */
+  #violationIn(
+    step: Instruction,
+    { db, access }: Pick<GuardedDatabase, 'db' | 'access'>,
+    owners: ReadonlyMap<number, string>,
+    writers: Set<number>,
+  ): string | undefined {
+    const { opcode, p1, p2 } = step;
+    switch (opcode) {
+      case 'OpenRead':
+      case 'ReopenIdx':
+        return this.#readViolation(owners.get(p2), access);
+      case 'OpenWrite':
+        writers.add(p1);
+        return this.#writeViolation(owners.get(p2), access);
+      case 'Clear':
+        return this.#writeViolation(owners.get(p1), access);
+      case 'NewRowid':
+        if (access === 'seed' || !writers.has(p1)) return undefined;
+        return 'inserts into a table with automatic row ids, which may differ between replicas: declare it WITHOUT ROWID';
+      case 'VOpen':
+      case 'VUpdate':
+        if (isTableFunction(db, step)) return undefined;
+        return `may not use a virtual table, or a table-valued function other than ${[...TABLE_FUNCTIONS].join(', ')}`;
+      default:
+        if (this.hooks.allowedFunctions?.has(functionOf(step)) === true) return undefined;
+        return unsettledCallOf(step);
+    }
+  }
+
+  #readViolation(table: string | undefined, access: Access): string | undefined {
+    if (access === 'merge' && table === RECENT_WRITES) return undefined;
+    if (access === 'trial' && this.#merged.has(table ?? ''))
+      return `reads the declared table ${table} in SQL that changes rows, which every replica would repeat: select first, then use db.put, db.ensure, db.patch, db.add or db.remove`;
+    const hasMethods =
+      access === 'apply-causal' || (access === 'apply-forced' && this.#edition >= 2);
+    if (hasMethods && this.#merged.has(table ?? '')) {
+      return `reads the merged table ${table} with SQL, so replicas could diverge: use db.put, db.ensure, db.patch, db.add or db.remove, and read in \`check\``;
+    }
+    const kind = table === undefined ? undefined : this.#tables.get(table);
+    if (kind === undefined) {
+      return `reads ${table ?? 'the schema'}, which is not a table of the service`;
+    }
+    const { owner } = RULES[access];
+    if (owner === null || owner === kind) return undefined;
+    return `reads ${table}, a ${kind} table, in a ${owner} update; ${WAYS_OUT[owner]}`;
+  }
+
+  #writeViolation(table: string | undefined, access: Access): string | undefined {
+    const violation = this.#readViolation(table, access);
+    if (violation !== undefined) return violation.replace('reads', 'writes');
+    return RULES[access].writes ? undefined : `writes ${table}, but may only read`;
+  }
+}
+
+export type LentDatabase = Pick<
+  GuardedDatabase,
+  keyof Database | 'arrays' | 'analyse' | 'expectUsable'
+>;
+
+/** What a service's functions get: each statement is checked before it first runs. */
+class GuardedDatabase implements Database, Caller {
+  readonly db: StatementDatabase;
+  readonly access: Access;
+  /** Whose statements these are, for messages. */
+  operation = '';
+  isOpen = true;
+  decides = false;
+  stopsBeforeLoan: number | null = null;
+  writer: TableWriter | null = null;
+  readonly #guard: StatementGuard;
+
+  constructor(guard: StatementGuard, db: Database, access: Access) {
+    this.#guard = guard;
+    this.db = db;
+    this.access = access;
+  }
+
+  /** Drops all that the previous function has left, because that function may have been stopped. */
+  openFor(operation: string): void {
+    this.operation = operation;
+    this.isOpen = true;
+    this.decides = false;
+    this.stopsBeforeLoan = null;
+    this.writer = null;
+  }
+
+  /** Terminating service code skips the end of its loan, so every stop ends all loans. */
+  get isUsable(): boolean {
+    return (
+      this.isOpen && (this.stopsBeforeLoan === null || this.stopsBeforeLoan === stoppedCalls())
+    );
+  }
+
+  expectUsable(): void {
+    assert(this.isUsable, USED_LATE);
+  }
+
+  /** Throws unless the statement is allowed. */
+  analyse(
+    sql: string,
+    params: readonly SqlValue[],
+  ): Pick<Statement, 'writes' | 'trialReads' | 'written'> {
+    return this.#guard.check(this, sql, params);
+  }
+
+  get title(): string {
+    return `${this.#guard.service}.${this.operation}`;
+  }
+
+  all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row[] {
+    return this.#reading(sql, params, false).all<Row>(this, params);
+  }
+
+  get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
+    return this.#reading(sql, params, true).get<Row>(this, params);
+  }
+
+  arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
+    return this.#reading(sql, params, false).arrays(this, params);
+  }
+
+  run(sql: string, params: readonly SqlValue[] = []): number {
+    return this.#guard.check(this, sql, params).run(this, params);
+  }
+
+  walk(sql: string): Iterable<readonly SqlValue[]> {
+    return this.#reading(sql, [], false).walk(this);
+  }
+
+  put(table: string, row: Fields): void {
+    this.#expectWriter().put(table, row);
+  }
+
+  ensure(table: string, row: Fields): void {
+    this.#expectWriter().ensure(table, row);
+  }
+
+  patch(table: string, key: Fields, changes: Fields): void {
+    this.#expectWriter().patch(table, key, changes);
+  }
+
+  add(table: string, key: Fields, amounts: Fields): void {
+    this.#expectWriter().add(table, key, amounts);
+  }
+
+  remove(table: string, key: Fields): void {
+    this.#expectWriter().remove(table, key);
+  }
+
+  removeAll(table: string, prefix: Fields): void {
+    this.#expectWriter().removeAll(table, prefix);
+  }
+
+  #reading(sql: string, params: readonly SqlValue[], isFirstOnly: boolean): Statement {
+    const statement = this.#guard.check(this, sql, params);
+    this.#guard.hooks.onRows?.(this, this.operation, sql, isFirstOnly);
+    return statement;
+  }
+
+  #expectWriter(): TableWriter {
+    const isForced = this.access === 'apply-forced';
+    if (isForced) report(this, 'a write to a merged table', FUNCTION_OF_ONE_EDITION);
+    if (this.writer !== null && this.isUsable) return this.writer;
+    const needs = isForced
+      ? 'for a forced update, declare `edition: 2`'
+      : 'only `apply` and `seed` may write';
+    const error = new InvariantError(
+      `${this.operation} cannot write a merged table here: ${needs}, and the table must be in \`tables\``,
+    );
+    // Replicas store the message of a failed update, so the true cause is only a hint.
+    throw this.isUsable ? error : Object.assign(error, { hint: USED_LATE });
+  }
+}
+
+/** Throws InvariantError unless the function may run a statement that begins with `word`. */
+function expectVerb({ access, title }: GuardedDatabase, word: string, sql: string): void {
+  const { writes, role } = RULES[access];
+  const allowed = writes ? WRITING_VERBS : READING_VERBS;
+  const verb = /^\w*/.exec(word)?.[0].toUpperCase() ?? '';
+  if (allowed.includes(verb)) return;
+  const forbidden = `${title} may not use ${verb} here; in SQL: ${sql}`;
+  assert(!WRITING_VERBS.includes(verb) && !FORBIDDEN_VERBS.includes(verb), forbidden);
+  const hint =
+    word === ''
+      ? 'the statement is empty'
+      : `no statement begins with ${show(verb || word)}; ${alternatives(verb, allowed)}`;
+  assert(role === 'apply', `${title} has a syntax error: ${hint}; in SQL: ${sql}`);
+  // Replicas store the message of a failed update, so it must be the same in every release.
+  throw Object.assign(new InvariantError(forbidden), { hint });
+}
+
+const hasEdition2 = ({ edition = 1 }: StatementDatabase): boolean => edition >= 2;
+
+/** Explains why a migration statement could make replicas diverge, or returns undefined. */
+export function differingIn(db: StatementDatabase, sql: string): string | undefined {
+  const unportable = hasEdition2(db) ? unportableCallIn(callsIn(piecesOf(sql))) : undefined;
+  if (unportable !== undefined) return unportable;
+  for (const step of explain(db, sql, [])) {
+    const violation = unsettledCallOf(step);
+    if (violation !== undefined) return violation;
+    if (!hasEdition2(db) && DATE_FUNCTIONS.has(functionOf(step)))
+      return withCurrentAdvice(needsEdition2(step));
+  }
+  return undefined;
+}
+
+/** Maps the root page of each table and index to its table. */
+export const ownersOf = (db: Database): ReadonlyMap<number, string> =>
+  new Map(
+    db
+      .all<{ root: number; owner: string }>(
+        'SELECT rootpage AS root, tbl_name AS owner FROM sqlite_schema',
+      )
+      .map(({ root, owner }) => [root, owner]),
+  );
+
+function unsettledCallOf(step: Instruction): string | undefined {
+  const name = functionOf(step);
+  return UNSETTLED_FUNCTIONS.has(name) ? unsettledCall(name) : undefined;
+}
+
+/** EXPLAIN shows a virtual table only as its address, which is fixed while the connection is open. */
+export function isTableFunction(db: Database, { opcode, p4 }: Instruction): boolean {
+  // A table of the service hides the function of the same name.
+  const hidden = new Set([...ownersOf(db).values()].map((table) => table.toLowerCase()));
+  return [...TABLE_FUNCTIONS]
+    .filter((name) => !hidden.has(name))
+    .flatMap((name) => explain(db, `SELECT 1 FROM ${name}('0')`, []))
+    .some((known) => known.opcode === opcode && known.p4 === p4);
+}
+
+const isNewInEdition2 = (step: Instruction): boolean =>
+  step.opcode === 'VOpen' || DATE_FUNCTIONS.has(functionOf(step));
+
+/** Replicas store these words, and `withCurrentAdvice` corrects them for a reader. */
+const needsEdition2 = (step: Instruction): string =>
+  `calls ${functionOf(step) || 'a table-valued function'}, which edition 1 allows only in queries and checks: declare \`edition: 2\``;

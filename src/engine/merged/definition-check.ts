@@ -1,0 +1,108 @@
+/** Checks the form of a table's definition. */
+
+import { isPlainObject } from '../../base/any-realm.js';
+import { assert } from '../../base/assert.js';
+import { alternatives, show } from '../../base/text/phrases.js';
+import { fieldsOf } from '../contract/field-names.js';
+import type { TableDefinition } from './definition.js';
+
+export const NEEDS_ORDER =
+  'two replicas can each accept a write that breaks it only together with the other; ' +
+  "in edition 3, give the table and its updates `ordering: 'forced'`, then list the columns in `unique`, or read and refuse in `apply`";
+
+const NAME = /^[A-Za-z]\w*$/;
+const FIELDS = fieldsOf<TableDefinition>()([
+  'key',
+  'columns',
+  'counters',
+  'indexes',
+  'removeBy',
+  'ordering',
+  'unique',
+]);
+const CONSTRAINT = /^(?:unique|check|references|foreign|constraint)/i;
+
+/** Writes a list of names as in a definition. */
+export const listed = (names: readonly string[]): string =>
+  `[${names.map((name) => `'${name}'`).join(', ')}]`;
+
+/** Throws InvariantError for a malformed definition, or a constraint that needs ordering. */
+export function checkTable(table: string, definition: TableDefinition): void {
+  const { ordering = 'causal', unique = [] } = definition;
+  assert(
+    ordering === 'causal' || ordering === 'forced',
+    `the ordering of the table ${table} must be 'causal' or 'forced', not ${show(ordering)}`,
+  );
+  for (const field of Object.keys(definition)) {
+    assert(
+      !CONSTRAINT.test(field) || (field === 'unique' && ordering === 'forced'),
+      `the merged table ${table} cannot have \`${field}\`: ${NEEDS_ORDER}`,
+    );
+    assert(
+      FIELDS.includes(field),
+      `the merged table ${table} has no field ${show(field)}; ${alternatives(field, FIELDS)}`,
+    );
+  }
+  const { key, columns = {}, counters = [], indexes = [] } = definition;
+  assert(
+    isPlainObject(key) && Object.keys(key).length > 0 && isPlainObject(columns),
+    `${table} needs a \`key\`, and may have \`columns\`, each in the form { id: z.string() }`,
+  );
+  assert(
+    isNameList(counters),
+    `the counters of ${table} must be names, as in ['likes']. A counter cannot have a limit: ${NEEDS_ORDER}`,
+  );
+  assert(
+    areColumnLists(unique),
+    `\`unique\` of ${table} must be lists of columns, as in [['email'], ['room', 'day']]`,
+  );
+  assert(
+    areColumnLists(indexes),
+    `the indexes of ${table} must be lists of columns, as in [['owner']]. An index cannot be unique: ${NEEDS_ORDER}`,
+  );
+  const names = [...Object.keys(key), ...Object.keys(columns), ...counters];
+  for (const name of [table, ...names]) {
+    assert(
+      NAME.test(name) && !(name in Object.prototype),
+      `${show(name)} cannot name a table or column: use a letter, then letters, digits or "_"`,
+    );
+  }
+  assert(
+    new Set(names.map((name) => name.toLowerCase())).size === names.length,
+    `${table} repeats a name in ${names.join(', ')}: list each in only one of key, columns and counters`,
+  );
+  for (const name of definition.indexes?.flat() ?? []) {
+    assert(
+      names.includes(name),
+      `an index of ${table} has the unknown column ${show(name)}; ${alternatives(name, names)}`,
+    );
+  }
+  for (const name of unique.flat()) {
+    assert(
+      names.includes(name),
+      `\`unique\` of ${table} has the unknown column ${show(name)}; ${alternatives(name, names)}`,
+    );
+  }
+  assert(
+    unique.every((list) => new Set(list).size === list.length),
+    `\`unique\` of ${table} repeats a column in one list: name each column once`,
+  );
+  checkPrefixes(table, definition);
+}
+
+function checkPrefixes(table: string, { key, removeBy = [] }: TableDefinition): void {
+  const keys = Object.keys(key);
+  const possible = keys.map((_, length) => listed(keys.slice(0, length)));
+  assert(
+    Array.isArray(removeBy) &&
+      removeBy.every((names) => isNameList(names) && possible.includes(listed(names))),
+    `\`removeBy\` of ${table} must list leading columns of the key, as in [${possible.at(-1)}]; ` +
+      `each list is one of ${possible.join(', ')}, and [] removes all rows`,
+  );
+}
+
+const areColumnLists = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((list) => isNameList(list) && list.length > 0);
+
+const isNameList = (value: unknown): value is readonly string[] =>
+  Array.isArray(value) && value.every((name) => typeof name === 'string');

@@ -1,0 +1,87 @@
+/** Describes a declared table as one plain value. Its SQL, and the layouts in logs, signatures and devices, follow from that value. */
+
+import { assert } from '../../base/assert.js';
+import { type ColumnDescription, describeValues } from './column.js';
+import { type ColumnKind, COUNTER_TYPE, JSON_TEXT } from './column-kinds.js';
+import type { TableDefinition } from './definition.js';
+import { checkTable } from './definition-check.js';
+import type { NameHistory } from './name-history.js';
+
+export type { ColumnDescription };
+
+export interface TableDescription {
+  readonly name: string;
+  /** Names the table through all migrations (rule N4). */
+  readonly identity: string;
+  /** In their stored order, which begins with the key. */
+  readonly columns: readonly ColumnDescription[];
+  /** With those that files and `unique` need. */
+  readonly indexes: readonly (readonly string[])[];
+  readonly unique: readonly (readonly string[])[];
+  /** The number of columns in each list of `removeBy`, ascending. */
+  readonly prefixLengths: readonly number[];
+  /** Only forced updates and `seed` may write the table (rule N11). */
+  readonly isForced: boolean;
+}
+
+const COUNTS: ReturnType<typeof describeValues> = {
+  type: COUNTER_TYPE,
+  isText: false,
+  jsonTypes: ['integer'],
+  isNullable: false,
+  constantDefault: 0,
+  hasComputedDefault: false,
+  valueIfUnwritten: 0,
+  choices: null,
+  objectShape: null,
+  isFile: false,
+  acceptsCopies: false,
+};
+
+/** Throws InvariantError for a malformed definition, or a constraint that needs ordering. */
+export function describeTable(
+  name: string,
+  definition: TableDefinition,
+  history: NameHistory,
+): TableDescription {
+  checkTable(name, definition);
+  const { key, columns = {}, counters = [], indexes = [], unique = [], removeBy = [] } = definition;
+  const named = (column: string, kind: ColumnKind, values: typeof COUNTS): ColumnDescription => ({
+    name: column,
+    identity: history.identityOf(name, column),
+    kind,
+    ...values,
+  });
+  const describeAll = (schemas: typeof key, kind: ColumnKind): ColumnDescription[] =>
+    Object.entries(schemas).map(([column, schema]) =>
+      named(column, kind, describeValues(`${name}.${column}`, schema)),
+    );
+  const [keys, values] = [describeAll(key, 'key'), describeAll(columns, 'value')];
+  assert(
+    keys.every(canBeKey),
+    `each key column of ${name} must be a text, number or boolean, without null or a default`,
+  );
+  return {
+    name,
+    identity: history.identityOf(name),
+    columns: [...keys, ...values, ...counters.map((column) => named(column, 'counter', COUNTS))],
+    indexes: [
+      ...indexes,
+      // A replica finds a file's rows by its hash.
+      ...values.flatMap((column) => (column.isFile ? [[column.name]] : [])),
+      ...unique.filter((list) => !indexes.some((index) => index.join() === list.join())),
+    ],
+    unique,
+    prefixLengths: [...new Set(removeBy.map(({ length }) => length))].sort((a, b) => a - b),
+    isForced: definition.ordering === 'forced',
+  };
+}
+
+const canBeKey = ({ type, valueIfUnwritten, hasComputedDefault }: ColumnDescription): boolean =>
+  valueIfUnwritten === undefined && !hasComputedDefault && type !== JSON_TEXT;
+
+export const keyColumnsOf = ({ columns }: TableDescription): ColumnDescription[] =>
+  columns.filter(({ kind }) => kind === 'key');
+
+export const otherColumnsOf = ({ columns }: TableDescription): ColumnDescription[] =>
+  columns.filter(({ kind }) => kind !== 'key');

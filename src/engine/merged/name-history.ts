@@ -1,0 +1,119 @@
+/** The history of a service's names: which tables and columns its migrations have renamed or dropped (rules A44, N4). */
+
+import { digestOf } from '../../base/digest.js';
+import type { NameStep, SentHistory } from '../../base/rows/rows-query.js';
+import { statementsIn, wordsOf } from '../sql/schema.js';
+
+/** A device needs no names of the tables outside its scopes. SQL ignores the case of a name. */
+export const markOfName = (table: string, column?: string): string =>
+  digestOf((column === undefined ? table : `${table}.${column}`).toLowerCase()).slice(0, 8);
+
+/** A table, or a column of that table. Both names are in lower case, or both are marks. */
+export type Name = readonly [table: string, column: string | null];
+
+interface Followed {
+  readonly name: Name;
+  /** How often the table's and the column's name have meant something else beyond that point. Both are 0 if the name lasts. */
+  readonly otherUses: readonly [table: number, column: number];
+}
+
+/** Follows a name through renames, up to the step that drops it or gives it to something else. */
+function follow(start: Name, steps: readonly NameStep[], isBackwards: boolean): Followed {
+  const name: [string, string | null] = [...start];
+  const otherUses: [number, number] = [0, 0];
+  for (const [, table, column, given] of isBackwards ? steps.toReversed() : steps) {
+    if (column !== null && (name[1] === null || table !== name[0] || otherUses[0] > 0)) continue;
+    const part = column === null ? 0 : 1;
+    const [from, to] = isBackwards ? [given, column ?? table] : [column ?? table, given];
+    const moves = otherUses[part] === 0 && name[part] === from;
+    if (moves && to !== null) name[part] = to;
+    else if (moves || name[part] === to) otherUses[part]++;
+  }
+  return { name, otherUses };
+}
+
+/** Returns a name at the other end of the steps, or null if that version lacks the table or column. */
+export function nameAcross(
+  start: Name,
+  steps: readonly NameStep[],
+  isBackwards: boolean,
+): Name | null {
+  const { name, otherUses } = follow(start, steps, isBackwards);
+  return otherUses.every((uses) => uses === 0) ? name : null;
+}
+
+function identitiesAfter(steps: readonly NameStep[], last: Name): string[] {
+  const { name, otherUses } = follow(last, steps, true);
+  return name.flatMap((part, at) => (part === null ? [] : part + "'".repeat(otherUses[at] ?? 0)));
+}
+
+/** Returns the name that an identity had at first. */
+export const firstNameOf = (identity: string): string => identity.replaceAll("'", '');
+
+type MigrationTexts = Readonly<Record<number, string>>;
+
+const oldestOf = (version: number, migrations: MigrationTexts): number =>
+  typeof migrations[version] === 'string' ? oldestOf(version - 1, migrations) : version;
+
+export class NameHistory {
+  /** The oldest version that the migrations start from. */
+  readonly knownAfter: number;
+  /** All renames and drops in their order, with names in lower case. */
+  readonly steps: readonly NameStep[];
+  /** The identities that migrations have dropped: `table` or `table.column`. */
+  readonly dropped: readonly string[];
+
+  constructor(version = 1, migrations: MigrationTexts = {}) {
+    const steps: NameStep[] = [];
+    this.knownAfter = oldestOf(version, migrations);
+    for (let to = this.knownAfter + 1; to <= version; to++)
+      steps.push(...statementsIn(migrations[to] ?? '').flatMap((each) => stepsOf(each, to)));
+    this.steps = steps;
+    this.dropped = steps.flatMap(([, table, column, to], at) =>
+      to === null ? identitiesAfter(steps.slice(0, at), [table, column]).join('.') : [],
+    );
+  }
+
+  /**
+   * Returns the identity of a table or column, which lasts through all migrations. It is the first name, in lower case,
+   * with an apostrophe for each earlier use of that name.
+   */
+  identityOf(table: string, column?: string): string {
+    const name: Name = [table.toLowerCase(), column?.toLowerCase() ?? null];
+    return identitiesAfter(this.steps, name).at(-1) as string;
+  }
+
+  /** Returns `table.column` of an earlier version in lower case, or null if that name meant another column. */
+  nameAt(version: number, table: string, column: string): string | null {
+    const later = this.steps.filter(([to]) => to > version);
+    return nameAcross([table.toLowerCase(), column.toLowerCase()], later, true)?.join('.') ?? null;
+  }
+
+  /** Returns the history with marks in place of names, as devices get it. */
+  toSent(): SentHistory {
+    const moved: Record<string, number> = {};
+    const steps = this.steps.map(([version, table, column, to]): NameStep => {
+      moved[markOfName(table, column ?? undefined)] = version;
+      if (to !== null) moved[column === null ? markOfName(to) : markOfName(table, to)] = version;
+      return [version, markOfName(table), column ? markOfName(column) : null, to && markOfName(to)];
+    });
+    return { knownAfter: this.knownAfter, moved, steps };
+  }
+}
+
+function stepsOf(statement: string, version: number): NameStep[] {
+  const words = wordsOf(statement).map((word) => word.toLowerCase().replace(/^'(.*)'$/, '$1'));
+  const skips = (...wanted: string[]): boolean =>
+    wanted.every((word, at) => words[at] === word) && words.splice(0, wanted.length).length > 0;
+  const isDrop = skips('drop', 'table');
+  if (!isDrop && !skips('alter', 'table')) return [];
+  skips('if', 'exists');
+  skips('main', '.');
+  const table = words.shift() ?? '';
+  if (isDrop) return [[version, table, null, null]];
+  if (skips('rename', 'to')) return [[version, table, null, words[0] ?? '']];
+  if (!skips('rename') && !skips('drop')) return [];
+  skips('column');
+  const [column = '', , to = null] = words;
+  return [[version, table, column, to]];
+}

@@ -1,0 +1,89 @@
+/** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). */
+
+import { assert } from '../../base/assert.js';
+import { FatalError } from '../../base/errors.js';
+import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
+import { type MergedTables, TableWriter } from '../merged/tables.js';
+import type { MergedWrite } from '../merged/write.js';
+import type { Access, LentDatabase } from '../guard/statement-guard.js';
+import { missingIn, needsIn } from './needed-rows.js';
+import { forcedWriteIn } from './recorder.js';
+import { StatementRecorder } from './statements.js';
+
+export interface CheckedCall {
+  readonly operation: string;
+  readonly tables: MergedTables;
+  readonly lend: (access: Access, use: (db: LentDatabase) => void) => void;
+  /** Must see the same time and random numbers in each run. */
+  readonly apply: (db: Database) => unknown;
+}
+
+/** Returns the refusal for a forced table or for the first missing row, or null. Leaves `db` as it is. */
+export function missingInCall(db: StateDatabase, call: CheckedCall): string | null {
+  const { tables, lend, apply } = call;
+  const missingAfter = (run: (writes: MergedWrite[]) => void): string | null => {
+    const writes: MergedWrite[] = [];
+    try {
+      run(writes);
+    } catch (error) {
+      // The execution reports the service's error.
+      if (error instanceof FatalError) throw error;
+    }
+    return forcedWriteIn(call.operation, writes) ?? missingIn(db, writes, needsIn(writes));
+  };
+  let hasSkipped = false;
+  const foreseen = missingAfter((writes) =>
+    lend('read', (readable) =>
+      apply(new ReadingRecorder(readable, tables, writes, () => (hasSkipped = true))),
+    ),
+  );
+  // A skipped statement may hide a later write to a forced table.
+  const isInDoubt = foreseen !== null || [...tables.values()].some(({ isForced }) => isForced);
+  if (!hasSkipped || !isInDoubt) return foreseen;
+  // Trials cannot nest. A refusal only ends a dry run, and the replica then checks that update again (rule A27).
+  if (db.isInTrial === true) return foreseen ?? 'the update needs a check of its own';
+  // The count of a skipped statement was a guess, so the statements run before the update is refused.
+  assert(db.inTrial !== undefined, 'the database cannot undo a trial');
+  return db.inTrial(() =>
+    missingAfter((writes) =>
+      lend('apply-causal', (writable) =>
+        apply(new StatementRecorder(writable, tables, [], writes)),
+      ),
+    ),
+  );
+}
+
+/** Skips the writing statements of `apply`, and rejects a later read, which would be wrong. */
+class ReadingRecorder extends TableWriter implements Database {
+  #db: LentDatabase | null;
+  readonly #onSkip: () => void;
+
+  constructor(db: LentDatabase, tables: MergedTables, writes: MergedWrite[], onSkip: () => void) {
+    super(tables, (write) => writes.push(write));
+    this.#db = db;
+    this.#onSkip = onSkip;
+  }
+
+  all<Row>(sql: string, params?: readonly SqlValue[]): Row[] {
+    return this.#readable.all<Row>(sql, params);
+  }
+
+  get<Row>(sql: string, params?: readonly SqlValue[]): Row | undefined {
+    return this.#readable.get<Row>(sql, params);
+  }
+
+  arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
+    return this.#readable.arrays(sql, params);
+  }
+
+  run(): number {
+    this.#db = null;
+    this.#onSkip();
+    return 1;
+  }
+
+  get #readable(): LentDatabase {
+    assert(this.#db !== null, 'a check cannot read what apply has written');
+    return this.#db;
+  }
+}

@@ -1,0 +1,162 @@
+/** Tries forced updates at the primary, each after the earlier ones, and leaves the state as it is (rule N6). */
+
+import { assert } from '../../base/assert.js';
+import { FatalError, HearsayError, isMachineFailure } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { failureText } from '../../base/text/failure-text.js';
+import { forcedFailure, OVERRAN } from '../../compat/stored-errors.js';
+import type { UpdateBody } from '../../log/record.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { ProblemLog } from '../../platform/runtime/problem-log.js';
+import type { Stamp } from '../../timestamp/stamp.js';
+import { during } from '../contract/apply-context.js';
+import type { Service } from '../service/define.js';
+import { isReturnedRefusal } from '../contract/returned-values.js';
+import { contextOf } from '../calls/call-runner.js';
+import type { UpdateBodies } from '../execution/update-bodies.js';
+import type { Supervisor } from '../limits/supervisor.js';
+import { encodeRefusal, withSharedTexts } from './decision.js';
+import { expectFitting } from './record-call.js';
+import { TrialState, TriedUpdate } from './trial-state.js';
+
+export interface TrialInit {
+  readonly service: Service;
+  readonly database: StateDatabase;
+  readonly supervisor: Supervisor;
+  /** All replicas can read a decision that holds a repeated SQL text once. */
+  readonly sharesTexts: boolean;
+  readonly bodies: Pick<UpdateBodies, 'ownArgumentsOf'>;
+  readonly problems: Pick<ProblemLog, 'tellFault'>;
+}
+
+export type Tried = {
+  /** The outcome follows from more than `schema.forced` and the call (rule N10). */
+  readonly restsOnState: boolean;
+} & (
+  | { readonly kind: 'done' | 'refused'; readonly decision: string }
+  /** The update must come again after a quorum read: it edits a row that is missing here, or reads a causal table. */
+  | { readonly kind: 'missing-row' | 'causal-read' }
+  /** This build's schema rejects what another build has accepted. */
+  | { readonly kind: 'invalid'; readonly message: string }
+);
+
+const TOO_SLOW = `it exceeded the limit of ${LIMITS.recordingMs} ms for a forced update, which applyMs cannot raise; look for an endless loop, add an index, or split the update`;
+
+interface Run {
+  readonly decision: string;
+  readonly ending: 'result' | 'refusal' | 'missing-row';
+}
+
+/** Returns the outcomes of the first updates, and of at least one. `latest` is the greatest stamp in the state. */
+export function tryForced(
+  init: TrialInit,
+  bodies: readonly UpdateBody[],
+  latest: Stamp,
+  isTimeUp: () => boolean,
+): Tried[] {
+  const { service, database, supervisor, problems } = init;
+  const trial = new TrialState(database, latest);
+  const outcomes: Tried[] = [];
+  const tryAll = (): void => {
+    let length = 0;
+    for (const body of bodies) {
+      const isAfterRead = body.trial?.isAfterRead === true;
+      const tried = new TriedUpdate(trial, body, isAfterRead);
+      const message = begin(init, body, tried);
+      if (message !== null)
+        return void outcomes.push({ kind: 'invalid', message, restsOnState: false });
+      tried.save();
+      const { decision, ending } = tryOne(init, body, tried);
+      const { restsOnState } = tried;
+      if (tried.lacksQuorumRead) return void outcomes.push({ kind: 'causal-read', restsOnState });
+      if (ending === 'missing-row') {
+        // The waiting writes of an earlier update may create the row.
+        if (outcomes.length > 0 && !restsOnState) return;
+        if (!isAfterRead) return void outcomes.push({ kind: ending, restsOnState });
+      }
+      outcomes.push({ kind: ending === 'result' ? 'done' : 'refused', decision, restsOnState });
+      if (ending === 'result') tried.keep();
+      else if (!tried.undo()) return;
+      length += decision.length;
+      // The log would not take more at once, so the rest would be tried again.
+      if (length > LIMITS.uncommittedBytes || isTimeUp()) return;
+    }
+  };
+  const overrun = supervisor.run(() => {
+    assert(database.inTrial !== undefined, 'the database cannot undo a trial');
+    database.inTrial(tryAll);
+  });
+  const stopped = bodies[outcomes.length];
+  // If earlier updates may have used up its time, the stopped update begins the next trial.
+  if (overrun === null || stopped === undefined || trial.catchUps > 0) return outcomes;
+  problems.tellFault(stopped.operation, `it ${supervisor.describe(overrun)} and was stopped`);
+  const isCapped =
+    overrun === 'time' && service.limitsOf(stopped.operation).applyMs >= LIMITS.recordingMs;
+  const message = forcedFailure(service.name, stopped.operation, isCapped ? TOO_SLOW : OVERRAN);
+  return [
+    ...outcomes,
+    { kind: 'refused', decision: encodeRefusal({ message }), restsOnState: false },
+  ];
+}
+
+/** Sets an update's limits, and parses its arguments. Returns why they are invalid, or null. */
+function begin(
+  { service, supervisor, bodies }: TrialInit,
+  body: UpdateBody,
+  tried: TriedUpdate,
+): string | null {
+  const { operation } = body;
+  // A primary that is silent for longer loses its role, and the next primary would try the same update.
+  supervisor.allowUpdate(
+    operation,
+    1,
+    Math.min(service.limitsOf(operation).applyMs, LIMITS.recordingMs),
+  );
+  try {
+    tried.ownArguments = supervisor.limit(() => bodies.ownArgumentsOf(body));
+    return null;
+  } catch (error) {
+    if (error instanceof HearsayError) return error.message;
+    throw error;
+  }
+}
+
+function tryOne(
+  { service, database, supervisor, problems, sharesTexts }: TrialInit,
+  body: UpdateBody,
+  tried: TriedUpdate,
+): Run {
+  const { recording, name } = service;
+  assert(recording !== undefined, 'only edition 3 records forced updates');
+  const { operation, args, trial } = body;
+  const { statements } = tried;
+  const context = { ...contextOf(body), calledAtMs: trial?.calledAtMs };
+  try {
+    const decision = supervisor.limit(() =>
+      during(context, () =>
+        recording.decide(
+          database,
+          operation,
+          args,
+          context,
+          statements,
+          trial !== undefined,
+          tried,
+        ),
+      ),
+    );
+    if (typeof decision !== 'string')
+      return { decision: encodeRefusal({ message: decision.missing }), ending: 'missing-row' };
+    const logged = sharesTexts && statements.length > 1 ? withSharedTexts(decision) : decision;
+    expectFitting(operation, args, logged);
+    return { decision: logged, ending: 'result' };
+  } catch (error) {
+    if (error instanceof FatalError) throw error;
+    if (isMachineFailure(error))
+      throw new FatalError(`${operation} ran out of memory`, { cause: error, isExhaustion: true });
+    if (isReturnedRefusal(error)) return { decision: encodeRefusal(error), ending: 'refusal' };
+    if (!tried.lacksQuorumRead) problems.tellFault(operation, error);
+    const message = forcedFailure(name, operation, failureText(error));
+    return { decision: encodeRefusal({ message }), ending: 'refusal' };
+  }
+}

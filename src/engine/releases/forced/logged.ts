@@ -1,0 +1,155 @@
+/** Divides a service's migrations between a replica's start and the forced log (rule N7). */
+
+import { assert } from '../../../base/assert.js';
+import { FatalError } from '../../../base/errors.js';
+import type { Database, StateDatabase } from '../../../platform/ports/database.js';
+import type { ForcedMigration, MigrationStatement } from '../../../wire/forced-migration.js';
+import type { Schemas, ServiceInput } from '../../contract/contract.js';
+import { isMerged } from '../merged-migration.js';
+import {
+  RESERVED_PREFIX,
+  type ServiceTables,
+  type TableFilter,
+  tablesIn,
+  tablesMadeBy,
+} from '../../sql/schema.js';
+import { catalogOf } from '../../sql/statement-effects.js';
+import { pendingStatements } from './plan.js';
+import {
+  type ForcedProgress,
+  keyOfStatement,
+  namesIn,
+  noteProgress,
+  progressIn,
+} from './progress.js';
+import { targetOf } from './targets.js';
+import { editedIn, type MigrationTexts, noteOwnTexts, textsOf } from '../texts.js';
+
+type Declared = Pick<
+  ServiceInput<Schemas, Schemas>,
+  'name' | 'version' | 'schema' | 'editionSince' | 'foreignKeys'
+>;
+
+/** What a start runs by itself. */
+export interface LocalPart {
+  readonly statementsOf: (version: number) => string[];
+  readonly mayUse: TableFilter;
+}
+
+export class LoggedMigrations {
+  readonly #declared: Declared;
+  readonly #texts: MigrationTexts;
+  readonly #statements: readonly MigrationStatement[];
+  readonly #tables: ServiceTables;
+
+  /** Throws InvariantError for a wrong `editionSince`. */
+  constructor(
+    declared: Declared,
+    steps: ReadonlyMap<number, readonly string[]>,
+    tables: ServiceTables,
+  ) {
+    const { name, version, editionSince = version } = declared;
+    assert(
+      Number.isInteger(editionSince) && editionSince >= 1 && editionSince <= version,
+      `editionSince of ${name} must be a version from 1 to ${version}`,
+    );
+    this.#declared = declared;
+    this.#texts = textsOf(steps);
+    this.#tables = tables;
+    this.#statements = [...steps].flatMap(([to, all]) =>
+      all.map((sql, position) => [to, position, sql] as const),
+    );
+  }
+
+  /** Returns the first version of edition 3. Throws FatalError if that is unknown, and matters for these data. */
+  firstVersionFor(db: Database, written: number): number {
+    const { name, version, editionSince } = this.#declared;
+    const known = progressIn(db)?.since ?? editionSince;
+    if (known !== undefined) return known;
+    const next = Math.min(written + 1, version);
+    const doubtful = this.#pending(db, this.#firstProgress(db, written)).find(([of]) => of > next);
+    if (doubtful === undefined) return next;
+    throw new FatalError(
+      `these data of ${name} precede edition 3, and migration ${doubtful[0]} changes forced tables: ` +
+        'declare `editionSince` with the first version that had `edition: 3`',
+    );
+  }
+
+  /** Call this once the data have reached the version `since`. */
+  localPartIn(db: StateDatabase, since: number): LocalPart {
+    const progress = progressIn(db) ?? this.#firstProgress(db, since);
+    noteProgress(db, progress);
+    const logged = new Set([...progress.done, ...this.#pending(db, progress).map(keyOfStatement)]);
+    const local = this.#statements.filter((statement) => !logged.has(keyOfStatement(statement)));
+    const forced = namesIn(progress);
+    return {
+      statementsOf: (version) => local.flatMap(([of, , sql]) => (of === version ? [sql] : [])),
+      mayUse: (table) => !forced.has(table),
+    };
+  }
+
+  /** Ends a start's migration. Returns the forced tables if they belong to another version than this build, or else null. */
+  settle(db: StateDatabase): ReadonlySet<string> | null {
+    const { version } = this.#declared;
+    const progress = progressIn(db) ?? this.#firstProgress(db, version);
+    noteOwnTexts(db, this.#texts);
+    if (progress.version > version || this.#pending(db, progress).length > 0)
+      return namesIn(progress);
+    const tables = [...this.#tables].flatMap(([table, kind]) => (kind === 'forced' ? [table] : []));
+    noteProgress(db, { ...progress, settled: version, tables });
+    return null;
+  }
+
+  /** Returns what this build must submit, or null. With `logsIndexes`, that may be only a change of the indexes. */
+  pendingIn(db: Database, logsIndexes = false): ForcedMigration | null {
+    const { version, schema: { forced: schema = '' } = {}, foreignKeys } = this.#declared;
+    const progress = progressIn(db);
+    if (progress === null || progress.version > version) return null;
+    const statements = this.#pending(db, progress);
+    const texts = Object.fromEntries(statements.map(([of]) => [of, this.#texts[of] as string]));
+    const migration = {
+      version,
+      statements,
+      schema,
+      texts,
+      enforcesForeignKeys: foreignKeys === true,
+    };
+    if (!logsIndexes) return statements.length === 0 ? null : migration;
+    const forced = namesIn(progress);
+    const [there, wanted] = [
+      tablesIn(db, (table) => forced.has(table)).indexes,
+      tablesMadeBy(schema).indexes,
+    ];
+    const kept = [...wanted].flatMap(([meaning, sql]) => (there.has(meaning) ? sql : []));
+    if (statements.length === 0 && kept.length === there.size && kept.length === wanted.size)
+      return null;
+    return { ...migration, indexes: kept.join('\n;') };
+  }
+
+  /** Returns the versions whose migrations had another text when these data ran them. */
+  editedIn(db: Database): number[] {
+    return editedIn(db, this.#texts);
+  }
+
+  #pending(db: Database, progress: ForcedProgress): MigrationStatement[] {
+    return pendingStatements(db, progress, this.#statements, this.#tables);
+  }
+
+  /** Earlier editions store no kinds. So a hand-written table is forced unless it ever has the name of a causal table. */
+  #firstProgress(db: Database, since: number): ForcedProgress {
+    const causal = new Set(
+      [...this.#tables].flatMap(([table, kind]) =>
+        kind === 'causal' ? [table.toLowerCase()] : [],
+      ),
+    );
+    for (const [, , sql] of this.#statements.filter(([of]) => of > since).toReversed()) {
+      const { table = '', renamedTo = '' } = targetOf(sql);
+      if (causal.has(renamedTo)) causal.add(table);
+    }
+    const tables = [...catalogOf(db).values()]
+      .filter((table) => !isMerged(table))
+      .map(({ name }) => name)
+      .filter((name) => !RESERVED_PREFIX.test(name) && !causal.has(name.toLowerCase()));
+    return { since, version: since, settled: since, tables, done: [] };
+  }
+}

@@ -1,0 +1,275 @@
+/**
+ * Migrates the tables of an earlier service version. SQLite's `user_version` records the version, so snapshots and
+ * initial states are migrated when they are loaded. Replicas migrate at different points in the log, which limits
+ * what a migration may do (docs/coding/migrations.md).
+ */
+
+import { assert } from '../../base/assert.js';
+import { FatalError, thrownText } from '../../base/errors.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { Schema, Schemas, ServiceInput } from '../contract/contract.js';
+import { dropFrozenDefaults } from './frozen-defaults.js';
+import { upgradeRecentWrites } from '../merged/recent-writes.js';
+import type { MergedTables } from '../merged/tables.js';
+import type { ForeignKeys } from '../sql/foreign-keys.js';
+import { dropWarning, migrationLiteral, proposeMigration } from './migration-proposal.js';
+import { MigrationRun } from './migration-run.js';
+import {
+  meaningOf,
+  type ServiceTables,
+  statementsIn,
+  type TableFilter,
+  tablesIn,
+  type TablesMade,
+  tablesMadeBy,
+} from '../sql/schema.js';
+import { respell } from '../sql/spelling.js';
+import { renewIndexes } from './indexes.js';
+import { type LocalPart, LoggedMigrations } from './forced/logged.js';
+import { namesIn, progressIn } from './forced/progress.js';
+import type { NameHistory } from '../merged/name-history.js';
+import { floorIn, Releases } from './rollback/releases.js';
+
+const VERBS = /^(?:create|alter|drop|insert|replace|update|delete|with) /;
+
+type Versions = Pick<
+  ServiceInput<Schemas, Schemas>,
+  'name' | 'version' | 'migrations' | 'edition' | 'editionSince' | 'foreignKeys'
+> & {
+  readonly schema: Schema;
+};
+
+type Proposal = ({ readonly literal: string } | { readonly obstacle: string }) & {
+  readonly warning: string;
+};
+
+const obstacleOf = (proposal: Proposal | null): string =>
+  proposal !== null && 'obstacle' in proposal ? `, but ${proposal.obstacle}` : '';
+
+export class Migrations {
+  readonly #service: string;
+  readonly #version: number;
+  readonly #steps: ReadonlyMap<number, readonly string[]>;
+  readonly #schema: string;
+  readonly #causalSchema: string;
+  readonly #wanted: TablesMade;
+  readonly #tables: ServiceTables;
+  readonly #foreignKeys: ForeignKeys;
+  readonly #merged: MergedTables;
+
+  /** Null before edition 3. */
+  readonly logged: LoggedMigrations | null;
+  /** Null before edition 3. */
+  readonly releases: Releases | null;
+  /** The oldest version that can be migrated. */
+  readonly oldest: number;
+
+  /** Throws InvariantError if a version has no migration, or a migration has a forbidden statement. */
+  constructor(
+    definition: Versions,
+    tables: ServiceTables,
+    foreignKeys: ForeignKeys,
+    merged: MergedTables,
+    history: NameHistory,
+  ) {
+    const { name, version, schema, migrations = {}, edition = 1 } = definition;
+    this.#causalSchema = schema.causal ?? '';
+    this.#merged = merged;
+    this.#foreignKeys = foreignKeys;
+    this.#service = name;
+    this.#version = version;
+    this.#tables = tables;
+    this.#schema = `${schema.causal ?? ''}\n;${schema.forced ?? ''}`;
+    this.#wanted = tablesMadeBy(this.#schema);
+    this.#steps = new Map(
+      Object.entries(migrations).map(([to, sql]) => [Number(to), statementsIn(sql)]),
+    );
+    this.logged = edition < 3 ? null : new LoggedMigrations(definition, this.#steps, tables);
+    this.releases =
+      edition < 3
+        ? null
+        : new Releases({ service: name, version, steps: this.#steps, tables: merged, history });
+    this.oldest = version - this.#steps.size;
+    for (let to = this.oldest + 1; to <= version; to++) {
+      assert(
+        to > 1 && this.#steps.has(to),
+        `the migrations of ${name} lead to ${[...this.#steps.keys()].join(', ')}: they must cover every ` +
+          `version from the first one listed up to ${version}, with an empty string if the tables do not change`,
+      );
+    }
+    for (const statement of [...this.#steps.values()].flat()) {
+      assert(
+        VERBS.test(`${meaningOf(statement)} `),
+        `a migration of ${name} may change tables and rows, not: ${statement}`,
+      );
+    }
+  }
+
+  /** Records this version in the database. */
+  note(db: StateDatabase): void {
+    db.exec(`PRAGMA user_version = ${this.#version}`);
+  }
+
+  /**
+   * Throws FatalError unless the migrated tables match this version's schema, and `tryOut` can use them. In edition 3, the
+   * forced tables stay as the log has left them, and with `logsIndexes` their indexes do too.
+   */
+  bringForward(db: StateDatabase, tryOut: () => void, logsIndexes = false): void {
+    const noted = notedIn(db);
+    // Data without a recorded version belong to the oldest version.
+    const written = noted === 0 ? this.oldest : noted;
+    if (written > this.#version && this.releases === null) {
+      throw new FatalError(
+        `these data are of version ${written} of the service ${this.#service}, and this is version ` +
+          `${this.#version}: use version ${written} or a later one`,
+      );
+    }
+    if (written < this.oldest) {
+      const wanted = Array.from({ length: this.oldest - written }, (_, at) => written + 1 + at);
+      const proposal = this.#version === written + 1 ? this.#propose(db) : null;
+      const remedy =
+        proposal !== null && 'literal' in proposal
+          ? `\`migrations: { ${this.#version}: ${proposal.literal} }\``
+          : `\`migrations\` to ${wanted.join(', ')}`;
+      throw new FatalError(
+        `these data are of version ${written} of the service ${this.#service}, and no migration starts from that version: ` +
+          `give the service ${remedy}, or use version ${written}${obstacleOf(proposal)}${proposal?.warning ?? ''}`,
+      );
+    }
+    this.#foreignKeys.expectUnchanged(db);
+    // Otherwise a step that rebuilds a parent table would delete the child rows.
+    db.commit();
+    db.exec('PRAGMA foreign_keys = OFF');
+    db.begin();
+    upgradeRecentWrites(db);
+    for (const table of this.#merged.values()) dropFrozenDefaults(db, table);
+    const endRelease = this.releases?.begin(db, written);
+    this.#runSteps(db, written, this.#ifUndone(db, written));
+    const apart = this.logged?.settle(db) ?? null;
+    const isOwn: TableFilter = (table) => apart?.has(table) !== true;
+    const schema = apart === null ? this.#schema : this.#causalSchema;
+    const wanted = apart === null ? this.#wanted : tablesMadeBy(schema);
+    this.#expectTables(db, written, tablesIn(db, isOwn).tables, wanted.tables);
+    endRelease?.();
+    if (written < this.#version) this.#foreignKeys.expectSatisfied(db);
+    const progress = logsIndexes ? progressIn(db) : null;
+    if (progress === null) renewIndexes(db, wanted.indexes, isOwn);
+    else
+      renewIndexes(
+        db,
+        tablesMadeBy(this.#causalSchema).indexes,
+        (table) => !namesIn(progress).has(table),
+      );
+    // Also without a migration: a change of case needs no new version, and earlier releases kept the old spelling.
+    respell(db, schema);
+    if (written < this.#version && apart === null) this.#migrating(this.#version, tryOut);
+    if (noted !== this.#version) this.note(db);
+    db.commit();
+    this.#foreignKeys.enable(db);
+  }
+
+  #runSteps(db: StateDatabase, written: number, ifUndone: string): void {
+    const { logged } = this;
+    const since = logged?.firstVersionFor(db, written) ?? this.#version;
+    let local: LocalPart | undefined;
+    const run = new MigrationRun(
+      db,
+      this.#tables,
+      this.#merged,
+      (table) => local?.mayUse(table) ?? true,
+    );
+    for (let to = written + 1; to <= this.#version; to++) {
+      if (to > since) local ??= logged?.localPartIn(db, since);
+      const statements = local?.statementsOf(to) ?? this.#steps.get(to) ?? [];
+      this.#migrating(to, () => run.step(statements, to === this.#version), ifUndone);
+    }
+  }
+
+  #migrating(to: number, work: () => void, note = ''): void {
+    try {
+      work();
+    } catch (cause) {
+      throw failedMigration(this.#service, to, cause, note);
+    }
+  }
+
+  #expectTables(
+    db: StateDatabase,
+    written: number,
+    there: readonly string[],
+    wanted: readonly string[],
+  ): void {
+    const surplus = there.filter((table) => !wanted.includes(table));
+    const missing = wanted.filter((table) => !there.includes(table));
+    if (surplus.length + missing.length === 0) return;
+    const differences = [
+      ...surplus.map((table) => `  there:  ${table}`),
+      ...missing.map((table) => `  wanted: ${table}`),
+    ].join('\n');
+    const version = this.#version;
+    const proposal = this.#propose(db);
+    const ifUndone = this.#ifUndone(db, written);
+    if (written < version) {
+      const missing =
+        'literal' in proposal
+          ? `; they lack ${proposal.literal}, which requires version ${version + 1} if any data have reached version ${version}`
+          : '';
+      throw new FatalError(
+        `the migrations of ${this.#service} from version ${written} to ${version} do not produce the tables of ` +
+          `its schema; the data are unchanged: fix the migrations, then start again${missing}\n${differences}${proposal.warning}${ifUndone}`,
+      );
+    }
+    const next = Math.max(written, version) + 1;
+    const entry = `${next}: ${'literal' in proposal ? proposal.literal : "'…'"}`;
+    const migration =
+      this.#steps.size === 0 ? `\`migrations: { ${entry} }\`` : `\`${entry}\` in \`migrations\``;
+    throw new FatalError(
+      `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
+        `tables requires \`version: ${next}\` and ${migration}${obstacleOf(proposal)}\n${differences}${proposal.warning}${ifUndone}`,
+    );
+  }
+
+  /** A replica that has missed a rollback still has the undone tables. The proposed drops would delete their values. */
+  #ifUndone(db: StateDatabase, written: number): string {
+    return this.releases !== null &&
+      written <= this.#version &&
+      floorIn(db, written).version < written
+      ? `\nif the stored version ${written} was undone, first start version ${written - 1} here once`
+      : '';
+  }
+
+  /** Returns a migration from the stored tables to the schema, after trying it, or the reason why it fails. */
+  #propose(db: StateDatabase): Proposal {
+    db.exec('SAVEPOINT proposal');
+    try {
+      const statements = proposeMigration(db, this.#schema);
+      const warning = dropWarning(statements);
+      new MigrationRun(db, this.#tables, this.#merged).step(statements, true);
+      const fits = tablesIn(db).tables.join() === this.#wanted.tables.join();
+      return fits
+        ? { literal: migrationLiteral(statements), warning }
+        : { obstacle: 'hearsay cannot derive that migration', warning };
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      return { obstacle: thrownText(error), warning: '' };
+    } finally {
+      db.exec('ROLLBACK TO proposal; RELEASE proposal');
+    }
+  }
+}
+
+/** Returns the version of the service that has written these data, or 0 if they record none. */
+export const notedIn = (db: StateDatabase): number =>
+  db.get<{ user_version: number }>('PRAGMA user_version')?.user_version ?? 0;
+
+export const failedMigration = (
+  service: string,
+  version: number,
+  cause: unknown,
+  note = '',
+): FatalError =>
+  new FatalError(
+    `the migration of ${service} to version ${version} failed: ${thrownText(cause)}; the data are ` +
+      `unchanged: fix the migration, then start again${note}`,
+    { cause },
+  );

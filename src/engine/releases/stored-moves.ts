@@ -1,0 +1,36 @@
+/** Notes in the data which renames and drops they have seen. The identities in logged writes follow from those (rule N4). */
+
+import { FatalError } from '../../base/errors.js';
+import type { NameStep } from '../../base/rows/rows-query.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { NameHistory } from '../merged/name-history.js';
+import { SPARE_NAMES } from '../spare/storage.js';
+import { literalOf, readNote, writeComputedNote } from '../sql/schema-notes.js';
+
+const NOTE = 'hearsay_moves';
+
+/** The note ends with this while the data have spare values. Release 0.6.0 would ignore those, and refuses an unknown move. */
+const HAS_SPARE = 'a hearsay after 0.6.0 keeps values of another build (so upgrade hearsay)';
+
+/** Throws FatalError if the migrations have lost a rename or drop that these data have seen. */
+export function expectMovesKept(db: StateDatabase, { steps }: NameHistory): void {
+  const moves = steps.map(describeMove);
+  const stored = ((readNote(db, NOTE) ?? []) as string[]).filter((move) => move !== HAS_SPARE);
+  const lost = stored.find((move, at) => move !== moves[at]);
+  if (lost === undefined) return;
+  throw new FatalError(
+    `in these data, ${lost}, and logged writes depend on that: put that migration back unchanged`,
+  );
+}
+
+export function noteMoves(db: StateDatabase, { steps }: NameHistory): void {
+  const moves = steps.map(describeMove);
+  const [withSpare, plain] = [literalOf([...moves, HAS_SPARE]), literalOf(moves)];
+  writeComputedNote(db, NOTE, `iif(EXISTS (SELECT 1 FROM ${SPARE_NAMES}), ${withSpare}, ${plain})`);
+}
+
+/** Data store these words, so they must never change. */
+export function describeMove([version, table, column, to]: NameStep): string {
+  const name = column === null ? table : `${table}.${column}`;
+  return `migration ${version} ${to === null ? `drops ${name}` : `renames ${name} to ${to}`}`;
+}

@@ -1,0 +1,163 @@
+/** Checks a service's definition once, and derives what the service's methods need. */
+
+import { assert, InvariantError } from '../../base/assert.js';
+import { DeclaredLimits } from '../contract/declared-limits.js';
+import { UserCheck } from '../contract/argument-check.js';
+import type { Query, Schema, Schemas, ServiceInput, Update } from '../contract/contract.js';
+import { NameHistory } from '../merged/name-history.js';
+import { ignoredNeedsWarnings, isLocal } from '../merged/needs.js';
+import { RepeatedTransforms } from '../merged/repeated-transforms.js';
+import { scopesOf } from '../merged/scope.js';
+import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
+import { show } from '../../base/text/phrases.js';
+import { defaultWarnings, incompleteWarnings, operationsOf } from '../contract/operations.js';
+import { impossibleSchemaWarnings } from '../contract/impossible-schemas.js';
+import { Permissions } from '../contract/permissions.js';
+import { shareableQueries } from '../contract/sharing.js';
+import { unknownFieldWarnings } from '../contract/unknown-fields.js';
+import { isPlain } from '../contract/schema-parts.js';
+import { expectEdition, ServiceEdition } from '../sql/edition.js';
+import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
+import { ForeignKeys } from '../sql/foreign-keys.js';
+import { Migrations } from '../releases/migrations.js';
+import { SCHEMA_AS_TEXT, tablesOf } from '../sql/schema.js';
+import { StatementGuard } from '../guard/statement-guard.js';
+import { tieWarner } from '../sql/tied-rows.js';
+import { recordingOf } from './recording.js';
+import { checkFileColumns, fileColumnsOf } from '../merged/file-columns.js';
+
+export type CheckedDefinition = Readonly<ReturnType<typeof derivedFrom>>;
+
+const NO_SCOPE = '`scopes` is ignored: write scopes: { NAME: { by, tables, queries, allow } }';
+
+/** Throws InvariantError for the first mistake. A misspelt field is often its cause, so the error names those fields too. */
+export function checkDefinition(definition: ServiceInput<Schemas, Schemas>): CheckedDefinition {
+  try {
+    return derivedFrom(definition);
+  } catch (error) {
+    const unknown = unknownFieldWarnings(definition);
+    if (!(error instanceof InvariantError) || unknown.length === 0) throw error;
+    throw new InvariantError([error.message, ...unknown].join('; '));
+  }
+}
+
+function derivedFrom(definition: ServiceInput<Schemas, Schemas>) {
+  const { name, version, schema: handWritten = {} } = definition;
+  checkHeader(definition);
+  const history = new NameHistory(version, definition.migrations);
+  const merged = mergedTablesOf(definition.tables ?? {}, handWritten, history);
+  const tables = tablesOf(name, handWritten, merged.keys());
+  const schema = wholeSchema(handWritten, merged);
+  const visibleStateBy = (allRows: typeof allRowsOf): string[] => [
+    ...(definition.visibleState ?? allRows(handWritten)),
+    ...[...merged.values()].map((table) => table.visibleState),
+  ];
+  const [visibleState, byKey] = [visibleStateBy(allRowsOf), visibleStateBy(allRowsByKeyOf)];
+  const queries = operationsOf<Query>(definition.queries);
+  const permissions = Permissions.of(definition);
+  const updates = operationsOf<Update>(definition.updates, permissions !== null);
+  for (const operation of updates.keys()) {
+    assert(!queries.has(operation), `${operation} of ${name} is both a query and an update`);
+  }
+  const repeated = new RepeatedTransforms(definition.tables ?? {}, definition.updates);
+  const edition = new ServiceEdition(definition);
+  const limits = new DeclaredLimits(definition);
+  const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
+  const migrations = new Migrations(
+    { ...definition, schema },
+    tables,
+    foreignKeys,
+    merged,
+    history,
+  );
+  const users = new UserCheck(definition.user);
+  const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
+  const scopesByName = scopesOf(definition, merged);
+  checkFileColumns(merged, scopesByName, edition.number);
+  const localQueries = [...queries.keys()].filter((each) =>
+    isLocal(definition, scopesByName, each),
+  );
+  const guard = new StatementGuard(name, tables, merged, edition.number, {
+    loggedSchema: edition.number >= 3 ? definition.schema?.forced : undefined,
+    onDatabase: (db) => expectEdition(db, name, edition.number),
+    ...(scopesByName.size > 0 && { onRows: tieWarner(localQueries, merged) }),
+  });
+  const recording = recordingOf(definition, {
+    tables: merged,
+    history,
+    updates,
+    guard,
+    migrations: migrations.logged,
+    fileColumns: fileColumnsOf({ byName: scopesByName }),
+  });
+  const shareable = shareableQueries(definition);
+  return {
+    ...{ definition, name, version, edition, limits },
+    ...{ schema, merged, history, foreignKeys, migrations, visibleState, byKey },
+    ...{ queries, updates, shareable, repeated, guard, recording },
+    ...{ users, hasPlainUsers, permissions, scopesByName },
+  };
+}
+
+export function warningsOf(checked: CheckedDefinition): string[] {
+  const { definition, foreignKeys, edition, limits, queries, updates, scopesByName, repeated } =
+    checked;
+  return [
+    ...foreignKeys.warnings,
+    ...edition.warnings,
+    ...limits.warnings,
+    ...(typeof definition.schema === 'string' ? [SCHEMA_AS_TEXT] : []),
+    ...incompleteWarnings(queries, updates),
+    ...unknownFieldWarnings(definition),
+    ...(scopesByName.size === 0 && Object.keys(definition.scopes ?? {}).length > 0
+      ? [NO_SCOPE]
+      : []),
+    ...ignoredNeedsWarnings(definition, scopesByName),
+    ...defaultWarnings(updates),
+    ...impossibleSchemaWarnings(definition),
+    ...repeated.warnings,
+  ];
+}
+
+function wholeSchema(handWritten: Schema, merged: MergedTables): Schema {
+  if (merged.size === 0) return handWritten;
+  const statements = [...merged.values()].map((table) => table.schema);
+  return { ...handWritten, causal: [...statements, handWritten.causal ?? ''].join(';\n') };
+}
+
+const SERVICE_NAME = /^[a-z][a-z0-9-]{0,31}$/;
+const SETTING_NAME = /^[a-z][A-Za-z0-9-]{0,31}$/;
+
+/** Throws InvariantError for a malformed name, version, visible-state statement or setting. */
+function checkHeader(definition: ServiceInput<Schemas, Schemas>): void {
+  const { name, version, visibleState, settings = {} } = definition;
+  assert(
+    SERVICE_NAME.test(name),
+    `a service's name is a lower-case letter, then up to 31 letters, digits or "-", not ${show(name)}`,
+  );
+  assert(
+    Number.isSafeInteger(version) && version >= 1,
+    `the version of ${name} is a whole number from 1, not ${version}`,
+  );
+  assert(
+    visibleState !== undefined || definition.forget === undefined,
+    `${name} has \`forget\`, so it needs a \`visibleState\` that leaves its tombstones out`,
+  );
+  for (const field of ['queries', 'updates'] as const)
+    assert(
+      definition[field] != null,
+      `${name} needs \`${field}\`: write ${field}: {} if it has none`,
+    );
+  for (const statement of visibleState ?? []) {
+    assert(
+      /\bORDER BY\b/i.test(statement),
+      `a statement of ${name}'s visible state needs an ORDER BY: ${statement}`,
+    );
+  }
+  for (const setting of Object.keys(settings)) {
+    assert(
+      SETTING_NAME.test(setting),
+      `the name of a setting of ${name} is a lower-case letter, then up to 31 letters, digits or "-", not ${show(setting)}`,
+    );
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * Builds a Service from its definition. The definition is checked once. Arguments, users, SQL statements and
+ * results are checked on every call.
+ */
+
+import type { z } from 'zod';
+import { assert } from '../../base/assert.js';
+import { HEARSAY_VERSION } from '../../compat/capabilities.js';
+import type { Refusal } from '../../base/refusal.js';
+import type {
+  Json,
+  NoTables,
+  Outcomes,
+  Schemas,
+  ScopeColumns,
+  ScopePrefixes,
+  ServiceFields,
+  ServiceInput,
+  TypedAttempt,
+  TypedCreates,
+  TypedNeeds,
+} from '../contract/contract.js';
+import type { Edition } from '../../platform/ports/database.js';
+import { withVersion } from './default-version.js';
+import type { TableDefinitions } from '../merged/definition.js';
+import { declaredTypeOf } from '../merged/column-types.js';
+import { DeclaredTables } from '../releases/fit/declared-tables.js';
+import { objectColumnsOf } from '../releases/object-columns.js';
+import type { JsonOperations, Returned } from '../contract/returned-types.js';
+import { noteCallers } from './source-files.js';
+import { missingEditionWarning } from '../sql/edition.js';
+import { schemaHashOf } from '../sql/schema.js';
+import { prepareGlobals } from '../environment/prepare-globals.js';
+import { checkDefinition, warningsOf } from './checked-definition.js';
+import { argumentMethods, readingMethods, serviceScopes } from './request-methods.js';
+import { applyingMethods, tableMethods, visibleStateMethods } from './state-methods.js';
+import type { Service } from './service.js';
+
+export type { Decision, Service, ServiceScopes } from './service.js';
+
+// A service's file imports this module before it runs its own top level.
+prepareGlobals();
+
+/**
+ * A Service that carries its operations' types for `ClientOf`. No field uses the type, so services stay
+ * interchangeable.
+ */
+export interface TypedService<_Calls> extends Service {}
+
+/** The argument and result types of each operation. */
+export interface CallsOf<
+  Queries extends Schemas,
+  Updates extends Schemas,
+  Values,
+  Orderings,
+  Results,
+> {
+  readonly queries: {
+    readonly [Name in keyof Queries]: {
+      readonly args: z.input<Queries[Name]>;
+      readonly value: Answer<Name, Values>;
+    };
+  };
+  readonly updates: {
+    readonly [Name in keyof Updates]: {
+      readonly args: z.input<Updates[Name]>;
+      readonly result: Name extends keyof Orderings
+        ? Orderings[Name] extends 'causal'
+          ? null
+          : Answer<Name, Results> | NullForNothing<Name, Results>
+        : Json;
+    };
+  };
+}
+
+type NullForNothing<Name, Results> = Name extends keyof Results
+  ? undefined extends Results[Name]
+    ? null
+    : never
+  : never;
+
+type Answer<Name, Answers> = Name extends keyof Answers
+  ? Exclude<Answers[Name], Refusal | void>
+  : Json;
+
+/**
+ * Lets a call omit `version` and `about`, while programs can still read them from `Parameters<typeof defineService>`. Only a call
+ * infers `Length`, as a number. The outer condition gives the generic signature the first branch too.
+ * An overload would bury each type error under "No overload matches this call".
+ */
+type RequiredOutsideCalls<Length> = Length extends unknown
+  ? Uninferred extends Length
+    ? ReleasedFields
+    : { readonly name: { readonly length: Length } }
+  : never;
+
+interface ReleasedFields {
+  readonly version: number;
+  readonly queries: Readonly<Record<string, { readonly about: string }>>;
+  readonly updates: Readonly<Record<string, { readonly about: string }>>;
+}
+
+/** Any type that is wider than number would do. */
+type Uninferred = { valueOf(): unknown };
+
+/**
+ * Builds a service. Throws InvariantError if a name is reserved, repeated or malformed. The service needs at
+ * least one table, and its schema may create only tables and indexes.
+ */
+export function defineService<
+  Queries extends Schemas,
+  Updates extends Schemas,
+  Values = unknown,
+  Orderings = unknown,
+  Results = unknown,
+  const Tables extends TableDefinitions = NoTables,
+  ClaimsSchema extends z.ZodObject = z.ZodObject,
+  Scopes extends string = never,
+  By extends string = string,
+  const Bys = unknown,
+  Length extends Uninferred = Uninferred,
+  Rules extends Edition = Edition,
+>(
+  definition: ServiceFields<
+    Queries,
+    Updates,
+    Tables,
+    ClaimsSchema,
+    Returned,
+    NoInfer<TypedAttempt<Queries, Updates, Scopes, ScopePrefixes<Tables, Bys>>>,
+    Scopes,
+    By,
+    Orderings,
+    Rules
+  > &
+    RequiredOutsideCalls<Length> &
+    Outcomes<Values, Orderings, Results> &
+    ScopeColumns<Bys> &
+    TypedNeeds<NoInfer<keyof Queries>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
+    TypedCreates<NoInfer<keyof Updates>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
+    JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
+): TypedService<CallsOf<Queries, Updates, Values, Orderings, Results>>;
+export function defineService(fields: ServiceFields<Schemas, Schemas>): Service {
+  const definition = withVersion(fields);
+  const checked = checkDefinition(definition);
+  const { name, version, settings = {} } = definition;
+  const { edition, schema, merged, migrations, byKey, repeated } = checked;
+  const { queries, updates, limits, permissions, scopesByName, recording } = checked;
+  const { allowed, declared } = checked.shareable;
+  const service: Service = {
+    name,
+    version,
+    edition: edition.number,
+    oldestVersion: migrations.oldest,
+    visibleStatements: byKey,
+    schemaHash: schemaHashOf(name, version, schema, definition.foreignKeys, edition.number),
+    warnings: warningsOf(checked),
+    sourceFiles: noteCallers(defineService),
+    release: HEARSAY_VERSION,
+    keepsRefusedWrites: true,
+    declaredTables: new DeclaredTables(
+      [...merged.values()].map(({ description }) => description),
+      checked.history,
+    ),
+    objectColumns: objectColumnsOf(merged, checked.history),
+    declaredTypeOf: (table, column) => declaredTypeOf(merged, table, column),
+    foundingFaults: () => repeated.proven(),
+    ...(definition.edition === undefined && {
+      foundingWarning: missingEditionWarning(name, version),
+    }),
+    operations: Object.freeze(
+      [...queries.values(), ...updates.values()].map(({ description }) =>
+        limits.describe(description),
+      ),
+    ),
+    settings,
+    sharing: {
+      allowed,
+      declared,
+      isOwn: (other) => other.parse === service.parse && other.query === service.query,
+    },
+    ...(scopesByName.size === 0 ? {} : { scopes: serviceScopes(checked) }),
+    ...(permissions === null ? {} : { permissions: permissions.outline }),
+    ...(recording && { recording }),
+    limitsOf: (operation) => limits.of(operation),
+    orderingOf: (operation) => updates.get(operation)?.definition.ordering,
+    ...argumentMethods(checked),
+    ...readingMethods(checked),
+    ...applyingMethods(checked),
+    ...tableMethods(checked),
+    ...visibleStateMethods(checked),
+  };
+  definitions.set(service, definition);
+  return Object.freeze(service);
+}
+
+const definitions = new WeakMap<Service, ServiceInput<Schemas, Schemas>>();
+
+/** Returns the argument of `defineService`. The simulator derives further versions from it. */
+export function inputOfService(service: Service): ServiceInput<Schemas, Schemas> {
+  const definition = definitions.get(service);
+  assert(definition !== undefined, `${service.name} does not come from defineService`);
+  return definition;
+}

@@ -1,0 +1,180 @@
+/** The methods of a Service that validate a request, admit its caller and answer it. None changes the state. */
+
+import { assert } from '../../base/assert.js';
+import { type Claims, NO_CLAIMS } from '../../base/claims.js';
+import type { OperationDescription } from '../../base/operation-description.js';
+import { isSameJson } from '../../base/json/same-values.js';
+import { orRefusal } from '../../base/refusal.js';
+import type { Database } from '../../platform/ports/database.js';
+import type { Arguments, CallerContext, Json, Query, Update } from '../contract/contract.js';
+import {
+  completeArguments,
+  expectOrdering,
+  known,
+  type Operation,
+  type OperationKind,
+  type Operations,
+  unknownOperation,
+} from '../contract/operations.js';
+import { expectAllowed } from '../contract/permissions.js';
+import { checkedAnswer, expectSynchronous } from '../contract/returned-values.js';
+import type { Service, ServiceScopes } from './service.js';
+import type { CheckedDefinition } from './checked-definition.js';
+
+export function argumentMethods(
+  checked: CheckedDefinition,
+): Pick<
+  Service,
+  | 'defaultsOf'
+  | 'schemaOf'
+  | 'completeSchemaOf'
+  | 'lookUp'
+  | 'parse'
+  | 'generatedArgument'
+  | 'parsesPlainly'
+> {
+  const { queries, updates, hasPlainUsers } = checked;
+  return {
+    defaultsOf: (operation) => updates.get(operation)?.defaults.paths ?? [],
+
+    schemaOf: (operation) => (queries.get(operation) ?? updates.get(operation))?.given.jsonSchema,
+
+    completeSchemaOf: (operation) =>
+      (queries.get(operation) ?? updates.get(operation))?.complete.jsonSchema,
+
+    lookUp: async (operation, rawArgs, user, outside) =>
+      completeArguments(asked(checked, 'update', updates, operation, user), rawArgs, outside),
+
+    parse(kind, operation, rawArgs, user) {
+      const operations = kind === 'query' ? queries : updates;
+      return asked<Query | Update>(checked, kind, operations, operation, user).complete.parse(
+        rawArgs,
+      );
+    },
+
+    generatedArgument: (operation, rawArgs) =>
+      updates.get(operation)?.generated?.complete.missingIn(rawArgs),
+
+    parsesPlainly(operation) {
+      const update = updates.get(operation);
+      return update?.isPlain === true && (hasPlainUsers || update.description.anonymous);
+    },
+  };
+}
+
+export function readingMethods(
+  checked: CheckedDefinition,
+): Pick<Service, 'authorizeLookup' | 'check' | 'query'> {
+  const { queries, updates, guard, shareable } = checked;
+  return {
+    authorizeLookup(db, operation, rawArgs, user, claims) {
+      const { description, given } = asked(checked, 'update', updates, operation, user);
+      admitted(checked, db, description, given.parse(rawArgs), user, claims);
+    },
+
+    check(db, operation, logged, user, claims) {
+      const { definition: update, description, defaults } = known(updates, operation);
+      const args = defaults.addTo(logged);
+      const context = admitted(checked, db, description, args, user, claims);
+      const refusal = guard.decide(db, operation, (readable) =>
+        orRefusal(() => update.check?.(readable, args, context)),
+      );
+      if (refusal === undefined) return undefined;
+      expectSynchronous(operation, refusal);
+      assert(
+        'refused' in Object(refusal),
+        `check of ${operation} must return refuse(…) or nothing`,
+      );
+      return refusal;
+    },
+
+    query(db, operation, args, user, claims, around) {
+      const query = known(queries, operation);
+      const context = admitted(checked, db, query.description, args, user, claims);
+      // A replica of 0.2.0 passes `around` for every query.
+      if (around === undefined || !shareable.allowed.includes(operation))
+        return answerOf(checked, db, query, args, context);
+      return around((caller) => answerOf(checked, db, query, args, caller), args, context);
+    },
+  };
+}
+
+export function serviceScopes(checked: CheckedDefinition): ServiceScopes {
+  const { definition, scopesByName, queries, updates, users, guard } = checked;
+  return {
+    definition,
+    byName: scopesByName,
+    followsMark: true,
+    spareMarksIn: checked.recording?.spareMarksIn,
+    idPatterns: () =>
+      [...updates].flatMap(
+        ([update, { generated }]) => generated?.given.idPatterns.digestFor(update) ?? [],
+      ),
+    admit(db, scope, prefix, user, claims) {
+      const isAnonymous = (query: string): boolean => known(queries, query).description.anonymous;
+      if (scope.queries.length === 0 || !scope.queries.every(isAnonymous))
+        users.check(scope.name, user);
+      const args = scope.fieldsOf(prefix);
+      const context = admitted(
+        checked,
+        db,
+        { name: scope.name, kind: 'query' },
+        args,
+        user,
+        claims,
+      );
+      const verdict = guard.decide(db, `allow of ${scope.name}`, (readable) =>
+        orRefusal(() => scope.allow(readable, args, context)),
+      );
+      expectAllowed(scope.name, verdict);
+      // A rule may change a query's arguments, but the device would get the rows of the unchanged prefix.
+      assert(
+        isSameJson(scope.fieldsOf(prefix), args),
+        `authorize or allow changes the arguments of the scope ${scope.name}: refuse instead`,
+      );
+    },
+  };
+}
+
+/** Finds the requested operation and validates the user. */
+function asked<Definition extends Query | Update>(
+  { name, queries, updates, users }: CheckedDefinition,
+  kind: OperationKind,
+  operations: Operations<Definition>,
+  operation: string,
+  user: string,
+): Operation<Definition> {
+  expectOrdering(updates, operation);
+  const found = operations.get(operation);
+  if (found === undefined) throw unknownOperation(name, kind, operation, queries, updates);
+  if (!found.description.anonymous) users.check(operation, user);
+  return found;
+}
+
+/** Returns the context of a query or check, once the service's permissions allow the call. */
+function admitted(
+  { permissions, guard }: CheckedDefinition,
+  db: Database,
+  { name: operation, kind }: Pick<OperationDescription, 'name' | 'kind'>,
+  args: Arguments,
+  user: string,
+  claims: Claims | undefined,
+): CallerContext {
+  if (permissions === null) return { user, claims: NO_CLAIMS };
+  const call = { operation, kind, args, user };
+  return {
+    user,
+    claims: guard.decide(db, 'authorize', (readable) => permissions.admit(readable, call, claims)),
+  };
+}
+
+function answerOf(
+  { name, guard }: CheckedDefinition,
+  db: Database,
+  { definition: query, description: { name: operation } }: Operation<Query>,
+  args: Arguments,
+  context: CallerContext,
+): Json {
+  const answer = orRefusal(() => query.run(guard.open(db, 'read', operation), args, context));
+  return checkedAnswer(name, operation, answer);
+}

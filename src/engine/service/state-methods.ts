@@ -1,0 +1,153 @@
+/** The methods of a Service that create, change and compare its state. */
+
+import { assert } from '../../base/assert.js';
+import type { Database } from '../../platform/ports/database.js';
+import { isRefusal } from '../../base/refusal.js';
+import { failureText } from '../../base/text/failure-text.js';
+import { noteUndoneRefusals } from '../calls/refused-writes.js';
+import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
+import { forgetWrites } from '../merged/sweep.js';
+import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
+import { known } from '../contract/operations.js';
+import { expectFinished } from '../contract/finished.js';
+import { expectResult, expectSynchronous, ReturnedRefusal } from '../contract/returned-values.js';
+import { failedMigration, notedIn } from '../releases/migrations.js';
+import { quotedTextInSchema } from '../sql/mistakes.js';
+import { hashingOfState, hashOfState } from '../sql/state-hash.js';
+import { applyContextOf } from '../contract/apply-context.js';
+import { explainingMoves } from '../releases/moved-to-sql.js';
+import { tableNamesIn } from '../sql/schema.js';
+import { withRecords } from '../csv/records.js';
+import type { Service } from './service.js';
+import type { CheckedDefinition } from './checked-definition.js';
+
+/**
+ * Whether a forced `apply` may write merged tables. Earlier releases know only edition 1, and fail such an update. It
+ * must fail in a replay of their logs too.
+ */
+export const mergesForcedWrites = ({ edition }: Pick<Service, 'edition'>): boolean => edition >= 2;
+
+export function applyingMethods(
+  checked: CheckedDefinition,
+): Pick<Service, 'apply' | 'applyForced' | 'forget'> {
+  const { definition, name, edition, updates, merged, guard } = checked;
+  const mayMerge = mergesForcedWrites({ edition: edition.number });
+  return {
+    apply(db, operation, args, context) {
+      const { definition: update, defaults } = known(updates, operation);
+      assert(
+        update.ordering === 'causal',
+        `${operation} of ${name} is forced, and was run as causal`,
+      );
+      const returned: unknown = guard.lend(
+        db,
+        'apply-causal',
+        operation,
+        (guarded) => update.apply(guarded, defaults.addTo(args), applyContextOf(context)),
+        new ImmediateWrites(context.stamp),
+      );
+      if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
+      expectFinished(operation, returned);
+    },
+
+    applyForced(db, operation, args, context) {
+      const { definition: update, defaults } = known(updates, operation);
+      assert(
+        update.ordering === 'forced',
+        `${operation} of ${name} is causal, and was run as forced`,
+      );
+      const writes = new ForcedWrites();
+      const result = guard.lend(
+        db,
+        'apply-forced',
+        operation,
+        (guarded) => update.apply(guarded, defaults.addTo(args), applyContextOf(context)),
+        mayMerge ? writes : null,
+      );
+      expectSynchronous(operation, result);
+      if (isRefusal(result)) {
+        const refusal = { kind: 'refused', message: failureText(result) } as const;
+        return writes.isEmpty ? refusal : { ...refusal, needsRollback: true };
+      }
+      expectResult(name, operation, result);
+      writes.run(guard.open(db, 'merge', operation), context.stamp);
+      return { kind: 'value', value: result };
+    },
+
+    forget(db, before) {
+      if (merged.size > 0 || checked.recording) forgetWrites(db, before);
+      const returned: unknown = guard.lend(db, 'apply-causal', 'forget', (guarded) =>
+        definition.forget?.(guarded, before),
+      );
+      expectFinished('forget', returned);
+    },
+  };
+}
+
+export function tableMethods(
+  checked: CheckedDefinition,
+): Pick<Service, 'createTables' | 'bringForward' | 'seed'> {
+  const { definition, name, version, edition, guard, recording } = checked;
+  const { merged, migrations, foreignKeys, byKey } = checked;
+  const { causal, forced } = checked.schema;
+  return {
+    createTables(db) {
+      if (merged.size > 0) db.exec(RECENT_WRITES_SCHEMA);
+      if (causal !== undefined) db.exec(causal);
+      if (forced !== undefined) db.exec(forced);
+      if (db.onMistake) for (const warning of quotedTextInSchema(db)) db.onMistake(warning);
+      migrations.note(db);
+      noteUndoneRefusals(db);
+      migrations.logged?.settle(db);
+      migrations.releases?.found(db);
+      edition.note(db);
+      recording?.found(db);
+      recording?.note(db);
+      foreignKeys.enable(db);
+      // Run each statement on the empty tables, so that a mistake shows at once.
+      hashOfState(guard.open(db, 'read', 'visibleState'), byKey);
+    },
+
+    bringForward(db, followsLog = false, logsIndexes = false) {
+      const tryOut = (): void => {
+        for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);
+      };
+      explainingMoves(db, merged, tableNamesIn(name, forced ?? ''), () => {
+        edition.expectData(db, migrations.oldest);
+        migrations.releases?.expectUndoable(db, notedIn(db));
+        recording?.expectData(db);
+        migrations.bringForward(db, tryOut, logsIndexes);
+        edition.note(db);
+        recording?.note(db);
+        const pending = followsLog ? null : recording?.pendingMigration(db);
+        const refusal = pending && recording?.migrate(db, pending);
+        if (refusal) throw failedMigration(name, version, refusal);
+      });
+    },
+
+    seed(db, source, progress) {
+      db.begin();
+      const fill = (guarded: Database): unknown =>
+        definition.seed?.(guarded, withRecords(source), progress);
+      const returned = guard.lend(db, 'seed', 'seed', fill, new ImmediateWrites(''));
+      db.commit();
+      progress(1);
+      return returned;
+    },
+  };
+}
+
+export function visibleStateMethods(
+  checked: CheckedDefinition,
+): Pick<Service, 'stateHash' | 'hashing' | 'visibleState'> {
+  const { guard, visibleState, byKey } = checked;
+  return {
+    stateHash: (db) => hashOfState(guard.open(db, 'read', 'visibleState'), visibleState),
+    hashing: (db) => hashingOfState(guard.open(db, 'read', 'visibleState'), byKey),
+
+    visibleState(db) {
+      const guarded = guard.open(db, 'read', 'visibleState');
+      return visibleState.map((statement) => guarded.all(statement));
+    },
+  };
+}

@@ -1,0 +1,10 @@
+/** A reason why stored rows may not fit this build. */
+
+export interface Finding {
+  readonly cause: string;
+  /** What may follow if the replica serves all the same. */
+  readonly risk: string;
+  readonly remedy: string;
+  /** Whether edition 3 refuses the start. */
+  readonly refuses: boolean;
+}

@@ -1,0 +1,173 @@
+/**
+ * Decides whether the data fit this build (rule N18). It reads the rows after the journal's replay, because after a kill the
+ * stored state lacks the latest rows. It also follows the peers' declarations, under which further rows are written.
+ */
+
+import { FatalError } from '../../../base/errors.js';
+import {
+  type Declarations,
+  formsBeyond,
+  hiddenFormsIn,
+  noteHiddenForms,
+  type TableForms,
+  withForms,
+} from '../../../engine/releases/fit/declarations.js';
+import { notedIn } from '../../../engine/releases/migrations.js';
+import type { ReplicaComponents } from '../components.js';
+import { type Metadata, readMetadata, writeMetadata } from '../metadata.js';
+import { type DeclaringPeer, isRunElsewhere } from '../peer-versions.js';
+import {
+  declaredFindings,
+  marksOf,
+  type OtherBuild,
+  remedyOf,
+  sharedDefaults,
+} from './declared-findings.js';
+import { migrateTables } from './migrate.js';
+import { objectFindings, shapesAfter } from './object-findings.js';
+
+type Init = Pick<ReplicaComponents, 'database' | 'journal' | 'service' | 'sink'>;
+
+/** What the journal has of the previous starts. */
+interface Noted {
+  readonly tables: Metadata<'tables'> | null;
+  readonly shapes: Metadata<'object-columns'> | null;
+  readonly fileScopes: Metadata<'file-scopes'> | null;
+  readonly isLate: boolean;
+}
+
+const LATE_REMEDY =
+  'if other replicas run this version already, first let the earlier build connect to them';
+
+export class TableReview {
+  /** A snapshot before the review would keep the earlier build from starting again. */
+  isPassed = false;
+  readonly #init: Init;
+  readonly #noted: Noted;
+  readonly #migrates: boolean;
+  /** With the names that this build declares again. */
+  readonly #hiddenAtStart: TableForms;
+  #hidden: TableForms;
+  /** Null until nothing can refuse the start. */
+  #stored: string | null = null;
+  readonly #warned = new Set<string>();
+
+  /** Migrates the tables. Rejects with FatalError if the start is refused. */
+  static async open(init: Init): Promise<TableReview> {
+    const { journal } = init;
+    return new TableReview(init, {
+      tables: await readMetadata(journal, 'tables'),
+      shapes: await readMetadata(journal, 'object-columns'),
+      fileScopes: await readMetadata(journal, 'file-scopes'),
+      isLate: await isRunElsewhere(init),
+    });
+  }
+
+  private constructor(init: Init, noted: Noted) {
+    const { database, service } = init;
+    const { declaredTables: declared, recording } = service;
+    const written = notedIn(database) || service.oldestVersion;
+    const own = declared.declarations.tables;
+    const undone = written > service.version ? declared.storedIn(database) : {};
+    const known = [noted.tables?.hidden ?? {}, formsBeyond(undone, own)];
+    this.#init = init;
+    this.#noted = noted;
+    this.#migrates = written < service.version;
+    this.#hiddenAtStart = known.reduce(withForms, hiddenFormsIn(database));
+    this.#hidden = this.#hiddenAfter(this.#hiddenAtStart, noted.tables?.declarations);
+    migrateTables(init);
+    // The state has these scopes too, but its latest snapshot may be older than a file column.
+    recording?.fileScopes?.expectSame(noted.fileScopes ?? []);
+    noteHiddenForms(database, this.#hidden);
+  }
+
+  /** Only edition 3 keeps the values of other builds (rule N14). */
+  #hiddenAfter(hidden: TableForms, other: Declarations | undefined): TableForms {
+    const { declaredTables: declared, recording } = this.#init.service;
+    if (recording === undefined) return {};
+    return formsBeyond(withForms(hidden, declared.comparable(other)), declared.declarations.tables);
+  }
+
+  /** Logs a warning for each doubt. Throws FatalError if this build would misread rows, unless it serves already. */
+  reviewRows(peers: readonly DeclaringPeer[]): void {
+    const { service, database } = this.#init;
+    const { tables, shapes, isLate } = this.#noted;
+    const declared = service.declaredTables;
+    const review = {
+      declared,
+      database,
+      previous: tables && declared.comparable(tables.declarations),
+      hidden: this.#hiddenAtStart,
+      peers: this.#buildsOf(peers),
+      ran: tables?.ran ?? [],
+    };
+    const findings = [
+      ...declaredFindings(review),
+      ...objectFindings({ service, database, previous: shapes, migrates: this.#migrates, isLate }),
+    ];
+    const mayRefuse = service.edition > 2 && !this.isPassed;
+    const refusal = mayRefuse ? findings.find(({ refuses }) => refuses) : undefined;
+    if (refusal !== undefined) {
+      const { cause, risk, remedy } = refusal;
+      throw new FatalError(
+        `${cause}, and ${risk}; the data are unchanged: ${remedy}; ${LATE_REMEDY}`,
+      );
+    }
+    for (const { cause, risk, remedy } of findings) this.#warn(`${cause}, and ${risk}; ${remedy}`);
+    for (const warning of sharedDefaults(review)) this.#warn(warning);
+    this.isPassed = true;
+  }
+
+  #buildsOf(peers: readonly DeclaringPeer[]): OtherBuild[] {
+    const { declaredTables } = this.#init.service;
+    return peers.map(({ name, declarations }) => ({
+      title: `the build of ${name}`,
+      tables: declaredTables.comparable(declarations),
+    }));
+  }
+
+  /** Describes each column that a peer gives another meaning. More or fewer allowed values are part of any rollout. */
+  conflictsWith(peers: readonly DeclaringPeer[]): string[] {
+    return this.#buildsOf(peers).flatMap(({ title, tables }) =>
+      this.#init.service.declaredTables
+        .misfitsWith(tables)
+        .filter(({ kind }) => kind !== 'choices')
+        .map((misfit) => `${title} ${misfit.words}; ${remedyOf(misfit)}`),
+    );
+  }
+
+  /** Remembers the names that only this peer declares, and logs its conflicts. Rejects if the journal fails. */
+  async onPeer(peer: DeclaringPeer): Promise<void> {
+    for (const conflict of this.conflictsWith([peer])) this.#warn(`TABLES DIFFER: ${conflict}`);
+    this.#hidden = this.#hiddenAfter(this.#hidden, peer.declarations);
+    if (this.#stored !== null) await this.#noteTables();
+  }
+
+  /** Stores this build's declarations. Call it once nothing can refuse the start, so that the earlier build can start again. */
+  async note(): Promise<void> {
+    const { journal, service } = this.#init;
+    const scopes = service.recording?.fileScopes?.all;
+    if (scopes !== undefined && JSON.stringify(scopes) !== JSON.stringify(this.#noted.fileScopes))
+      await writeMetadata(journal, 'file-scopes', scopes);
+    const shapes = shapesAfter(service, this.#noted.shapes);
+    if (JSON.stringify(shapes) !== JSON.stringify(this.#noted.shapes))
+      await writeMetadata(journal, 'object-columns', shapes);
+    this.#stored ??= JSON.stringify(this.#noted.tables);
+    await this.#noteTables();
+  }
+
+  async #noteTables(): Promise<void> {
+    const { journal, service } = this.#init;
+    const { declaredTables: declared } = service;
+    const ran = [...new Set([...(this.#noted.tables?.ran ?? []), ...marksOf(declared)])];
+    const tables = { declarations: declared.declarations, hidden: this.#hidden, ran };
+    if (JSON.stringify(tables) === this.#stored) return;
+    this.#stored = JSON.stringify(tables);
+    await writeMetadata(journal, 'tables', tables);
+  }
+
+  #warn(line: string): void {
+    if (!this.#warned.has(line)) this.#init.sink.say('warn', line);
+    this.#warned.add(line);
+  }
+}
