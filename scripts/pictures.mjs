@@ -104,7 +104,7 @@ async function cutOffRegion(page) {
   await page.waitForTimeout(1000);
 }
 
-/** Rates a film in the terminal client, and returns the screen with its escape sequences. */
+/** Lets a stale replica answer in the terminal client, and returns the screen with its escape sequences. */
 async function captureTerminal() {
   const tmux = (...words) =>
     execFileSync('tmux', ['-u', '-L', `hearsay-pictures-${process.pid}`, ...words], {
@@ -122,7 +122,7 @@ async function captureTerminal() {
       await sleep(100);
     }
   };
-  const size = ['-x', '110', '-y', '30'];
+  const size = ['-x', '110', '-y', '32'];
   tmux(
     '-f',
     '/dev/null',
@@ -135,11 +135,11 @@ async function captureTerminal() {
   );
   try {
     await type([], /Send an update and watch/);
-    await type(['Enter', '1', 'Enter'], /3\.99/);
-    await type(
-      ['Escape', ...Array(10).fill('Down'), 'Enter', '1', 'Down', '4', '.', '5', 'Enter'],
-      /then rm-\d rm-\d[^]*(?:rm-\d:0→1 rm-\d:0→1[^]*){4}/,
-    );
+    await type(['s'], /set rm-1 to/);
+    await type(['End', 'x'], /rm-4 is cut off/);
+    await type(['Escape', ...Array(10).fill('Down'), 'Enter', 't', 'o', 'y'], /▸ +1 +Toy Story/);
+    await type(['Enter', '4', '.', '5', 'Enter'], /2 records behind/);
+    await type(['F7'], /rm-4 +fetch ← [^]*is current at/);
     return tmux('capture-pane', '-p', '-e');
   } finally {
     tmux('kill-server');

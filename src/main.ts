@@ -40,10 +40,10 @@ const surroundings: Surroundings = {
     return runningClusters();
   },
   problemAt,
-  async openTerminal(client, onQuit) {
+  async openTerminal(client, init) {
     if (!process.stdin.isTTY || !process.stdout.isTTY) return null;
     const { hasTerminal, runTerminal } = await import('./tools/terminal/main.js');
-    return hasTerminal() ? runTerminal(client, { onQuit }) : null;
+    return hasTerminal() ? runTerminal(client, init) : null;
   },
   onEndSignal(listener) {
     for (const signal of END_SIGNALS) {

@@ -321,6 +321,16 @@ export interface PageClient extends InspectingClient {
   control(name: string, action: ControlAction): Promise<Disturbed>;
 }
 
+/** A client with the extra method of the terminal client. */
+export interface ExperimentClient extends PageClient {
+  /** Sends a causal query to the replica `name` alone. A stale replica first fetches what this session has seen. */
+  queryAt(
+    name: string,
+    operation: string,
+    args?: Readonly<Record<string, unknown>>,
+  ): Promise<QueryResult>;
+}
+
 /** A client with the further methods of the page's console. */
 export interface ConsoleClient extends PageClient, Pick<BackupClient, 'failedUpdatesAt'> {
   /** Null while there is no connection. */
@@ -330,7 +340,7 @@ export interface ConsoleClient extends PageClient, Pick<BackupClient, 'failedUpd
 }
 
 /** A client with the extra methods that the commands use. */
-export interface BackupClient extends PageClient {
+export interface BackupClient extends ExperimentClient {
   /** Which cluster and service it is connected to; null while there is no connection. */
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
   /** Whether its front end belongs to a branch. */

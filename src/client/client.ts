@@ -2,7 +2,7 @@
 
 import { makeProxySafe } from '../base/proxy-safe.js';
 import { HearsayError } from '../base/errors.js';
-import type { Origin, SessionId } from '../base/ids.js';
+import type { Name, Origin, SessionId } from '../base/ids.js';
 import type { Inspection } from '../base/inspection.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
@@ -164,11 +164,16 @@ export class SessionClient implements ConsoleClient, BackupClient {
     return this.#query(operation, args, options);
   }
 
+  async queryAt(name: string, operation: string, args?: Args): Promise<QueryResult> {
+    return this.#query(operation, args, { consistency: 'causal' }, undefined, nameOf(name));
+  }
+
   #query(
     operation: string,
     args: Args = {},
     options?: QueryOptions,
     watch?: WatchOfQuery,
+    replica?: Name,
   ): Promise<QueryResult> {
     return this.#driver.call(options?.signal, (call) => {
       const { consistency, copies, timeoutMs } = this.#withDefaults(options);
@@ -182,6 +187,7 @@ export class SessionClient implements ConsoleClient, BackupClient {
         consistency,
         copies,
         watch,
+        replica,
       };
     });
   }

@@ -69,9 +69,15 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
   if (kind === 'unsettled' && lacks('unsettledUpdates')) return refuse('list unsettled updates');
   if (kind === 'inspect' && lacks('inspection')) return refuse('look inside a replica');
   if (kind === 'get-faults' && lacks('serviceFaults')) return refuse('list errors of the service');
+  if (isExperiment(request) && lacks('experiments')) return refuse('run this experiment');
   if (kind !== 'rebuild' || !lacks('rebuild')) return null;
   return { ...refuse('rebuild a replica'), code: 'REFUSED' };
 }
+
+const isExperiment = (request: Message): boolean =>
+  request.kind === 'control'
+    ? request.action === 'crash' || request.action === 'connect-stale'
+    : request.kind === 'client-query' && request.replica !== undefined;
 
 function replicaReply(request: Message, name: Name, lacks: Lacks): Message | null {
   const { kind } = request;

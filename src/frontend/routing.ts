@@ -42,8 +42,16 @@ function mayBeAsked(
 ): boolean {
   if (replica.link === null || replica.status.value === 'OFFLINE') return false;
   if (pending?.tried.has(replica.name) === true) return false;
+  if (isMeantForAnother(pending, replica)) return false;
   if (isAtBranch(state) && !mayBranchAsk(state, pending, replica)) return false;
   return isMember(state, replica) || isOwnBranch(state, replica);
+}
+
+/** Whether the client has named another replica for this query. */
+function isMeantForAnother(pending: Pending | typeof UNTRIED, { name }: Replica): boolean {
+  if (pending?.kind !== 'query') return false;
+  const [call] = pending.calls;
+  return !call.isCheck && (call.request.replica ?? name) !== name;
 }
 
 /** Stands for a request that no replica has been sent yet. */

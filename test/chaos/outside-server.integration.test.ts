@@ -20,7 +20,10 @@ describe('the world outside, for chaos', () => {
     expect([first, second, more]).to.deep.equal(['--postcodes-io', '--getthedata', []]);
     const outside = httpOutside({ postcodesIo, getthedata });
     for (const postcode of ['SW1A 1AA', 'CF10 1EP']) {
-      expect(await locate(postcode, outside)).to.deep.equal({ latitude: 51.5, longitude: -0.14 });
+      expect(await locate(postcode, outside, { retriable: true })).to.include({
+        latitude: 51.5,
+        longitude: -0.14,
+      });
     }
     const failing = await outside.get(`${postcodesIo}/postcodes/CF10%201EP`, 10_000);
     expect(failing).to.deep.equal({ status: 500, body: 'out of order' });

@@ -168,6 +168,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     timeoutMs,
   }),
   'client-query': of('client-query', {
+    replica: maybe(name),
     acceptsOneCopy: maybe(fc.boolean()),
     requestId,
     session,
@@ -212,6 +213,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   }),
   failed: of('failed', {
     suitsOtherBuild: maybe(fc.boolean()),
+    isFinal: maybe(fc.boolean()),
     requestId,
     code,
     message: text,
@@ -246,7 +248,16 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   control: of('control', {
     requestId,
     name,
-    action: fc.constantFrom('look', 'kill', 'pause', 'resume', 'gossip-off', 'cut-off', 'connect'),
+    action: fc.constantFrom(
+      'look',
+      'kill',
+      'pause',
+      'resume',
+      'gossip-off',
+      'cut-off',
+      'connect',
+      'crash',
+    ),
   }),
   watch: of('watch', { on: fc.boolean() }),
   'watch-frontends': of('watch-frontends', { names: fc.array(name, { maxLength: 4 }) }),

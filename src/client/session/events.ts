@@ -54,6 +54,7 @@ export type SessionCall = {
       readonly consistency: Consistency;
       readonly copies?: number;
       readonly watch?: ClientQuery['watch'];
+      readonly replica?: ClientQuery['replica'];
     }
 );
 

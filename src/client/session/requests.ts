@@ -195,6 +195,7 @@ function messageOf(
       ...(alternative === prev ? null : { alternative }),
       ...(call.copies === 1 ? { acceptsOneCopy: true } : null),
       ...(call.watch === undefined ? null : { watch: call.watch }),
+      ...(call.replica === undefined ? null : { replica: call.replica }),
     };
   }
   if (identity === null) {

@@ -239,7 +239,7 @@ function onFailed(turn: Turn, open: OpenRequest, message: Failed): void {
   if (code === 'OVERLOADED' && open.sentAtMs !== null) {
     turn.state.backlogs[open.call.kind].noteOverload(open.sentAtMs, turn.nowMs);
   }
-  if (ERROR_CODES[code].retriable && retryLater(turn, open, error)) {
+  if (ERROR_CODES[code].retriable && message.isFinal !== true && retryLater(turn, open, error)) {
     if (isDefinite) recallFollowers(turn.state, open);
     return;
   }

@@ -11,6 +11,7 @@ import {
   NAMED_OBSTACLES,
   type Obstacle,
 } from '../../base/inspection.js';
+import { withScreenNames } from '../../base/text/screen-names.js';
 import type { ClusterStatus } from '../api.js';
 import { operableIn } from './member-notes.js';
 
@@ -40,14 +41,9 @@ const START_LENGTH = 3;
 
 /** Names an origin `rm-1`, or `rm-1~3fa` if the inspection has several starts of that replica. */
 export function labelOf({ origins }: Pick<Inspection, 'origins'>, origin: string): string {
+  if (isReservedOrigin(origin as Origin)) return withScreenNames(origin);
   const name = nameOf(origin as Origin);
-  const isOrder = isReservedOrigin(origin as Origin);
-  const hasTwin = origins.some(
-    (other) =>
-      other !== origin &&
-      (isOrder ? isReservedOrigin(other as Origin) : nameOf(other as Origin) === name),
-  );
-  if (isOrder) return hasTwin ? `order${origin}` : 'order';
+  const hasTwin = origins.some((other) => other !== origin && nameOf(other as Origin) === name);
   const start = origin.indexOf('~');
   return hasTwin ? name + origin.slice(start, start + 1 + START_LENGTH) : name;
 }

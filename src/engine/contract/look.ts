@@ -44,7 +44,9 @@ export async function runLook(
     if (isRefusal(cause)) throw refused(cause);
     const options = { cause, definite: true };
     if (cause instanceof HearsayError)
-      throw cause.definite ? cause : new HearsayError(cause.code, cause.message, options);
+      throw cause.definite
+        ? cause
+        : new HearsayError(cause.code, cause.message, { ...options, retriable: cause.retriable });
     const why = failureText(cause);
     if (outsideErrors.has(cause)) {
       const message = `${operation} needs a lookup outside the cluster, which failed: ${why}; try again`;

@@ -20,7 +20,9 @@ import { fieldsOf } from '../../log/update-form.js';
  * quorum read, but a group carries the value of a shared run only once (rule A23).
  */
 export const mayShareGroup = (call: ReadCall): boolean =>
-  (call.isCheck ? call.followers.length === 0 : soughtBy(call) === undefined) &&
+  (call.isCheck
+    ? call.followers.length === 0
+    : soughtBy(call) === undefined && call.request.replica === undefined) &&
   (call.level === 'causal' ? isWatched(call) : !call.isCheck || call.request.attempt === 1);
 
 /** Only a lone query can seek updates (rule A28). */

@@ -4,6 +4,7 @@ import { digestOf } from '../../base/digest.js';
 import { type ErrorCode, reasonOf } from '../../base/errors.js';
 import { asPerhapsLate } from '../../base/text/missing-row.js';
 import { traceRequest } from '../../base/followed-requests.js';
+import { epochName } from '../../base/text/screen-names.js';
 import { isAfterRead, isUnmade, type Rejection, UNPARSED } from '../../log/update-form.js';
 import type { Answer, Arguments, Outcome, RunDetails } from '../../wire/messages.js';
 import type { TrackedFailure } from '../events.js';
@@ -166,7 +167,7 @@ export function whyExpired(
   let why = 'no replica answered in time';
   if (level === 'fresh' && state.known !== null) {
     const { configuration, cut } = state.known;
-    const epoch = `epoch ${configuration.epoch}${cut === null ? ', which is not in force yet,' : ''}`;
+    const epoch = `${epochName(configuration.epoch)}${cut === null ? ', which is not in force yet,' : ''}`;
     why = `a fresh answer needs ${readQuorum(state)} members of ${epoch} that are in sync`;
   }
   return { code: 'UNAVAILABLE', message: `${why}; ${describeReach(turn)}` };

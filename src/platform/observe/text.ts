@@ -9,6 +9,7 @@
  */
 
 import { type Origin, nameOf } from '../../base/ids.js';
+import { timestampForScreen, withScreenNames } from '../../base/text/screen-names.js';
 import type { TraceEvent } from '../../wire/messages.js';
 
 const TIME_WIDTH = 12;
@@ -24,6 +25,22 @@ const SESSION_SHOWN = 6;
 
 /** Characters of a start that tell it from other starts, where more are not needed. */
 const START_SHOWN = 2;
+
+/** The details of these events hold a result or an error message, and so may hold a user's words. */
+const QUOTES_USER = /^executed | (?:refused|failed)$/;
+
+/** Gives the origins and epochs of an event the names that screens use. */
+export function eventForScreen(logged: TraceEvent): TraceEvent {
+  const { event, from, before, after, detail } = logged;
+  return {
+    ...logged,
+    event: withScreenNames(event),
+    ...(from !== undefined && { from: withScreenNames(from) }),
+    ...(before !== undefined && { before: timestampForScreen(before) }),
+    ...(after !== undefined && { after: timestampForScreen(after) }),
+    ...(detail !== undefined && !QUOTES_USER.test(event) && { detail: withScreenNames(detail) }),
+  };
+}
 
 /** One line, without its end. */
 export function formatText(event: TraceEvent): string {

@@ -7,6 +7,8 @@ export interface Disturbance {
   readonly gossip: 'on' | 'off';
   /** `HOST:PORT` of processes that nothing reaches from here, and from which nothing comes. */
   readonly cutOff: readonly string[];
+  /** A cut that ends with this change loses the messages that it has held back. */
+  readonly dropsHeld?: boolean;
   /** Messages to other parts, and theirs to this one, take so much longer, ms. */
   readonly delayMs: number;
   /** The further delay to and from processes in other regions, by `HOST:PORT`. */

@@ -56,12 +56,14 @@ export class DisturbedTransport implements Transport {
   }
 
   /** Replaces the set of cut addresses, and the delay for later messages. */
-  disturb({ cutOff, delayMs, distancesMs = {} }: Omit<Disturbance, 'gossip'>): void {
+  disturb({ cutOff, delayMs, distancesMs = {}, dropsHeld }: Omit<Disturbance, 'gossip'>): void {
     this.#cutOff = new Set(cutOff);
     this.#delayMs = delayMs;
     this.#distancesMs = new Map(Object.entries(distancesMs));
     for (const connection of this.#connections) {
-      connection.isCut = this.#cutOff.has(connection.address);
+      const isCut = this.#cutOff.has(connection.address);
+      if (dropsHeld === true && connection.isCut && !isCut) connection.giveUp();
+      else connection.isCut = isCut;
     }
     for (const [goOn, address] of this.#waiting) if (!this.#cutOff.has(address)) goOn();
   }
@@ -109,12 +111,14 @@ class DisturbedConnection extends ForwardingConnection {
     inner.onClose = (error) => this.#in.pass(0, () => this.#end(error));
   }
 
+  get isCut(): boolean {
+    return this.#death !== null;
+  }
+
   set isCut(isCut: boolean) {
-    if (isCut === (this.#death !== null) || this.#isOver) return;
+    if (isCut === this.isCut || this.#isOver) return;
     this.#death?.cancel();
-    this.#death = isCut
-      ? this.#init.scheduler.after(LIMITS.deadPeerMs, () => this.#giveUp())
-      : null;
+    this.#death = isCut ? this.#init.scheduler.after(LIMITS.deadPeerMs, () => this.giveUp()) : null;
     this.#out.isHeld = isCut;
     this.#in.isHeld = isCut;
   }
@@ -131,7 +135,7 @@ class DisturbedConnection extends ForwardingConnection {
     this.#out.pass(0, () => this.inner.close(reason));
   }
 
-  #giveUp(): void {
+  giveUp(): void {
     this.inner.close({ kind: 'going-away', message: SILENT_PEER_WORDS });
     this.#end(SILENT_PEER_WORDS);
   }

@@ -9,6 +9,7 @@ import { assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/errors.js';
 import { memberOf, nameOf, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { withScreenNames } from '../../base/text/screen-names.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { numberOf } from '../../log/record.js';
 import { isLater } from '../../timestamp/ballot.js';
@@ -218,7 +219,7 @@ export function lacking(turn: Turn, told: VectorTimestamp): string {
   const prev = required(turn.state, told);
   if (prev.leq(value)) return `${self.name} did not learn the latest forced update in time`;
   const missing = prev.missingFrom(value);
-  return `${self.name} still lacks ${describeRanges(missing)}, which the request depends on${remedy(turn, missing)}`;
+  return `${self.name} still lacks ${withScreenNames(describeRanges(missing))}, which the request depends on${remedy(turn, missing)}`;
 }
 
 /** Names the unreachable member that alone holds some of the missing records, if there is one. */

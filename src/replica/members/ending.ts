@@ -5,6 +5,7 @@
 
 import { RESTORE_BACKUP } from '../../base/text/damage-remedies.js';
 import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
+import { epochName } from '../../base/text/screen-names.js';
 import { canRun } from '../../compat/capabilities.js';
 import { copiesIn, type Final } from '../../log/membership.js';
 import { oldestStampMs } from '../../log/record.js';
@@ -62,7 +63,7 @@ export function leave(turn: MembersTurn): void {
   if (nowMs < ending.leavesAtMs) return wakeBy(turn, ending.leavesAtMs);
   if (membership.proposed !== null) return;
   ending.hasLeft = true;
-  const message = `was retired in epoch ${membership.configuration.epoch}`;
+  const message = `was retired in ${epochName(membership.configuration.epoch)}`;
   const finals = ownFinals(state);
   const reason = mayStayOut(state, finals) ? 'removed' : 'retired';
   turn.effects.push({ kind: 'end', reason, message, finals });
@@ -116,7 +117,7 @@ export function endWhereVoid(turn: MembersTurn): void {
   for (const [origin, count] of received.value()) {
     const final = membership.finalOf(origin);
     if (final === null || count <= final) continue;
-    const message = `${state.self.name} holds records of ${origin} after number ${final}, which the cluster discarded in epoch ${membership.configuration.epoch}; it rejoins, and resubmits the updates that only it holds`;
+    const message = `${state.self.name} holds records of ${origin} after number ${final}, which the cluster discarded in ${epochName(membership.configuration.epoch)}; it rejoins, and resubmits the updates that only it holds`;
     return startOver(turn, 'void', message, ownFinals(state));
   }
 }
@@ -148,11 +149,11 @@ export function onRetired(
   ending.hasLeft = true;
   // This replica knew of its removal from the log, and has waited until no member needs it (C5).
   if (membership.isRetired(id) && isAwaited !== true && mayStayOut(state, finals)) {
-    const message = `was retired in epoch ${epoch}`;
+    const message = `was retired in ${epochName(epoch)}`;
     turn.effects.push({ kind: 'end', reason: 'removed', message, finals });
     return;
   }
-  const message = `${self.name} was retired in epoch ${epoch} while it was away; it rejoins as a new member, and resubmits the updates that only it holds`;
+  const message = `${self.name} was retired in ${epochName(epoch)} while it was away; it rejoins as a new member, and resubmits the updates that only it holds`;
   // After a recovery, the end of this identity also has to save its lost forced updates.
   const isOutdated = finals.some(({ origin }) => origin === membership.order);
   const mayServe = (isAwaited === true && isListed(state)) || isBranch(state);

@@ -5,6 +5,7 @@
 
 import type { ErrorCode } from '../../base/errors.js';
 import { compareNames, nameOf } from '../../base/ids.js';
+import { epochName } from '../../base/text/screen-names.js';
 import { type Member, readQuorumIn, replicasIn } from '../../log/membership.js';
 import type { ChangeMembers } from '../../wire/messages/membership.js';
 import { isBranch } from '../gossip/branches/roles.js';
@@ -103,7 +104,7 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const { state } = turn;
   const { proposed, configuration } = state.membership;
   const newest = proposed ?? configuration;
-  const waited = proposed === null ? waitsFor(turn) : `epoch ${newest.epoch} to be committed`;
+  const waited = proposed === null ? waitsFor(turn) : `${epochName(newest.epoch)} to be committed`;
   if (!replicasIn(newest).some((each) => each.id === id)) {
     const what = waited ?? 'the primary';
     return `${name} is being retired, which is not in force yet; it waits for ${what}. The retirement continues: repeat the command, or ${FORCE}`;
@@ -144,13 +145,13 @@ export function waitsFor({ state }: Pick<MembersTurn, 'state'>): string | null {
   const { previous, configuration } = membership;
   if (previous === null) return null;
   const missing = previous.members.filter(({ id }) => id !== null && !activation.reports.has(id));
-  if (state.forced.role !== 'primary') return `epoch ${configuration.epoch} to be in force`;
+  if (state.forced.role !== 'primary') return `${epochName(configuration.epoch)} to be in force`;
   const names = missing.map(({ name }) => name).filter((name) => name !== self.name);
   names.sort(compareNames);
-  if (names.length === 0) return `epoch ${configuration.epoch} to be in force`;
+  if (names.length === 0) return `${epochName(configuration.epoch)} to be in force`;
   const needed = readQuorumIn(previous);
   return (
-    `epoch ${configuration.epoch} to be in force: ${needed} of ${previous.members.length} members ` +
+    `${epochName(configuration.epoch)} to be in force: ${needed} of ${previous.members.length} members ` +
     `must report, and ${names.join(', ')} ${names.length > 1 ? 'have' : 'has'} not`
   );
 }

@@ -15,6 +15,7 @@ import {
   memberOf as memberOfOrigin,
   type Name,
 } from '../../base/ids.js';
+import { EPOCHS_A_GENERATION } from '../../base/text/screen-names.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
 import {
   type Configuration,
@@ -39,9 +40,6 @@ import type { MemberPeer, MembersState, MembersTurn, Recovery } from './state.js
 
 /** After this long a recovery that cannot be completed is given up, ms. */
 const PATIENCE_MS = 30_000;
-
-/** Epochs of generation g begin above g times this. */
-const EPOCHS_A_GENERATION = 1_000_000_000;
 
 const TOO_LATE = 'the survivors did not all answer in time; nothing was changed';
 

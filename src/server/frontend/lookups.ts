@@ -4,7 +4,7 @@
  * by disconnecting or by a short deadline.
  */
 
-import { HearsayError } from '../../base/errors.js';
+import { ERROR_CODES, HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { WithCaller } from '../../frontend/state.js';
@@ -139,7 +139,9 @@ export class FrontendLookups {
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (isLookFault(error)) problems.tellFault(operation, error.fault);
-      return refusalOf(requestId, this.#init.explain({ operation, args }, error));
+      const isFinal = ERROR_CODES[error.code].retriable && !error.retriable;
+      const refusal = refusalOf(requestId, this.#init.explain({ operation, args }, error));
+      return isFinal ? { ...refusal, isFinal } : refusal;
     }
   }
 }

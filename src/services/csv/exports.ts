@@ -29,6 +29,10 @@ const CHECKOUTS = {
     'SELECT order_id AS number, placed_at_ms AS placedAtMs, address, postcode FROM checkouts ORDER BY order_id',
 };
 
+const PLACES = {
+  'places.csv': 'SELECT user, place FROM places JOIN details USING (user, stamp) ORDER BY user',
+};
+
 const KV = {
   'values.csv': 'SELECT key, value FROM entries WHERE value IS NOT NULL ORDER BY key',
   'counters.csv':
@@ -48,8 +52,9 @@ export function exportsOf(
   service: string,
   tables: readonly string[],
 ): Readonly<Record<string, string>> {
-  // A backup of version 1 lacks this table.
-  if (service === 'hungry' && tables.includes('checkouts')) return { ...HUNGRY, ...CHECKOUTS };
+  // A backup of an earlier version lacks these tables.
+  if (service === 'hungry' && tables.includes('checkouts'))
+    return { ...HUNGRY, ...CHECKOUTS, ...(tables.includes('places') && PLACES) };
   return (
     EXPORTS.get(service) ??
     Object.fromEntries(tables.map((table) => [`${table}.csv`, `SELECT * FROM "${table}"`]))

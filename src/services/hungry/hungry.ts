@@ -13,6 +13,7 @@ import {
   CAUSAL_SCHEMA,
   CHECKOUTS_SCHEMA,
   FORCED_SCHEMA,
+  PLACES_SCHEMA,
   seedHungry,
   VISIBLE_STATE,
 } from './schema.js';
@@ -20,12 +21,12 @@ import * as updates from './updates.js';
 
 export const hungry = defineService({
   name: 'hungry',
-  version: 2,
+  version: 3,
   // Released clusters hold data of this edition.
   edition: 1,
-  migrations: { 2: CHECKOUTS_SCHEMA },
+  migrations: { 2: CHECKOUTS_SCHEMA, 3: PLACES_SCHEMA },
   limits: STANDARD_LIMITS,
-  schema: { causal: CAUSAL_SCHEMA, forced: FORCED_SCHEMA + CHECKOUTS_SCHEMA },
+  schema: { causal: CAUSAL_SCHEMA + PLACES_SCHEMA, forced: FORCED_SCHEMA + CHECKOUTS_SCHEMA },
   visibleState: VISIBLE_STATE,
   user: USER,
   settings: {
@@ -55,5 +56,6 @@ export const hungry = defineService({
     setMotd: updates.setMotd,
     setItem: updates.setItem,
     checkout: updates.checkout,
+    saveDetails: updates.saveDetails,
   },
 });

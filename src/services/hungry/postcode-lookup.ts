@@ -28,9 +28,24 @@ export const LOCATION = z.object({
 
 export type Location = z.output<typeof LOCATION>;
 
+/** A name is for people to read, so a missing or odd name never spoils an answer. */
+const NAME = z
+  .string()
+  .regex(/^[^\p{Control}\p{Surrogate}]{1,64}$/u)
+  .nullable()
+  .catch(null);
+
+/** A location with its name, such as `Carfax, Oxford, England`. */
+export const PLACE = LOCATION.extend({ place: z.string().max(400).nullable() });
+
+type Place = z.output<typeof PLACE>;
+
+const placeOf = (...names: readonly (string | null)[]): string | null =>
+  [...new Set(names.filter((name) => name !== null))].join(', ') || null;
+
 /** What one service's answer comes to. */
 type Finding =
-  | { readonly kind: 'found'; readonly location: Location }
+  | { readonly kind: 'found'; readonly location: Place }
   | { readonly kind: 'unknown' }
   | { readonly kind: 'terminated' }
   | { readonly kind: 'unclear'; readonly why: string };
@@ -48,7 +63,10 @@ interface PostcodeService {
 
 const TERMINATED: Finding = { kind: 'terminated' };
 
-const POSTCODES_IO_FOUND = z.object({ status: z.literal(200), result: LOCATION });
+const POSTCODES_IO_FOUND = z.object({
+  status: z.literal(200),
+  result: LOCATION.extend({ admin_ward: NAME, admin_district: NAME, country: NAME }),
+});
 /**
  * Only these words mean that there is none: a wrong path has the same shape, with "Resource not found".
  * A postcode that is no longer in use is "not found", with `terminated` saying since when.
@@ -68,7 +86,10 @@ const POSTCODES_IO: PostcodeService = {
     const value = jsonIn(body);
     if (status === 200) {
       const found = POSTCODES_IO_FOUND.safeParse(value);
-      if (found.success) return { kind: 'found', location: found.data.result };
+      if (found.success) {
+        const { admin_ward: ward, admin_district: district, country, ...at } = found.data.result;
+        return { kind: 'found', location: { ...at, place: placeOf(ward, district, country) } };
+      }
     }
     if (status === 404) {
       const missing = POSTCODES_IO_MISSING.safeParse(value);
@@ -96,6 +117,7 @@ const GETTHEDATA_MATCH = z.object({
   data: z
     .object({
       status: z.string().optional(),
+      country: NAME,
       latitude: DEGREES_AS_TEXT,
       longitude: DEGREES_AS_TEXT,
     })
@@ -116,9 +138,9 @@ const GETTHEDATA: PostcodeService = {
     const value = jsonIn(body);
     const match = GETTHEDATA_MATCH.safeParse(value);
     if (match.success) {
-      const { status: use, latitude, longitude } = match.data.data;
+      const { status: use, country, latitude, longitude } = match.data.data;
       if (use === 'terminated') return TERMINATED;
-      return { kind: 'found', location: { latitude, longitude } };
+      return { kind: 'found', location: { latitude, longitude, place: country } };
     }
     if (!GETTHEDATA_MISSING.safeParse(value).success) return unclear(status);
     return { kind: 'unclear', why: 'not found, but its list is out of date' };
@@ -126,12 +148,18 @@ const GETTHEDATA: PostcodeService = {
 };
 
 /**
- * Latitude and longitude of a postcode in its usual form. Throws HearsayError INVALID when a service
- * says that there is no such postcode (any more), UNAVAILABLE when none gives a clear answer.
+ * Finds the location of a postcode in its usual form. Throws HearsayError INVALID when a service
+ * says that there is no such postcode (any more), UNAVAILABLE when none gives a clear answer. With `retriable`, the
+ * client then repeats the lookup until its timeout.
  */
-export async function locate(postcode: string, outside: Outside): Promise<Location> {
+export async function locate(
+  postcode: string,
+  outside: Outside,
+  { retriable }: { readonly retriable: boolean },
+): Promise<Place> {
   const reasons: string[] = [];
-  for (const service of [POSTCODES_IO, GETTHEDATA]) {
+  const isInNorthernIreland = postcode.startsWith('BT');
+  for (const service of isInNorthernIreland ? [POSTCODES_IO] : [POSTCODES_IO, GETTHEDATA]) {
     const finding = await ask(service, postcode, outside);
     switch (finding.kind) {
       case 'found':
@@ -149,6 +177,7 @@ export async function locate(postcode: string, outside: Outside): Promise<Locati
   throw new HearsayError(
     'UNAVAILABLE',
     `the postcode ${postcode} cannot be checked now (${reasons.join('; ')}); nothing is stored, try again later`,
+    { definite: true, retriable },
   );
 }
 

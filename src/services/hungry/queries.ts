@@ -171,11 +171,17 @@ type Details = {
 
 export const details = defineQuery({
   about: 'Your saved details and their location, or null',
-  args: z.object({}),
-  run: (db, _args, { user }) =>
-    db.get<Details>(
-      `SELECT first, last, phone, postcode, address, latitude, longitude
-       FROM details WHERE user = ?`,
+  args: z.object({
+    withPlace: z.boolean().optional().meta({ title: 'add the name of the place, or null' }),
+  }),
+  run(db, { withPlace = false }, { user }) {
+    const found = db.get<Details & { readonly place: string | null }>(
+      `SELECT first, last, phone, postcode, address, latitude, longitude, place
+       FROM details LEFT JOIN places USING (user, stamp) WHERE user = ?`,
       [user],
-    ) ?? null,
+    );
+    if (found === undefined) return null;
+    const { place, ...saved } = found;
+    return { ...saved, ...(withPlace && { place }) };
+  },
 });

@@ -84,6 +84,15 @@ export const CHECKOUTS_SCHEMA = `
   ) WITHOUT ROWID;
 `;
 
+/** Version 3 adds this causal table. A row counts only while it has the stamp of the user's details. */
+export const PLACES_SCHEMA = `
+  CREATE TABLE places (
+    user TEXT PRIMARY KEY,
+    place TEXT,                   -- null if the postcode services have named none
+    stamp TEXT NOT NULL
+  ) WITHOUT ROWID;
+`;
+
 export const VISIBLE_STATE = [
   `SELECT user, first, last, phone, postcode, address, latitude, longitude FROM details
    ORDER BY user`,
@@ -93,6 +102,7 @@ export const VISIBLE_STATE = [
    ORDER BY order_id`,
   `SELECT order_id, line, item, name, price, quantity FROM order_lines ORDER BY order_id, line`,
   'SELECT order_id, placed_at_ms, address, postcode FROM checkouts ORDER BY order_id',
+  'SELECT user, place FROM places JOIN details USING (user, stamp) ORDER BY user',
 ];
 
 /** Reads menu.csv and motd.csv (see db/hungry/README.md). Throws HearsayError INVALID with file and line. */

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import { isRefusal, type Refusal, refuse } from '../../base/refusal.js';
-import { defineUpdate } from '../../engine/contract/contract.js';
+import { defineUpdate, type UpdateContext } from '../../engine/contract/contract.js';
 import type { Database } from '../../platform/ports/database.js';
 import { type Cart, priceCart, type Shortage } from './cart.js';
 import {
@@ -24,28 +24,69 @@ import {
   STOCK,
   TIP,
 } from './forms.js';
-import { locate, LOCATION } from './postcode-lookup.js';
+import { locate, LOCATION, type Location, PLACE } from './postcode-lookup.js';
 
-export const register = defineUpdate({
+const DETAILS = z.object({
+  first: FIRST,
+  last: LAST,
+  phone: PHONE,
+  postcode: POSTCODE,
+  address: ADDRESS,
+});
+
+export const saveDetails = defineUpdate({
   about: 'Save or change your name and address',
   ordering: 'causal',
-  args: z.object({ first: FIRST, last: LAST, phone: PHONE, postcode: POSTCODE, address: ADDRESS }),
-  lookup: { found: LOCATION, look: ({ postcode }, outside) => locate(postcode, outside) },
-  /** Writes one row whole, so two writes never mix; the greatest stamp stays. */
-  apply(db, details, { user, stamp }) {
-    const { first, last, phone, postcode, address, latitude, longitude } = details;
+  args: DETAILS,
+  // A person waits for this update, and can retry it.
+  lookup: {
+    found: PLACE,
+    look: ({ postcode }, outside) => locate(postcode, outside, { retriable: false }),
+  },
+  apply(db, { place, ...details }, context) {
+    writeDetails(db, details, context);
     db.run(
-      `INSERT INTO details (user, first, last, phone, postcode, address, latitude, longitude, stamp)
+      `INSERT INTO places (user, place, stamp) VALUES (?, ?, ?)
+       ON CONFLICT DO UPDATE SET place = excluded.place, stamp = excluded.stamp
+       WHERE excluded.stamp > stamp`,
+      [context.user, place, context.stamp],
+    );
+  },
+});
+
+/** Released programs call this update, and logs contain it, so its effect never changes. */
+export const register = defineUpdate({
+  about: 'Like saveDetails, but stores no place name, and retries the postcode services',
+  ordering: 'causal',
+  args: DETAILS,
+  lookup: {
+    found: LOCATION,
+    async look({ postcode }, outside) {
+      const { latitude, longitude } = await locate(postcode, outside, { retriable: true });
+      return { latitude, longitude };
+    },
+  },
+  apply: writeDetails,
+});
+
+/** Writes one row whole, so two writes never mix; the greatest stamp stays. */
+function writeDetails(
+  db: Database,
+  details: z.output<typeof DETAILS> & Location,
+  { user, stamp }: UpdateContext,
+): void {
+  const { first, last, phone, postcode, address, latitude, longitude } = details;
+  db.run(
+    `INSERT INTO details (user, first, last, phone, postcode, address, latitude, longitude, stamp)
        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
        ON CONFLICT DO UPDATE SET
          first = excluded.first, last = excluded.last, phone = excluded.phone,
          postcode = excluded.postcode, address = excluded.address,
          latitude = excluded.latitude, longitude = excluded.longitude, stamp = excluded.stamp
        WHERE excluded.stamp > stamp`,
-      [user, first, last, phone, postcode, address, latitude, longitude, stamp],
-    );
-  },
-});
+    [user, first, last, phone, postcode, address, latitude, longitude, stamp],
+  );
+}
 
 export const setMotd = defineUpdate({
   about: 'Change the message of the day',

@@ -7,6 +7,7 @@ import { completeLine } from '../lines/complete.js';
 import { DegradedResults } from '../lines/degraded-results.js';
 import { runLines } from '../lines/line-mode.js';
 import { printable } from '../../base/text/printable.js';
+import { userCodeProblem } from '../shop/customer.js';
 import type { Notices } from './notices.js';
 import type { Surroundings } from './surroundings.js';
 
@@ -63,6 +64,31 @@ export async function servePrompt(
     return await Promise.race([answered, left, interrupted.then(() => 0)]);
   } finally {
     notices.showIn(null);
+    reader.close();
+  }
+}
+
+/** Asks for the shop's user code. An empty line takes the offered code. Returns null if the user leaves. */
+export async function promptForUser(
+  offered: string,
+  interrupted: Promise<unknown>,
+  { stdin, stdout, environment }: Surroundings,
+): Promise<string | null> {
+  const prompt = offered === '' ? 'user code: ' : `user code [${printable(offered)}]: `;
+  const terminal = environment.TERM !== 'dumb';
+  const reader = createInterface({ input: stdin, output: stdout, terminal, prompt });
+  void interrupted.then(() => reader.close());
+  try {
+    reader.prompt();
+    for await (const line of reader) {
+      const user = line.trim() || offered;
+      const problem = userCodeProblem(user);
+      if (problem === null) return user;
+      stdout.write(`${problem}\n`);
+      reader.prompt();
+    }
+    return null;
+  } finally {
     reader.close();
   }
 }

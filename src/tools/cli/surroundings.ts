@@ -5,7 +5,7 @@
 
 import type { Readable, Writable } from 'node:stream';
 import type { Random } from '../../base/random.js';
-import type { BackupClient, ClientOptions, PageClient } from '../../client/api.js';
+import type { BackupClient, ClientOptions, ExperimentClient } from '../../client/api.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LauncherChannel } from '../cluster/launcher-channel.js';
 import type { RunningCluster } from './running-clusters.js';
@@ -36,8 +36,22 @@ export type Connect = (
 
 /** The full-screen client, while it has the terminal. */
 export interface Terminal {
+  /** Shows a line of the launcher in the log. */
   notice(text: string): void;
+  /** Restores the terminal without calling `onQuit`. A second call does nothing. */
   close(): void;
+}
+
+export interface TerminalInit {
+  /**
+   * Called once, after the terminal is restored, if the user quits, the terminal closes or a signal arrives. With
+   * `nextUser`, the user wants a new client with that user code.
+   */
+  readonly onQuit: (nextUser?: string) => void;
+  /** False if a token names the user. @default true */
+  readonly maySwitchUser?: boolean;
+  /** If present, the client first asks for a user code, and offers this one. */
+  readonly offeredUser?: string | undefined;
 }
 
 export interface Surroundings {
@@ -56,11 +70,8 @@ export interface Surroundings {
   readonly runningClusters: () => Promise<readonly RunningCluster[]>;
   /** Returns why a front end's URL is unreachable, or null if a server may be there. */
   readonly problemAt: (url: string) => Promise<string | null>;
-  /**
-   * Opens the full-screen client, or returns null without a terminal. Calls `onQuit` once, when the
-   * user quits.
-   */
-  readonly openTerminal: (client: PageClient, onQuit: () => void) => Promise<Terminal | null>;
+  /** Opens the full-screen client, or returns null without a terminal. */
+  readonly openTerminal: (client: ExperimentClient, init: TerminalInit) => Promise<Terminal | null>;
   /** Handles the end signals. Without a listener they end the process. */
   readonly onEndSignal: (listener: (signal: EndSignal) => void) => void;
   /** Calls the listener when the reader of standard output has gone. */

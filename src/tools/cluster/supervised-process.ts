@@ -43,7 +43,10 @@ export interface GivenUp {
 }
 
 /** The faults that affect a process, not its messages. */
-type ProcessFault = Extract<ControlAction, 'kill' | 'pause' | 'resume' | 'stop' | 'start'>;
+type ProcessFault = Extract<
+  ControlAction,
+  'kill' | 'crash' | 'pause' | 'resume' | 'stop' | 'start'
+>;
 
 export type ControlRequest = Extract<ChildMessage, { readonly kind: 'control' }>;
 
@@ -190,9 +193,9 @@ export class SupervisedProcess {
       if (this.#held !== 'pause') return `${this.name} is not paused`;
       this.#held = null;
       running.resume();
-    } else if (action === 'kill') {
-      // With --no-restart, the user can start the process again.
-      this.#held = this.#init.restart ? null : 'stop';
+    } else if (action === 'kill' || action === 'crash') {
+      // After a crash, or with --no-restart, the user can start the process again.
+      this.#held = this.#init.restart && action === 'kill' ? null : 'stop';
       running.kill();
     } else if (action === 'pause') {
       this.#held = 'pause';

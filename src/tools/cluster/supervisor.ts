@@ -8,6 +8,7 @@ import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { ControlAction } from '../../wire/messages.js';
 import type { BranchEvents, ControlReply, DisturbanceMessage } from './child-process.js';
+import { Disturbances, isDisturbance } from './disturbances.js';
 import { type ProcessSpec, type Runner, StartError } from './runner.js';
 import {
   type ControlRequest,
@@ -23,6 +24,9 @@ const START_LIMIT_MS = 120_000;
 const GRACE_MS = 10_000;
 
 const SETTLE_POLL_MS = 10;
+
+/** Gossip resumes this long after `connect-stale`, even if its client has gone. A query times out earlier. */
+const STALE_MS = 15_000;
 
 /** How fast a busy machine reads or saves a state. A large state extends both limits above. */
 const STATE_BYTES_PER_MS = 2000;
@@ -71,6 +75,7 @@ export class ProcessSupervisor implements Runner {
   /** Resolves the pending calls of `removed`, by replica name. */
   readonly #awaited = new Map<string, () => void>();
   readonly #disturbances: Disturbances;
+  readonly #gossipTimers = new Map<string, TimerHandle>();
   readonly #cluster: ProcessSupervisorInit['cluster'];
   /** The replica that the page is adding. */
   #adding: string | null = null;
@@ -147,6 +152,7 @@ export class ProcessSupervisor implements Runner {
   async stop(): Promise<void> {
     const { scheduler, say } = this.#components;
     this.#isStopped = true;
+    for (const timer of this.#gossipTimers.values()) timer.cancel();
     const ended = Promise.all(this.#processes.map((child) => child.stop()));
     this.#failStart(stopped());
     for (const resolve of this.#awaited.values()) resolve();
@@ -293,8 +299,20 @@ export class ProcessSupervisor implements Runner {
     }
     if (!isDisturbance(action)) return child.control(action);
     for (const each of named) this.#disturbances.change(each.name, action);
-    for (const each of this.#processes) each.sendDisturbance();
+    // A stale replica hears last, so that its peers have paused their gossip before it dials them.
+    const others = this.#processes.filter((each) => !named.includes(each));
+    for (const each of [...others, ...named]) each.sendDisturbance();
+    if (action === 'connect-stale') this.#resumeGossipLater(name);
     return null;
+  }
+
+  #resumeGossipLater(name: string): void {
+    this.#gossipTimers.get(name)?.cancel();
+    const timer = this.#components.scheduler.after(STALE_MS, () => {
+      this.#disturbances.resumeGossip(name);
+      for (const each of this.#processes) each.sendDisturbance();
+    });
+    this.#gossipTimers.set(name, timer);
   }
 
   #onGivenUp(child: SupervisedProcess, { what, exitStatus, obstacle, isRemoved }: GivenUp): void {
@@ -325,64 +343,5 @@ export class ProcessSupervisor implements Runner {
       .map(({ name, waitsFor }) => `${name} (waits for ${waitsFor})`);
     const message = `not ready after ${Math.round(afterMs / 1000)} s: ${waiting.join(', ')}`;
     return new StartError(message, 4, null);
-  }
-}
-
-type Action = Extract<ControlAction, 'gossip-off' | 'gossip-on' | 'cut-off' | 'connect'>;
-
-const isDisturbance = (action: ControlAction): action is Action =>
-  ['gossip-off', 'gossip-on', 'cut-off', 'connect'].includes(action);
-
-/** The faults that a user has injected: replicas without gossip, and partitions. They survive restarts. */
-class Disturbances {
-  readonly #silent = new Set<string>();
-  readonly #cutOff = new Set<string>();
-  readonly #delayMs: number;
-  readonly #roundTripMs: number;
-
-  constructor(delayMs: number, roundTripMs: number) {
-    this.#roundTripMs = roundTripMs;
-    this.#delayMs = delayMs;
-  }
-
-  get silent(): readonly string[] {
-    return [...this.#silent];
-  }
-
-  get cutOff(): readonly string[] {
-    return [...this.#cutOff];
-  }
-
-  clear(): void {
-    this.#silent.clear();
-    this.#cutOff.clear();
-  }
-
-  change(name: string, action: Action): void {
-    if (action === 'gossip-off') this.#silent.add(name);
-    else if (action === 'gossip-on') this.#silent.delete(name);
-    else if (action === 'cut-off') this.#cutOff.add(name);
-    else this.#cutOff.delete(name);
-  }
-
-  /** Returns the faults that apply to one of the processes. */
-  of(
-    { name, zone }: SupervisedProcess,
-    processes: readonly SupervisedProcess[],
-  ): DisturbanceMessage {
-    const isReachable = (other: SupervisedProcess): boolean =>
-      this.#cutOff.has(name)
-        ? this.#cutOff.has(other.name) && other.zone === zone
-        : !this.#cutOff.has(other.name);
-    const distant = processes.filter((other) => other.zone !== zone);
-    return {
-      kind: 'disturbance',
-      gossip: this.#silent.has(name) ? 'off' : 'on',
-      delayMs: this.#delayMs,
-      distancesMs: Object.fromEntries(
-        distant.map(({ address }) => [address, this.#roundTripMs / 2]),
-      ),
-      cutOff: processes.filter((other) => !isReachable(other)).map(({ address }) => address),
-    };
   }
 }

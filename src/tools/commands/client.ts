@@ -1,17 +1,19 @@
 /** Runs the client in one of three modes: full screen, prompt, or piped lines. */
 
-import type { Client, PageClient } from '../../client/api.js';
+import type { Client, ExperimentClient } from '../../client/api.js';
 import { DegradedResults } from '../lines/degraded-results.js';
 import { runLines } from '../lines/line-mode.js';
 import { argument, flag, toggle, usageError, type Values } from '../../platform/flags/options.js';
 import { show } from '../../base/text/phrases.js';
 import { command } from '../cli/command.js';
+import { lastUser, rememberUser } from '../cli/last-user.js';
 import { Notices } from '../cli/notices.js';
-import { servePrompt } from '../cli/prompt.js';
+import { promptForUser, servePrompt } from '../cli/prompt.js';
 import { CLUSTER, type ClusterChoice, reach } from '../cli/reach.js';
 import { readLines } from '../cli/read-lines.js';
 import { isStdin } from '../cli/streams.js';
-import type { Surroundings } from '../cli/surroundings.js';
+import type { Surroundings, TerminalInit } from '../cli/surroundings.js';
+import { shopOperations } from '../shop/model.js';
 
 /** The exit status if a line is left unanswered. */
 const UNANSWERED = 3;
@@ -23,7 +25,7 @@ const DRAWN_USERS = 610;
 export const CLIENT_OPTIONS = {
   userArgument: argument(
     'USER',
-    `the client's user (default: a random user from 1 to ${DRAWN_USERS})`,
+    `the client's user (default: a random user from 1 to ${DRAWN_USERS}; in a terminal, the shop asks)`,
   ),
   user: flag('--user USER', 'same as the argument USER'),
   screen: toggle('--no-screen', 'use a prompt instead of the full screen'),
@@ -58,18 +60,6 @@ export function checkUser({ userArgument, user }: ClientFlags): void {
   throw usageError(`the user is named twice, ${show(userArgument)} and --user ${show(user)}`);
 }
 
-/** Picks and prints a random user, unless a token names the user. */
-function drawUser(
-  { token }: ClusterChoice,
-  { random, environment }: Pick<Surroundings, 'random' | 'environment'>,
-  notices: Notices,
-): string {
-  if (token ?? environment['HEARSAY_TOKEN']) return '';
-  const user = String(1 + random.below(DRAWN_USERS));
-  notices.say(`user ${user}`);
-  return user;
-}
-
 /** Resolves at the first end signal, or when standard output is closed. */
 export function interruption({
   onEndSignal,
@@ -88,41 +78,79 @@ export async function serveClient(
   notices: Notices,
   surroundings: Surroundings,
 ): Promise<number> {
-  const { cluster, json, screen } = options;
-  const user = options.user ?? options.userArgument ?? drawUser(cluster, surroundings, notices);
-  const client = await Promise.race([reach(cluster, { user }, surroundings), interrupted]);
-  if (client === 'interrupted') return UNANSWERED;
-  try {
-    const shown = screen ? await serveScreen(client, interrupted, notices, surroundings) : 'none';
-    if (shown === 'left') return 0;
-    if (surroundings.stdin.isTTY === true && surroundings.stdout.isTTY === true) {
-      return await servePrompt(client, { json, interrupted }, notices, surroundings);
+  const { cluster } = options;
+  const { stdin, stdout, environment, random } = surroundings;
+  const hasToken = Boolean(cluster.token ?? environment['HEARSAY_TOKEN']);
+  const isTyped = stdin.isTTY === true && stdout.isTTY === true;
+  const given = options.user ?? options.userArgument ?? (hasToken ? '' : undefined);
+  let user = given ?? String(1 + random.below(DRAWN_USERS));
+  let isDrawn = given === undefined;
+  // In a terminal, the service decides whether the drawn user stays.
+  if (isDrawn && !isTyped) notices.say(`user ${user}`);
+  for (; ; isDrawn = false) {
+    const client = await Promise.race([reach(cluster, { user }, surroundings), interrupted]);
+    if (client === 'interrupted') return UNANSWERED;
+    try {
+      const isCustomer = isTyped && !hasToken && shopOperations(client.operations) !== null;
+      if (isDrawn && isTyped && !isCustomer) notices.say(`user ${user}`);
+      if (isCustomer && !isDrawn && user !== '') rememberUser(client.service, user);
+      const offeredUser = isCustomer && isDrawn ? lastUser(client.service) : undefined;
+      const visit = { ...options, isTyped, offeredUser, maySwitchUser: !hasToken, interrupted };
+      const end = await serveUser(client, visit, notices, surroundings);
+      if (typeof end === 'number') return end;
+      user = end.nextUser;
+    } finally {
+      await client.close();
     }
-    const status = await Promise.race([serveLines(client, json, surroundings), interrupted]);
-    return status === 'interrupted' ? UNANSWERED : status;
-  } finally {
-    await client.close();
   }
 }
 
-/** Runs the full-screen client. Returns 'none' if there is no terminal. A signal counts as a normal exit. */
+/** How a client is served for one user. */
+interface Visit extends ClientFlags, Omit<TerminalInit, 'onQuit'> {
+  /** Whether input and output are a terminal. */
+  readonly isTyped: boolean;
+  readonly interrupted: Promise<'interrupted'>;
+}
+
+/** An exit status, or the user code to continue with. */
+type End = number | { readonly nextUser: string };
+
+async function serveUser(
+  client: ExperimentClient,
+  visit: Visit,
+  notices: Notices,
+  surroundings: Surroundings,
+): Promise<End> {
+  const { json, screen, isTyped, offeredUser, interrupted } = visit;
+  const end = screen ? await serveScreen(client, visit, notices, surroundings) : null;
+  if (end !== null) return end;
+  if (offeredUser !== undefined) {
+    const nextUser = await promptForUser(offeredUser, interrupted, surroundings);
+    return nextUser === null ? 0 : { nextUser };
+  }
+  if (isTyped) return servePrompt(client, { json, interrupted }, notices, surroundings);
+  const status = await Promise.race([serveLines(client, json, surroundings), interrupted]);
+  return status === 'interrupted' ? UNANSWERED : status;
+}
+
+/** Runs the full-screen client. Returns null if there is no terminal. A signal counts as a normal exit. */
 async function serveScreen(
-  client: PageClient,
-  interrupted: Promise<'interrupted'>,
+  client: ExperimentClient,
+  { offeredUser, maySwitchUser = true, interrupted }: Visit,
   notices: Notices,
   { openTerminal }: Surroundings,
-): Promise<'left' | 'none'> {
-  let leave: () => void = () => {};
-  const left = new Promise<void>((resolve) => {
-    leave = resolve;
+): Promise<End | null> {
+  let onQuit: TerminalInit['onQuit'] = () => {};
+  const left = new Promise<End>((resolve) => {
+    onQuit = (nextUser) => resolve(nextUser === undefined ? 0 : { nextUser });
   });
-  const terminal = await openTerminal(client, leave);
-  if (terminal === null) return 'none';
+  const terminal = await openTerminal(client, { onQuit, offeredUser, maySwitchUser });
+  if (terminal === null) return null;
   notices.showIn(terminal);
-  await Promise.race([left, interrupted]);
+  const end = await Promise.race([left, interrupted.then(() => 0)]);
   notices.showIn(null);
   terminal.close();
-  return 'left';
+  return end;
 }
 
 function serveLines(

@@ -4,6 +4,7 @@ import { flag } from '../../platform/flags/options.js';
 import { duration, listOf, oneOf, onOrOff, processName } from '../../platform/flags/values.js';
 import { EVENT_KINDS, isChosen, Unrepeated } from '../../platform/observe/event-filter.js';
 import { createFormatter, EVENT_FORMATS } from '../../platform/observe/formatter.js';
+import { eventForScreen } from '../../platform/observe/text.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { TraceEvent } from '../../wire/messages.js';
 import { command } from '../cli/command.js';
@@ -52,9 +53,12 @@ export const logCommand = command({
     const sinceMs = sinceAgoMs === null ? null : scheduler.wallMs() - sinceAgoMs;
     const filter = { hosts, kinds, id, sinceMs };
     const formatter = createFormatter(format);
+    const isOnScreen = format === 'text' && stdout.isTTY === true;
+    const printEvent = (event: TraceEvent): void =>
+      print(formatter.add(isOnScreen ? eventForScreen(event) : event));
     if (follow === 'off') {
       const events = await recentEvents(client, scheduler);
-      for (const event of events) if (isChosen(event, filter)) print(formatter.add(event));
+      for (const event of events) if (isChosen(event, filter)) printEvent(event);
       print(formatter.end());
       await client.close();
       return 0;
@@ -65,7 +69,7 @@ export const logCommand = command({
         frontend === null ? 'connection lost\n' : `connected to ${printable(frontend)}\n`,
       );
     });
-    const live = new InOrder((event) => print(formatter.add(event)), scheduler);
+    const live = new InOrder(printEvent, scheduler);
     const unrepeated = new Unrepeated();
     const unsubscribe = client.watch((event) => {
       if (isChosen(event, filter) && unrepeated.isNew(event)) live.add(event);

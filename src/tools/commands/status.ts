@@ -19,11 +19,12 @@ export const statusCommand = command({
   notes: [
     ...STATUSES.map((status) => `${status}: ${STATUS_MEANINGS[status]}.`),
     'A status that you set lasts until you change it or the replica restarts. The table marks it ' +
-      'with (hand) or (random). An OFFLINE primary hands its role over at once, and an OVERLOADED primary after 5 s.',
-    'LAG counts the records that a replica lacks. COUNTED says whether the replica is in sync, and ' +
-      'so serves fresh reads. Of the front ends, only the one that answered shows its PID.',
+      'with (manual) or (random). An OFFLINE primary hands its role over at once, and an OVERLOADED primary after 5 s.',
+    'LAG counts the records that a replica lacks. IN SYNC says whether the replica ' +
+      'serves fresh reads. Of the front ends, only the one that answered shows its PID.',
     'The STATE column is a hash of the whole state of each replica. It shows "-" while a replica is ' +
       'still hashing a large state: run the command again.',
+    'In a pipe or a file, the table has the words that scripts parse: COUNTED, (hand), !0 for order, and the whole number of the epoch.',
     'Branches get one summary, and a row only if they need attention. A closed branch is no fault.',
   ],
   options: {
@@ -43,6 +44,7 @@ export const statusCommand = command({
     printAnswer({ cluster, json }, surroundings, async (client) => {
       if (name !== undefined && value !== undefined) await client.setStatus(name, value);
       const status = await client.status({ hash: true });
-      return json ? printableJson(status) : statusTable(client.service, status, branches);
+      if (json) return printableJson(status);
+      return statusTable(client.service, status, branches, surroundings.stdout.isTTY === true);
     }),
 });

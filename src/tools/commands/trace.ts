@@ -2,6 +2,7 @@ import { HearsayError } from '../../base/errors.js';
 import { printable, printableJson } from '../../base/text/printable.js';
 import { argument } from '../../platform/flags/options.js';
 import { isCalled } from '../../platform/observe/event-filter.js';
+import { eventForScreen } from '../../platform/observe/text.js';
 import { type Way, wayLines, Ways } from '../../platform/observe/ways.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { CLUSTER, printAnswer } from '../cli/reach.js';
@@ -28,7 +29,7 @@ export const traceCommand = command({
         .filter((each) => each !== null);
       const own = events.filter((event) => event.id === way.id);
       if (json) return printableJson(jsonOf(way, past));
-      return wayLines(way, past, own)
+      return wayLines(way, past, surroundings.stdout.isTTY === true ? own.map(eventForScreen) : own)
         .map((line) => printable(line))
         .join('\n');
     }),

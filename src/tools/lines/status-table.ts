@@ -25,6 +25,7 @@ import {
 } from '../../client/status/warnings.js';
 import { hearsayVersionOf } from '../../compat/capabilities.js';
 import { printable } from '../../base/text/printable.js';
+import { sourceName, withScreenNames } from '../../base/text/screen-names.js';
 
 /** Digits of a state hash that tell equal states from different ones on a screen. */
 const HASH_SHOWN = 8;
@@ -38,8 +39,30 @@ const UNSPACED: readonly WarningKind[] = [
   'rebuilds',
 ];
 
+/** The words in which the table differs between a screen and a pipe. */
+interface Names {
+  readonly inSync: string;
+  readonly source: (source: string) => string;
+  readonly originOrEpoch: (text: string) => string;
+}
+
+const SCREEN_NAMES: Names = {
+  inSync: 'IN SYNC',
+  source: sourceName,
+  originOrEpoch: withScreenNames,
+};
+
+/** Released scripts parse these words. */
+const PARSED_NAMES: Names = { inSync: 'COUNTED', source: String, originOrEpoch: String };
+
 /** One line for the cluster, one for each process, and a summary of the branches. */
-export function statusTable(service: string, status: ClusterStatus, listsBranches = false): string {
+export function statusTable(
+  service: string,
+  status: ClusterStatus,
+  listsBranches = false,
+  isOnScreen = false,
+): string {
+  const names = isOnScreen ? SCREEN_NAMES : PARSED_NAMES;
   const { clusterId, epoch, view, members, frontends, branches = [] } = status;
   const replicas = replicasOf(status);
   // A branch without a link gets no list of the branches.
@@ -51,12 +74,23 @@ export function statusTable(service: string, status: ClusterStatus, listsBranche
   const leaderless = isUnlinked(status) ? ', no link' : ', no primary';
   const primary = view === null ? leaderless : `, view ${view.n} led by ${primaryName}`;
   const rows = [
-    ['NAME', 'ROLE', 'STATUS', 'PID', 'ADDRESS', 'RECORDS', 'LAG', 'COUNTED', 'STATE', 'APPLIED'],
-    ...replicas.map((replica) => memberRow(replica, isBranch)),
+    [
+      'NAME',
+      'ROLE',
+      'STATUS',
+      'PID',
+      'ADDRESS',
+      'RECORDS',
+      'LAG',
+      names.inSync,
+      'STATE',
+      'APPLIED',
+    ],
+    ...replicas.map((replica) => memberRow(replica, isBranch, names)),
     ...frontends.map(({ name, pid, address }) => [name, 'front end', '', orDash(pid), address]),
   ];
   const lines = [
-    `${service}, cluster ${clusterId}, epoch ${epoch}${primary}`,
+    `${service}, cluster ${clusterId}, ${names.originOrEpoch(`epoch ${epoch}`)}${primary}`,
     '',
     ...aligned(rows),
     ...siteLines(status),
@@ -173,13 +207,15 @@ function versionCounts(what: string, versions: readonly (number | string)[]): st
 
 type IsBranch = (name: string) => boolean;
 
-function memberRow(member: MemberStatus, isBranch: IsBranch): string[] {
+function memberRow(member: MemberStatus, isBranch: IsBranch, names: Names): string[] {
   const { name, status, pid, address, logRecords, lagRecords, counted, stateHash, valueTS } =
     member;
   return [
     name,
     roleOf(member),
-    status.source === 'auto' ? statusOf(member) : `${status.value} (${status.source})`,
+    status.source === 'auto'
+      ? statusOf(member)
+      : `${status.value} (${names.source(status.source)})`,
     orDash(pid),
     // No process dials a branch.
     member.role === 'branch' ? '-' : address,
@@ -187,7 +223,7 @@ function memberRow(member: MemberStatus, isBranch: IsBranch): string[] {
     orDash(lagRecords),
     counted === null ? '-' : counted ? 'yes' : 'no',
     stateHash?.slice(0, HASH_SHOWN) ?? '-',
-    valueTS === null ? '-' : shortTimestamp(valueTS, isBranch),
+    valueTS === null ? '-' : names.originOrEpoch(shortTimestamp(valueTS, isBranch)),
   ];
 }
 

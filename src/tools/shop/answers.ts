@@ -58,6 +58,8 @@ export interface Details {
   /** Null if the postcode has no known location. */
   readonly latitude: number | null;
   readonly longitude: number | null;
+  /** The name of the location. Null or absent if none is known. */
+  readonly place?: string | null | undefined;
 }
 
 /** The shop's queries and the types of their answers. */
@@ -147,6 +149,7 @@ const SHAPES: { readonly [Name in Question]: Guard<Answers[Name]> } = {
       address: isText,
       latitude: isCoordinate,
       longitude: isCoordinate,
+      place: isOptionalText,
     }),
   ),
 };

@@ -12,6 +12,7 @@ import {
   type Answers,
   type Cost,
   type Delivery,
+  type Details,
   type Dish,
   isCancelled,
   isPlaced,
@@ -52,12 +53,14 @@ export function shopOperations(operations: readonly OperationDescription[]): Sho
   ]);
   if (found.some(([, operation]) => operation === undefined)) return null;
   const shop = Object.fromEntries(found) as ShopOperations;
-  // The service of an earlier release has only `order`.
-  const checkout = operations.find(({ name, kind }) => name === 'checkout' && kind === 'update');
-  return { ...shop, order: checkout ?? shop.order };
+  // The service of an earlier release has only `order` and `register`.
+  const [order = shop.order, register = shop.register] = ['checkout', 'saveDetails'].map((wanted) =>
+    operations.find(({ name, kind }) => name === wanted && kind === 'update'),
+  );
+  return { ...shop, order, register };
 }
 
-/** Leaves out the address for an operation that takes none. */
+/** Leaves out the arguments that the operation of an earlier release lacks. */
 export const argumentsFor = (operation: OperationDescription, args: Arguments): Arguments =>
   Object.fromEntries(
     Object.entries(args).filter(([key]) => operation.arguments.some(({ name }) => name === key)),
@@ -90,6 +93,8 @@ export interface Notice {
   readonly role: 'good' | 'warning' | 'bad';
   /** Set for an unknown outcome. A failed query must not replace that warning, or the user might order twice. */
   readonly isSticky?: true;
+  /** Set for an update that was not sent for lack of a majority. */
+  readonly isObstacle?: true;
 }
 
 /** Instructions in notices that depend on the controls of a view. */
@@ -111,6 +116,8 @@ export interface ShopModel {
   /** The update in progress, with its request id and its age. */
   readonly sent: (ShopUpdate & { readonly id: number; readonly seconds: number }) | null;
   readonly notice: Notice | null;
+  /** Whether a majority of the replicas is known to be dead, so that no order can succeed. */
+  readonly lacksMajority: boolean;
 }
 
 /** The fields that an event changes. A view merges them into its own state. */
@@ -124,6 +131,7 @@ export const EMPTY_SHOP: ShopModel = {
   tip: 0,
   sent: null,
   notice: null,
+  lacksMajority: false,
 };
 
 // The cart
@@ -226,6 +234,15 @@ export function orderFacts({ placedAtMs, address, postcode }: Partial<Order>): s
   return [...(time ? [time] : []), ...(address ? [`to ${address}, ${postcode}`] : [])];
 }
 
+/** Describes what the postcode services have found: `Oxford, England, at 51.7502, -1.2574`. */
+export function locationText({ place, latitude, longitude }: Details): string {
+  const coordinates =
+    latitude === null || longitude === null
+      ? 'not on the map'
+      : `at ${latitude.toFixed(4)}, ${longitude.toFixed(4)}`;
+  return place == null ? coordinates : `${place}, ${coordinates}`;
+}
+
 // Queries
 
 const QUESTION_NAMES: Readonly<Record<Question, string>> = {
@@ -237,9 +254,13 @@ const QUESTION_NAMES: Readonly<Record<Question, string>> = {
   details: 'your details',
 };
 
+const FIXED_ARGUMENTS: Readonly<Partial<Record<Question, Arguments>>> = {
+  orders: { limit: ORDERS_SHOWN },
+  details: { withPlace: true },
+};
+
 /** Returns the arguments of every query but `cost`. */
-export const argumentsOf = (question: Question): Arguments =>
-  question === 'orders' ? { limit: ORDERS_SHOWN } : {};
+export const argumentsOf = (question: Question): Arguments => FIXED_ARGUMENTS[question] ?? {};
 
 /** Starts a query as request `id`. If `args` is null, the order is incomplete and there is nothing to send. */
 export function startQuery(
@@ -294,6 +315,28 @@ export const STALE_AFTER: Readonly<Record<ShopUpdate['kind'], readonly Question[
 
 export const cancelQuestion = ({ orderId, total }: Pick<Order, 'orderId' | 'total'>): string =>
   `Cancel order ${orderId} for ${pounds(total)}?`;
+
+const NO_MAJORITY = 'too few replicas are running';
+
+/** Returns the warning for an update that cannot succeed now, or null. Sending it would leave its outcome unknown. */
+export function obstacleTo({ lacksMajority }: ShopModel, update: ShopUpdate): Notice | null {
+  if (!lacksMajority || update.kind === 'register') return null;
+  const text =
+    update.kind === 'order'
+      ? `Your order was not placed: ${NO_MAJORITY}. Your cart is unchanged.`
+      : `Order ${update.orderId} was not cancelled: ${NO_MAJORITY}.`;
+  return { role: 'bad', text, isObstacle: true };
+}
+
+/** Notes the begin or end of an outage. A warning of the outage ends with it. */
+export const noteMajority = ({ notice }: ShopModel, lacksMajority: boolean): ShopChange => ({
+  lacksMajority,
+  notice: !lacksMajority && notice?.isObstacle === true ? null : notice,
+});
+
+/** A later save replaces an unanswered save, since the later details win. Any other update must finish first. */
+export const maySend = ({ sent }: ShopModel, { kind }: Pick<ShopUpdate, 'kind'>): boolean =>
+  sent === null || (sent.kind === 'register' && kind === 'register');
 
 export const startUpdate = (update: ShopUpdate, id: number): ShopChange => ({
   sent: { ...update, id, seconds: 0 },
@@ -367,9 +410,13 @@ function unknownOutcomeText(
 }
 
 /** Describes the update in progress, or else the result of the last action. */
-export function noticeOf({ sent, notice }: ShopModel): Notice | null {
+export function noticeOf({ sent, notice, lacksMajority }: ShopModel): Notice | null {
   if (sent === null) return notice;
   const time = sent.seconds === 0 ? '' : ` ${sent.seconds} s`;
+  if (lacksMajority && sent.kind !== 'register') {
+    const text = `${progressText(sent)} …${time}: ${NO_MAJORITY}. It may still take effect when they return.`;
+    return { role: 'warning', text };
+  }
   const reason =
     sent.kind === 'register'
       ? ' (the postcode services are slow)'

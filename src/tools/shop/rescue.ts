@@ -16,10 +16,12 @@ export interface Outage {
   readonly held: Disturbed['held'];
 }
 
-export type Choice = 'restart' | 'continue' | 'confirm' | 'back';
+export type Choice = 'restart' | 'continue' | 'confirm' | 'back' | 'close';
 
 export interface Offer {
   readonly text: string;
+  /** The outage is over, and the text reports how it has ended. */
+  readonly isResult?: true;
   readonly choices: readonly (readonly [choice: Choice, label: string])[];
 }
 
@@ -44,7 +46,7 @@ const joined = (names: readonly string[]): string => new Intl.ListFormat('en-GB'
 function firstOffer({ survivors, lost, held }: Outage): Offer {
   const down = Object.keys(held);
   return {
-    text: `Orders need a majority of the replicas, but ${joined(lost)} ${lost.length === 1 ? 'is' : 'are'} gone.`,
+    text: `Orders need a majority of the replicas, but ${joined(lost)} ${lost.length === 1 ? 'is' : 'are'} down.`,
     choices: [
       ...(down.length > 0 ? [['restart', `Restart ${joined(down)}`] as const] : []),
       ...(survivors.length > 0
@@ -64,6 +66,18 @@ const question = ({ survivors, lost }: Outage): Offer => ({
   ],
 });
 
+const result = ({ survivors, lost }: Outage): Offer => ({
+  text:
+    `The shop continues with ${joined(survivors)}, and takes orders again. ` +
+    `${joined(lost)} ${lost.length === 1 ? 'is' : 'are'} gone for good. Check your orders and details.`,
+  isResult: true,
+  choices: [['close', 'Close']],
+});
+
+/** Whether an offer, or the work on its answer, shows that no order can succeed. */
+export const showsOutage = (offer: Offer | null): boolean =>
+  offer !== null && offer.isResult !== true;
+
 type RescueClient = Pick<PageClient, 'control' | 'status' | 'recover'>;
 
 export class Rescue {
@@ -72,6 +86,8 @@ export class Rescue {
   #outage: Outage | null = null;
   #offer: Offer | null = null;
   #isBusy = false;
+  /** Counts the restarts and recoveries. A look that began before one of them is outdated. */
+  #changes = 0;
   #isStopped = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -92,16 +108,19 @@ export class Rescue {
   /** Ignores a choice that is not on offer. */
   async choose(choice: Choice): Promise<void> {
     const outage = this.#outage;
-    if (outage === null || !this.#offer?.choices.some(([offered]) => offered === choice)) return;
+    if (!this.#offer?.choices.some(([offered]) => offered === choice)) return;
+    if (choice === 'close' || outage === null) return this.#show(null);
     if (choice === 'continue') return this.#show(question(outage));
     if (choice === 'back') return this.#show(firstOffer(outage));
     this.#isBusy = true;
     this.#show({ text: choice === 'restart' ? 'Restarting …' : 'Recovering …', choices: [] });
     try {
       // The user has agreed to this loss only. A replica may have returned since.
-      if (isSame(await this.#look(), outage))
-        await (choice === 'restart' ? this.#restart(outage) : this.#recover(outage));
-      this.#enter(null);
+      const isCurrent = isSame(await this.#look(), outage);
+      if (isCurrent) await (choice === 'restart' ? this.#restart(outage) : this.#recover(outage));
+      this.#outage = null;
+      this.#changes++;
+      this.#show(isCurrent && choice === 'confirm' ? result(outage) : null);
     } catch (error) {
       this.#show({ ...firstOffer(outage), text: `That failed: ${thrownText(error)}` });
     }
@@ -120,8 +139,10 @@ export class Rescue {
 
   async #watch(): Promise<void> {
     try {
+      const changes = this.#changes;
       const outage = await this.#look();
-      if (!this.#isBusy && !isSame(outage, this.#outage)) this.#enter(outage);
+      if (!this.#isBusy && changes === this.#changes && !isSame(outage, this.#outage))
+        this.#enter(outage);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       // No launcher runs this cluster, or the user is no administrator.

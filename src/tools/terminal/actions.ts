@@ -1,11 +1,12 @@
 /** Declares the actions that change the state: key presses, and events from the terminal and the cluster. */
 
 import type { Inspection } from '../../base/inspection.js';
-import type { ClusterStatus, PlainTimestamp } from '../../client/api.js';
+import type { ClusterStatus, Disturbed, PlainTimestamp } from '../../client/api.js';
+import type { Film } from '../films/films.js';
 import type { Question } from '../shop/answers.js';
 import type { Choice, Offer } from '../shop/rescue.js';
 import type { Page } from './shop/shop.js';
-import type { LogLine, Outcome, Panel, SettableStatus, Size } from './state.js';
+import type { Fault, LogLine, Outcome, Panel, SettableStatus, Size } from './state.js';
 import type { Edit } from './text-field.js';
 
 export type KeyAction =
@@ -31,6 +32,8 @@ export type KeyAction =
   | { readonly kind: 'toggle-help' }
   /** Switches between the ordering screen and the operations. */
   | { readonly kind: 'switch-screen' }
+  /** Asks for another user code. */
+  | { readonly kind: 'switch-user' }
   /** Opens a page of the ordering screen. */
   | { readonly kind: 'go'; readonly page: Page }
   /** Changes the quantity of the selected dish. */
@@ -44,6 +47,12 @@ export type KeyAction =
   /** Selects the status that `set-status` sends. */
   | { readonly kind: 'choose-status'; readonly by: 1 | -1 }
   | { readonly kind: 'set-status' }
+  /** Injects a fault into the chosen replica, or undoes one. */
+  | { readonly kind: 'disturb'; readonly fault: Fault }
+  /** Lets one replica answer a query. */
+  | { readonly kind: 'ask-replica' }
+  /** Opens the form that rates the chosen film of the results. */
+  | { readonly kind: 'rate-listed' }
   /** Looks inside the chosen replica, or inside the next or previous replica. */
   | { readonly kind: 'open-inside'; readonly by: 1 | -1 | 0 }
   /** Repairs the screen after another program wrote on it. */
@@ -87,6 +96,21 @@ export type Action =
       readonly name: string;
       readonly value: SettableStatus;
       readonly error: string | null;
+    }
+  /** The launcher has injected or undone a fault, or has refused to. */
+  | {
+      readonly kind: 'disturbed';
+      readonly name: string;
+      readonly fault: Fault;
+      readonly answer: Disturbed | Error;
+    }
+  | { readonly kind: 'faults-seen'; readonly disturbed: Disturbed }
+  | { readonly kind: 'members-seen'; readonly status: ClusterStatus }
+  /** The films for the text of a film field, or the message of the search's error. */
+  | {
+      readonly kind: 'films-found';
+      readonly text: string;
+      readonly found: readonly Film[] | string;
     }
   /** New lines of the log, oldest first. */
   | { readonly kind: 'logged'; readonly lines: readonly LogLine[] };

@@ -2,7 +2,8 @@
 
 import type { ArgumentDescription, OperationDescription } from '../../wire/messages.js';
 import { cells, clip, type Line, pad, type Span, span, widthOf, wrap, wrapWithin } from './line.js';
-import type { Draft, Size } from './state.js';
+import type { Draft, FilmSearch, Size } from './state.js';
+import { around } from './scroll.js';
 import { EMPTY_FIELD, type TextField } from './text-field.js';
 
 /** The maximum width of a field, in cells. */
@@ -15,6 +16,8 @@ const MARK_WIDTH = 3;
 
 /** The maximum width of an argument's name. */
 const NAME_WIDTH = 16;
+
+const ID_WIDTH = 6;
 
 export function formLines(
   operation: OperationDescription,
@@ -39,6 +42,28 @@ export function formLines(
     'faint',
   );
   return [...[...about, []].slice(0, left), ...shown, ...below];
+}
+
+/** Draws the film field of a form, and below it the films that match its text. */
+export function searchLines(
+  operation: OperationDescription,
+  draft: Draft,
+  { films, chosen, isPending, problem }: FilmSearch,
+  { columns, rows }: Size,
+): Line[] {
+  const fields = fieldLines(operation, draft, true, columns, fieldWidthIn(operation, columns));
+  const matches = films.map(({ movieId, title }, index): Line => {
+    const text = `${pad(String(movieId), ID_WIDTH, 'right')}  ${title}`;
+    return [index === chosen ? span(pad(` ▸${text}`, columns), 'selected') : span(`  ${text}`)];
+  });
+  const none = isPending ? 'Searching …' : (problem ?? 'No film has these words in its title.');
+  const hint = films.length > 0 ? 'Up and Down select a film, and Enter takes it.' : none;
+  const isProblem = films.length === 0 && !isPending;
+  return [
+    fields[draft.active] ?? [],
+    ...around(matches, chosen, rows - 2),
+    ...wrap(hint, columns, isProblem ? 'bad' : 'faint'),
+  ];
 }
 
 /** Counts the rows that the form needs with any field active. An error message may need more. */

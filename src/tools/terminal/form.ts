@@ -8,8 +8,6 @@ import { callAndRecord, only, type Step } from './request.js';
 import { type Draft, draftOf, type State } from './state.js';
 import { type Edit, editField, textOf } from './text-field.js';
 
-const FIND_FILM = 'to find the number of a title, press Esc and choose search';
-
 export function editForm(state: State, operation: OperationDescription, edit: Edit): State {
   return withDraft(state, operation, (draft) => ({
     ...draft,
@@ -76,9 +74,7 @@ export function submit(state: State, operation: OperationDescription): Step {
     return callAndRecord(sent, operation, args, pairs);
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
-    const active = firstUnreadable(operation, pairs);
-    const isFilm = state.service === 'movies' && operation.arguments[active]?.name === 'movieId';
-    return noted({ active, note: isFilm ? `${error.message}; ${FIND_FILM}` : error.message });
+    return noted({ active: firstUnreadable(operation, pairs), note: error.message });
   }
 }
 
@@ -98,7 +94,7 @@ function firstUnreadable(operation: OperationDescription, pairs: readonly Pair[]
   );
 }
 
-function withDraft(
+export function withDraft(
   state: State,
   operation: OperationDescription,
   change: (draft: Draft) => Draft,

@@ -4,17 +4,20 @@
  */
 
 import type { OperationDescription } from '../../wire/messages.js';
-import { formLines, inputSpans } from './form-pane.js';
+import { listedFilms, openSearch, withFilmField } from './films.js';
+import { formLines, inputSpans, searchLines } from './form-pane.js';
 import { helpLines } from './help-pane.js';
 import { insideLines } from './inside.js';
 import { bindingsIn } from './keymap.js';
+import { lagLines } from './lag-lines.js';
 import { beside, box, insideOf, isTooSmall, layoutOf, positionNote, SMALLEST } from './layout.js';
-import { clip, fit, type Line, lineWidth, pad, span, type Span, wrap } from './line.js';
+import { clip, fit, type Line, lineWidth, pad, plainText, span, type Span, wrap } from './line.js';
 import { detailLines, logHints, logLines } from './log/log-pane.js';
 import { logViewOf, unseenIn } from './log/view.js';
 import { replicasLines } from './replicas.js';
 import {
   copiesRole,
+  FIRST_ROW,
   guaranteeRole,
   RESULT_HINTS,
   resultLines,
@@ -31,8 +34,10 @@ import {
   selectedOperation,
   type Size,
   type State,
+  type UserQuestion,
   visibleOperations,
 } from './state.js';
+import { userLines } from './user-question.js';
 
 /** The content of a panel. Lines that do not fit are cut off. */
 interface Drawing {
@@ -57,12 +62,13 @@ const DRAW: Readonly<Record<Panel, (state: State, inside: Size) => Drawing>> = {
       lines:
         operation === null
           ? [[span('No operation is selected.', 'faint')]]
-          : formLines(operation, draftOf(state, operation), state.focus === 'form', inside),
+          : formContent(state, operation, inside),
     };
   },
 
   results(state, { columns, rows }) {
     const lines = resultLines(state, columns);
+    if (listedFilms(state).length > 0) return filmResults(state, lines, { columns, rows });
     const hints = state.exchanges.length === 0 ? RESULT_HINTS : NO_MATCH;
     const view = viewOf(
       lines.length === 0 ? hintLines(hints, columns) : lines,
@@ -72,8 +78,11 @@ const DRAW: Readonly<Record<Panel, (state: State, inside: Size) => Drawing>> = {
     return { title: state.rawResults ? 'results, as JSON' : 'results', ...view };
   },
 
-  log(state, inside) {
+  log(state, { columns, rows }) {
     const { pause } = state.log;
+    const lags = lagLines(state.faults);
+    const pinned = lags.length === 0 ? [] : [...lags, [span('─'.repeat(columns), 'border')]];
+    const inside = { columns, rows: rows - pinned.length };
     const view = logViewOf(state, inside.rows);
     const isUnmatched = view.items.length === 0 && state.log.lines.length > 0;
     const hints = hintLines(isUnmatched ? NO_MATCH : logHints(view.items), inside.columns);
@@ -83,10 +92,27 @@ const DRAW: Readonly<Record<Panel, (state: State, inside: Size) => Drawing>> = {
         pause === null
           ? [span(' following ', 'good')]
           : [span(` paused, ${unseenIn(view, pause.began)} new `, 'warning')],
-      lines: [...logLines(state, inside), ...hints].slice(0, inside.rows),
+      lines: [...pinned, ...logLines(state, inside), ...hints].slice(0, rows),
     };
   },
 };
+
+function formContent(state: State, operation: OperationDescription, inside: Size): Line[] {
+  const [described, draft] = [withFilmField(state, operation), draftOf(state, operation)];
+  const search = openSearch(state);
+  if (search !== null) return searchLines(described, draft, search, inside);
+  return formLines(described, draft, state.focus === 'form', inside);
+}
+
+/** Draws results that begin with a list of films. The view follows the cursor. */
+function filmResults(state: State, lines: readonly Line[], { columns, rows }: Size): Drawing {
+  const cursor = FIRST_ROW + state.resultsScroll;
+  const isChosen = state.focus === 'results' && state.resultsScroll < listedFilms(state).length;
+  const row = plainText(lines[cursor] ?? []).slice(1);
+  const marked = isChosen ? lines.with(cursor, [span(pad(`▸${row}`, columns), 'selected')]) : lines;
+  const title = state.focus === 'results' ? 'results' : 'results; Esc, 3 picks a film to rate';
+  return { title, ...viewOf(marked, cursor + 1 - rows, rows) };
+}
 
 /** Marks forced updates, because they can be refused and need a majority of the replicas. */
 const kindOf = ({ kind, ordering }: OperationDescription): string =>
@@ -100,6 +126,7 @@ export function frameOf(state: State): Line[] {
 }
 
 function bodyOf(state: State): Line[] {
+  if (state.userQuestion !== null) return userPanel(state, state.userQuestion);
   if (state.help !== null) return helpPanel(state, state.help);
   if (state.inside !== null) return insidePanel(state, state.inside);
   if (state.replicas !== null) return replicasPanel(state, state.replicas);
@@ -133,6 +160,12 @@ function detailsPanel(state: State): Line[] {
   return box({ ...size, title: [span(' selected line ')], focused: false, ...view });
 }
 
+function userPanel({ size: { columns, rows } }: State, question: UserQuestion): Line[] {
+  const lines = userLines(question, columns - 4).map((line) => [span(' '), ...line]);
+  const title = [span(' who is ordering? ', 'strong')];
+  return box({ columns, rows: rows - 2, title, note: [], focused: true, lines: [[], ...lines] });
+}
+
 function helpPanel(state: State, scroll: number): Line[] {
   const { columns, rows } = state.size;
   return box({
@@ -144,7 +177,7 @@ function helpPanel(state: State, scroll: number): Line[] {
   });
 }
 
-function replicasPanel({ size }: State, replicas: Replicas): Line[] {
+function replicasPanel({ size, faults }: State, replicas: Replicas): Line[] {
   const { columns } = size;
   const rows = size.rows - 2;
   return box({
@@ -153,7 +186,7 @@ function replicasPanel({ size }: State, replicas: Replicas): Line[] {
     title: [span(' replicas ', 'strong')],
     note: [],
     focused: true,
-    lines: replicasLines(replicas, { columns: columns - 2, rows: rows - 2 }),
+    lines: replicasLines(replicas, faults, { columns: columns - 2, rows: rows - 2 }),
   });
 }
 
@@ -214,9 +247,9 @@ const PROMPT_WIDTH = 30;
 
 /** Draws user, front end, requested and achieved consistency, copies of the last update, and timestamp. */
 function statusBar(state: State): Line {
-  const { user, frontend, consistency, guarantee, copies } = state;
-  // A newcomer takes `!0:8` for an error.
-  const seen = shortTimestamp(state.timestamp).replace('!0:', 'order:');
+  const { frontend, consistency, guarantee, copies } = state;
+  const user = state.userQuestion?.isRequired === true ? '' : state.user;
+  const seen = shortTimestamp(state.timestamp);
   const via = [span('via ', 'faint'), span(frontend?.replace(/^wss?:\/\//, '') ?? '')];
   const parts: Span[][] = [
     [span('user ', 'faint'), span(user === '' ? 'nobody' : user, 'strong')],
@@ -256,7 +289,18 @@ function keyBar(state: State): Line {
 }
 
 /** A narrow bar omits these labels, in this order. */
-const DISPENSABLE = ['zoom', 'field', 'level', 'filter', 'inside', 'back', 'next'];
+const DISPENSABLE = [
+  'zoom',
+  'field',
+  'level',
+  'filter',
+  'inside',
+  'back',
+  'next',
+  'set',
+  'status',
+  'less',
+];
 
 function keySpans(state: State, width: number): Line {
   const keys = new Map<string, string>();

@@ -1,5 +1,6 @@
 /** Draws the help page: first steps, the keys for this service, and a legend of words and colours. */
 
+import { hasFilms } from '../films/films.js';
 import { keymapOf } from './keymap.js';
 import { type Line, pad, span, wrap } from './line.js';
 import type { State } from './state.js';
@@ -21,6 +22,9 @@ export function helpLines(state: State, width: number): Line[] {
     [span('First steps', 'strong')],
     ...entryLines(state.shop === null ? FIRST_STEPS : FIRST_ORDER, width),
     ...entryLines(CLUSTER_STEPS, width),
+    [],
+    [span('A first experiment: a stale replica', 'strong')],
+    ...entryLines(experimentOf(state), width),
     [],
     [span('The status line', 'strong')],
     ...entryLines(STATUS_LINE, width),
@@ -44,9 +48,24 @@ const FIRST_ORDER = [
   step('a, F4', 'show all operations, and the gossip'),
 ];
 const CLUSTER_STEPS = [
-  step('s, F5', 'set a replica ACTIVE, OVERLOADED or OFFLINE'),
+  step('s, F5', 'cut a replica off, kill it, or set it OFFLINE'),
   step('i, F6', 'look inside a replica'),
 ];
+
+function experimentOf(state: State): Entry[] {
+  const update = hasFilms(state) ? 'rate a film' : 'run a query and an update';
+  return [
+    step('1. s, x, Esc', 'cut the selected replica off (needs hearsay up)'),
+    step(
+      `2. ${hasFilms(state) ? 'rate' : 'an update'}`,
+      `${update}: that replica's timestamp falls behind`,
+    ),
+    step(
+      `3. ${state.shop === null ? 'F7' : 's, F7'}`,
+      'let that replica answer a query: it waits, fetches what you have seen, and gives the current answer',
+    ),
+  ];
+}
 
 const STATUS_LINE = [
   step('user, via', 'your user, and the front end that this client uses'),
@@ -54,7 +73,7 @@ const STATUS_LINE = [
   step('copies 2', 'how many replicas stored your last update before it was acknowledged'),
   step(
     'seen order:8 rm-1:2',
-    "this client's timestamp: it has seen 8 of the primary's decisions (!0 in the log), and 2 updates that rm-1 accepted",
+    "this client's timestamp: it has seen 8 of the primary's decisions, and 2 updates that rm-1 accepted",
   ),
   step('no updates seen', 'all answers so far came from the initial data'),
 ];
@@ -82,7 +101,7 @@ function legend(width: number): Line[] {
       span('rm-1:12→13'),
       'a timestamp that moves: the replica has executed one more record of rm-1',
     ],
-    [span('!0:6'), "in a timestamp: counts the primary's decisions"],
+    [span('order:6'), "in a timestamp: counts the primary's decisions"],
     [
       span('*3', 'warning'),
       'inside a replica: a dependency that the value timestamp does not cover',

@@ -5,8 +5,9 @@
 
 import type { Choice, Offer } from '../shop/rescue.js';
 import type { KeyAction } from './actions.js';
+import { listedFilms } from './films.js';
 import { chosenRow } from './shop/shop.js';
-import type { Panel, State } from './state.js';
+import type { Fault, Panel, State } from './state.js';
 import type { Edit } from './text-field.js';
 
 /** The place that receives a key: a panel, a page of the shop, the tip field, the filter prompt or an overlay. */
@@ -17,6 +18,7 @@ export type Context =
   | 'tip'
   | 'orders'
   | 'details'
+  | 'user'
   | 'prompt'
   | 'replicas'
   | 'inside'
@@ -35,6 +37,8 @@ export interface Binding {
 export interface Section {
   readonly title: string;
   readonly contexts: readonly Context[];
+  /** A further condition for the keys. */
+  readonly isActive?: (state: State) => boolean;
   readonly bindings: readonly Binding[];
 }
 
@@ -57,6 +61,10 @@ function edit(kind: Exclude<Edit['kind'], 'insert'>): KeyAction {
   return { kind: 'edit', edit: { kind } };
 }
 
+function disturb(fault: Fault): KeyAction {
+  return { kind: 'disturb', fault };
+}
+
 /** A key as the terminal reports it. */
 export interface Key {
   /** `a`, `S-tab`, `C-c`, `enter`, `?`: letters with their modifiers. */
@@ -66,7 +74,8 @@ export interface Key {
 }
 
 const LEVEL = 'query consistency level: auto, fresh, causal';
-const REPLICAS = 'list the replicas with warnings, and set a status';
+const REPLICAS = 'list the replicas: break one, or set its status';
+const ASK = 'let the replica that is cut off answer a query';
 const INSIDE = 'look inside a replica: its timestamps and its log';
 const OPEN_INSIDE = { kind: 'open-inside', by: 0 } as const;
 const RAW = 'switch between JSON and tables';
@@ -93,6 +102,11 @@ export const KEYMAP: readonly Section[] = [
     title: 'In the list of replicas',
     contexts: ['replicas'],
     bindings: [
+      bind('x', 'x', 'cut the replica off from all processes', disturb('cut-off'), 'cut off'),
+      bind('c', 'c', 'connect it again', disturb('connect'), 'connect'),
+      bind('S-k', 'K', 'kill it', disturb('crash'), 'kill'),
+      bind('r', 'r', 'restart it after a kill', disturb('start'), 'restart'),
+      bind('f7 S-a', 'F7, A', 'let it answer a query', { kind: 'ask-replica' }, 'ask'),
       bind('left h', 'Left, h', 'previous status', { kind: 'choose-status', by: -1 }),
       bind('right l tab', 'Right, l', 'next status', { kind: 'choose-status', by: 1 }, 'status'),
       bind('enter', 'Enter', 'set the selected status', { kind: 'set-status' }, 'set'),
@@ -112,6 +126,12 @@ export const KEYMAP: readonly Section[] = [
       bind('escape i f6 q', 'Esc, i, F6, q', 'back to the list', { kind: 'back' }, 'back'),
       bind('? f1', '?, F1', 'this help', { kind: 'toggle-help' }, 'help'),
     ],
+  },
+  {
+    title: 'In a list of films in the results',
+    contexts: ['results'],
+    isActive: (state) => listedFilms(state).length > 0,
+    bindings: [bind('enter', 'Enter', 'rate the selected film', { kind: 'rate-listed' }, 'rate')],
   },
   {
     title: 'In the log',
@@ -147,8 +167,9 @@ export const KEYMAP: readonly Section[] = [
       bind('z', 'z', 'maximize or restore this panel', { kind: 'toggle-zoom' }, 'zoom'),
       bind('c', 'c', LEVEL, { kind: 'cycle-level' }, 'level'),
       bind('r', 'r', RAW, { kind: 'toggle-raw' }),
-      bind('s', 's', REPLICAS, { kind: 'open-replicas' }, 'statuses'),
+      bind('s', 's', REPLICAS, { kind: 'open-replicas' }, 'replicas'),
       bind('i', 'i', INSIDE, OPEN_INSIDE, 'inside'),
+      bind('S-a', 'A', ASK, { kind: 'ask-replica' }),
       bind('1', '1', 'to the operations', { kind: 'focus', panel: 'operations' }),
       bind('2', '2', 'to the form', { kind: 'focus', panel: 'form' }),
       bind('3', '3', 'to the results', { kind: 'focus', panel: 'results' }),
@@ -167,8 +188,9 @@ export const KEYMAP: readonly Section[] = [
       bind('f1', 'F1', 'this help', { kind: 'toggle-help' }, 'help'),
       bind('f2', 'F2', LEVEL, { kind: 'cycle-level' }, 'level'),
       bind('f3', 'F3', RAW, { kind: 'toggle-raw' }),
-      bind('f5', 'F5', REPLICAS, { kind: 'open-replicas' }, 'statuses'),
+      bind('f5', 'F5', REPLICAS, { kind: 'open-replicas' }, 'replicas'),
       bind('f6', 'F6', INSIDE, OPEN_INSIDE, 'inside'),
+      bind('f7', 'F7', ASK, { kind: 'ask-replica' }),
     ],
   },
   {
@@ -181,7 +203,7 @@ export const KEYMAP: readonly Section[] = [
   },
   {
     title: 'In text fields',
-    contexts: ['form', 'prompt', 'details', 'tip'],
+    contexts: ['form', 'prompt', 'details', 'tip', 'user'],
     bindings: [
       bind('left', 'Left', 'one character left', edit('left')),
       bind('right', 'Right', 'one character right', edit('right')),
@@ -213,7 +235,7 @@ export const KEYMAP: readonly Section[] = [
         'inside',
         'help',
       ] as const),
-      ...(['menu', 'checkout', 'tip', 'orders', 'details'] as const),
+      ...(['menu', 'checkout', 'tip', 'orders', 'details', 'user'] as const),
     ],
     bindings: [
       bind('C-l', 'Ctrl-L', 'draw the screen again', { kind: 'redraw' }),
@@ -234,6 +256,7 @@ const OFFER_KEYS: Readonly<Record<Choice, readonly [name: string, shown: string]
   continue: ['f8', 'F8'],
   confirm: ['f9', 'F9'],
   back: ['escape', 'Esc'],
+  close: ['escape', 'Esc'],
 };
 
 export const sectionOf = ({ choices }: Offer): Section => ({
@@ -244,7 +267,9 @@ export const sectionOf = ({ choices }: Offer): Section => ({
   ),
 });
 
-export function contextOf({ help, inside, replicas, prompt, focus, screen, shop }: State): Context {
+export function contextOf(state: State): Context {
+  const { userQuestion, help, inside, replicas, prompt, focus, screen, shop } = state;
+  if (userQuestion !== null) return 'user';
   if (help !== null) return 'help';
   if (inside !== null) return 'inside';
   if (replicas !== null) return 'replicas';
@@ -260,11 +285,11 @@ export function contextOf({ help, inside, replicas, prompt, focus, screen, shop 
 export function bindingsIn(state: State): Binding[] {
   const context = contextOf(state);
   return keymapOf(state)
-    .filter(({ contexts }) => contexts.includes(context))
+    .filter(({ contexts, isActive }) => contexts.includes(context) && isActive?.(state) !== false)
     .flatMap(({ bindings }) => bindings);
 }
 
-const TEXT_CONTEXTS: readonly Context[] = ['form', 'prompt', 'details', 'tip'];
+const TEXT_CONTEXTS: readonly Context[] = ['form', 'prompt', 'details', 'tip', 'user'];
 
 /** Whether a text field has the focus. */
 export const takesText = (state: State): boolean => TEXT_CONTEXTS.includes(contextOf(state));
@@ -340,8 +365,9 @@ export const SHOP_KEYMAP: readonly Section[] = [
       bind('3', '3', 'to my orders', { kind: 'go', page: 'orders' }),
       bind('4', '4', 'to my details', { kind: 'go', page: 'details' }),
       bind('r', 'r', 'reload', { kind: 'refresh' }),
+      bind('u', 'u', 'switch to another user code', { kind: 'switch-user' }, 'user'),
       bind('a', 'a', 'all operations, and the gossip of the replicas', SWITCH, 'operations'),
-      bind('s', 's', REPLICAS, { kind: 'open-replicas' }, 'statuses'),
+      bind('s', 's', REPLICAS, { kind: 'open-replicas' }, 'replicas'),
       bind('i', 'i', INSIDE, OPEN_INSIDE, 'inside'),
       bind('?', '?', 'this help', { kind: 'toggle-help' }, 'help'),
       bind('q', 'q', 'quit', { kind: 'quit' }, 'quit'),
@@ -357,8 +383,16 @@ export const SHOP_KEYMAP: readonly Section[] = [
       bind('f1', 'F1', 'this help', { kind: 'toggle-help' }, 'help'),
       bind('f2', 'F2', LEVEL, { kind: 'cycle-level' }),
       bind('f4', 'F4', 'all operations', SWITCH, 'operations'),
-      bind('f5', 'F5', REPLICAS, { kind: 'open-replicas' }, 'statuses'),
+      bind('f5', 'F5', REPLICAS, { kind: 'open-replicas' }, 'replicas'),
       bind('f6', 'F6', INSIDE, OPEN_INSIDE, 'inside'),
+    ],
+  },
+  {
+    title: 'At the user code',
+    contexts: ['user'],
+    bindings: [
+      bind('enter', 'Enter', 'continue with this code', { kind: 'run' }, 'continue'),
+      bind('escape', 'Esc', 'stay the same user', { kind: 'back' }),
     ],
   },
   {

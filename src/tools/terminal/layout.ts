@@ -1,6 +1,8 @@
 /** Sizes the panels, and draws their borders. The two bottom rows belong to the bars. */
 
+import { openSearch } from './films.js';
 import { rowsOfForm } from './form-pane.js';
+import { lagLines } from './lag-lines.js';
 import { fit, type Line, lineWidth, type Role, span } from './line.js';
 import { clamp } from './scroll.js';
 import { type Panel, PANELS, selectedOperation, type Size, type State } from './state.js';
@@ -14,6 +16,14 @@ const BAR_ROWS = 2;
 const LOG_SHARE = 0.32;
 const FORM_SHARE = 0.55;
 const FORM_SHARE_ALONE = 0.75;
+
+/** The heights of form and results together, of the results alone, and of a form that lists films. */
+const TOP_ROWS_MIN = 11;
+const RESULTS_ROWS_MIN = 3;
+const SEARCH_ROWS = 12;
+
+/** The wait, the fetch and the answer of a stale replica. */
+const ANSWER_ROWS = 3;
 
 export const isTooSmall = ({ columns, rows }: Size): boolean =>
   columns < SMALLEST.columns || rows < SMALLEST.rows;
@@ -39,7 +49,8 @@ export function layoutOf(state: State): Readonly<Record<Area, Size | null>> {
   if (state.zoomed) return { ...HIDDEN, [state.focus]: { columns, rows } };
   const names = state.operations.map(({ name }) => name.length);
   const listColumns = clamp(Math.max(0, ...names) + 6, 18, 28);
-  const logRows = clamp(Math.round(rows * LOG_SHARE), 5, 20);
+  const usualRows = clamp(Math.round(rows * LOG_SHARE), 5, 20);
+  const logRows = clamp(rows - TOP_ROWS_MIN, usualRows, usualRows + experimentRows(state));
   const topRows = rows - logRows;
   const operations = { columns: listColumns, rows: topRows };
   const log = { columns, rows: logRows };
@@ -50,7 +61,10 @@ export function layoutOf(state: State): Readonly<Record<Area, Size | null>> {
   const operation = selectedOperation(state);
   const share = state.exchanges.length === 0 ? FORM_SHARE_ALONE : FORM_SHARE;
   const needed = operation === null ? 0 : rowsOfForm(operation, columns - listColumns - 2) + 2;
-  const formRows = clamp(needed, 6, Math.max(6, Math.floor(topRows * share)));
+  const formRows =
+    openSearch(state) === null
+      ? clamp(needed, 6, Math.max(6, Math.floor(topRows * share)))
+      : clamp(topRows - RESULTS_ROWS_MIN, 6, SEARCH_ROWS);
   return {
     ...HIDDEN,
     operations,
@@ -58,6 +72,13 @@ export function layoutOf(state: State): Readonly<Record<Area, Size | null>> {
     results: { columns: columns - listColumns, rows: topRows - formRows },
     log,
   };
+}
+
+/** Counts the further rows that the log wants for the timestamps of a fault, or for the answer of a stale replica. */
+function experimentRows({ faults, exchanges }: State): number {
+  const lags = lagLines(faults).length;
+  if (lags > 0) return lags + 1;
+  return exchanges[0]?.replica == null ? 0 : ANSWER_ROWS;
 }
 
 /** Returns the size inside a panel's border, or zero if the panel is hidden. */

@@ -7,36 +7,26 @@
 import { HearsayError } from '../../base/errors.js';
 import { Unrepeated } from '../../platform/observe/event-filter.js';
 import type { Consistency, TraceEvent } from '../../wire/messages.js';
-import type { Client, PageClient } from '../../client/api.js';
+import type { ExperimentClient, QueryResult } from '../../client/api.js';
+import type { Terminal, TerminalInit } from '../cli/surroundings.js';
+import { findFilms, TYPING_MS } from '../films/films.js';
 import { followShop } from '../shop/follow.js';
 import { Rescue } from '../shop/rescue.js';
 import type { Action } from './actions.js';
+import { watchFaults } from './fault-watch.js';
 import { frameOf } from './frame.js';
 import { actionOf, takesText } from './keymap.js';
 import { logLineOf, noticeLine } from './log/log-pane.js';
 import { paint, wantsColours } from './looks.js';
-import type { TerminalCall, Request } from './request.js';
+import type { AskedReplica, TerminalCall, Request } from './request.js';
 import { initialState, LOG_LINES_KEPT, type Outcome, type State } from './state.js';
 import { Tty } from './tty.js';
 import { update } from './update.js';
 
-export interface TerminalInit {
-  /**
-   * Called once, after the terminal is restored, if the user quits, the terminal closes or a signal arrives. The
-   * callback must close the client and end the process.
-   */
-  readonly onQuit: () => void;
-}
-
-export interface Terminal {
-  /** Shows a line of the launcher in the log. */
-  notice(text: string): void;
-  /** Restores the terminal without calling `onQuit`. A second call does nothing. */
-  close(): void;
-}
-
 /** Limits drawing to 30 frames a second. */
 const FRAME_MS = 33;
+
+const REPLACED = 'a later request has replaced this one';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -46,25 +36,27 @@ export function hasTerminal(): boolean {
 }
 
 /** Takes over the terminal. Throws HearsayError INVALID if there is none. */
-export function runTerminal(client: PageClient, { onQuit }: TerminalInit): Terminal {
+export function runTerminal(client: ExperimentClient, init: TerminalInit): Terminal {
   if (!hasTerminal()) {
     throw new HearsayError(
       'INVALID',
       'the full-screen client needs a terminal; without one, pipe one request per line to its input',
     );
   }
-  return new TerminalClient(client, onQuit);
+  return new TerminalClient(client, init);
 }
 
 class TerminalClient implements Terminal {
-  readonly #client: PageClient;
-  readonly #onQuit: () => void;
+  readonly #client: ExperimentClient;
+  readonly #onQuit: TerminalInit['onQuit'];
   readonly #tty: Tty;
   readonly #rescue: Rescue;
   readonly #hasColours = wantsColours(process.env);
   readonly #stopListening: (() => void)[] = [];
   /** Recent events come again with every new connection. */
   readonly #seen = new Unrepeated();
+  /** The unanswered calls, by id. */
+  readonly #calls = new Map<number, AbortController>();
   #state: State;
   /** Events since the last frame. */
   #events: TraceEvent[] = [];
@@ -73,9 +65,10 @@ class TerminalClient implements Terminal {
   #statusTimer: NodeJS.Timeout | null = null;
   /** Likewise while the inside of a replica is open. */
   #inspectionTimer: NodeJS.Timeout | undefined;
+  #searchTimer: NodeJS.Timeout | undefined;
   #isOpen = true;
 
-  constructor(client: PageClient, onQuit: () => void) {
+  constructor(client: ExperimentClient, { onQuit, ...userChoice }: TerminalInit) {
     this.#client = client;
     this.#onQuit = onQuit;
     this.#rescue = new Rescue(client, (offer) => this.#dispatch({ kind: 'offered', offer }));
@@ -92,16 +85,27 @@ class TerminalClient implements Terminal {
       onGone: () => this.#quit(),
     });
     const { size } = this.#tty;
-    this.#state = initialState({ size, user, service, operations, frontend, timestamp });
+    this.#state = initialState({
+      size,
+      user,
+      service,
+      operations,
+      frontend,
+      timestamp,
+      ...userChoice,
+    });
     this.#listenToProcess();
     this.#stopListening.push(
       client.watch((event) => this.#note(event)),
+      watchFaults(client, (action) => this.#dispatch(action)),
       client.onFrontend((now) => this.#dispatch({ kind: 'frontend-changed', frontend: now })),
     );
     if (this.#state.shop !== null) {
       this.#stopListening.push(
         this.#rescue.start(),
-        followShop(client, (question) => this.#dispatch({ kind: 'shop-changed', question })),
+        followShop(client, this.#state.shop.operations, (question) =>
+          this.#dispatch({ kind: 'shop-changed', question }),
+        ),
       );
     }
     this.#dispatch({ kind: 'started' });
@@ -118,14 +122,15 @@ class TerminalClient implements Terminal {
     if (this.#frameTimer !== null) clearTimeout(this.#frameTimer);
     if (this.#statusTimer !== null) clearTimeout(this.#statusTimer);
     clearTimeout(this.#inspectionTimer);
+    clearTimeout(this.#searchTimer);
     for (const stop of this.#stopListening) stop();
     this.#tty.close();
   }
 
-  #quit(): void {
+  #quit(nextUser?: string): void {
     if (!this.#isOpen) return;
     this.close();
-    this.#onQuit();
+    this.#onQuit(nextUser);
   }
 
   #listenToProcess(): void {
@@ -189,10 +194,14 @@ class TerminalClient implements Terminal {
     switch (request.kind) {
       case 'quit':
         return this.#quit();
+      case 'switch-user':
+        return this.#quit(request.user);
       case 'redraw':
         return this.#redraw();
       case 'call':
         return void this.#call(request.call, request.consistency);
+      case 'abort':
+        return this.#calls.get(request.id)?.abort(new HearsayError('UNAVAILABLE', REPLACED));
       case 'rescue':
         return void this.#rescue.choose(request.choice);
       case 'get-status':
@@ -204,7 +213,25 @@ class TerminalClient implements Terminal {
         return;
       case 'set-status':
         return void this.#setStatus(request);
+      case 'disturb':
+        return void this.#disturb(request);
+      case 'find-films':
+        clearTimeout(this.#searchTimer);
+        this.#searchTimer = setTimeout(() => void this.#findFilms(request), TYPING_MS);
+        return;
     }
+  }
+
+  async #disturb({ name, fault }: Extract<Request, { kind: 'disturb' }>): Promise<void> {
+    const answer = await this.#client.control(name, fault).catch(asHearsayError);
+    this.#dispatch({ kind: 'disturbed', name, fault, answer });
+  }
+
+  async #findFilms({ text, movieId }: Extract<Request, { kind: 'find-films' }>): Promise<void> {
+    const found = await (movieId === null
+      ? findFilms(this.#client, 'search', { title: text })
+      : findFilms(this.#client, 'movie', { movieId }));
+    this.#dispatch({ kind: 'films-found', text, found });
   }
 
   async #getStatus(id: number): Promise<void> {
@@ -230,7 +257,10 @@ class TerminalClient implements Terminal {
       const seconds = Math.floor((performance.now() - startedMs) / 1000);
       this.#dispatch({ kind: 'waited', id, seconds });
     }, 1000);
-    const outcome = await outcomeOf(this.#client, call, consistency).finally(() => {
+    const aborter = new AbortController();
+    this.#calls.set(id, aborter);
+    const outcome = await outcomeOf(this.#client, call, consistency, aborter.signal).finally(() => {
+      this.#calls.delete(id);
       clearInterval(waiting);
     });
     this.#dispatch({
@@ -246,18 +276,36 @@ class TerminalClient implements Terminal {
 type Untimed<Kind> = Kind extends { readonly tookMs: number } ? Omit<Kind, 'tookMs'> : never;
 
 async function outcomeOf(
-  client: Client,
-  { operation, args }: TerminalCall,
+  client: ExperimentClient,
+  call: TerminalCall,
   consistency: Consistency,
+  signal: AbortSignal,
 ): Promise<Untimed<Outcome>> {
+  const { operation, args, replica } = call;
   try {
+    if (replica !== undefined) return { kind: 'value', ...(await askOne(client, replica, call)) };
     return operation.kind === 'query'
       ? { kind: 'value', ...(await client.query(operation.name, args, { consistency })) }
-      : { kind: 'done', ...(await client.update(operation.name, args)) };
+      : { kind: 'done', ...(await client.update(operation.name, args, { signal })) };
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
     const { code, message, definite } = error;
     return { kind: 'failed', code, message, definite };
+  }
+}
+
+/** Queries one replica. If it is cut off, it returns stale, and gossip resumes after its answer. */
+async function askOne(
+  client: ExperimentClient,
+  { name, isCutOff }: AskedReplica,
+  { operation, args }: TerminalCall,
+): Promise<QueryResult> {
+  if (isCutOff) await client.control(name, 'connect-stale');
+  try {
+    return await client.queryAt(name, operation.name, args);
+  } finally {
+    // If this fails, the launcher resumes gossip by itself.
+    if (isCutOff) await client.control(name, 'connect').catch(asHearsayError);
   }
 }
 

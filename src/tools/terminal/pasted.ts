@@ -23,6 +23,7 @@ export function pastedInto(state: State, text: string): string | null {
       return pastedInForm(state, state.shop?.operations.register ?? null, text);
     case 'tip':
       return pastedLine(text);
+    case 'user':
     case 'prompt':
       return pastedLine(text, ' ');
     default:

@@ -1,17 +1,29 @@
 /**
- * Updates and draws the list of replicas, in which the user can set a replica's status. The open list polls
+ * Updates and draws the list of replicas, in which the user can break a replica or set its status. The open list polls
  * the cluster. Each opening has an id, so late answers for an earlier list are ignored.
  */
 
+import { epochName, sourceName } from '../../base/text/screen-names.js';
 import type { ClusterStatus, MemberStatus } from '../../client/api.js';
 import { branchSummary, isUnlinked } from '../../client/status/branch-notes.js';
 import { roleOf, STATUS_MEANINGS, statusOf } from '../../client/status/member-notes.js';
 import { faultsFirst, warningsOf } from '../../client/status/warnings.js';
+import { GONE_MEANING } from '../cluster/gone.js';
+import { withMembers } from './fault-keys.js';
+import { type Condition, conditionOf, goneIn } from './faults.js';
 import { openInside } from './inside.js';
+import { lagLines } from './lag-lines.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
 import { andThen, only, type Step } from './request.js';
 import { around, clamp, type Move, scrolled } from './scroll.js';
-import { type Replicas, type SettableStatus, type Size, type State, STATUSES } from './state.js';
+import {
+  type ClusterFaults,
+  type Replicas,
+  type SettableStatus,
+  type Size,
+  type State,
+  STATUSES,
+} from './state.js';
 
 /** The pause between status requests. */
 const ASK_AGAIN_MS = 1000;
@@ -40,7 +52,7 @@ export function statusReceived(state: State, id: number, answer: ClusterStatus |
   const stays = replicas.chosen !== null && names.includes(replicas.chosen);
   const chosen = stays ? replicas.chosen : (names[0] ?? null);
   const known = { ...replicas, status: answer, failure: null, chosen, leadsInside: false };
-  const listed = { state: { ...state, replicas: known }, requests };
+  const listed = { state: { ...withMembers(state, answer), replicas: known }, requests };
   return replicas.leadsInside ? andThen(listed, (next) => openInside(next, 0)) : listed;
 }
 
@@ -84,21 +96,33 @@ export function statusSet(
 }
 
 /** The widths of all columns except the last. */
-const WIDTHS = { name: 9, role: 10, status: 21, lag: 8, counted: 9 } as const;
+const WIDTHS = { name: 9, role: 10, status: 23, lag: 6, counted: 9 } as const;
 
-export function replicasLines(replicas: Replicas, { columns, rows }: Size): Line[] {
+export function replicasLines(
+  replicas: Replicas,
+  faults: ClusterFaults,
+  { columns, rows }: Size,
+): Line[] {
   const { status, failure, note } = replicas;
+  const lags = lagLines(faults);
   const below = [
     [],
+    ...(lags.length === 0 ? [] : [...lags, []]),
     ...choiceLines(replicas, columns),
     ...(note === null ? [] : wrap(note.text, columns, note.role)),
     ...(failure === null ? [] : wrap(failure, columns, 'bad')),
   ];
   if (status === null) return [[span('Asking the replicas …', 'faint')], ...below];
   const above = [...headLines(status, columns), HEADING];
-  const members = status.members.map((member) => memberLine(member, replicas.chosen));
+  const members = status.members.map((member) =>
+    memberLine(member, replicas.chosen, conditionOf(faults, member.name)),
+  );
   const chosen = status.members.findIndex(({ name }) => name === replicas.chosen);
-  const processes = [...members, ...status.frontends.map(frontendLine)];
+  const processes = [
+    ...members,
+    ...goneIn(faults).map(goneLine),
+    ...status.frontends.map(frontendLine),
+  ];
   const warnings = warningLines(status, columns);
   const room = Math.max(1, rows - above.length - below.length);
   // A long list scrolls, and leaves up to half of the room to the warnings.
@@ -140,8 +164,7 @@ function headLines(status: ClusterStatus, columns: number): Line[] {
     [
       span('cluster ', 'faint'),
       span(clip(clusterId, 24)),
-      span('   epoch ', 'faint'),
-      span(String(epoch), 'strong'),
+      span(`   ${epochName(epoch)}`),
       ...(view === null
         ? [span(isUnlinked(status) ? '   no link' : '   no primary', 'warning')]
         : [span('   view ', 'faint'), span(`${view.n}`), span(' led by ', 'faint'), span(primary)]),
@@ -151,11 +174,15 @@ function headLines(status: ClusterStatus, columns: number): Line[] {
   ];
 }
 
-function memberLine(member: MemberStatus, chosen: string | null): Line {
+function memberLine(
+  member: MemberStatus,
+  chosen: string | null,
+  condition: Condition | null,
+): Line {
   const { name, status, lagRecords, counted, address } = member;
   const isChosen = name === chosen;
-  const source = status.source === 'hand' ? 'manual' : status.source;
-  const shown = source === 'auto' ? statusOf(member) : `${status.value} (${source})`;
+  const cause = condition ?? sourceName(status.source);
+  const shown = cause === 'auto' ? statusOf(member) : `${status.value} (${cause})`;
   return [
     span(isChosen ? ' ▸ ' : '   ', 'strong'),
     span(pad(name, WIDTHS.name), isChosen ? 'selected' : 'plain'),
@@ -174,6 +201,12 @@ const STATUS_ROLES: Readonly<Record<MemberStatus['status']['value'], Role>> = {
   UNREACHABLE: 'bad',
 };
 
+const goneLine = (name: string): Line => [
+  span(`   ${pad(name, WIDTHS.name)}`),
+  span(pad('gone', WIDTHS.role), 'bad'),
+  span(GONE_MEANING, 'faint'),
+];
+
 function frontendLine({ name, address }: ClusterStatus['frontends'][number]): Line {
   const { role, status, lag, counted } = WIDTHS;
   return [
@@ -189,7 +222,7 @@ function choiceLines({ chosen, value }: Replicas, columns: number): Line[] {
   if (chosen === null) return [];
   const choices = STATUSES.map((each) => span(` ${each} `, each === value ? 'selected' : 'plain'));
   return [
-    [span(`set ${chosen} to `, 'faint'), ...choices],
+    [span(`set ${chosen} to `, 'faint'), ...choices, span('  (Right, Enter)', 'faint')],
     ...wrap(`${value}: ${STATUS_MEANINGS[value]}`, columns, 'faint'),
   ];
 }

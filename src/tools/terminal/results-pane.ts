@@ -1,13 +1,31 @@
 /** Draws the results, newest first. An exchange is immutable, so its lines are cached between frames. */
 
+import { timestampForScreen } from '../../base/text/screen-names.js';
 import { describeEvent } from '../../platform/observe/text.js';
 import type { PlainTimestamp } from '../../client/api.js';
-import { between, type Line, plainText, type Role, type Span, span, wrap } from './line.js';
+import {
+  between,
+  cells,
+  clip,
+  type Line,
+  lineWidth,
+  plainText,
+  type Role,
+  type Span,
+  span,
+  widthOf,
+  wrap,
+} from './line.js';
 import { type Exchange, matchesFilter, type State } from './state.js';
 import { valueLines } from './value-lines.js';
 
 /** The indentation of an answer below its request. */
 const INDENT = 2;
+
+const TITLE_WIDTH_MIN = 12;
+
+/** The line of the newest answer's first row, below the request and the names of the columns. */
+export const FIRST_ROW = 2;
 
 interface Kept {
   readonly width: number;
@@ -40,19 +58,29 @@ export const RESULT_HINTS: readonly string[] = [
 function linesOf(exchange: Exchange, width: number, raw: boolean): readonly Line[] {
   const kept = cachedLines.get(exchange);
   if (kept?.width === width && kept.raw === raw) return kept.lines;
-  const heading = between(
-    [span(exchange.request, exchange.operation.kind)],
-    verdictOf(exchange),
-    width,
-  );
+  const verdict = verdictOf(exchange);
+  const heading = between(requestSpans(exchange, width - lineWidth(verdict) - 1), verdict, width);
   const answer = answerLines(exchange, width - INDENT, raw);
   const lines = [heading, ...answer.map((line) => [span(' '.repeat(INDENT)), ...line])];
   cachedLines.set(exchange, { width, raw, lines });
   return lines;
 }
 
+/** Draws a request. A film's title follows its id, and gets the room that the request leaves. */
+function requestSpans({ request, title, operation: { kind } }: Exchange, width: number): Line {
+  const [, start, rest = ''] = /^(.*? movieId=\S+)(.*)$/s.exec(request) ?? [];
+  if (title === null || start === undefined) return [span(request, kind)];
+  const room = Math.max(TITLE_WIDTH_MIN, width - widthOf(cells(request)) - 1);
+  return [span(start, kind), span(` ${clip(title, room)}`, 'strong'), span(rest, kind)];
+}
+
 /** Draws the guarantee, the copies or the error code beside a request. */
-function verdictOf({ outcome, consistency }: Exchange): Span[] {
+function verdictOf(exchange: Exchange): Span[] {
+  const { replica } = exchange;
+  return [...(replica === null ? [] : [span(`${replica}: `, 'strong')]), ...outcomeSpans(exchange)];
+}
+
+function outcomeSpans({ outcome, consistency }: Exchange): Span[] {
   switch (outcome.kind) {
     case 'waiting':
       return [
@@ -113,5 +141,10 @@ function seenLines(timestamp: PlainTimestamp, width: number): Line[] {
 
 /** Formats a timestamp as in the log: `rm-1:12 rm-2:3`. Two incarnations of a replica appear as `rm-1~3f:12`. */
 export function shortTimestamp(timestamp: PlainTimestamp): string {
-  return describeEvent({ at: 0, host: '', event: '', after: timestamp }).replace(/^at /, '');
+  return describeEvent({
+    at: 0,
+    host: '',
+    event: '',
+    after: timestampForScreen(timestamp),
+  }).replace(/^at /, '');
 }

@@ -5,8 +5,15 @@
 
 import type { ErrorCode } from '../../base/errors.js';
 import type { Inspection } from '../../base/inspection.js';
-import type { Consistency, OperationDescription, TraceEvent } from '../../wire/messages.js';
-import type { ClusterStatus, PlainTimestamp } from '../../client/api.js';
+import type {
+  Arguments,
+  Consistency,
+  ControlAction,
+  OperationDescription,
+  TraceEvent,
+} from '../../wire/messages.js';
+import type { ClusterStatus, Disturbed, PlainTimestamp } from '../../client/api.js';
+import type { Film } from '../films/films.js';
 import type { Role } from './line.js';
 import { initialShop, type Shop } from './shop/shop.js';
 import { EMPTY_FIELD, type TextField } from './text-field.js';
@@ -70,6 +77,11 @@ export interface Exchange {
   readonly operation: OperationDescription;
   /** The request in the syntax of line mode: `rate movieId=1 rating=4.5`. */
   readonly request: string;
+  readonly args: Arguments;
+  /** The title of the film that the request names, or null. */
+  readonly title: string | null;
+  /** The one replica that was asked, or null if the front end chose. */
+  readonly replica: string | null;
   /** The requested level. Updates ignore it. */
   readonly consistency: Consistency;
   readonly outcome: Outcome;
@@ -80,6 +92,8 @@ export interface LogLine {
   readonly role: Role;
   /** Null for a message of the launcher or this client. */
   readonly event: TraceEvent | null;
+  /** The line is routine during an injected fault. The folded log hides it, unless it belongs to an update. */
+  readonly isExpected?: true;
 }
 
 /** Lines are numbered from the start of the client. */
@@ -108,6 +122,10 @@ export interface LogPause {
 export interface State {
   readonly size: Size;
   readonly user: string;
+  /** False if a token names the user. */
+  readonly maySwitchUser: boolean;
+  /** Covers the whole screen; null while it is closed. */
+  readonly userQuestion: UserQuestion | null;
   readonly service: string;
   readonly operations: readonly OperationDescription[];
   /** The front end in use; null while there is none. */
@@ -136,6 +154,7 @@ export interface State {
   readonly replicas: Replicas | null;
   /** The inside of one replica, which covers that list; null while it is closed. */
   readonly inside: Inside | null;
+  readonly faults: ClusterFaults;
   readonly filters: Readonly<Record<FilterPanel, string>>;
   /** The filter being typed, which already applies. */
   readonly prompt: { readonly panel: FilterPanel; readonly field: TextField } | null;
@@ -143,10 +162,13 @@ export interface State {
   /** Name of the operation in the form; null when the filter shows none. */
   readonly selected: string | null;
   readonly drafts: ReadonlyMap<string, Draft>;
+  /** The titles of the films that answers have named, by id. */
+  readonly titles: ReadonlyMap<number, string>;
+  readonly filmSearch: FilmSearch | null;
   /** Newest first. */
   readonly exchanges: readonly Exchange[];
   readonly nextId: number;
-  /** Lines of results above the view. */
+  /** Lines of results above the view. If the newest answer lists films, the row under the cursor instead. */
   readonly resultsScroll: number;
   /** Answers as JSON instead of tables. */
   readonly rawResults: boolean;
@@ -160,12 +182,26 @@ export interface StateInit {
   readonly operations: readonly OperationDescription[];
   readonly frontend: string | null;
   readonly timestamp: PlainTimestamp;
+  /** @default true */
+  readonly maySwitchUser?: boolean;
+  /** If present, the client first asks for a user code, and offers this one. */
+  readonly offeredUser?: string | undefined;
 }
 
-export function initialState(init: StateInit): State {
+export function initialState({ maySwitchUser = true, offeredUser, ...init }: StateInit): State {
   const shop = initialShop(init.operations);
   const state: State = {
     ...init,
+    maySwitchUser,
+    userQuestion:
+      offeredUser === undefined
+        ? null
+        : {
+            field: { ...EMPTY_FIELD, before: offeredUser },
+            isOffered: true,
+            isRequired: true,
+            problem: null,
+          },
     screen: shop === null ? 'operations' : 'shop',
     shop,
     consistency: 'auto',
@@ -177,10 +213,13 @@ export function initialState(init: StateInit): State {
     help: null,
     replicas: null,
     inside: null,
+    faults: { disturbed: null, returning: null, timestamps: new Map() },
     filters: { operations: '', results: '', log: '', menu: '' },
     prompt: null,
     selected: null,
     drafts: new Map(),
+    titles: new Map(),
+    filmSearch: null,
     exchanges: [],
     nextId: 1,
     resultsScroll: 0,
@@ -253,4 +292,37 @@ export interface Inside {
   /** The lines above the view, and the origins left of it. */
   readonly scroll: number;
   readonly shift: number;
+}
+
+/** The faults that the keys inject and undo. */
+export type Fault = Extract<ControlAction, 'cut-off' | 'connect' | 'crash' | 'start'>;
+
+export interface ClusterFaults {
+  /** Null unless a launcher controls the processes. */
+  readonly disturbed: Disturbed | null;
+  /** The replica whose cut has just ended for a query, or null. */
+  readonly returning: string | null;
+  /** The last known value timestamp of each member, or null if it has reported none. */
+  readonly timestamps: ReadonlyMap<string, PlainTimestamp | null>;
+}
+
+/** The films whose titles contain the text of a film field. */
+export interface FilmSearch {
+  readonly text: string;
+  readonly films: readonly Film[];
+  readonly chosen: number;
+  /** The films still belong to an earlier text. */
+  readonly isPending: boolean;
+  /** The user has pressed Enter before the answer, which chooses the best match. */
+  readonly takesFirst: boolean;
+  readonly problem: string | null;
+}
+
+export interface UserQuestion {
+  readonly field: TextField;
+  /** The field still holds the offered code. */
+  readonly isOffered: boolean;
+  /** There is no user yet, so Esc cannot close the question. */
+  readonly isRequired: boolean;
+  readonly problem: string | null;
 }

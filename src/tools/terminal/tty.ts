@@ -32,6 +32,9 @@ const UNMARK_PASTES = '\u001b[?2004l\u001b[0m\u001b[2J\u001b[H';
 const TERMINAL = 'xterm-256color';
 (blessed as unknown as { Tput: { ipaths: string[] } }).Tput.ipaths = [];
 
+/** This listener outlasts the client, because restoring a closed terminal may fail again. */
+const ignore = (): void => {};
+
 export class Tty {
   readonly #init: TtyInit;
   readonly #reader: InputReader;
@@ -71,15 +74,16 @@ export class Tty {
       else this.#read(text);
     };
     const close = (): void => this.close();
-    stdin.on('data', read);
+    // An earlier client of this process has paused the input.
+    stdin.on('data', read).on('end', init.onGone).resume();
     process.on('exit', close);
+    for (const stream of [stdin, stdout])
+      stream.off('error', ignore).on('error', ignore).on('error', init.onGone);
     this.#stopListening = () => {
-      stdin.off('data', read);
+      stdin.off('data', read).off('end', init.onGone);
       process.off('exit', close);
+      for (const stream of [stdin, stdout]) stream.off('error', init.onGone);
     };
-    // These listeners stay, because restoring a closed terminal may fail again.
-    for (const stream of [stdin, stdout]) stream.on('error', init.onGone);
-    stdin.on('end', init.onGone);
     this.#takeOver();
   }
 

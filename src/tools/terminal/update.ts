@@ -5,7 +5,27 @@
 
 import { LIMITS } from '../../base/limits.js';
 import type { Consistency, OperationDescription } from '../../wire/messages.js';
+import { filmsIn, hasFilms } from '../films/films.js';
 import type { Action } from './actions.js';
+import { askReplica } from './ask.js';
+import {
+  faultInjected,
+  injectFault,
+  markExpected,
+  withExecuted,
+  withFaults,
+  withMembers,
+} from './fault-keys.js';
+import {
+  afterEdit,
+  chooseFilm,
+  filmsFound,
+  listedFilms,
+  moveInSearch,
+  openSearch,
+  rateListed,
+  withTitles,
+} from './films.js';
 import { editForm, goToField, submit } from './form.js';
 import { helpLines } from './help-pane.js';
 import { inspected, openInside, scrollInside, shiftInside } from './inside.js';
@@ -22,9 +42,9 @@ import {
   statusSet,
 } from './replicas.js';
 import { only, type Step } from './request.js';
-import { resultLines } from './results-pane.js';
+import { FIRST_ROW, resultLines } from './results-pane.js';
 import { type Move, scrolled } from './scroll.js';
-import { ask, askAll, keepOrder, shopAnswered, withShop } from './shop/calls.js';
+import { ask, askAll, keepOrder, shopAnswered, withOffer } from './shop/calls.js';
 import { isShopKey, onShopKey } from './shop/keys.js';
 import {
   draftOf,
@@ -33,7 +53,8 @@ import {
   type State,
   visibleOperations,
 } from './state.js';
-import { editField, EMPTY_FIELD, type TextField, textOf } from './text-field.js';
+import { type Edit, editField, EMPTY_FIELD, type TextField, textOf } from './text-field.js';
+import { askForUser, chooseUser, editUser } from './user-question.js';
 
 const NEXT_LEVEL: Readonly<Record<Consistency, Consistency>> = {
   auto: 'fresh',
@@ -45,12 +66,13 @@ const NEXT_LEVEL: Readonly<Record<Consistency, Consistency>> = {
 const BACKGROUND_ACTIONS: readonly Action['kind'][] = [
   ...(['started', 'resized', 'frontend-changed', 'waited', 'answered', 'status-received'] as const),
   ...(['status-set', 'inspected', 'logged', 'shop-changed', 'offered'] as const),
+  ...(['disturbed', 'faults-seen', 'members-seen', 'films-found'] as const),
 ];
 
 export function update(before: State, action: Action): Step {
   const state = BACKGROUND_ACTIONS.includes(action.kind) ? before : dismissed(before, action);
   const { shop, replicas } = state;
-  const isCovered = state.help !== null || replicas !== null;
+  const isCovered = state.help !== null || replicas !== null || state.userQuestion !== null;
   const isOrdering = shop !== null && state.screen === 'shop' && !isCovered;
   if (isOrdering && state.prompt === null && isShopKey(action)) {
     return onShopKey(state, shop, action);
@@ -67,9 +89,17 @@ export function update(before: State, action: Action): Step {
     case 'redraw':
       return { state, requests: [{ kind: action.kind }] };
     case 'run': {
+      if (state.userQuestion !== null) return chooseUser(state, state.userQuestion);
       const operation = selectedOperation(state);
-      return operation === null ? only(state) : submit(state, operation);
+      if (operation === null) return only(state);
+      return chooseFilm(state, operation) ?? submit(state, operation);
     }
+    case 'edit':
+      return edit(state, action.edit);
+    case 'disturb':
+      return replicas === null ? only(state) : injectFault(state, replicas, action.fault);
+    case 'ask-replica':
+      return askReplica(state);
     case 'rescue':
       return { state, requests: [action] };
     case 'started':
@@ -87,7 +117,9 @@ export function update(before: State, action: Action): Step {
     case 'inspected':
       return inspected(state, action.id, action.answer);
     case 'answered': {
-      const known = answered(state, action);
+      const { outcome } = action;
+      const films = outcome.kind === 'value' && hasFilms(state) ? filmsIn(outcome.value) : [];
+      const known = withTitles(answered(state, action), films);
       return shop === null ? only(known) : shopAnswered(known, shop, action.id, action.outcome);
     }
     default:
@@ -113,11 +145,25 @@ function paste(state: State, { text, length }: Extract<Action, { kind: 'pasted' 
   return only({ ...state, hint });
 }
 
+function edit(state: State, change: Edit): Step {
+  const { prompt, userQuestion } = state;
+  if (userQuestion !== null) return only(editUser(state, userQuestion, change));
+  if (prompt !== null)
+    return only(typeFilter(state, prompt.panel, editField(prompt.field, change)));
+  return afterEdit(
+    state,
+    withForm(state, (operation) => editForm(state, operation, change)),
+  );
+}
+
 /** Actions that may produce requests. */
 type RequestingKind =
   | 'pasted'
   | 'unreadable'
   | 'run'
+  | 'edit'
+  | 'disturb'
+  | 'ask-replica'
   | 'redraw'
   | 'quit'
   | 'rescue'
@@ -140,6 +186,8 @@ function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): 
     case 'keep-order':
     case 'refresh':
       return state;
+    case 'switch-user':
+      return askForUser(state);
     case 'switch-screen':
       return {
         ...state,
@@ -154,11 +202,16 @@ function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): 
     case 'shift':
       if (state.inside !== null) return shiftInside(state, state.inside, action.by);
       return shiftLog(state, action.by);
-    case 'edit':
-      if (state.prompt !== null) {
-        return typeFilter(state, state.prompt.panel, editField(state.prompt.field, action.edit));
-      }
-      return withForm(state, (operation) => editForm(state, operation, action.edit));
+    case 'films-found':
+      return filmsFound(state, action.text, action.found);
+    case 'rate-listed':
+      return rateListed(state);
+    case 'disturbed':
+      return faultInjected(state, action.name, action.fault, action.answer);
+    case 'faults-seen':
+      return withFaults(state, action.disturbed);
+    case 'members-seen':
+      return withMembers(state, action.status);
     case 'choose-status':
       return state.replicas === null ? state : chooseStatus(state, state.replicas, action.by);
     case 'status-set':
@@ -185,7 +238,7 @@ function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): 
     case 'toggle-help':
       return { ...state, help: state.help === null ? 0 : null };
     case 'offered':
-      return withShop(state, { offer: action.offer });
+      return withOffer(state, action.offer);
     case 'resized':
       return { ...state, size: action.size };
     case 'frontend-changed':
@@ -199,7 +252,7 @@ function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): 
     case 'waited':
       return waited(state, action);
     case 'logged':
-      return appendToLog(state, action.lines);
+      return appendToLog(withExecuted(state, action.lines), markExpected(state, action.lines));
   }
 }
 
@@ -223,6 +276,8 @@ function stepFocus(state: State, by: 1 | -1): State {
 }
 
 function back(state: State): State {
+  if (state.userQuestion !== null)
+    return state.userQuestion.isRequired ? state : { ...state, userQuestion: null };
   if (state.help !== null) return { ...state, help: null };
   if (state.inside !== null) return { ...state, inside: null };
   if (state.replicas !== null) return { ...state, replicas: null };
@@ -270,13 +325,17 @@ function move(state: State, action: Move): State {
       const index = scrolled(Math.max(0, present), action, rows, visible.length - 1);
       return { ...state, selected: visible[index]?.name ?? null };
     }
-    case 'form':
+    case 'form': {
+      const search = openSearch(state);
+      if (search !== null) return moveInSearch(state, search, action.by);
       return withForm(state, (operation) =>
         goToField(state, operation, draftOf(state, operation).active + action.by),
       );
+    }
     case 'results': {
       const { columns, rows } = insideOf(state, 'results');
-      const most = resultLines(state, columns).length - rows;
+      const { length } = resultLines(state, columns);
+      const most = listedFilms(state).length > 0 ? length - 1 - FIRST_ROW : length - rows;
       return { ...state, resultsScroll: scrolled(state.resultsScroll, action, rows, most) };
     }
     case 'log':

@@ -92,6 +92,30 @@ describe('an update of hungry', () => {
     await carol.update('register', ALICE, { timeoutMs: 10_000 });
   });
 
+  it('stores the name of the place, which only a program that asks for it gets', async () => {
+    const fay = await clientOf('fay');
+    const placeOf = async () => (await fay.query('details', { withPlace: true })).value;
+    await fay.update('saveDetails', ALICE);
+    expect(await placeOf()).to.include({ place: 'Carfax, Oxford, England' });
+    expect((await fay.query('details')).value).to.deep.equal({ ...ALICE, ...OXFORD });
+    await fay.update('register', { ...ALICE, postcode: 'EH1 1YZ' });
+    expect(await placeOf()).to.include({ postcode: 'EH1 1YZ', place: null });
+    first.reply = page(500);
+    await fay.update('saveDetails', ALICE);
+    expect(await placeOf()).to.include({ place: 'England' });
+  });
+
+  it('is not retried if its lookup says so', async () => {
+    [first.reply, second.reply] = [postcodesIo.broken, page(500)];
+    const gus = await clientOf('gus');
+    for (const postcode of ['OX1 1DP', 'BT1 1AA']) {
+      const error = await errorOf(gus.update('saveDetails', { ...ALICE, postcode }));
+      expect(error).to.include({ code: 'UNAVAILABLE', definite: true });
+    }
+    // The second service has no postcodes of Northern Ireland.
+    expect([first.asked.length, second.asked.length]).to.deep.equal([2, 1]);
+  });
+
   it('goes on at another front end when its own dies while it asks', async () => {
     const dave = await clientOf('dave');
     first.hold();

@@ -9,11 +9,23 @@ const DISHES = ['soup', 'pie', 'toast', 'stew'];
 
 export function randomHungryUpdate(random: Random): RandomUpdate {
   const user = random.pick(['alice', 'bob']);
-  const operation = random.pick(['register', 'setMotd', 'order', 'order', 'cancel', 'setItem']);
+  const operation = random.pick([
+    'register',
+    'saveDetails',
+    'setMotd',
+    'order',
+    'order',
+    'cancel',
+    'setItem',
+  ]);
   switch (operation) {
     case 'register': {
       const first = random.pick(['Al', 'Bo', 'Cy']);
       return { operation, user, args: { ...ALICE, ...OXFORD, first } };
+    }
+    case 'saveDetails': {
+      const place = random.pick(['Oxford', 'England', null]);
+      return { operation, user, args: { ...ALICE, ...OXFORD, place } };
     }
     case 'setMotd':
       return { operation, user, args: { text: random.pick(['Hello', 'Closed']) } };

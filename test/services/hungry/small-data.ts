@@ -53,6 +53,8 @@ export const postcodesIo = {
         postcode: 'OX1 1DP',
         quality: place.latitude === null ? 9 : 1,
         country: 'England',
+        admin_district: place.latitude === null ? null : 'Oxford',
+        admin_ward: place.latitude === null ? null : 'Carfax',
         ...place,
         codes: { admin_district: 'E07000178' },
       },

@@ -83,6 +83,25 @@ describe('the supervisor does to a part what somebody who watches wants', () => 
     }
   });
 
+  it('keeps it down after a crash', async () => {
+    const world = await startedWorld();
+    const before = world.starts;
+    expect((await wish(world, 'crash')).held).to.deep.equal({ 'rm-1': 'stop' });
+    await world.pass(100_000);
+    expect(world.starts).to.equal(before);
+  });
+
+  it('pauses gossip for a stale replica, until it is connected or its client has gone', async () => {
+    const world = await startedWorld();
+    for (const resume of [() => wish(world, 'connect'), () => world.pass(15_000)]) {
+      await wish(world, 'cut-off');
+      expect(await wish(world, 'connect-stale')).to.deep.include({ cutOff: [], silent: [] });
+      expect(toldLast(world, 'rm-1')).to.deep.equal({ gossip: 'off', cutOff: [] });
+      await resume();
+      expect(toldLast(world, 'rm-1')).to.deep.equal({ gossip: 'on', cutOff: [] });
+    }
+  });
+
   it('says what cannot be done', async () => {
     const world = await startedWorld();
     expect((await wish(world, 'resume')).problem).to.equal('rm-1 is not paused');

@@ -52,7 +52,7 @@ export class FakeSurroundings implements Surroundings {
   readonly runningClusters = async () => this.clusters;
   readonly problemAt = async (url: string) => this.problems.get(url) ?? null;
 
-  readonly openTerminal: Surroundings['openTerminal'] = async (_client, onQuit) => {
+  readonly openTerminal: Surroundings['openTerminal'] = async (_client, { onQuit }) => {
     this.onQuit = onQuit;
     return this.terminal;
   };
@@ -101,6 +101,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     frontend: 'ws://127.0.0.1:7100',
     httpUrl: 'http://127.0.0.1:7100',
     query: async (_name, args) => ({ value: args ?? null, guarantee: 'fresh', timestamp }),
+    queryAt: () => Promise.reject(new Error('no query at one replica was expected')),
     watchQuery: () => {
       throw new Error('nothing is watched here');
     },

@@ -72,6 +72,7 @@ describe('the shop of the page without a majority', () => {
     await page.dblclick('text=Continue with rm-3');
     await page.waitForSelector('text=only rm-1 and rm-2 stored will be lost');
     await page.click('text=Accept the loss');
+    await page.click('.rescue :text("Close")');
     await order(3);
   });
 

@@ -11,6 +11,7 @@ import { RealScheduler } from '../../../src/platform/runtime/system.js';
 import type {
   Client,
   ClusterStatus,
+  ExperimentClient,
   PageClient,
   MemberStatus,
   PlainTimestamp,
@@ -135,7 +136,7 @@ export const INSPECTION: Inspection = {
   },
 };
 
-export class FakeClient implements PageClient {
+export class FakeClient implements ExperimentClient {
   readonly user = '42';
   readonly service = 'movies';
   readonly operations = OPERATIONS;
@@ -160,6 +161,9 @@ export class FakeClient implements PageClient {
       timestamp: this.timestamp,
     }));
   };
+
+  queryAt: ExperimentClient['queryAt'] = (_name, operation, args) =>
+    this.query(operation, args, { consistency: 'causal' });
 
   prepare = () => Promise.reject(new Error('no prepared update was expected'));
   send = this.prepare;

@@ -2,7 +2,8 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { mkdtempSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import { installPacked } from '../../tooling/packed.js';
@@ -23,6 +24,7 @@ describe('the packed command in a terminal', () => {
   let terminal: Tmux;
   let members: Member[];
   let joiner: ChildProcess | undefined;
+  let postcodeServer: Server | undefined;
 
   before(async function () {
     if (!hasTmux()) this.skip();
@@ -38,6 +40,7 @@ describe('the packed command in a terminal', () => {
   });
   afterEach(async () => {
     joiner?.kill('SIGKILL');
+    postcodeServer?.close();
     terminal.close();
     await until(
       () => !members.some(({ pid }) => isAlive(pid)),
@@ -46,7 +49,7 @@ describe('the packed command in a terminal', () => {
   });
 
   async function up(words: string, service: string, ready: RegExp): Promise<void> {
-    const flags = `--service ${service} --data '${folder}/${service}' --no-restart`;
+    const flags = `--service ${service} --data '${mkdtempSync(`${folder}/data-`)}' --no-restart`;
     terminal.start(140, 40, `'${hearsay}' up ${words} ${flags}; sleep 600`);
     await terminal.see(ready);
     const status = await project?.run(hearsay, ['status', '--json', '--service', service]);
@@ -62,6 +65,13 @@ describe('the packed command in a terminal', () => {
   async function type(text: string, expected: RegExp): Promise<void> {
     terminal.type(text);
     await terminal.see(expected);
+  }
+
+  /** Starts a server in place of the postcode services, and returns its address. */
+  async function mockPostcodes(server: Server): Promise<string> {
+    postcodeServer = server;
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
   function kill(role: string): string {
@@ -94,9 +104,13 @@ describe('the packed command in a terminal', () => {
   it('rates films while a replica is drained, killed and added', async () => {
     await up('2 4 42', 'movies', /▸ average[\s\S]*user 42/);
     await run('search', { title: 'toy story' }, /1 +Toy Story \(1995\)/);
-    await run('rate', { movieId: '1', rating: '4.5' }, /rate movieId=1 rating=4\.5 +2 copies/);
+    await run(
+      'rate',
+      { movieId: '1', rating: '4.5' },
+      /rate movieId=1 Toy Story \(1995\) rating=4\.5 +2 copies/,
+    );
     await terminal.see(/rm-\d +gossip ← rm-\d.* rm-\d:0→1/);
-    await run('rating', { movieId: '1' }, /rating movieId=1 +\w+.*\n.*4\.5/);
+    await run('rating', { movieId: '1' }, /rating movieId=1 Toy Story \(1995\) +\w+.*\n.*4\.5/);
 
     await press('s', /set rm-1 to/);
     await press('End', /set rm-4 to/);
@@ -106,7 +120,7 @@ describe('the packed command in a terminal', () => {
     const killed = kill('backup');
     await terminal.see(new RegExp(`${killed} .*UNREACHABLE`));
     await press('Escape', /Enter open/);
-    await run('update', { movieId: '1', rating: '2' }, /update movieId=1 rating=2 +2 copies/);
+    await run('update', { movieId: '1', rating: '2' }, /update movieId=1 .* rating=2 +2 copies/);
 
     const joining = `replica --name rm-5 --service movies --listen 127.0.0.1:0 --ephemeral --join ${members[0]?.address}`;
     joiner = spawn(hearsay, joining.split(' '), { stdio: 'ignore' });
@@ -115,19 +129,78 @@ describe('the packed command in a terminal', () => {
     await run('average', { movieId: '1' }, /mean +3\.966[\s\S]*count +105/);
   });
 
+  it('shows a stale replica, its fetch and its current answer', async () => {
+    await up('2 4 42', 'movies', /▸ average[\s\S]*user 42/);
+    terminal.resize(80, 24);
+    await press('s', /set rm-1 to/);
+    await press('End', /set rm-4 to/);
+    await press('x', /rm-4 is cut off/);
+    await press('Escape', /Enter open/);
+    await press('Enter', /▸2 average/);
+    await type('jumanj', /▸ +300 +Jumanji/);
+    await press('Enter', /movieId \* 300 +Jumanji/);
+    await press('Enter', /average movieId=300 Jumanji \(1995\) +fresh/);
+    await press('Escape', /Enter open/);
+    await run('search', { title: 'toy story' }, /1 +Toy Story \(1995\)/);
+    await press('3', /▸ +1 +Toy Story/);
+    await press('Down', /▸ +\d+ +Toy Story 2/);
+    await press('Enter', /▸2 rate[\s\S]*Toy Story 2/);
+    await type('0.5', /rating +\* 0\.5/);
+    await press('Enter', /rm-4, cut off +at .*rm-\d:0 rm-\d:0 +2 records behind/);
+    await press(
+      'F7',
+      /rm-4 +waits: it lacks rm-\d:\d+.*\n.*rm-4 +fetches .* from rm-\d.*\n.*rm-4 +is current at/,
+    );
+    await terminal.see(/rating movieId=\d+ Toy Story 2.* rm-4: causal.*\n.*│ +0\.5 /);
+
+    await press('F5', /rm-4 +backup +ACTIVE +0 /);
+    await press('End', /set rm-4 to/);
+    await press('K', /rm-4 +- +UNREACHABLE \(down\)/);
+    await press('r', /rm-4 +backup +ACTIVE +0 +yes/);
+    await press('x', /\(cut off\)/);
+    await press('c', /rm-4 +backup +ACTIVE +0 /);
+  });
+
+  it('keeps the customer of the shop across starts', async () => {
+    const url = await mockPostcodes(createServer((_, response) => response.writeHead(503).end()));
+    const start = `'${hearsay}' up 1 1 --service hungry --data '${folder}/kept' --postcodes-io ${url} --getthedata ${url}`;
+    const home = `export XDG_DATA_HOME='${folder}/home'`;
+    terminal.start(80, 24, `${home}; ${start}; ${start}; ${start} --no-screen; sleep 600`);
+    await terminal.see(/User code {10}/);
+    await type('Zoë', /User code +Zoë/);
+    await press('Enter', /Bhajis[\s\S]*user Zoë/);
+    await press('Enter', /cart: 1 dish/);
+    await press('2', /┌─ bill/);
+    terminal.press('Down', 'Down');
+    await terminal.see(/▸ \(.\) collect/);
+    await press('Enter', /delivery: collect/);
+    await press('End', /▸ Place the order: £/);
+    await press('Enter', /1 +placed/);
+    await press('q', /User code +Zoë/);
+    await press('Enter', /Bhajis[\s\S]*user Zoë/);
+    await press('3', /1 +placed/);
+    await press('u', /User code +Zoë/);
+    await type('bob', /User code +bob/);
+    await press('Enter', /Bhajis[\s\S]*user bob/);
+    await press('3', /You have not ordered anything yet/);
+    await press('q', /user code \[bob\]:/);
+    await press('Enter', /user bob: \d+ operations/);
+  });
+
   it('orders food with each delivery and a tip, down to the last replica', async () => {
     const asked: string[] = [];
     const postcodes = createServer(({ url = '' }, response) => {
       asked.push(url);
       const [latitude, longitude] = [51.5, -0.12];
       if (url === '/postcodes/SW1A%202AA')
-        response.end(JSON.stringify({ status: 200, result: { latitude, longitude } }));
+        response.end(
+          JSON.stringify({ status: 200, result: { latitude, longitude, country: 'England' } }),
+        );
       else if (url === '/postcode/EH11YZ')
         response.end(JSON.stringify({ status: 'match', data: { latitude: '55.95', longitude } }));
       else response.writeHead(503).end();
     });
-    await once(postcodes.listen(0, '127.0.0.1').unref(), 'listening');
-    const url = `http://127.0.0.1:${(postcodes.address() as AddressInfo).port}`;
+    const url = await mockPostcodes(postcodes);
     await up(
       `2 3 alice --postcodes-io ${url} --getthedata ${url}`,
       'hungry',
@@ -137,7 +210,7 @@ describe('the packed command in a terminal', () => {
     await press('4', /first \(required\)/);
     const details = { first: 'Zoë', last: 'Roe', phone: '0131 496 0123', postcode: 'sw1a 2aa' };
     await fill({ ...details, address: '10 High St' });
-    await press('Enter', /SW1A 2AA[\s\S]*51\.5/);
+    await press('Enter', /SW1A 2AA[\s\S]*England, at 51\.5/);
     await press('Up', /postcode \(required\)/);
     terminal.press('C-u');
     await fill({ postcode: 'eh1 1yz' });
@@ -179,8 +252,14 @@ describe('the packed command in a terminal', () => {
 
     kill('backup');
     await terminal.see(/F7: Restart rm-\d and rm-\d/);
+    await press('Home', /order 3, placed/);
+    await press('x', /Cancel order 3/);
+    await press('x', /Order 3 was not cancelled: too few replicas are running/);
     await press('F8', /will be lost for good/);
-    await press('F9', /Just Hungry is open/);
+    await press('F9', /The shop continues with rm-\d.* gone for good/);
+    await press('s', /after recovery 1[\s\S]*rm-\d +gone.*\n.*rm-\d +gone/);
+    await press('s', /The shop continues/);
+    await press('Escape', /Just Hungry is open/);
     await press('Home', /order 3, placed/);
     await press('x', /Cancel order 3/);
     await press('x', /3 +cancelled/);
@@ -188,6 +267,21 @@ describe('the packed command in a terminal', () => {
     await press('a', /Enter open/);
     await press('/', /Enter keep/);
     await type('checkout', /postcode +EH1 1YZ.*\n.*address +10 High St/);
-    postcodes.close();
+
+    const address = /via (\S+)/.exec(terminal.screen())?.[1];
+    const status = await project?.run(hearsay, ['status', '--frontend', `ws://${address}`]);
+    expect(status?.stdout).to.match(/epoch 10{8}\d,[\s\S]* COUNTED [\s\S]* !1:\d/);
+    const other = new Tmux(project?.path('node_modules') ?? '');
+    const command = (words: string): string => `'${hearsay}' ${words} --frontend ws://${address}`;
+    other.start(
+      200,
+      500,
+      `${command('log --follow off')}; ${command('status')}; echo end; sleep 600`,
+    );
+    const screen = await other.see(/^end$/m).finally(() => other.close());
+    expect(screen).to.match(
+      /executed cancel .*order~1[\s\S]*epoch \d after recovery 1,[\s\S]* IN SYNC .*\n.* order~1:\d/,
+    );
+    expect(screen).not.to.match(/1000000|!\d|COUNTED/);
   });
 });

@@ -40,7 +40,7 @@ const AT_START = `
 │                                                                              │
 └──────────────────────────────────────────────────────────────────────────────┘
  user 42 │ via 127.0.0.1:7100 │ level auto │ no updates seen
- Enter open  / filter  s statuses  i inside  ? help  q quit  Tab next  Esc back`;
+ Enter open  / filter  s replicas  i inside  ? help  q quit  Tab next  Esc back`;
 
 const AFTER_AN_ANSWER = `
 ┌─ 1 movies ─────┐┌─▸2 search ───────────────────────────────────────── query ─┐
@@ -66,7 +66,7 @@ const AFTER_AN_ANSWER = `
 │                                                                              │
 └──────────────────────────────────────────────────────────────────────────────┘
  user 42 │ via 127.0.0.1:7100 │ level auto → fresh │ seen rm-1:12 rm-2:3
- Enter run  Tab next  Esc back  F1 help  F5 statuses  F6 inside  Ctrl-C quit`;
+ Enter run  Tab next  Esc back  F1 help  F5 replicas  F6 inside  Ctrl-C quit`;
 
 describe('the screen', () => {
   it('tells a newcomer what to do', () => {
@@ -183,9 +183,8 @@ describe('the screen', () => {
 });
 
 describe('the hints of the terminal client', () => {
-  it('lead from a title in the field movieId to search', () => {
-    const state = pressed(startState(), 'enter', ...typing('Jurassic'), 'enter');
-    expect(screenOf(state).replace(/[\s│]+/g, ' ')).to.match(/press Esc and choose search/);
+  it('name a first experiment on the first screen of the help', () => {
+    expect(screenOf(pressed(startState(), '?'))).to.match(/1\. s, x, Esc[^]*2\. [^]*3\. F7/);
   });
 
   it('explain the status line', () => {

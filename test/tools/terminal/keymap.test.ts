@@ -50,7 +50,7 @@ describe('the keymap', () => {
         }
       }
     }
-    expect(helpLines(start, 78).map(plainText).join('\n')).to.not.match(/cart|order(?!:8)/);
+    expect(helpLines(start, 78).map(plainText).join('\n')).to.not.match(/cart|order(?!:\d)/);
   });
 
   it('gives each key one meaning in a context', () => {

@@ -49,9 +49,9 @@ describe('the list of replicas', () => {
       screenOf(pressed(startState(), ...keys))
         .split('\n')
         .at(-1);
-    expect(bar()).to.match(/s statuses {2}i inside.*q quit/);
-    expect(bar('4')).to.match(/s statuses {2}i inside.*q quit/);
-    expect(bar('2')).to.match(/F5 statuses {2}F6 inside.*Ctrl-C quit/);
+    expect(bar()).to.match(/s replicas {2}i inside.*q quit/);
+    expect(bar('4')).to.match(/s replicas {2}i inside.*q quit/);
+    expect(bar('2')).to.match(/F5 replicas {2}F6 inside.*Ctrl-C quit/);
     expect(screenOf(pressed(startState(), '?'))).to.match(/s, F5 .*OFFLINE[^]*i, F6 +look inside/);
   });
 
@@ -68,10 +68,10 @@ describe('the list of replicas', () => {
       .map((line) => line.replace(/^│|│$/g, '').trimEnd());
     expect(head).to.equal('cluster c0ffee   epoch 3   view 7 led by rm-1');
     expect(rows.slice(0, 5)).to.deep.equal([
-      ' ▸ rm-1     primary   ACTIVE               0       yes      127.0.0.1:7200',
-      '   rm-2     backup    OFFLINE (manual)     0       yes      127.0.0.1:7200',
-      '   rm-3     learner   ACTIVE               12      no       127.0.0.1:7200',
-      '   rm-4     -         UNREACHABLE          -       -        127.0.0.1:7200',
+      ' ▸ rm-1     primary   ACTIVE                 0     yes      127.0.0.1:7200',
+      '   rm-2     backup    OFFLINE (manual)       0     yes      127.0.0.1:7200',
+      '   rm-3     learner   ACTIVE                 12    no       127.0.0.1:7200',
+      '   rm-4     -         UNREACHABLE            -     -        127.0.0.1:7200',
       '   fe-1     front end                                       127.0.0.1:7100',
     ]);
     expect(textsIn(state, 'bad')).to.deep.equal(['UNREACHABLE']);

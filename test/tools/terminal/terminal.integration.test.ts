@@ -58,7 +58,7 @@ describe('the terminal client in a terminal', () => {
     await terminal.see(/cannot set rm-3 to OFFLINE: rm-3 cannot be reached/);
     // Both bars are cut to the width.
     terminal.resize(60, 18);
-    await terminal.see(/no updates seen\n Right status/);
+    await terminal.see(/no updates seen\n x cut off/);
     terminal.press('Escape');
     await terminal.see(/1 movies/);
   });
@@ -73,9 +73,9 @@ describe('the terminal client in a terminal', () => {
     await terminal.see(/movieId \* 1 /);
     // A new or busy cluster may answer `causal`. Ask again only after an answer, because waiting queries
     // push the answers off the screen.
-    const answered = /3 results.*\n.*average movieId=1 +(?!waiting)\S/;
+    const answered = /3 results.*\n.*average movieId=1 .* [0-9]+ ms/;
     const fresh =
-      /3 results.*\n.*average movieId=1 +fresh.*\n.*mean +[0-9.]+[\s\S]*level auto → fresh/;
+      /3 results.*\n.*average movieId=1 .* fresh.*\n.*mean +[0-9.]+[\s\S]*level auto → fresh/;
     terminal.press('Enter');
     await until(
       () => {
@@ -104,7 +104,7 @@ describe('the terminal client in a terminal', () => {
     terminal.press('Tab');
     terminal.type('4.5');
     terminal.press('Enter');
-    expect(await terminal.see(/rate movieId=1 rating=4\.5 +[0-9]+ cop/)).to.match(/rm-[1-3]:1/);
+    expect(await terminal.see(/rate movieId=1 .* rating=4\.5 +[0-9]+ cop/)).to.match(/rm-[1-3]:1/);
 
     terminal.press('Escape');
     await terminal.see(/Enter open/);

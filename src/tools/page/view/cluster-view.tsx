@@ -1,6 +1,7 @@
 /** Arranges the form, the replicas and one view of the cluster, so that a small window shows them all. */
 
 import { useRef, useState } from 'preact/hooks';
+import { goneReplicas } from '../../cluster/gone.js';
 import type { Row } from '../cells.js';
 import { isDemo } from '../examples.js';
 import { AnswerView } from './answer-view.js';
@@ -94,5 +95,6 @@ function lanesOf({ status, disturbed }: Cluster): Swimlanes {
     .map(({ name }) => name);
   const { silent = [], cutOff = [], held = {}, branches = {} } = disturbed ?? {};
   const closed = Object.keys(held).filter((name) => name in branches);
-  return { gone: [...gone, ...closed.flatMap(hostsOf)], silent, cutOff };
+  const lost = goneReplicas(status?.members.map(({ name }) => name) ?? [], disturbed);
+  return { gone: [...gone, ...lost, ...closed.flatMap(hostsOf)], silent, cutOff };
 }

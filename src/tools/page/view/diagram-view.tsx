@@ -4,7 +4,7 @@
  */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { describeEvent } from '../../../platform/observe/text.js';
+import { describeEvent, eventForScreen } from '../../../platform/observe/text.js';
 import type { Step } from '../../../platform/observe/ways.js';
 import type { Dot } from '../diagram.js';
 import type { Cluster } from './cluster.js';
@@ -143,7 +143,7 @@ export function DiagramView({
           </p>
         ) : choice.update === null ? (
           <p class="hint">
-            <b>{choice.dot.event.host}</b> {describeEvent(choice.dot.event)}
+            <b>{choice.dot.event.host}</b> {describeEvent(eventForScreen(choice.dot.event))}
           </p>
         ) : (
           <WayView cluster={cluster} id={choice.update} past={choice.past} />

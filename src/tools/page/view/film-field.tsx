@@ -1,41 +1,10 @@
 /** Lets the user choose a film by its title, or by its number. Each of the two fields follows the other. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { HearsayError, type PageClient } from '../../../browser.js';
+import type { PageClient } from '../../../browser.js';
+import { type Film, findFilms, TYPING_MS } from '../../films/films.js';
 
 const MATCHES_SHOWN = 6;
-
-/** A search waits for a pause in the typing, because each query also appears in the diagram. */
-const TYPING_MS = 200;
-
-export interface Film {
-  readonly movieId: number;
-  readonly title: string;
-}
-
-/** Whether the service is the film service, whose argument `movieId` gets this field. */
-export const hasFilms = ({ service, operations }: PageClient): boolean =>
-  service === 'movies' &&
-  ['search', 'movie'].every((name) => operations.some((each) => each.name === name));
-
-/** Returns the films of the query `search` or `movie`, or the message of its error. */
-export async function findFilms(
-  client: PageClient,
-  query: 'search' | 'movie',
-  args: Readonly<Record<string, unknown>>,
-): Promise<readonly Film[] | string> {
-  try {
-    // No update changes a title, so any replica can answer.
-    const { value } = await client.query(query, args, { consistency: 'causal' });
-    return [value].flat().filter(isFilm);
-  } catch (error) {
-    if (!(error instanceof HearsayError)) throw error;
-    return error.message;
-  }
-}
-
-const isFilm = (value: unknown): value is Film =>
-  typeof value === 'object' && value !== null && 'movieId' in value && 'title' in value;
 
 /** The texts of both fields. */
 export interface FilmChoice {

@@ -1,5 +1,6 @@
 /** Renders the page: a header with the user, and either the cluster views or the shop. */
 
+import { epochName } from '../../../base/text/screen-names.js';
 import { render } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
 import { shopOperations } from '../../shop/model.js';
@@ -34,6 +35,7 @@ function Page() {
   const [cluster, setCluster] = useState<Cluster | null>(null);
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [screen, setScreen] = useStored('screen');
+  const [lacksMajority, setLacksMajority] = useState(false);
   const showsShop = screen !== 'cluster';
 
   // A link that differs only in its token does not load the page again.
@@ -85,7 +87,7 @@ function Page() {
         >
           {status === null
             ? ''
-            : `epoch ${status.epoch}, ${status.view === null ? 'no primary' : `view ${status.view.n}`}`}
+            : `${epochName(status.epoch)}, ${status.view === null ? 'no primary' : `view ${status.view.n}`}`}
           {client?.frontend == null
             ? `${status === null ? '' : ', '}not connected`
             : ` · through ${client.frontend.replace(/^wss?:\/\//, '')}`}
@@ -123,8 +125,12 @@ function Page() {
           {problem}
         </p>
       )}
-      {isShop && <RescueView client={client} />}
-      {isOrdering ? <ShopView client={client} /> : <ClusterView cluster={cluster} />}
+      {isShop && <RescueView client={client} onOutage={setLacksMajority} />}
+      {isOrdering ? (
+        <ShopView client={client} lacksMajority={lacksMajority} />
+      ) : (
+        <ClusterView cluster={cluster} />
+      )}
     </>
   );
 }

@@ -12,7 +12,8 @@ import { type Outcome, outcomeOf, type Result } from './calls.js';
 import type { Cluster } from './cluster.js';
 import { Frames } from './errors-view.js';
 import { FieldView } from './field-view.js';
-import { FilmField, hasFilms } from './film-field.js';
+import { hasFilms } from '../../films/films.js';
+import { FilmField } from './film-field.js';
 import { partsOf } from './schemas.js';
 import { useFilm, useInputs } from './use-inputs.js';
 

@@ -2,10 +2,12 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { thrownText } from '../../../base/errors.js';
+import { withScreenNames } from '../../../base/text/screen-names.js';
 import type { MemberStatus } from '../../../browser.js';
 import { STATUS_MEANINGS, statusOf } from '../../../client/status/member-notes.js';
 import { warningsOf } from '../../../client/status/warnings.js';
 import { BranchesView } from './branches-view.js';
+import { GONE_MEANING, goneReplicas } from '../../cluster/gone.js';
 import { Buttons } from './buttons.js';
 import type { Cluster } from './cluster.js';
 import { describeRoundTrip, type Site, sitesOf } from './sites.js';
@@ -32,6 +34,7 @@ export function ReplicasView({ cluster, isOpen, onToggle }: ReplicasProps) {
   const { status, disturbed } = cluster;
   const warnings = status === null ? [] : warningsOf(status);
   const isDiverged = warnings.some(({ kind }) => kind === 'divergence');
+  const gone = goneReplicas(status?.members.map(({ name }) => name) ?? [], disturbed);
   const alike = status?.branches === undefined ? 'All' : 'All voting members';
   return (
     <section class="card replicas" aria-label="Replicas">
@@ -48,6 +51,11 @@ export function ReplicasView({ cluster, isOpen, onToggle }: ReplicasProps) {
               {member.name} {statusOf(member)}
             </span>
           ))}
+        {gone.map((name) => (
+          <span key={name} class="status unreachable" title={GONE_MEANING} data-gone={name}>
+            {name} gone
+          </span>
+        ))}
         <p class="hint">
           {cluster.areAlike === true && !isDiverged ? `${alike} have the same state.` : ''}
         </p>
@@ -250,7 +258,7 @@ function Timestamp({ entries }: { entries: Readonly<Record<string, number>> }) {
           title={origin}
           class={last[origin] === count ? '' : 'moved'}
         >
-          {origin.startsWith('!') ? 'order' : origin.replace(/\..*/, '')}:{count}
+          {withScreenNames(origin).replace(/\..*/, '')}:{count}
         </span>
       ))}
     </p>

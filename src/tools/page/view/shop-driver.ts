@@ -10,6 +10,9 @@ import {
   finishQuery,
   finishUpdate,
   type Instructions,
+  maySend,
+  noteMajority,
+  obstacleTo,
   questionOf,
   type Reply,
   type ShopModel,
@@ -40,6 +43,8 @@ export class ShopDriver {
   readonly #operations: ShopOperations;
   readonly #onChange: () => void;
   #nextId = 1;
+  /** Ends the latest update. */
+  #aborter = new AbortController();
 
   constructor(client: PageClient, onChange: () => void) {
     this.#client = client;
@@ -51,7 +56,7 @@ export class ShopDriver {
   /** Loads the shop, and keeps it current. Returns a function that stops. */
   start(): () => void {
     this.reload();
-    return followShop(this.#client, (question) => void this.#query(question));
+    return followShop(this.#client, this.#operations, (question) => void this.#query(question));
   }
 
   reload(): void {
@@ -66,19 +71,30 @@ export class ShopDriver {
     void this.#query('cost');
   }
 
-  /** Sends an update, unless another is in progress. Returns whether it succeeded, once the answers show it. */
+  noteMajority(lacksMajority: boolean): void {
+    this.#apply(noteMajority(this.shop, lacksMajority));
+  }
+
+  /** Sends an update, unless another must finish first. Returns whether it succeeded, once the answers show it. */
   async send(update: ShopUpdate, args: Arguments): Promise<boolean> {
     const operation = this.#operations[update.kind];
-    if (this.shop.sent !== null) return false;
-    this.#apply({
-      ...startUpdate(update, this.#nextId++),
-      isNoticeAtDetails: update.kind === 'register',
-    });
+    if (!maySend(this.shop, update)) return false;
+    const isNoticeAtDetails = update.kind === 'register';
+    const notice = obstacleTo(this.shop, update);
+    if (notice !== null) {
+      this.#apply({ notice, isNoticeAtDetails });
+      return false;
+    }
+    this.#aborter.abort(new HearsayError('UNAVAILABLE', 'a later update has replaced this one'));
+    this.#aborter = new AbortController();
+    const { signal } = this.#aborter;
+    this.#apply({ ...startUpdate(update, this.#nextId++), isNoticeAtDetails });
     const timer = setInterval(() => this.#countSecond(), 1000);
     const reply = await this.#client
-      .update(operation.name, argumentsFor(operation, args))
+      .update(operation.name, argumentsFor(operation, args), { signal })
       .then(({ result }): Reply => ({ kind: 'done', result }), failureOf)
       .finally(() => clearInterval(timer));
+    if (signal.aborted) return false;
     this.#apply(finishUpdate(this.shop, update, reply, INSTRUCTIONS));
     if (update.kind === 'order' && reply.kind === 'done') this.#apply({ tipText: '' });
     await Promise.all(STALE_AFTER[update.kind].map((question) => this.#query(question)));
@@ -91,7 +107,7 @@ export class ShopDriver {
     this.#apply(change);
     if (args === null) return;
     const reply = await this.#client
-      .query(question, args)
+      .query(question, argumentsFor(this.#operations[question], args))
       .then(({ value }): Reply => ({ kind: 'value', value }), failureOf);
     if (questionOf(this.shop, id) === undefined) return;
     if (wasNotSent(reply)) return this.#query(question);

@@ -1,7 +1,7 @@
 /** Draws the shop: menu, checkout, orders and the user's details. */
 
 import type { ComponentChildren } from 'preact';
-import { useEffect, useMemo, useReducer, useState } from 'preact/hooks';
+import { useEffect, useMemo, useReducer, useRef, useState } from 'preact/hooks';
 import type { PageClient } from '../../../browser.js';
 import type { Bill, Details } from '../../shop/answers.js';
 import {
@@ -11,6 +11,8 @@ import {
   chosenDelivery,
   dishCount,
   INVALID_TIP,
+  locationText,
+  maySend,
   needsAddress,
   noticeOf,
   orderFacts,
@@ -21,10 +23,17 @@ import {
 import { pounds, priceText, readPounds } from '../../shop/money.js';
 import { ShopDriver } from './shop-driver.js';
 
-export function ShopView({ client }: { client: PageClient }) {
+export function ShopView({
+  client,
+  lacksMajority,
+}: {
+  client: PageClient;
+  lacksMajority: boolean;
+}) {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const driver = useMemo(() => new ShopDriver(client, () => redraw(null)), [client]);
   useEffect(() => driver.start(), [driver]);
+  useEffect(() => driver.noteMajority(lacksMajority), [driver, lacksMajority]);
   const { answers, isNoticeAtDetails } = driver.shop;
   // The form follows the saved details until the user types.
   const [typed, setTyped] = useState<Texts | null>(null);
@@ -43,7 +52,17 @@ export function ShopView({ client }: { client: PageClient }) {
           driver={driver}
           isUnsaved={FIELDS.some(([name]) => texts[name] !== saved[name])}
         />
-        <DetailsView texts={texts} onInput={setTyped} onSave={save}>
+        <DetailsView
+          texts={texts}
+          maySave={maySend(driver.shop, { kind: 'register' })}
+          onInput={setTyped}
+          onSave={save}
+        >
+          {answers.details && answers.details.postcode === texts.postcode ? (
+            <p class="hint location">
+              {answers.details.postcode}: {locationText(answers.details)}
+            </p>
+          ) : null}
           {isNoticeAtDetails ? <NoticeView driver={driver} /> : null}
         </DetailsView>
         <OrdersView driver={driver} />
@@ -254,10 +273,16 @@ function OrdersView({ driver }: { driver: ShopDriver }) {
 
 function NoticeView({ driver }: { driver: ShopDriver }) {
   const notice = noticeOf(driver.shop);
+  const paragraph = useRef<HTMLParagraphElement>(null);
+  // On a phone, the button that has caused the notice can be a screen away.
+  useEffect(
+    () => paragraph.current?.scrollIntoView({ block: 'nearest' }),
+    [driver.shop.notice, driver.shop.sent?.id],
+  );
   if (notice === null) return null;
   const resultClass = notice.role === 'good' ? 'good' : 'problem';
   return (
-    <p class={driver.shop.sent === null ? resultClass : 'hint'} role="status">
+    <p ref={paragraph} class={driver.shop.sent === null ? resultClass : 'hint'} role="status">
       {notice.text}
     </p>
   );
@@ -313,14 +338,16 @@ const NO_TEXTS: Texts = { first: '', last: '', phone: '', postcode: '', address:
 
 function DetailsView({
   texts,
+  maySave,
   onInput,
   onSave,
   children,
 }: {
   texts: Texts;
+  maySave: boolean;
   onInput: (texts: Texts) => void;
   onSave: () => Promise<void>;
-  /** The result of saving. */
+  /** The saved location, and the result of saving. */
   children: ComponentChildren;
 }) {
   return (
@@ -346,7 +373,9 @@ function DetailsView({
             />
           </label>
         ))}
-        <button type="submit">Save</button>
+        <button type="submit" disabled={!maySave}>
+          Save
+        </button>
       </form>
       {children}
     </section>

@@ -8,7 +8,8 @@ import { exampleOf, inputOf } from '../examples.js';
 import { type Input, type Part, valueText } from '../fields.js';
 import { valueIn } from '../row-inputs.js';
 import type { Cluster } from './cluster.js';
-import { choiceOf, type FilmChoice, findFilms, hasFilms } from './film-field.js';
+import { findFilms, hasFilms } from '../../films/films.js';
+import { choiceOf, type FilmChoice } from './film-field.js';
 
 /** Operations share the input of equal arguments, so that a query finds what an update has just written. */
 function inputKeyOf([name, field]: Part, definitions: unknown): string {

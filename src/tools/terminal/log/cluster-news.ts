@@ -1,11 +1,12 @@
 /** Summarizes starts, elections and membership changes. Each of these logs dozens of lines at every process. */
 
 import { compareNames, type MemberId, nameOf } from '../../../base/ids.js';
+import { epochName, EPOCHS_A_GENERATION } from '../../../base/text/screen-names.js';
 import { STARTED } from '../../../platform/observe/trace.js';
 import type { TraceEvent } from '../../../wire/messages.js';
 
 const NEWS =
-  /^(?:started|epoch \d+|members changed|asks for votes|stands for election|is primary|ordered (?:configure|activate|recover))$/;
+  /^(?:started|epoch \d+(?: after recovery \d+)?|members changed|asks for votes|stands for election|is primary|ordered (?:configure|activate|recover))$/;
 
 /** Whether an event belongs to a start, an election or a membership change. */
 export const isClusterNews = ({ event, id }: TraceEvent): boolean =>
@@ -41,7 +42,7 @@ export class ClusterNews {
       sentence(joined, 'joined'),
       sentence(left, 'left'),
       sentence(restarted, 'started'),
-      members === null ? '' : `epoch ${members.epoch}: ${members.names.join(' ')}`,
+      members === null ? '' : `${epochName(members.epoch)}: ${members.names.join(' ')}`,
       primary === undefined
         ? sentence(hostsOf('stands for election'), 'stood for election')
         : `${primary.host} is primary (${primary.detail})`,
@@ -72,10 +73,11 @@ export class ClusterNews {
 /** Reads a front end's `epoch 2 (rm-1 rm-2)`, or a replica's `members changed (epoch 2: ID ID)`. */
 function membersIn({ event, detail = '' }: TraceEvent): Members[] {
   const text = event === 'members changed' ? detail : `${event}: ${detail}`;
-  const [, epoch, ids] = /^epoch (\d+): (.+)$/.exec(text) ?? [];
+  const [, epoch, generation = 0, ids] =
+    /^epoch (\d+)(?: after recovery (\d+))?: (.+)$/.exec(text) ?? [];
   if (epoch === undefined || ids === undefined) return [];
   const names = inOrder(ids.split(' ').map((id) => nameOf(id as MemberId)));
-  return [{ epoch: Number(epoch), names }];
+  return [{ epoch: Number(generation) * EPOCHS_A_GENERATION + Number(epoch), names }];
 }
 
 const inOrder = (names: readonly string[]): string[] => [...new Set(names)].sort(compareNames);

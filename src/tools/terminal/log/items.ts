@@ -8,6 +8,7 @@ import { describeEvent, shortId } from '../../../platform/observe/text.js';
 import type { TraceEvent } from '../../../wire/messages.js';
 import type { LogLine, LogState } from '../state.js';
 import { ClusterNews, isClusterNews } from './cluster-news.js';
+import { movesValue } from './steps.js';
 
 /** Lines of one change in the cluster are at most this far apart. The shorter gap holds after another item. */
 const CHANGE_GAP_MS = 5000;
@@ -85,6 +86,7 @@ function fold(log: LogState): LogItem[] {
   };
   for (const { line, number, atMs } of byTime(log)) {
     const [kind, id] = line.event === null ? (['line', ''] as const) : keyOf(line.event, owners);
+    if (line.isExpected === true && kind !== 'update') continue;
     const key = `${kind} ${id}`;
     const draft = draftFor(kind, key, atMs) ?? { kind, first: number, lines: [], lastMs: atMs };
     draft.first = Math.min(draft.first, number);
@@ -111,7 +113,12 @@ function keyOf(
   const subject = what.split(' ', 1)[0] ?? '';
   if (isClusterNews(event)) return ['cluster', ''];
   if (what === 'disconnected' && event.to !== undefined) return ['lost', event.to];
-  if (subject === 'fetch') return ['fetch', id];
+  if (subject === 'fetch') {
+    const query = owners.get(`fetch ${id}`);
+    return query === undefined
+      ? ['fetch', id]
+      : keyOf({ ...event, event: 'query', id: query }, owners);
+  }
   if (subject === 'query' || subject === 'check') {
     const update = owners.get(`check ${id}`);
     return update === undefined ? ['query', id] : ['update', update];
@@ -121,7 +128,7 @@ function keyOf(
   const thing = subject === 'gossip' ? lastRecordOf(event) : `entry ${entry ?? committed}`;
   const update = owners.get(`gossip ${id} ${event.host}`) ?? owners.get(thing);
   if (update !== undefined) return ['update', update];
-  return [subject === 'gossip' || ROUTINE.test(what) ? 'routine' : 'line', ''];
+  return [isRoutine(event) ? 'routine' : 'line', ''];
 }
 
 /** Returns the sender's newest own record in the timestamp of a gossip event. */
@@ -133,18 +140,27 @@ function lastRecordOf({ id = '', after = {} }: TraceEvent): string {
 /** Matches the last forced-log position that a line mentions. */
 const ENTRY = /\bentr(?:y|ies \d+ to) (\d+)|^nothing new, (\d+) committed/;
 
-/** Matches the routine messages of ordering and membership. */
+/** Matches the routine messages of gossip, ordering and membership. */
 const ROUTINE =
-  /^(?:prepare|committed|connected|follows|promises|may vote|reports|took (?:the|a) log|is claimed|ordered)/;
+  /^(?:gossip|prepare|committed|connected|follows|promises|may vote|reports|took (?:the|a) log|is claimed|ordered)/;
 
-/** Maps records, gossip messages, forced-log entries and preceding checks to the id of their update. */
+export const isRoutine = (event: TraceEvent): boolean =>
+  ROUTINE.test(event.event) && !isClusterNews(event);
+
+/** Maps records, gossip messages, forced-log entries and preceding checks to the id of their update, and fetches to their query. */
 function ownersIn(lines: readonly LogLine[]): Map<string, string> {
   const owners = new Map<string, string>();
   /** The latest event of each host. */
   const last = new Map<string, TraceEvent>();
+  /** The query that waits at each host. */
+  const waiting = new Map<string, string>();
   for (const { event } of lines) {
     if (event === null) continue;
     const { event: what, host, id = '', before = {}, after = {}, detail = '' } = event;
+    const query = waiting.get(host);
+    if (what === 'query waits') waiting.set(host, id);
+    else if (movesValue(event) || (what.startsWith('query ') && id === query)) waiting.delete(host);
+    else if (what === 'fetch sent' && query !== undefined) owners.set(`fetch ${id}`, query);
     if (what.startsWith('accepted ')) {
       for (const [origin, count] of Object.entries(after)) {
         if (count !== before[origin]) owners.set(`${origin}:${count}`, id);
@@ -173,7 +189,7 @@ export function summaryOf({ kind, lines, news = '' }: LogItem): string {
     case 'update':
       return updateSummary(events);
     case 'query':
-      return querySummary(events);
+      return querySummary(events.filter(({ event }) => !event.startsWith('fetch ')));
     case 'fetch':
       return fetchSummary(events);
     case 'cluster':

@@ -1,23 +1,33 @@
 /** Draws the event log with the launcher's notices, and the details of the selected item. */
 
-import { describeEvent, formatText, headWidth } from '../../../platform/observe/text.js';
+import {
+  describeEvent,
+  eventForScreen,
+  formatText,
+  headWidth,
+} from '../../../platform/observe/text.js';
 import { wayLines, Ways } from '../../../platform/observe/ways.js';
 import type { TraceEvent } from '../../../wire/messages.js';
 import { dropCells, type Line, pad, plainText, type Role, span, wrap } from '../line.js';
 import type { LogLine, LogState, Size, State } from '../state.js';
 import { headOf, type LogItem, summaryOf } from './items.js';
-import { replicaSteps } from './steps.js';
+import { fetchesOf, type ReplicaStep, replicaSteps } from './steps.js';
 import { logViewOf } from './view.js';
+import { waitSteps } from './wait-steps.js';
 
 /** The line of an event, coloured by what happened. */
-export function logLineOf(event: TraceEvent): LogLine {
+export function logLineOf(logged: TraceEvent): LogLine {
+  const event = eventForScreen(logged);
   return { text: formatText(event), role: roleOf(event.event), event };
 }
 
 /** Creates a log line for a message of the launcher or this client. */
 export const noticeLine = (text: string): LogLine => ({ text, role: 'warning', event: null });
 
-/** Draws the visible items. The newest update also shows its replicas, unless the user browses the log. */
+/**
+ * Draws the visible items. The newest update also shows its replicas, and a later query shows its wait, unless the user
+ * browses the log.
+ */
 export function logLines(state: State, { columns, rows }: Size): Line[] {
   const { items, start, end, chosen } = logViewOf(state, rows);
   const visible = items.slice(start, end);
@@ -28,23 +38,38 @@ export function logLines(state: State, { columns, rows }: Size): Line[] {
       ? [span(pad(`▸${plainText(line)}`, columns), 'selected')]
       : [span(' '), ...line];
   });
-  const newest = visible.findLastIndex(({ kind }) => kind === 'update');
-  const update = visible[newest];
-  if (update === undefined || state.focus === 'log' || state.log.pause !== null) return lines;
-  // The steps displace older items, but neither their update nor later items.
-  const steps = stepLines(update, rows - (visible.length - newest));
-  return lines.toSpliced(newest + 1, 0, ...steps).slice(-rows);
+  if (state.focus === 'log' || state.log.pause !== null) return lines;
+  const update = visible.findLastIndex(({ kind }) => kind === 'update');
+  const query = visible.findLastIndex(
+    (item) => item.kind === 'query' && stepsOf(item, state.log).length > 0,
+  );
+  // Steps displace older items, but neither their own item nor later items.
+  for (const at of query > update ? [query, update] : [update]) {
+    const item = visible[at];
+    if (item !== undefined)
+      lines.splice(at + 1, 0, ...stepLines(item, state.log, rows - (lines.length - at)));
+  }
+  return lines.slice(-rows);
 }
 
 /** The width of the time at the start of a line, with its margin. */
 const TIME_COLUMNS = 13;
 
-/** Draws one line for each replica of an update, in at most `rows` lines. */
-function stepLines(update: LogItem, rows: number): Line[] {
-  const events = update.lines.flatMap(({ event }) => event ?? []);
-  const steps = replicaSteps(events);
+const eventsOf = ({ lines }: Pick<LogItem, 'lines'>): TraceEvent[] =>
+  lines.flatMap(({ event }) => event ?? []);
+
+function stepsOf(item: LogItem, log: LogState): ReplicaStep[] {
+  const events = eventsOf(item);
+  if (item.kind === 'query') return waitSteps(events);
+  const fetches = fetchesOf(events, eventsOf(log));
+  return replicaSteps([...events, ...fetches].sort((one, other) => one.at - other.at));
+}
+
+/** Draws one line for each replica of an update, or for each step of a query, in at most `rows` lines. */
+function stepLines(item: LogItem, log: LogState, rows: number): Line[] {
+  const steps = stepsOf(item, log);
   // Like the update's duration, the delays do not include its check.
-  const beganMs = events.find(({ event }) => !event.startsWith('check '))?.at ?? 0;
+  const beganMs = eventsOf(item).find(({ event }) => !event.startsWith('check '))?.at ?? 0;
   const hostWidth = Math.max(5, ...steps.map(({ host }) => host.length));
   const width = Math.max(0, ...steps.map(({ messages }) => messages.length));
   const lines = steps.map(({ host, atMs, messages, timestamp }): Line => {
@@ -56,6 +81,7 @@ function stepLines(update: LogItem, rows: number): Line[] {
     ];
   });
   if (lines.length <= rows) return lines;
+  if (item.kind === 'query') return lines.slice(0, Math.max(0, rows));
   if (rows < 2) return [];
   const rest = `… and ${lines.length - rows + 1} more replicas; 4 shows all`;
   return [...lines.slice(0, rows - 1), [span(`${' '.repeat(TIME_COLUMNS)} ${rest}`, 'faint')]];

@@ -28,15 +28,35 @@ export function replicaSteps(events: readonly TraceEvent[]): ReplicaStep[] {
   }));
 }
 
+/** Finds the fetches among all events that have brought a record of the update to a replica. */
+export function fetchesOf(update: readonly TraceEvent[], all: readonly TraceEvent[]): TraceEvent[] {
+  const records = update
+    .filter(({ event }) => event.startsWith('accepted '))
+    .flatMap(({ before = {}, after = {} }) =>
+      Object.entries(after).filter(([origin, count]) => count !== before[origin]),
+    );
+  return all.filter(
+    ({ event, before = {}, after = {} }) =>
+      event === 'fetch received' &&
+      records.some(([origin, seq]) => (before[origin] ?? 0) < seq && seq <= (after[origin] ?? 0)),
+  );
+}
+
 /** Returns the kind and the sender of the message that an event reports, or null. */
-function arrivalOf({ event, from = '', to = '' }: TraceEvent): readonly [string, string] | null {
+function arrivalOf({
+  event,
+  from = '',
+  to = '',
+  detail = '',
+}: TraceEvent): readonly [string, string] | null {
   if (/^(?:accepted|ordered) /.test(event)) return ['update', from];
-  if (event === 'gossip received') return ['gossip', from];
+  if (event === 'fetch received') return ['fetch', from];
+  if (event === 'gossip received') return detail.endsWith(' 0 stored') ? null : ['gossip', from];
   // A backup logs only its answer to the primary.
   return event === 'prepare answered' ? ['order', to] : null;
 }
 
-const movesValue = ({ event }: TraceEvent): boolean => /^(?:executed|merged) /.test(event);
+export const movesValue = ({ event }: TraceEvent): boolean => /^(?:executed|merged) /.test(event);
 
 function describeArrivals(events: readonly TraceEvent[]): string {
   const senders = new Map<string, Set<string>>();
@@ -44,7 +64,7 @@ function describeArrivals(events: readonly TraceEvent[]): string {
     senders.set(kind, (senders.get(kind) ?? new Set()).add(sender));
   }
   const parts = [...senders].map(([kind, names]) => `${kind} ← ${[...names].join(' ')}`);
-  // The update came with a fetch, or in the gossip of a later update.
+  // The update came in the gossip of a later update.
   return parts.length === 0 ? 'executed' : parts.join(', ');
 }
 

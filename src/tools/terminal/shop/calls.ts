@@ -1,5 +1,6 @@
 /** Drives the shop model for the terminal: sends its requests, applies the replies, and moves between pages. */
 
+import { isSame } from '../../../base/json/same-values.js';
 import type { Arguments } from '../../../wire/messages.js';
 import { type Details, isPlaced, type Question } from '../../shop/answers.js';
 import {
@@ -11,7 +12,10 @@ import {
   finishUpdate,
   type Instructions,
   INVALID_TIP,
+  maySend,
+  noteMajority,
   type Notice,
+  obstacleTo,
   questionOf,
   type Reply,
   type ShopUpdate,
@@ -20,8 +24,9 @@ import {
   startUpdate,
   wasNotSent,
 } from '../../shop/model.js';
+import { type Offer, showsOutage } from '../../shop/rescue.js';
 import { noteProblem, submit } from '../form.js';
-import { andThen, call, callAndRecord, only, type Step } from '../request.js';
+import { andThen, call, callAndRecord, only, pairsOf, type Step } from '../request.js';
 import { draftOf, type State } from '../state.js';
 import { EMPTY_FIELD, textOf } from '../text-field.js';
 import { chosenOrder, type Page, type Shop } from './shop.js';
@@ -45,6 +50,11 @@ export function withShop(state: State, change: Partial<Shop>): State {
 
 export const withNotice = (state: State, role: Notice['role'], text: string): State =>
   withShop(state, { notice: { role, text } });
+
+export const withOffer = (state: State, offer: Offer | null): State =>
+  state.shop === null
+    ? state
+    : withShop(state, { offer, ...noteMajority(state.shop, showsOutage(offer)) });
 
 /** Opens a page and reloads its data. */
 export function goTo(state: State, page: Page): Step {
@@ -71,7 +81,8 @@ function askOne(state: State, question: Question): Step {
   if (shop === null) return only(state);
   const { change, args } = startQuery(shop, question, state.nextId);
   const started = withShop(state, change);
-  return args === null ? only(started) : call(started, shop.operations[question], args);
+  const operation = shop.operations[question];
+  return args === null ? only(started) : call(started, operation, argumentsFor(operation, args));
 }
 
 /** Places the order, or tells the user what is missing. */
@@ -132,20 +143,26 @@ export function keepOrder(state: State): State {
 
 /** Submits the details form, or marks the missing field. */
 export function saveDetails(state: State, shop: Shop): Step {
-  if (shop.sent !== null) return only(state);
+  if (!maySend(shop, { kind: 'register' })) return only(state);
   const { state: next, requests } = submit(state, shop.operations.register);
   if (requests.length === 0) return only(next);
   const uneditedDetails = draftOf(state, shop.operations.register).fields.map(textOf);
+  const replaced = shop.sent === null ? [] : [{ kind: 'abort', id: shop.sent.id } as const];
+  // A second Enter with the same details waits for the first.
+  if (shop.sent !== null && isSame(uneditedDetails, shop.uneditedDetails)) return only(state);
   const started = startUpdate({ kind: 'register' }, state.nextId);
-  return { state: withShop(next, { ...started, uneditedDetails }), requests };
+  return {
+    state: withShop(next, { ...started, uneditedDetails }),
+    requests: [...replaced, ...requests],
+  };
 }
 
-function send(state: State, { operations }: Shop, update: ShopUpdate, given: Arguments): Step {
+function send(state: State, shop: Shop, update: ShopUpdate, given: Arguments): Step {
+  const notice = obstacleTo(shop, update);
+  if (notice !== null) return only(withShop(state, { notice }));
+  const { operations } = shop;
   const args = argumentsFor(operations[update.kind], given);
-  const pairs = Object.entries(args).map(
-    ([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value)] as const,
-  );
-  const step = callAndRecord(state, operations[update.kind], args, pairs);
+  const step = callAndRecord(state, operations[update.kind], args, pairsOf(args));
   return { ...step, state: withShop(step.state, startUpdate(update, state.nextId)) };
 }
 

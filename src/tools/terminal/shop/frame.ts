@@ -56,7 +56,7 @@ export function shopLayout({ size: { columns, rows } }: State, shop: Shop): Shop
 function offerLines(offer: Offer, columns: number): Line[] {
   const keys = sectionOf(offer).bindings.map(({ shown, about }) => `${shown}: ${about}`);
   return [
-    ...wrapWithin(offer.text, columns, OFFER_ROWS, 'warning'),
+    ...wrapWithin(offer.text, columns, OFFER_ROWS, offer.isResult ? 'good' : 'warning'),
     ...keys.flatMap((key) => wrapWithin(key, columns, 1, 'strong')),
   ];
 }

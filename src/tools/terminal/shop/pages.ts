@@ -7,6 +7,7 @@ import {
   cartValue,
   chosenDelivery,
   dishCount,
+  locationText,
   needsAddress,
   orderFacts,
   quantityOf,
@@ -331,13 +332,9 @@ function registeredLines({ answers: { details } }: Shop, columns: number): Line[
       'faint',
     );
   }
-  const { first, last, phone, postcode, address, latitude, longitude } = details;
-  const place =
-    latitude === null || longitude === null
-      ? 'not on the map'
-      : `at ${latitude.toFixed(4)}, ${longitude.toFixed(4)}`;
+  const { first, last, phone, postcode, address } = details;
   const lines = [`${first} ${last}`, address, postcode, phone].flatMap((text) =>
     wrap(text, columns),
   );
-  return [...lines, [], ...wrap(place, columns, 'faint')];
+  return [...lines, [], ...wrap(locationText(details), columns, 'faint')];
 }

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../../../src/base/errors.js';
 import type { Question } from '../../../../src/tools/shop/answers.js';
+import type { Offer } from '../../../../src/tools/shop/rescue.js';
 import type { TerminalCall, Request } from '../../../../src/tools/terminal/request.js';
 import type { Shop } from '../../../../src/tools/terminal/shop/shop.js';
 import {
@@ -125,6 +126,10 @@ export class Customer {
     this.#take(requests);
   }
 
+  offer(offer: Offer | null): void {
+    this.state = update(this.state, { kind: 'offered', offer }).state;
+  }
+
   /** The seconds that the update under way has taken. */
   wait(seconds: number): void {
     const id = this.shop.sent?.id ?? 0;
@@ -165,7 +170,7 @@ export class Customer {
           `there is no postcode ${NO_PLACE}, says the test; check it`,
         );
       }
-      const complete = name === 'register' ? { ...args, ...OXFORD } : args;
+      const complete = name === 'saveDetails' ? { ...args, ...OXFORD, place: 'Oxford' } : args;
       const result = this.service.update(name, complete, user);
       return { kind: 'done', result, copies: 2, timestamp: TIMESTAMP, tookMs: 1 };
     } catch (error) {

@@ -31,7 +31,7 @@ const MENU = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
 
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen order:3 rm-1:2
- Enter add  - less  / search  a operations  s statuses  ? help  q quit  Tab next`;
+ Enter add  - less  / search  u user  a operations  s replicas  ? help  q quit`;
 
 const CHECKOUT = `
  We are open
@@ -57,7 +57,7 @@ const CHECKOUT = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
 
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen order:3 rm-1:2
- Enter choose  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
+ Enter choose  u user  a operations  s replicas  ? help  q quit  Tab next`;
 
 const DETAILS = `
  We are open
@@ -83,7 +83,7 @@ const DETAILS = `
 └──────────────────────────────────────────────┘└──────────────────────────────┘
  Your details were not saved: the form says why.
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ seen order:3 rm-1:2
- Enter save  Tab next  F1 help  F4 operations  F5 statuses  Ctrl-C quit`;
+ Enter save  Tab next  F1 help  F4 operations  F5 replicas  Ctrl-C quit`;
 
 const ORDERING = `
  We are open
@@ -109,7 +109,7 @@ const ORDERING = `
  Ordering … 4 s (the replicas may be electing a new primary, or too few
  replicas are running)
  user alice │ level auto → fresh │ copies 2 │ seen order:3 rm-1:2
- Enter choose  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
+ Enter choose  u user  a operations  s replicas  ? help  q quit  Tab next`;
 
 /** The test's stamps are at time 0, which the screen shows in the local zone. */
 const PLACED_AT = new Date(0).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
@@ -138,7 +138,7 @@ const ORDERS = `
  Thank you! Order 2 is placed: £9.99 in total. It arrives at The Deanery,
  Oxford, OX1 1DP in about 25 min.
  user alice │ level auto → fresh │ copies 2 │ seen order:3 rm-1:2
- x cancel it  a operations  s statuses  ? help  q quit  Tab next  Esc back`;
+ x cancel it  u user  a operations  s replicas  ? help  q quit  Tab next`;
 
 describe('the ordering screen, seen', () => {
   it('is a menu with a cart, a checkout with a bill, and a form', async () => {

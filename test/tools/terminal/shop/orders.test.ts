@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { textsIn } from '../support.js';
+import { press } from '../support.js';
 import { cartOf, Customer, NO_PLACE, readyToOrder } from './customer.js';
 
 const stockOf = ({ service }: Customer, item: string): number => {
@@ -220,7 +221,7 @@ describe('my details', () => {
     customer.register();
     customer.press('enter', 'escape');
     expect(customer.screen).to.include('Looking up the postcode');
-    customer.fail('register', TIMEOUT);
+    customer.fail('saveDetails', TIMEOUT);
     expect(customer.screen).to.include('press 4 to see why');
     customer.press('4');
     expect(customer.screen).to.include('(your details may not');
@@ -235,5 +236,44 @@ describe('my details', () => {
     customer.press('tab', 'tab', 'tab', 'tab', 'tab');
     customer.press('S-tab', 'escape');
     expect(customer.shop.page).to.equal('menu');
+  });
+});
+
+describe('an order without a majority', () => {
+  const OUTAGE = { text: 'rm-1 and rm-2 are down.', choices: [] };
+
+  it('is not sent, and its warning ends with the outage', async () => {
+    const customer = await readyToOrder();
+    customer.offer(OUTAGE);
+    customer.isHeld = true;
+    customer.press('enter');
+    expect(customer.waiting).to.deep.equal([]);
+    expect(customer.screen).to.include('Your order was not placed: too few replicas are running');
+    expect(cartOf(customer)).to.deep.equal({ soup: 2 });
+    customer.offer({ text: 'The shop continues.', isResult: true, choices: [] });
+    expect(customer.screen).not.to.include('not placed');
+    customer.press('enter');
+    expect(customer.waiting).to.deep.equal(['checkout']);
+  });
+
+  it('names the outage as soon as it is known, if the order has already left', async () => {
+    const customer = await readyToOrder();
+    customer.isHeld = true;
+    customer.press('enter');
+    customer.offer(OUTAGE);
+    expect(customer.screen).to.include('Ordering …: too few replicas are running. It may still');
+  });
+});
+
+describe('a slow save of the details', () => {
+  it('gives way to other details, but not to the same details', async () => {
+    const customer = await Customer.enter();
+    customer.press('4');
+    customer.isHeld = true;
+    customer.register('BT1 1AA');
+    const id = customer.shop.sent?.id;
+    expect(press(customer.state, 'enter').requests).to.deep.equal([]);
+    const [abort, call] = press(customer.state, 'x', 'enter').requests;
+    expect([abort, call?.kind]).to.deep.equal([{ kind: 'abort', id }, 'call']);
   });
 });
