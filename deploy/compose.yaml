@@ -29,7 +29,8 @@ x-replica: &replica
   # Leaves time to finish requests and save a last snapshot.
   stop_grace_period: 60s
   # Allow 300 MiB plus four times the quota, and 1100 MiB more for a long log, a join and a backup.
-  mem_limit: 3g
+  # Each of the two readers of long queries needs up to 912 MiB plus the quota.
+  mem_limit: 6g
   read_only: true
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']

@@ -96,9 +96,10 @@ spec:
             httpGet: { path: /readyz, port: hearsay }
             periodSeconds: 5
           # Allow 300 MiB plus four times the quota, and 1100 MiB more for a long log, a join and a backup.
+          # Each of the two readers of long queries needs up to 912 MiB plus the quota.
           resources:
             requests: { cpu: 500m, memory: 512Mi }
-            limits: { memory: 3Gi }
+            limits: { memory: 6Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -39,6 +39,7 @@ const ENGINE_THREADS = [
 const PROGRAM_ENTRIES = [
   'lab/sim/worker-main.ts',
   'src/tools/cli/default-data.ts',
+  'src/tools/readers/reader-main.ts',
   'src/tools/reload/trial-main.ts',
   ...ENGINE_THREADS,
 ];

@@ -30,6 +30,8 @@ export interface Plan {
   readonly serves: boolean;
   /** Most starts of a replica have `--state disk`. The other starts move the state into memory. */
   readonly hasPages: boolean;
+  /** A share of all queries moves to readers. */
+  readonly hasReaders: boolean;
   readonly frontendTurnMs: number;
   readonly clients: number;
   readonly workloads: readonly Workload[];
@@ -138,6 +140,8 @@ export function drawPlan(seed: number): Plan {
     serves,
     frontendTurnMs: random.child('turns').pick([0, 0, 5, 20]),
     hasPages: random.child('pages').chance(1, 3),
+    // No seed that a test names draws readers from this stream.
+    hasReaders: random.child('readers-15191').chance(1, 5),
     clients,
     workloads: someOf(random, fitting, fitting.length),
     faults: [
@@ -244,7 +248,7 @@ export function describePlan(plan: Plan): string {
   const older = plan.olderHosts
     .map((name) => `, ${name} with protocol ${olderProtocolOf(plan)}`)
     .join('');
-  const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${older}`;
+  const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${plan.hasReaders ? ' with readers' : ''}${older}`;
   return (
     `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service} in edition ${plan.edition}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +

@@ -160,6 +160,7 @@ class Run {
         ...{ seed, service, initialState, members, replicas, frontends, serves: plan.serves },
         branches: plan.branches,
         ...(plan.hasPages ? { usesPages: () => storage.chance(5, 6) } : {}),
+        ...(plan.hasReaders ? { readers: replicas >= 3 ? 'dying' : 'random' } : {}),
         ...(plan.hasConsumer ? { keepHistoryMs: KEEP_HISTORY_MS } : {}),
         frontendTurnMs: plan.frontendTurnMs,
         ...{ network, snapshotEvery, tuning, trace, wallStartMs: MIDNIGHT_MS },

@@ -36,6 +36,7 @@ import { frontendAddressOf, FrontendHost } from './hosts/frontend-host.js';
 import { ClientHost } from './hosts/client-host.js';
 import type { Host, SimulatedToken, Surroundings } from './hosts/host.js';
 import { addressOf, REPLICA_PORT, ReplicaHost } from './hosts/replica-host.js';
+import type { ReadersMode } from './hosts/simulated-readers.js';
 import { SimulatedKeys } from './hosts/keyed.js';
 import { SimulatedDns } from './hosts/simulated-dns.js';
 import { VirtualScheduler } from './hosts/virtual-scheduler.js';
@@ -59,6 +60,8 @@ export interface WorldInit {
   readonly serves?: boolean;
   /** Asked at each start of a replica: whether it runs with `--state disk`. @default never */
   readonly usesPages?: () => boolean;
+  /** @default every query runs on its replica's thread */
+  readonly readers?: ReadersMode;
   readonly tuning?: Partial<ReplicaTuning>;
   /** The state that all replicas begin with, as exported; empty tables when there is none. */
   readonly initialState?: Uint8Array;
@@ -566,6 +569,7 @@ export class World {
       serves: isBranch || init.serves === true,
       isBranch,
       usesPages: init.usesPages ?? (() => false),
+      readers: init.readers,
       audit: this.#audit,
       onHalt: (error) => {
         if (!this.expectsHalt(host)) this.halted.push(`${machine}: ${error.message}`);

@@ -22,8 +22,12 @@ export const LIMITS = {
   stringLength: 1024,
   /** The `issues` of one INVALID error. Beyond: omitted. */
   argumentIssues: 64,
-  /** A request's timeout. Beyond: INVALID. */
+  /** The timeout of any request but a query. Beyond: INVALID. */
   timeoutMs: 60_000,
+  /** A query's timeout, and its `queryMs`. Beyond: INVALID. */
+  queryTimeoutMs: 600_000,
+  /** Long queries that run at one replica, at most one of each user. Beyond: another replica runs the query, or OVERLOADED. */
+  readers: 2,
   /** A write time's lead over the members' median clock. Beyond: INVALID. */
   stampAheadMs: 60_000,
   /**
@@ -69,6 +73,14 @@ export const LIMITS = {
   applyBytes: 1024 * 1024 * 1024,
   /** An operation's time. Beyond: logged as slow. */
   slowMs: 250,
+  /** CPU time on the replica's thread, for `hearsay sql` and a query with a declared `queryMs`. Beyond: it starts again in a reader. */
+  sliceMs: 200,
+  /** Long queries that wait for a reader at one replica. Beyond: OVERLOADED. */
+  waitingLongQueries: 1000,
+  /** Callers, and the arguments of one query, that a replica remembers as long. Beyond: the oldest is forgotten. */
+  longCalls: 1000,
+  /** The pages that a reader keeps of a state on disk or in PostgreSQL. Beyond: it asks the replica again. */
+  readerCacheBytes: 64 * 1024 * 1024,
 
   // Data
 

@@ -5,8 +5,8 @@ import { LIMITS } from './limits.js';
 /** The limits on code that only reads: `run`, `check`, `authorize` and the validation of arguments. */
 export interface QueryLimits {
   /**
-   * From 100 to 60,000. Beyond 2,000 ms, the request's timeout also stops the code. Other processes drop their
-   * connections to a replica that is blocked for 8,000 ms. @default 2,000; in edition 1, 60,000
+   * From 100 to 600,000. Beyond 2,000 ms, the request's timeout also stops the code, and a long query moves to a reader
+   * process. A `check` blocks its replica, and gets at most 60,000 ms. @default 2,000; in edition 1, 60,000
    */
   readonly queryMs: number;
   /** At least 64 MiB. A replica allows at most half of its heap. @default 512 MiB; in edition 1, Infinity */
@@ -37,5 +37,5 @@ export const defaultLimitsOf = (edition: number): ServiceLimits =>
   edition === 1 ? LENIENT_LIMITS : STANDARD_LIMITS;
 
 /** Returns the time for reading code whose caller waits `timeoutMs`. A long query must not outlast its caller. */
-export const queryMsWithin = (limits: QueryLimits, timeoutMs: number): number =>
+export const queryMsWithin = (limits: Pick<QueryLimits, 'queryMs'>, timeoutMs: number): number =>
   Math.min(limits.queryMs, Math.max(queryMs, timeoutMs));

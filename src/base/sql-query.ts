@@ -1,5 +1,6 @@
 /** The built-in query behind `hearsay sql`: its description and its answer. */
 
+import { LIMITS } from './limits.js';
 import type { OperationDescription } from './operation-description.js';
 
 /** Every service has this query. Without a statement, the answer has the columns `table`, `key` and `columns`. */
@@ -14,6 +15,16 @@ export const SQL: OperationDescription = {
   hasLookup: false,
   administrator: true,
 };
+
+/** Returns the time that a statement asks for in place of the service's `queryMs`, if that time is valid. */
+export function statementMsOf({ queryMs }: Readonly<Record<string, unknown>>): number | undefined {
+  const isValid = typeof queryMs === 'number' && Number.isInteger(queryMs);
+  return isValid && queryMs >= STATEMENT_MS.least && queryMs <= STATEMENT_MS.most
+    ? queryMs
+    : undefined;
+}
+
+export const STATEMENT_MS = { least: 100, most: LIMITS.queryTimeoutMs } as const;
 
 /** A value that JSON cannot hold is an object: an integer beyond 2^53, an infinite REAL, or a BLOB in hex. */
 export type SqlCell =
@@ -33,4 +44,6 @@ export type SqlAnswer = {
   readonly warnings: readonly string[];
   /** In the list of tables: the types of each table's columns. Absent from replicas of 0.6.0 or earlier. */
   readonly types?: readonly (readonly string[])[];
+  /** Replaces the rows for the argument `onlyRewrite`: the checked statement, extended to hide deleted rows. */
+  readonly rewritten?: string;
 };

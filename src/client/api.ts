@@ -17,7 +17,7 @@ import type {
   GetBackup,
   TraceEvent,
 } from '../wire/messages.js';
-import type { ClusterStatus, MemberStatus } from '../wire/status.js';
+import type { ClusterStatus, MemberStatus, StoppedQuery } from '../wire/status.js';
 import type { ClientEvent, ClientListener } from './events.js';
 import type { ServiceFault } from '../base/service-fault.js';
 import type { ClientFile, FileReply, StoredFile } from '../wire/messages/files.js';
@@ -41,7 +41,7 @@ export interface ClientOptions {
   readonly user?: string;
   /** @default 'auto' */
   readonly consistency?: Consistency;
-  /** How long one request may take, retries included, ms; at most 60,000. @default 10000 */
+  /** How long one request may take, retries included, ms. A query may get 600,000, and any other request 60,000. @default 10000 */
   readonly timeoutMs?: number;
   /** An update with fewer durable copies in the end is UNAVAILABLE. @default 1 */
   readonly minCopies?: 1 | 2;
@@ -332,7 +332,9 @@ export interface ExperimentClient extends PageClient {
 }
 
 /** A client with the further methods of the page's console. */
-export interface ConsoleClient extends PageClient, Pick<BackupClient, 'failedUpdatesAt'> {
+export interface ConsoleClient
+  extends PageClient,
+    Pick<BackupClient, 'failedUpdatesAt' | 'stopQuery'> {
   /** Null while there is no connection. */
   readonly frontendName: string | null;
   /** Returns the latest errors of service code at a replica, or at this client's front end. Needs the role `admin`. */
@@ -355,6 +357,8 @@ export interface BackupClient extends ExperimentClient {
   changeBatches(options?: ChangesOptions): AsyncIterableIterator<ChangeBatch>;
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
   failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
+  /** Stops a long query that `status` lists. Its caller gets TOO_LARGE. */
+  stopQuery(id: string): Promise<StoppedQuery>;
   /** Enrols the branch `name` with this public key, or with null revokes its credential. */
   setCredential(
     name: string,

@@ -8,7 +8,10 @@ import { checkArguments } from '../wire/arguments.js';
 import type { ClientOptions } from './api.js';
 import type { SessionCall } from './session/events.js';
 
-export function withDefaults(options: ClientOptions): Required<ClientOptions> {
+export function withDefaults(
+  options: ClientOptions,
+  mostMs: number = LIMITS.timeoutMs,
+): Required<ClientOptions> {
   const { user = '', consistency = 'auto', timeoutMs = 10_000 } = options;
   const {
     minCopies = 1,
@@ -18,10 +21,10 @@ export function withDefaults(options: ClientOptions): Required<ClientOptions> {
     ca = '',
     token = '',
   } = options;
-  if (!Number.isInteger(timeoutMs) || timeoutMs < 1 || timeoutMs > LIMITS.timeoutMs) {
+  if (!Number.isInteger(timeoutMs) || timeoutMs < 1 || timeoutMs > mostMs) {
     throw new HearsayError(
       'INVALID',
-      `timeoutMs must be a whole number from 1 to ${LIMITS.timeoutMs}, not ${timeoutMs}`,
+      `timeoutMs must be a whole number from 1 to ${mostMs}, not ${timeoutMs}`,
     );
   }
   checkToken(token);

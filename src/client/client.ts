@@ -58,6 +58,7 @@ import {
 import { Preparer, readPrepared } from './prepared-updates.js';
 import type { SessionCall, StoredIdentity } from './session/events.js';
 import type { WatchOfQuery } from './watches.js';
+import type { StoppedQuery } from '../wire/status.js';
 import type { ServiceFault } from '../base/service-fault.js';
 import type { ClientFile, FileReply, StoredFile } from '../wire/messages/files.js';
 
@@ -87,6 +88,8 @@ export class SessionClient implements ConsoleClient, BackupClient {
   readonly user: string;
   readonly #scheduler: Scheduler;
   readonly #defaults: Required<ClientOptions>;
+  /** Only a query may wait for minutes. */
+  readonly #queryDefaults: Required<ClientOptions>;
   readonly #driver: SessionDriver;
   readonly #connection: FrontendConnection;
   readonly #preparer: Preparer;
@@ -99,11 +102,13 @@ export class SessionClient implements ConsoleClient, BackupClient {
     options: LoginOptions,
   ) {
     makeProxySafe(this);
-    const defaults = withDefaults(options);
+    const ofQueries = withDefaults(options, LIMITS.queryTimeoutMs);
+    const defaults = { ...ofQueries, timeoutMs: Math.min(ofQueries.timeoutMs, LIMITS.timeoutMs) };
     const driver = new SessionDriver(components, addresses, session, { ...options, ...defaults });
     this.user = defaults.user;
     this.#scheduler = components.scheduler;
     this.#defaults = defaults;
+    this.#queryDefaults = ofQueries;
     this.#driver = driver;
     this.#connection = driver.link.connection;
     this.#preparer = new Preparer({
@@ -176,7 +181,11 @@ export class SessionClient implements ConsoleClient, BackupClient {
     replica?: Name,
   ): Promise<QueryResult> {
     return this.#driver.call(options?.signal, (call) => {
-      const { consistency, copies, timeoutMs } = this.#withDefaults(options);
+      const defaults = this.#queryDefaults;
+      const { consistency, copies, timeoutMs } =
+        options === undefined
+          ? defaults
+          : withDefaults({ ...defaults, ...options }, LIMITS.queryTimeoutMs);
       return {
         kind: 'query',
         call,
@@ -321,6 +330,16 @@ export class SessionClient implements ConsoleClient, BackupClient {
 
   async faultsAt(name: string): Promise<readonly ServiceFault[]> {
     const known = { kind: 'get-faults', name: nameOf(name) } as const;
+    return this.#ask((requestId) => ({ ...known, requestId }));
+  }
+
+  async stopQuery(id: string): Promise<StoppedQuery> {
+    const [, name, number] = /^(.+):(\d{1,15})$/.exec(id) ?? [];
+    if (name === undefined) {
+      const message = `${id} is no id of a long query, such as rm-1:3; "hearsay status" lists those ids`;
+      throw new HearsayError('INVALID', message);
+    }
+    const known = { kind: 'stop-query', name: nameOf(name), number: Number(number) } as const;
     return this.#ask((requestId) => ({ ...known, requestId }));
   }
 

@@ -5,6 +5,7 @@
 
 import { decodeJwt } from 'jose';
 import { HearsayError, thrownText } from '../base/errors.js';
+import { LIMITS } from '../base/limits.js';
 import { orElse } from '../base/or-else.js';
 import { isExpiredToken } from '../compat/wording.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
@@ -20,7 +21,7 @@ export interface LoginOptions extends ConnectOptions {
 /** Gets the first token, and defaults `user` to the token's user. */
 export async function logIn(options: ConnectInput, scheduler: Scheduler): Promise<LoginOptions> {
   const { token: given = '', signal } = options;
-  const { user, timeoutMs } = withDefaults({ ...options, token: '' });
+  const { user, timeoutMs } = withDefaults({ ...options, token: '' }, LIMITS.queryTimeoutMs);
   const isSource = typeof given === 'function';
   const token = isSource
     ? await unlessAborted(signal, () => fetchToken(given, false, scheduler, timeoutMs))

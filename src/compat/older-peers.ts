@@ -39,6 +39,9 @@ export function translateFor<Receiver extends Peer>(
       // The front end would pass the names on to older replicas, which never report a range.
       return [{ ...message, tables: [...new Set(message.tables.map(tableOf))] }];
     }
+    const isQuery = message.kind === 'query' || message.kind === 'client-query';
+    if (isQuery && message.timeoutMs > LIMITS.timeoutMs && lacks('longQueries'))
+      return [...translateFor(peer, [{ ...message, timeoutMs: LIMITS.timeoutMs }], replies)];
     if (message.kind === 'query' && lacks('probes')) return [withReleasedProbes(message)];
     const reply = (role === 'frontend' ? frontendReply : replicaReply)(message, name, lacks);
     if (reply !== null) replies.push([peer, reply]);
@@ -70,6 +73,7 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
   if (kind === 'inspect' && lacks('inspection')) return refuse('look inside a replica');
   if (kind === 'get-faults' && lacks('serviceFaults')) return refuse('list errors of the service');
   if (isExperiment(request) && lacks('experiments')) return refuse('run this experiment');
+  if (kind === 'stop-query' && lacks('longQueries')) return refuse('stop a query');
   if (kind !== 'rebuild' || !lacks('rebuild')) return null;
   return { ...refuse('rebuild a replica'), code: 'REFUSED' };
 }
@@ -94,6 +98,10 @@ function replicaReply(request: Message, name: Name, lacks: Lacks): Message | nul
     return { kind: 'status-report', requestId: request.requestId, report: [] };
   if (kind === 'inspect' && lacks('inspection')) {
     const message = `upgrade the replica ${name} to look inside it`;
+    return { kind: 'declined', requestId: request.requestId, code: 'VERSION', message };
+  }
+  if (kind === 'stop-query' && lacks('longQueries')) {
+    const message = `upgrade the replica ${name} to stop a query`;
     return { kind: 'declined', requestId: request.requestId, code: 'VERSION', message };
   }
   if (kind === 'set-credential' && lacks('credentials')) {

@@ -55,6 +55,10 @@ export const certificateCodeIn = (answer: string): string | undefined =>
 export const lacksSql = ({ code, message }: Failure): boolean =>
   code === 'INVALID' && /^[\w-]+ has no query "!sql"/.test(message);
 
+/** Whether a replica of 0.7.0 or earlier has refused the further arguments of a statement. */
+export const lacksSqlOptions = ({ code, message }: Failure): boolean =>
+  code === 'INVALID' && message.startsWith('the arguments must be {"sql"');
+
 /** Whether a release without signatures has refused an operation or argument that its service lacks. */
 export const lacksOperation = ({ code, message }: Failure): boolean =>
   code === 'INVALID' &&

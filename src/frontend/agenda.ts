@@ -42,11 +42,11 @@ function dueAtMs(turn: Turn, pending: Pending): number {
   );
 }
 
-/** Even if no further replica can be asked, a slow group of updates may split, and a standby may take over a query. */
+/** Even if no further replica can be asked, a slow group of updates may split, and a standby may take over a query. The caller of a long query gets its notices. */
 const mayHedge = ({ state }: Turn, pending: Pending): boolean =>
   hasCandidate(state, pending) ||
   (pending.kind === 'update' && pending.calls.length > 1) ||
-  (pending.kind === 'query' && pending.standbys.size > 0);
+  (pending.kind === 'query' && (pending.standbys.size > 0 || pending.long !== null));
 
 /** Returns when to ask again, or stop waiting for, members that acknowledged in another epoch. */
 function recountDueMs({ state, nowMs }: Turn, pending: PendingUpdate): number {

@@ -75,6 +75,8 @@ export type FrontendEvent = {
       readonly request: WithCaller<ClientQuery>;
     }
   | { readonly kind: 'client-down'; readonly client: LinkId }
+  /** The caller needs no answer to this query. */
+  | { readonly kind: 'query-aborted'; readonly client: LinkId; readonly requestId: number }
   /** All input of this turn of the event loop has arrived, so the requests that were gathered are sent. */
   | { readonly kind: 'turn-end' }
   /** The cancellations that have gathered may be sent. */

@@ -268,6 +268,8 @@ export interface PendingQuery extends Asking {
   target: Target | null;
   round: 1 | 2;
   roundStartedAtMs: number;
+  /** Set while a reader runs the query, after a replica has answered `long` (rule A49). */
+  long: { readonly guarantee: 'causal' | 'fresh'; readonly from: Name } | null;
 }
 
 export type Pending = PendingUpdate | PendingForced | PendingQuery;

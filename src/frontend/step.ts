@@ -32,6 +32,8 @@ import {
 import { rechecks } from './updates/recheck.js';
 import { forgetAbsent, onConfiguration } from './on-configuration.js';
 import {
+  abortQuery,
+  restartLongQuery,
   restartQuorumRead,
   onAnswer,
   onReport,
@@ -121,6 +123,9 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       break;
     case 'client-down':
       onClientDown(turn, event.client);
+      break;
+    case 'query-aborted':
+      abortQuery(turn, event.client, event.requestId);
       break;
     case 'turn-end':
       sendNewQueries(turn);
@@ -234,6 +239,9 @@ function onReplicaDown(turn: Turn, link: LinkId): void {
     } else if (pending.level !== 'causal' && isPartOfRound(pending, replica)) {
       // The replica may have reported records that only it holds. A quorum read without it does not wait for them.
       restartQuorumRead(turn, pending);
+    } else if (wasAwaited && pending.long?.from === replica.name && pending.target !== null) {
+      // Perhaps only that replica has held the records that its answer `long` has named.
+      restartLongQuery(turn, pending);
     } else if (wasAwaited) advanceQuery(turn, pending);
   }
   advanceHeldBack(turn);

@@ -55,16 +55,17 @@ export function encodeFrames(
   return frames;
 }
 
+export function messageTooLarge(bytes: number): HearsayError {
+  const [kilobytes, limit] = [Math.ceil(bytes / 1024), LIMITS.messageBytes / 1024];
+  return new HearsayError(
+    'TOO_LARGE',
+    `a message of ${kilobytes} KiB is above the limit of ${limit} KiB; ask for less at a time`,
+  );
+}
+
 /** Splits messages that are too large for one frame. */
 function encodeHalves(messages: readonly Message[], bytes: number, version: number): Uint8Array[] {
-  if (messages.length === 1) {
-    const kilobytes = Math.ceil(bytes / 1024);
-    const limit = LIMITS.messageBytes / 1024;
-    throw new HearsayError(
-      'TOO_LARGE',
-      `a message of ${kilobytes} KiB is above the limit of ${limit} KiB; ask for less at a time`,
-    );
-  }
+  if (messages.length === 1) throw messageTooLarge(bytes);
   const half = messages.length >> 1;
   return [
     ...encodeFrames(messages.slice(0, half), version),

@@ -101,6 +101,8 @@ export const code: Field<ErrorCode> = oneOf(Object.keys(ERROR_CODES) as ErrorCod
 export const longText: Field<string> = text(16 * LIMITS.stringLength);
 export const requestId: Field<number> = whole();
 export const timeoutMs: Field<number> = whole(1, LIMITS.timeoutMs);
+/** Before protocol 12, the range is that of `timeoutMs`. */
+export const queryTimeoutMs: Field<number> = whole(1, LIMITS.queryTimeoutMs);
 
 export const flag: Field<boolean> = {
   encode: unchanged,

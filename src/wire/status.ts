@@ -129,6 +129,20 @@ export interface MemberStatus extends ProcessVersions {
   readonly tableConflicts?: readonly string[];
   /** The release of hearsay whose engine runs the service, if that is not this process's release. */
   readonly importedRelease?: string | null;
+  /** The queries that run in this member's readers. */
+  readonly longQueries?: readonly LongQueryStatus[];
+}
+
+export interface LongQueryStatus {
+  /** `REPLICA:NUMBER`, for `hearsay stop-query`. */
+  readonly id: string;
+  readonly operation: string;
+  readonly runningMs: number;
+}
+
+/** Every client may ask for the status, so only the answer to an administrator's stop names the user. */
+export interface StoppedQuery extends LongQueryStatus {
+  readonly user: string;
 }
 
 /** Fields that the first releases do not report. The front end fills them with null. */

@@ -35,7 +35,9 @@ export const failures = (effects: readonly SessionEffect[]): Failure[] =>
 const messages = (
   effects: readonly SessionEffect[],
 ): (ClientUpdate | ClientQuery | ClientLookup)[] =>
-  effects.flatMap((effect) => (effect.kind === 'send' ? [effect.message] : []));
+  effects.flatMap((effect) =>
+    effect.kind === 'send' && effect.message.kind !== 'abort-query' ? [effect.message] : [],
+  );
 
 export const sentUpdates = (effects: readonly SessionEffect[]): ClientUpdate[] =>
   messages(effects).filter((message) => message.kind === 'client-update');

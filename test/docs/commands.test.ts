@@ -26,7 +26,7 @@ function* commandLines(page: string): Generator<readonly [command: string, rest:
   for (const line of codeLines(page)) {
     const [, words] = /\.\/launch\.sh(.*)/.exec(line) ?? [];
     if (words !== undefined) yield ['up', words];
-    const [, command, rest = ''] = /^ *(?:\$ )?hearsay ([a-z]+)(.*)/.exec(line) ?? [];
+    const [, command, rest = ''] = /^ *(?:\$ )?hearsay ([a-z][a-z-]*)(.*)/.exec(line) ?? [];
     if (command !== undefined) yield [command, rest];
   }
 }

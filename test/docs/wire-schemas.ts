@@ -61,7 +61,7 @@ const ballot = z.union([tuple(z.literal(0), z.null()), tuple(count, memberId)]);
 const outcome = (...bare: string[]): z.ZodType =>
   z.union([tuple(z.enum(['value', ...bare]), z.unknown()), tuple(z.literal('refused'), longText)]);
 const answered = z.union([
-  outcome('holds', 'executed'),
+  outcome('holds', 'executed', 'long'),
   tuple(z.enum(['denied', 'missing']), longText),
   tuple(z.literal('postponed'), whole),
 ]);
@@ -162,6 +162,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   timestamp: whole,
   origin: whole,
   time: count.max(LIMITS.timeoutMs),
+  'query time': count.max(LIMITS.queryTimeoutMs),
   'long text': longText,
   'member id': memberId,
   any: z.unknown(),

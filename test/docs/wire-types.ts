@@ -51,6 +51,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
   origin: whole,
   count: { good: [1, LARGEST], bad: [0, -1, 1.5, null] },
   time: { good: [1, LIMITS.timeoutMs], bad: [0, LIMITS.timeoutMs + 1, 0.5] },
+  'query time': { good: [1, LIMITS.queryTimeoutMs], bad: [0, LIMITS.queryTimeoutMs + 1, 0.5] },
   flag: { good: [true, false], bad: [0, 'true', null] },
   text: texts(LIMITS.stringLength),
   cursor: texts(LIMITS.cursorLength),

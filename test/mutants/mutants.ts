@@ -23,6 +23,7 @@ import { MODEL_MUTANTS } from './model-mutants.js';
 import type { Mutant } from './mutant.js';
 import { OFFLINE_MUTANTS } from './offline-mutants.js';
 import { PERMISSION_MUTANTS } from './permission-mutants.js';
+import { READER_MUTANTS } from './reader-mutants.js';
 import { REPLICA_MUTANTS } from './replica-mutants.js';
 import { REQUEST_MUTANTS } from './request-mutants.js';
 import { SAFEGUARD_MUTANTS } from './safeguard-mutants.js';
@@ -52,6 +53,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BACKLOG_MUTANTS,
   ...BURST_MUTANTS,
   ...GROUP_MUTANTS,
+  ...READER_MUTANTS,
   ...OFFLINE_MUTANTS,
   ...DEVICE_MUTANTS,
   ...HISTORY_MUTANTS,

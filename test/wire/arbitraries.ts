@@ -327,6 +327,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     timeoutMs,
     wantsTables: maybe(fc.boolean()),
     executor: maybe(name),
+    isLong: maybe(fc.boolean()),
     reportsOnly: maybe(fc.boolean()),
     burst: maybe(
       fc.record({
@@ -656,6 +657,8 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   leave: of('leave', { donor: memberId }),
   'set-credential': of('set-credential', { requestId, name, publicKey: aPublicKeyOrNull }),
   inspect: of('inspect', { requestId, name }),
+  'abort-query': of('abort-query', { requestId }),
+  'stop-query': of('stop-query', { requestId, name, number: positive }),
   'get-faults': of('get-faults', { requestId, name }),
   'branch-report': of('branch-report', { health: branchHealth }),
   'branch-news': of('branch-news', {

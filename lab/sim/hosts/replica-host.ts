@@ -38,6 +38,7 @@ import { copyPages, losePages, openFormerPages, openPages } from './disk-pages.j
 import { newFrontend } from './frontend-host.js';
 import { Host, type Surroundings } from './host.js';
 import type { Service } from '../../../src/engine/service/define.js';
+import { type ReadersMode, SimulatedReaders } from './simulated-readers.js';
 import { SimulatedWatchdog } from './simulated-watchdog.js';
 
 export interface ReplicaHostInit {
@@ -59,6 +60,7 @@ export interface ReplicaHostInit {
   readonly serves: boolean;
   readonly isBranch: boolean;
   readonly usesPages: () => boolean;
+  readonly readers: ReadersMode | undefined;
   /** Looks at every write to the disks. */
   readonly audit: LogAudit;
   readonly onHalt: (error: FatalError | HearsayError) => void;
@@ -266,7 +268,7 @@ export class ReplicaHost extends Host {
           build: { code: service.codeDigest, timeZone: 'UTC+0', locale: 'en' },
         }),
         sink: sinkOf(name),
-        watchdog: new SimulatedWatchdog(this),
+        ...this.#limits(scheduler),
         loopDelayMs: () => 0,
       },
       {
@@ -278,6 +280,7 @@ export class ReplicaHost extends Host {
         branch: this.isBranch,
         ...this.surroundings.zoneFlagOf(name),
         pid: 1,
+        slicesAllQueries: (this.#init.readers ?? 'declared') !== 'declared',
         tuning: { ...DEFAULT_TUNING, trace, ...tuning },
         ...(snapshotEvery === undefined ? {} : { snapshotEvery }),
         ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
@@ -302,6 +305,21 @@ export class ReplicaHost extends Host {
     );
     process.lifecycle = lifecycle;
     return { close: () => lifecycle.drain(), kill: () => lifecycle.kill() };
+  }
+
+  #limits(scheduler: Scheduler): Pick<LifecycleComponents, 'watchdog' | 'readers'> {
+    const { name: machine, service, surroundings } = this;
+    const { readers: mode } = this.#init;
+    const random =
+      mode && mode !== 'declared' ? this.#random.child(`readers-${this.#starts}`) : null;
+    // The other replicas take over at once. Otherwise a loss would cost a second, which some clients lack.
+    const mayDie = mode === 'dying' && machine === 'rm-1';
+    const { features } = surroundings;
+    return {
+      watchdog: new SimulatedWatchdog(this, random),
+      readers:
+        mode && new SimulatedReaders({ machine, service, scheduler, random, mayDie, features }),
+    };
   }
 
   #stateStorage(process: Process): Pick<LifecycleComponents, 'openDatabase' | 'openFormerState'> {

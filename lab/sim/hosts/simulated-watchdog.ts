@@ -1,5 +1,6 @@
 /** The watchdog of a simulated process. Service code states its cost with `spend`, so that runs are repeatable. */
 
+import type { Random } from '../../../src/base/random.js';
 import type { Allowance, Excess, Watchdog } from '../../../src/platform/ports/watchdog.js';
 import type { Host } from './host.js';
 
@@ -16,7 +17,11 @@ function newInterruption(): Error {
 const STOPPED = newInterruption();
 const HEAP_FILLED = newInterruption();
 
-let running: { readonly host: Host; readonly allowance: Allowance } | null = null;
+type Process = Pick<Host, 'name' | 'block'>;
+
+const SLICE_ENDS_ONE_IN = 4;
+
+let running: { readonly host: Process; readonly allowance: Allowance } | null = null;
 
 /** Blocks the process of the calling service code. Stops that code if it needs more time than it has. */
 export function spend(msAt: (machine: string) => number): void {
@@ -34,9 +39,12 @@ export function fillHeap(): void {
 
 export class SimulatedWatchdog implements Watchdog {
   readonly spareBytes = Number.POSITIVE_INFINITY;
-  readonly #host: Host;
+  readonly #host: Process;
+  readonly #random: Random | null;
 
-  constructor(host: Host) {
+  /** With `random`, some slices end although their code is quick. */
+  constructor(host: Process, random: Random | null = null) {
+    this.#random = random;
     this.#host = host;
   }
 
@@ -52,6 +60,7 @@ export class SimulatedWatchdog implements Watchdog {
   }
 
   limit<Result>(allowance: Allowance, work: () => Result): Result {
+    if (allowance.isSlice === true && this.#random?.chance(1, SLICE_ENDS_ONE_IN)) throw STOPPED;
     running = { host: this.#host, allowance };
     try {
       return work();

@@ -1,25 +1,63 @@
 /** Runs an administrator's SQL, and shows the cells of its answer as text. The command and the page share this. */
 
 import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
 import { printable } from '../../base/text/printable.js';
 import { SQL, type SqlAnswer, type SqlCell } from '../../base/sql-query.js';
-import { lacksSql } from '../../compat/wording.js';
+import { lacksSql, lacksSqlOptions } from '../../compat/wording.js';
 import type { PageClient } from '../api.js';
 
 const STALE = 'too few replicas answered, so the rows may lack acknowledged updates';
 
+/** The request also needs time for its quorum read, and for the start of a reader. */
+const MARGIN_MS = 10_000;
+
+export interface SqlOptions {
+  /** The time that the statement may run. @default the service's `queryMs` */
+  readonly queryMs?: number | undefined;
+  /** Asks for the statement that would run, instead of its rows. */
+  readonly onlyRewrite?: boolean;
+  readonly signal?: AbortSignal;
+}
+
 /** Lists the tables if there is no statement. Rejects with HearsayError. */
-export async function runSql(client: Pick<PageClient, 'query'>, sql?: string): Promise<SqlAnswer> {
+export async function runSql(
+  client: Pick<PageClient, 'query'>,
+  sql?: string,
+  { queryMs, onlyRewrite, signal }: SqlOptions = {},
+): Promise<SqlAnswer> {
+  const args = {
+    ...(sql !== undefined && { sql }),
+    ...(queryMs !== undefined && { queryMs }),
+    ...(onlyRewrite && { onlyRewrite }),
+  };
+  const options = {
+    ...(queryMs !== undefined && {
+      timeoutMs: Math.min(queryMs + MARGIN_MS, LIMITS.queryTimeoutMs),
+    }),
+    ...(signal && { signal }),
+  };
   try {
-    const { value, guarantee } = await client.query(SQL.name, sql === undefined ? {} : { sql });
+    const { value, guarantee } = await client.query(SQL.name, args, options);
     const answer = value as SqlAnswer;
     return guarantee === 'fresh' ? answer : { ...answer, warnings: [...answer.warnings, STALE] };
   } catch (error) {
-    if (!(error instanceof HearsayError && lacksSql(error))) throw error;
+    if (!(error instanceof HearsayError)) throw error;
+    if (lacksSqlOptions(error)) {
+      const wish = onlyRewrite ? 'get all rows' : 'give a statement more time';
+      throw new HearsayError('VERSION', `upgrade all replicas to ${wish}`);
+    }
+    if (!lacksSql(error)) throw error;
     const message = 'this front end is too old to run SQL: upgrade it, or connect to another';
     throw new HearsayError('VERSION', message);
   }
 }
+
+/** Whether a statement has failed only because its time was over. */
+export const needsMoreTime = (error: unknown): boolean =>
+  error instanceof HearsayError &&
+  error.code === 'TOO_LARGE' &&
+  error.message.startsWith('the statement ran longer');
 
 /** Text that would be invisible, or would look like NULL, a BLOB or quoted text. */
 const MISLEADING = /^$|^\s|\s$|^NULL$|^x?'/;

@@ -109,7 +109,13 @@ export function onAborted(turn: Turn, call: number): void {
   for (const timed of removeWaiting(turn, (each) => each.call.call === call))
     failUnsent(turn, timed);
   const open = [...state.open.values()].find((each) => each.call.call === call);
-  if (open !== undefined) failCall(turn, open, timedOut(state, open));
+  if (open === undefined) return;
+  if (open.call.kind === 'query' && open.call.watch === undefined && open.sentAtMs !== null)
+    turn.effects.push({
+      kind: 'send',
+      message: { kind: 'abort-query', requestId: open.requestId },
+    });
+  failCall(turn, open, timedOut(state, open));
 }
 
 /** The error for a request that has reached its deadline. */

@@ -11,6 +11,7 @@ import type {
   ClientLookup,
   ClientQuery,
   ClientUpdate,
+  MessageOf,
   Consistency,
   Failed,
   LookedUp,
@@ -105,7 +106,10 @@ export interface SessionError extends Reason {
 }
 
 export type SessionEffect =
-  | { readonly kind: 'send'; readonly message: ClientUpdate | ClientQuery | ClientLookup }
+  | {
+      readonly kind: 'send';
+      readonly message: ClientUpdate | ClientQuery | ClientLookup | MessageOf<'abort-query'>;
+    }
   | {
       readonly kind: 'updated';
       readonly call: number;

@@ -177,7 +177,10 @@ function messageOf(
   const { operation } = call;
   const { prev, alternative } = open;
   const leftMs = Math.max(1, Math.ceil(open.deadlineMs - nowMs));
-  const timeoutMs = Math.min(LIMITS.timeoutMs, leftMs);
+  const timeoutMs = Math.min(
+    call.kind === 'query' ? LIMITS.queryTimeoutMs : LIMITS.timeoutMs,
+    leftMs,
+  );
   if (call.kind === 'query') {
     const { consistency } = call;
     const kind = 'client-query';

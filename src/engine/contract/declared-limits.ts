@@ -15,7 +15,7 @@ type Limited = Pick<ServiceInput<Schemas, Schemas>, 'limits'>;
 /** The watchdog measures the memory of the whole process, so a smaller limit would stop sound code. */
 const BYTES = [64 * 2 ** 20, Number.POSITIVE_INFINITY] as const;
 
-const OF_QUERY: Ranges = { queryMs: [100, LIMITS.timeoutMs], queryBytes: BYTES };
+const OF_QUERY: Ranges = { queryMs: [100, LIMITS.queryTimeoutMs], queryBytes: BYTES };
 /** A replica stores a note for each update that takes an eighth of `applyMs` (rule A26). That must stay rare. */
 const OF_UPDATE: Ranges = { ...OF_QUERY, applyMs: [1000, 600_000], applyBytes: BYTES };
 
@@ -86,10 +86,10 @@ export class DeclaredLimits {
       typeof value === 'number' && value === Math.floor(value) && value >= least && value <= most,
       `limits.${limit} of ${owner} must be a whole number from ${least} to ${most}, not ${show(value)}`,
     );
-    if (limit !== 'queryMs' || value <= SILENCE_MS) return;
+    if (limit !== 'queryMs' || value <= SILENCE_MS || ranges === OF_QUERY) return;
     this.warnings.push(
-      `limits.queryMs of ${owner} is ${value}, but other processes drop their connections to a replica that is blocked for ${SILENCE_MS} ms, ` +
-        'and the answer is lost; ask for less at a time',
+      `limits.queryMs of ${owner} is ${value}, but the check of an update blocks its replica, and other processes drop their connections after ${SILENCE_MS} ms; ` +
+        'declare such a limit only on the queries that need it',
     );
   }
 }

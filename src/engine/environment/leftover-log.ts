@@ -24,7 +24,7 @@ const STDERR: Sink = { say: (_, line) => void process.stderr.write(`${printable(
 export const withLoggedLeftovers = (
   service: Service,
   sink = STDERR,
-  faults?: RecentFaults,
+  faults?: Pick<RecentFaults, 'add'>,
 ): Service => containLeftovers(service, logTo(sink, faults));
 
 /** Runs the import of a service file, whose top level may start timers and connections too. */
@@ -35,7 +35,7 @@ export function asServiceFile<Module>(load: () => Promise<Module>): Promise<Modu
   return runAs({ part: LOADING, operation: null, onUncaught, created: null }, load);
 }
 
-function logTo(sink: Sink, faults?: RecentFaults): LeftoverListener {
+function logTo(sink: Sink, faults?: Pick<RecentFaults, 'add'>): LeftoverListener {
   const scheduler = new RealScheduler();
   const problems = new ProblemLog(scheduler, sink);
   const warned = new Set<string>();

@@ -15,8 +15,10 @@ export const GUARDS_HEAP = 8;
 export const [HEAP_MEBIBYTES, YOUNG_MEBIBYTES] = [9, 10];
 /** Set when the process exits. */
 export const IS_ENDING = 11;
+/** Set if the run's time is CPU time. */
+export const IS_SLICE = 12;
 /** The operation of a run that may be long, one character in each word. */
-export const [NAME_LENGTH, NAME] = [12, 13];
+export const [NAME_LENGTH, NAME] = [13, 14];
 export const NAME_LENGTH_MAX = 32;
 const WORDS = NAME + NAME_LENGTH_MAX;
 
@@ -61,6 +63,11 @@ export function offerStop(): void {
   const state = Atomics.load(signals, STATE);
   Atomics.store(signals, OFFERING_RUN, runOf(state));
   if (phaseOf(state) === STOPPING) awaitStop(runOf(state));
+}
+
+/** Lets the current run take more memory, because the process has just taken that much for another purpose. */
+export function allowMoreMemory(bytes: number): void {
+  Atomics.add(signals, KIBIBYTES, Math.ceil(bytes / 1024));
 }
 
 /** Runs `section` to its end, even if the limited work around it is overdue. It must call no service code. */

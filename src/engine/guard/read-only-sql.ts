@@ -8,7 +8,7 @@
 
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
+import { type SqlAnswer, type SqlCell, STATEMENT_MS, statementMsOf } from '../../base/sql-query.js';
 import type { ExactValue, StateDatabase } from '../../platform/ports/database.js';
 import { show } from '../../base/text/phrases.js';
 import { TABLE_FUNCTIONS, UNPORTABLE_FUNCTIONS, UNSETTLED_FUNCTIONS } from '../sql/functions.js';
@@ -48,9 +48,13 @@ export function answerSql(
   args: Readonly<Record<string, unknown>>,
   declaredTypeOf?: TypeOf,
 ): SqlAnswer {
-  const { sql, ...others } = args;
+  const { sql, queryMs, onlyRewrite, ...others } = args;
   if (Object.keys(others).length > 0 || !(sql === undefined || typeof sql === 'string'))
     throw invalid(`the arguments must be {"sql": "SELECT …"}, not ${show(args)}`);
+  if (queryMs !== undefined && statementMsOf(args) === undefined) {
+    const range = `from ${STATEMENT_MS.least} to ${STATEMENT_MS.most}`;
+    throw invalid(`queryMs must be a whole number ${range}, not ${show(queryMs)}`);
+  }
   const owners = ownersOf(db);
   const tables = [...new Set(owners.values())].filter((name) => !RESERVED_PREFIX.test(name)).sort();
   if (sql === undefined) return listOf(db, tables, declaredTypeOf);
@@ -70,6 +74,8 @@ export function answerSql(
         `${table} may show deleted rows, because no statement of visibleState selects from it alone`,
     );
   if (wantsPlan) return planOf(db, statement);
+  if (onlyRewrite === true)
+    return { columns: [], rows: [], truncated: false, warnings, rewritten: statement };
   return { ...withHint(() => rowsOf(db, statement), ownWording), warnings };
 }
 

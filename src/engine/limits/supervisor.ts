@@ -39,6 +39,7 @@ export class Supervisor {
     bytes: 0,
     countsStorage: false,
     mayFillHeap: false,
+    isSlice: false,
   };
 
   constructor(
@@ -56,6 +57,12 @@ export class Supervisor {
   /** Sets the allowance of the following work to that of a query, with this much time. */
   allowQuery(operation: string, ms: number): void {
     this.#allow(operation, ms, this.#service.limitsOf(operation).queryBytes, 1, true);
+  }
+
+  /** Like `allowQuery`, but the time is CPU time. */
+  allowSlice(operation: string, ms: number): void {
+    this.allowQuery(operation, ms);
+    this.#allowance.isSlice = true;
   }
 
   /** Sets the allowance of the following work to a multiple of an update's. `ms` replaces the update's own time. */
@@ -82,6 +89,7 @@ export class Supervisor {
     allowance.bytes = Math.min(bytes, this.#init.watchdog?.spareBytes ?? bytes) * factor;
     allowance.countsStorage = countsStorage;
     allowance.mayFillHeap = false;
+    allowance.isSlice = false;
   }
 
   /** Runs service code within the current allowance. Call it inside `run`. */

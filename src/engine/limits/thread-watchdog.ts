@@ -24,6 +24,7 @@ import {
   IDLE,
   IS_INSPECTED,
   IS_PARKED,
+  IS_SLICE,
   KIBIBYTES,
   MEMORY,
   MS,
@@ -130,11 +131,12 @@ class ThreadWatchdog implements Watchdog {
 
   limit<Result>(allowance: Allowance, work: () => Result): Result {
     if (!this.#isArmed) return work();
-    const { operation, ms, bytes, countsStorage, mayFillHeap } = allowance;
+    const { operation, ms, bytes, countsStorage, mayFillHeap, isSlice } = allowance;
     if (ms > NOTICE_AFTER_MS) shareName(signals, operation);
     signals[MS] = Math.min(ms, INT32_MAX);
     signals[KIBIBYTES] = Math.min(bytes / 1024, INT32_MAX);
     signals[COUNTS_STORAGE] = countsStorage ? 1 : 0;
+    signals[IS_SLICE] = isSlice ? 1 : 0;
     signals[GUARDS_HEAP] = this.#hasStopped && !mayFillHeap ? 1 : 0;
     const run = (this.#run + RUN_STEP) | 0;
     this.#run = run;

@@ -19,6 +19,7 @@ import {
   IS_ENDING,
   IS_INSPECTED,
   IS_PARKED,
+  IS_SLICE,
   KIBIBYTES,
   MEMORY,
   MS,
@@ -40,10 +41,18 @@ const SAMPLES_BEFORE_PARKING = 5;
 /** How long a run that creates promises may take to offer its stop. A garbage collection can delay that. */
 const OFFER_MS = 250;
 
+/** A slice counts at least this share of the elapsed time, so that a slice which waits for storage ends too. */
+const SLICE_SHARE_MIN = 0.25;
+
 const signals = workerData as Int32Array;
 const read = (word: number): number => Atomics.load(signals, word);
 const isEnding = (): boolean => read(IS_ENDING) === 1;
 const sleep = (): void => void Atomics.wait(signals, IS_PARKED, 0, SAMPLE_MS);
+
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
 
 /** Follows one run of limited work to its end. */
 async function follow(run: number): Promise<void> {
@@ -54,10 +63,13 @@ async function follow(run: number): Promise<void> {
   let growth = new MemoryGrowth();
   while (!isEnding()) {
     const beganMs = performance.now();
+    const beganCpuMs = read(IS_SLICE) === 1 ? cpuMs() : null;
     // Most runs end within the first sample, and need no question about the heap.
     if (usedMs > 0 && heap?.isNeeded()) await heap.watch(SAMPLE_MS);
     else sleep();
-    const sampleMs = Math.min(performance.now() - beganMs, SAMPLE_MAX_MS);
+    const elapsedMs = Math.min(performance.now() - beganMs, SAMPLE_MAX_MS);
+    const busyMs = beganCpuMs === null ? elapsedMs : cpuMs() - beganCpuMs;
+    const sampleMs = Math.min(elapsedMs, Math.max(busyMs, SLICE_SHARE_MIN * elapsedMs));
     const thread = probe === null ? 'running' : await probe.sample();
     const state = read(STATE);
     if (runOf(state) !== run || phaseOf(state) === IDLE) break;

@@ -114,7 +114,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     if (spare === undefined) return;
     this.recovery = {
       prepare: () => {
-        this.#readyForInterruption();
+        this.readyForInterruption();
         return spare.load();
       },
       recover: () => this.#continueOn(spare.takeOver(this.#connection)),
@@ -130,8 +130,8 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     return this.#walk(sql, (statement, columns) => this.valuesOf(statement, columns, true));
   }
 
-  walkExactly(sql: string): Generator<readonly ExactValue[]> {
-    return this.#walk(sql, exactValuesOf);
+  walkExactly(sql: string, { keepsEqualNames = false } = {}): Generator<readonly ExactValue[]> {
+    return this.#walk(sql, exactValuesOf, keepsEqualNames);
   }
 
   scan(sql: string, onRow: (row: readonly ExactValue[]) => boolean): readonly string[] {
@@ -149,11 +149,14 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
   *#walk<Value>(
     sql: string,
     valuesOf: (statement: SqlStatement, columns: readonly string[]) => Value[],
+    keepsEqualNames = false,
   ): Generator<readonly (Value | null)[]> {
     const { statement, columns } = this.naming(sql, () => prepare(this.connection(), sql));
     // Match the rows of `all`: of two columns with the same name, the last wins.
     const places = Object.values(Object.fromEntries(columns.map((name, place) => [name, place])));
-    const isPlain = places.length === columns.length && places.every((at, place) => at === place);
+    const isPlain =
+      keepsEqualNames ||
+      (places.length === columns.length && places.every((at, place) => at === place));
     this.#walks.add(statement);
     try {
       this.tracking.onRead(statement, NONE);
@@ -175,7 +178,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     this.naming(sql, () => this.connection().exec(sql));
     this.tracking.onUnknownWrites();
     // The redo list cannot repeat a script.
-    if (this.#settings !== null) this.#readyForInterruption();
+    if (this.#settings !== null) this.readyForInterruption();
   }
 
   begin(): void {
@@ -211,7 +214,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
   }
 
   /** From here on the file holds only committed transactions, and the redo list holds the open one. */
-  #readyForInterruption(): void {
+  readyForInterruption(): void {
     this.commit();
     const statement = this.connection().prepare(SETTINGS);
     statement.step();
@@ -262,7 +265,7 @@ export class SqlDatabase extends SqlRunner implements StateDatabase {
     } finally {
       this.commit();
       this.exec(`PRAGMA foreign_keys = ${foreignKeys}`);
-      if (wasReady) this.#readyForInterruption();
+      if (wasReady) this.readyForInterruption();
     }
   }
 

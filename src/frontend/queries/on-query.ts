@@ -6,7 +6,8 @@
  * - `auto` is `fresh` while R members answer, else `causal`.
  *
  * The queries of one turn take these steps in groups. A query that its group's answer does not serve continues in a
- * group of its own. The check of an update is a query too (rule A9).
+ * group of its own. The check of an update is a query too (rule A9). After the outcome `long`, one replica runs the
+ * query in a reader (rule A49).
  */
 
 import { ERROR_CODES, type Reason } from '../../base/errors.js';
@@ -40,6 +41,7 @@ import {
   idInRound,
   nameOfRead,
   messageOf,
+  openLongQuery,
   openQuery,
   takeOver,
 } from './send-query.js';
@@ -57,7 +59,18 @@ import {
   formOf,
 } from '../state.js';
 import { isAfterRead } from '../../log/update-form.js';
-import { closeCall, currentId, noteAnswer, openCall, stopAsking, type Turn } from '../turn.js';
+import {
+  closeCall,
+  currentId,
+  distinctPending,
+  noteAnswer,
+  openCall,
+  stopAsking,
+  type Turn,
+} from '../turn.js';
+
+/** A client leaves its front end after 3 s of silence. */
+const NOTICE_MS = 1000;
 
 export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
   if (request.consistency === 'fresh') reachMembers(turn);
@@ -119,6 +132,20 @@ function start(turn: Turn, call: ReadCall): void {
   else advanceQuery(turn, openQuery(turn, [call]));
 }
 
+/** Ends a query without a reply. A query in a group may still run. */
+export function abortQuery(turn: Turn, client: LinkId, requestId: number): void {
+  const isMeant = (call: ReadCall): boolean =>
+    call.client === client && call.request.requestId === requestId && !call.isCheck;
+  for (const call of turn.state.newQueries.filter(isMeant)) closeCall(turn, call);
+  for (const pending of distinctPending(turn.state)) {
+    if (pending.kind !== 'query' || !pending.calls.some(isMeant)) continue;
+    for (const call of pending.calls.filter(isMeant)) closeCall(turn, call);
+    if (pending.calls.some((call) => !call.isOver)) continue;
+    cancelOutstanding(turn, pending);
+    stopAsking(turn, pending);
+  }
+}
+
 /** Sends the queries of this turn. */
 export function sendNewQueries(turn: Turn): void {
   for (const calls of groupsOfReads(turn.state.newQueries.splice(0)))
@@ -135,7 +162,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
     return;
   }
   if (level === 'causal') {
-    if (answers.size > 0 && answerFrom(turn, pending, answers, 'causal')) return;
+    if (answers.size > 0 && answerFrom(turn, pending, answers, leastGuarantee(pending))) return;
   } else if (target !== null) {
     const fresh = freshAnswers(turn, pending, target);
     if (pending.round === 1 && fresh.length > 0) state.areReplicasApart = false;
@@ -159,8 +186,12 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
     answerFrom(turn, pending, answers, 'causal');
 }
 
+/** The guarantee that every answer to the query has. */
+const leastGuarantee = ({ long }: PendingQuery): Guarantee => long?.guarantee ?? 'causal';
+
 /** Answers that this round still needs. */
 function stillWanted(turn: Turn, pending: PendingQuery): number {
+  if (pending.long !== null) return 1;
   if (pending.level === 'causal') return pending.calls.every(isFirstRowCheck) ? 1 : ASKED_AT_ONCE;
   if (pending.round === 2) return readyStandby(turn, pending) === undefined ? 1 : 0;
   const missingReports = readQuorum(turn.state) - pending.reports.size;
@@ -216,6 +247,13 @@ export function restartQuorumRead(turn: Turn, pending: PendingQuery): void {
   advanceQuery(turn, pending);
 }
 
+/** Begins a long query again with its quorum read. `auto` gets its patience again. */
+export function restartLongQuery(turn: Turn, pending: PendingQuery): void {
+  cancelOutstanding(turn, pending);
+  stopAsking(turn, pending);
+  advanceQuery(turn, openQuery(turn, [{ ...pending.calls[0], startedAtMs: turn.nowMs }]));
+}
+
 export function onAnswer(
   turn: Turn,
   pending: PendingQuery,
@@ -223,7 +261,9 @@ export function onAnswer(
   message: Answer,
 ): void {
   if (message.requestId === currentId(pending)) {
-    noteAnswer(turn, pending, replica.name);
+    // The time of a long query says nothing about the replica's load.
+    if (pending.long === null) noteAnswer(turn, pending, replica.name);
+    else pending.outstanding.delete(replica.name);
     pending.standbys.delete(replica.name);
   }
   // One replica that executed the update is proof enough, whatever the check says elsewhere.
@@ -282,6 +322,8 @@ function finish(turn: Turn, pending: PendingQuery, given: Given, guarantee: Guar
       const alone = openQuery(turn, [call], requestId);
       alone.tried.add(name);
       onQueryDeclined(turn, alone, { name }, { ...outcome, requestId });
+    } else if (outcome.kind === 'long') {
+      advanceQuery(turn, openLongQuery(turn, call, given, guarantee));
     } else if (outcome.kind === 'missing' && call.isCheck && call.level !== levelAt(turn, 'auto')) {
       closeCall(turn, call);
       checkAgain(turn, call);
@@ -331,7 +373,7 @@ export function tickQuery(turn: Turn, pending: PendingQuery): void {
   const { nowMs } = turn;
   if (pending.level !== 'fresh' && nowMs >= contentAtMs(pending) && !awaitsRun(turn, pending)) {
     const given = pickAnswerNow(turn, pending);
-    if (given !== null) return finish(turn, pending, given, 'causal');
+    if (given !== null) return finish(turn, pending, given, leastGuarantee(pending));
   }
   if (nowMs >= pending.deadlineMs) {
     const reason = whyExpired(turn, pending);
@@ -342,7 +384,10 @@ export function tickQuery(turn: Turn, pending: PendingQuery): void {
     return restartQuorumRead(turn, pending);
   }
   forgiveDeclined(pending, nowMs);
-  if (nowMs >= pending.hedgeAtMs) {
+  if (nowMs >= pending.hedgeAtMs && pending.long !== null) {
+    pending.hedgeAtMs = nowMs + NOTICE_MS;
+    turn.effects.push({ kind: 'in-transit', client: pending.calls[0].client });
+  } else if (nowMs >= pending.hedgeAtMs) {
     pending.hedgeAtMs = nowMs + turn.state.hedgeAfterMs;
     hedge(turn, pending);
   }

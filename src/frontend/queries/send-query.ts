@@ -15,12 +15,16 @@ import { callOf, soughtBy } from './query-groups.js';
 import { burstOf } from '../updates/dry-run-followers.js';
 import { candidates } from '../routing.js';
 import { replicaTimeoutMs } from '../updates/send-update.js';
-import { EMPTY_CALL } from './sharing.js';
+import { EMPTY_CALL, type Given } from './sharing.js';
+import { NO_TIP } from './target.js';
 import type { PendingQuery, ReadCall, ReadGroup, Replica } from '../state.js';
 import { currentId, newAsking, nextRequestId, type Turn } from '../turn.js';
 
 /** Ask two replicas even if one is enough, and use the faster answer. */
 export const ASKED_AT_ONCE = 2;
+
+/** A long query gets all its time, except this much for the way of its error. */
+const ERROR_MS = 1000;
 
 /** Begins the first round. A query that has left a larger group brings its id in that group. */
 export function openQuery(turn: Turn, calls: ReadGroup, requestId?: number): PendingQuery {
@@ -36,10 +40,23 @@ export function openQuery(turn: Turn, calls: ReadGroup, requestId?: number): Pen
     target: null,
     round: 1,
     roundStartedAtMs: turn.nowMs,
+    long: null,
     ...newAsking(turn, deadlineMs),
   };
   numberRound(turn, pending, requestId);
   return pending;
+}
+
+/** Opens the run of a query that a replica has called `long`. Every state that covers that answer has its guarantee (rule A49). */
+export function openLongQuery(
+  turn: Turn,
+  call: ReadCall,
+  [from, { valueTimestamp: timestamp }]: Given,
+  guarantee: 'causal' | 'fresh',
+): PendingQuery {
+  const target = guarantee === 'fresh' ? { timestamp, tip: NO_TIP } : null;
+  const run = { level: 'causal', round: 2, target, long: { guarantee, from } } as const;
+  return Object.assign(openQuery(turn, [call]), run);
 }
 
 export function beginRound(turn: Turn, pending: PendingQuery, round: 1 | 2): void {
@@ -80,7 +97,9 @@ function nextReplicas(turn: Turn, pending: PendingQuery, count: number): Replica
   const { state, nowMs } = turn;
   // A quorum read that crosses sites includes the primary, whose report spares the wait for uncommitted entries.
   const primary = wantsReports(pending) ? primaryOf(state, nowMs) : null;
-  const favourite = primary !== null && primary.tier > 0 ? primary : null;
+  // The replica that has called a query long has the state for it, and learns from the run.
+  const source = pending.long && (state.replicas.get(pending.long.from) ?? null);
+  const favourite = primary !== null && primary.tier > 0 ? primary : source;
   const { session } = pending.calls[0].request;
   return candidates(state, pending, session, nowMs, favourite).slice(0, count);
 }
@@ -131,9 +150,11 @@ const wantsReports = ({ level, round }: PendingQuery): boolean => level !== 'cau
  * Gives later rounds the deadline of the first, while that lies ahead. A share of the remaining time could be too short
  * for the replica's error to arrive, and only that error names the missing records.
  */
-function roundTimeoutMs({ nowMs }: Turn, { deadlineMs, calls }: PendingQuery): number {
+function roundTimeoutMs({ nowMs }: Turn, { deadlineMs, calls, long }: PendingQuery): number {
   const { startedAtMs } = calls[0];
   const leftMs = Math.floor(replicaTimeoutMs(deadlineMs, startedAtMs) - (nowMs - startedAtMs));
+  if (long !== null && leftMs > 0)
+    return Math.max(leftMs, Math.floor(deadlineMs - nowMs) - ERROR_MS);
   return leftMs > 0 ? leftMs : replicaTimeoutMs(deadlineMs, nowMs);
 }
 
@@ -159,6 +180,7 @@ export function messageOf(turn: Turn, pending: PendingQuery): Unsent {
     ...(target === null ? {} : { tip: target.tip }),
     ...(seeks === undefined ? {} : { seeks }),
     ...(lone?.isCheck === true && lone.followers.length > 0 ? { burst: burstOf(lone) } : {}),
+    ...(pending.long === null ? {} : { isLong: true }),
     ...(lone === null ? { calls: calls.map(callOf) } : {}),
   };
 }

@@ -178,7 +178,9 @@ export function pickAnswer(
   for (const given of answers) {
     const [name, { unshared: records, outcome }] = given;
     // Only a value enters the session's past; a refusal and the outcome of a check do not.
-    if (records === undefined || outcome.kind !== 'value' || acceptsOneCopy) return given;
+    // The run of a long query may depend on its first answer (rule A49).
+    const ties = outcome.kind === 'value' || outcome.kind === 'long';
+    if (records === undefined || !ties || acceptsOneCopy) return given;
     const holder = state.replicas.get(name);
     if (holder === undefined) continue;
     if (isShared(state, holder, records)) return given;

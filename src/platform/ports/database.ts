@@ -152,8 +152,11 @@ export interface StateDatabase extends StatementDatabase {
   onRounded?: (exact: bigint, column: string, isWalked?: boolean) => void;
   /** @default the state is in memory, and is lost with the process */
   readonly kept?: KeptState;
-  /** Like `walk`, but returns integers beyond 2^53 as bigint. */
-  walkExactly(sql: string): Iterable<readonly ExactValue[]>;
+  /** Like `walk`, but returns integers beyond 2^53 as bigint. With `keepsEqualNames`, a row has every column, as in `scan`. */
+  walkExactly(
+    sql: string,
+    options?: { readonly keepsEqualNames?: boolean },
+  ): Iterable<readonly ExactValue[]>;
   /**
    * Passes the rows of a reading statement to `onRow` while that returns true, and returns the names of the columns.
    * Columns with the same name all stay. The statement is not kept prepared.

@@ -9,6 +9,8 @@ export interface Allowance {
   readonly bytes: number;
   /** Whether waiting for pages from the disk or from PostgreSQL counts as time. */
   readonly countsStorage: boolean;
+  /** Whether the time is CPU time, so that a busy machine does not make short work look long (rule A49). */
+  readonly isSlice?: boolean;
   /** Whether a full heap ends the process instead of the work. */
   readonly mayFillHeap?: boolean;
 }

@@ -46,6 +46,7 @@ export const DRIVER_KINDS = [
   'get-failed-updates',
   'inspect',
   'get-faults',
+  'stop-query',
   'overrun',
   'rebuild',
   'unsettled',

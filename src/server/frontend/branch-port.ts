@@ -18,6 +18,7 @@ export function mayOperate(state: FrontendState, request: ClientToFrontend): boo
     case 'get-failed-updates':
     case 'inspect':
     case 'get-faults':
+    case 'stop-query':
     case 'unsettled':
       return isOwnBranch(state, request);
     default:

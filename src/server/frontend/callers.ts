@@ -8,6 +8,8 @@ export interface Caller {
   /** A socket sends many requests. Every other caller, such as a run that watches share, ends with its answer. */
   readonly kind: 'socket' | 'http' | 'shared-run' | 'lookup';
   answer(message: ClientAnswer): void;
+  /** Called while a request takes long for a known reason, instead of a message to the caller's link. */
+  onInTransit?(): void;
   /** Called instead of `answer` if the front end stops. */
   onStop?(): void;
 }

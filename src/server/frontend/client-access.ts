@@ -14,6 +14,7 @@ import { OwnPages } from './own-pages.js';
 const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>> = {
   'client-update': null,
   'client-query': null,
+  'abort-query': null,
   'client-lookup': null,
   'client-file': null,
   'get-time': null,
@@ -32,6 +33,7 @@ const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>
   'get-failed-updates': 'listing failed updates',
   inspect: 'looking inside a replica',
   'get-faults': 'listing the errors of service code',
+  'stop-query': 'stopping a query',
   'get-changes': 'the change feed',
   control: 'stopping and starting processes',
   watch: 'the event log',

@@ -345,6 +345,7 @@ export class FrontendDriver {
           break;
         case 'in-transit':
           this.#links.send(effect.client, { kind: 'in-transit' });
+          this.#parts.callers.get(effect.client)?.onInTransit?.();
           break;
         case 'reach-members':
           this.#cluster.reachMembers();

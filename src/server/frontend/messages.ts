@@ -32,6 +32,8 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'client-query':
     case 'client-lookup':
       return onRequest(parts, link, message, parts.clients.senderAt(link));
+    case 'abort-query':
+      return parts.abort(link, message.requestId);
     case 'get-time':
       return parts.links.send(link, timeFor(parts, link, message));
     case 'status-request':
@@ -43,6 +45,7 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'get-failed-updates':
     case 'inspect':
     case 'get-faults':
+    case 'stop-query':
     case 'unsettled':
     case 'rebuild':
     case 'control':

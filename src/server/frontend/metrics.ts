@@ -220,6 +220,10 @@ export class OperationMeter {
   }
 
   /** Drops the open requests of a disconnected client without counting them. */
+  abort(client: LinkId, requestId: number): void {
+    this.#begun.get(client)?.delete(requestId);
+  }
+
   forget(client: LinkId): void {
     this.#begun.delete(client);
   }

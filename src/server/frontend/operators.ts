@@ -53,7 +53,7 @@ type RelayedRequest =
   | Rebuild
   | GetBackup
   | GetFailedUpdates
-  | MessageOf<'inspect' | 'get-faults'>
+  | MessageOf<'inspect' | 'get-faults' | 'stop-query'>
   | UnsettledRequest;
 type ReplicaAnswer = StatusReport | MembersChanged | BackupPart | Declined;
 
@@ -113,6 +113,7 @@ export class OperatorRequests {
       case 'get-backup':
       case 'inspect':
       case 'get-faults':
+      case 'stop-query':
       case 'rebuild':
         return this.#toReplica(link, request);
       case 'change-members':

@@ -131,8 +131,15 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
       : (client, message) => files().updates.onAnswer(client, message, () => send(client, message));
   const run: FrontendLookupsInit['run'] = (client, request) =>
     loop.handle({ kind: 'client-query', client, request, nowMs: loop.nowMs() });
+  /** Ends a query whose caller needs no answer. */
+  const abort = (client: LinkId, requestId: number): void => {
+    if (callers.get(client)?.kind === 'socket') meter?.abort(client, requestId);
+    else forget(client);
+    loop.flushSoon();
+    loop.handle({ kind: 'query-aborted', client, requestId, nowMs: loop.nowMs() });
+  };
   const explain = rollout.explain.bind(rollout);
-  const context = { ...components, ...core, init, callers, forget, answer, run, explain };
+  const context = { ...components, ...core, init, callers, forget, answer, run, abort, explain };
   const limits = new CodeLimits(service, components.watchdog, components.scheduler);
   const limitedService = withLimitedSchemas(service, limits);
   const moves = new Moves(context);

@@ -44,7 +44,7 @@ export const ROUTES = {
   'query/': route('POST', QUERY_OPTIONS),
   'update/': route('POST', ['user', 'minCopies', 'timeoutMs', 'minZones', 'copies', 'withId']),
   'lookup/': route('POST', ['user', 'timeoutMs']),
-  'watch/': route('GET', ['args', 'lastEventId', 'user', 'consistency']),
+  'watch/': route('GET', ['args', 'lastEventId', 'user', 'consistency', 'timeoutMs']),
   key: route('GET', ['user']),
   'openapi.json': route('GET', ['user']),
   sql: route('POST', QUERY_OPTIONS, 'SQL'),

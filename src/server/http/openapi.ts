@@ -2,8 +2,8 @@
 
 import { ERROR_CODES } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
-import { SQL } from '../../base/sql-query.js';
 import type { Service } from '../../engine/service/define.js';
+import { SQL, STATEMENT_MS } from '../../base/sql-query.js';
 import { STATUS_OF } from './answers.js';
 import { fileColumnsOf } from '../../engine/merged/file-columns.js';
 
@@ -36,6 +36,12 @@ const PARAMETERS = {
     type: 'integer',
     minimum: 1,
     maximum: 60_000,
+    default: 10_000,
+  }),
+  queryTimeoutMs: query('timeoutMs', 'Timeout of the query, in ms.', {
+    type: 'integer',
+    minimum: 1,
+    maximum: 600_000,
     default: 10_000,
   }),
   consistency: query('consistency', 'Read level of the query.', {
@@ -167,11 +173,14 @@ export function openApiOf(service: Service): Json {
         requestBody: {
           content: jsonBody({
             type: 'object',
-            properties: { sql: { type: 'string' } },
+            properties: {
+              sql: { type: 'string' },
+              queryMs: { type: 'integer', minimum: STATEMENT_MS.least, maximum: STATEMENT_MS.most },
+            },
             additionalProperties: false,
           }),
         },
-        parameters: parameters('consistency', 'copies', 'timeoutMs', 'timestamp'),
+        parameters: parameters('consistency', 'copies', 'queryTimeoutMs', 'timestamp'),
         responses: answered(
           'The value has `columns`, `rows`, `truncated` and `warnings`.',
           ref('schemas', 'Answer'),
@@ -218,7 +227,13 @@ export function openApiOf(service: Service): Json {
           ? {
               operationId: `query-${name}`,
               ...asked,
-              parameters: parameters('user', 'consistency', 'copies', 'timeoutMs', 'timestamp'),
+              parameters: parameters(
+                'user',
+                'consistency',
+                'copies',
+                'queryTimeoutMs',
+                'timestamp',
+              ),
               responses: answered('The answer.', ref('schemas', 'Answer')),
             }
           : {
@@ -272,7 +287,7 @@ const watchOf = ({ name, about }: OperationDescription, { content }: Json): Json
   operationId: `watch-${name}`,
   summary: `${about || 'The answer'}, each time it changes`,
   parameters: [
-    ...parameters('user', 'consistency', 'timestamp'),
+    ...parameters('user', 'consistency', 'queryTimeoutMs', 'timestamp'),
     {
       name: 'lastEventId',
       in: 'query',

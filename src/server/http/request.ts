@@ -38,6 +38,8 @@ const LEVELS: readonly string[] = ['auto', 'causal', 'fresh'] satisfies Consiste
 
 /** Reads `user=42&consistency=fresh`. Throws HearsayError INVALID. */
 export function readOptions(query: string, allowed: readonly (keyof HttpOptions)[]): HttpOptions {
+  // Only a query has a read level.
+  const mostMs = allowed.includes('consistency') ? LIMITS.queryTimeoutMs : LIMITS.timeoutMs;
   const given = givenIn(query, allowed);
   const user = given.user ?? '';
   const consistency = given.consistency ?? 'auto';
@@ -51,7 +53,7 @@ export function readOptions(query: string, allowed: readonly (keyof HttpOptions)
   return {
     user,
     consistency: consistency as Consistency,
-    timeoutMs: whole('timeoutMs', given.timeoutMs, LIMITS.timeoutMs) ?? 10_000,
+    timeoutMs: whole('timeoutMs', given.timeoutMs, mostMs) ?? 10_000,
     minCopies: whole('minCopies', given.minCopies, 2) ?? 1,
     minZones: whole('minZones', given.minZones, 2) ?? 1,
     copies: whole('copies', given.copies, 2) ?? 2,

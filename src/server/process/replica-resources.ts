@@ -14,6 +14,7 @@ const WARM_UP_AFTER_MS = 2000;
 
 export class Resources {
   readonly loopDelay = new LoopDelay();
+  readonly readers: ReturnType<NonNullable<ReplicaOptions['openReaders']>> | undefined;
   files: OpenFiles | undefined;
   readonly #options: ReplicaOptions;
   readonly #adapters: Adapters;
@@ -24,6 +25,7 @@ export class Resources {
   constructor(options: ReplicaOptions, adapters: Adapters) {
     this.#options = options;
     this.#adapters = adapters;
+    this.readers = options.openReaders?.(adapters.components);
     this.#releaseLimits = useLimits(adapters.sinks);
     this.#warmUp = adapters.components.scheduler.after(WARM_UP_AFTER_MS, () => {
       // A failure, such as a lack of memory, only postpones the optimization.
@@ -50,6 +52,7 @@ export class Resources {
 
   async #close(): Promise<void> {
     this.#warmUp.cancel();
+    this.readers?.close();
     this.#releaseLimits();
     this.loopDelay.close();
     await this.files?.close();

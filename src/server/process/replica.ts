@@ -144,7 +144,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
 function componentsOf(
   options: ReplicaOptions,
   { name, service, sinks, components }: Adapters,
-  { files, loopDelay }: Resources,
+  { files, loopDelay, readers }: Resources,
   meter: ReplicaMeter | null,
 ): LifecycleComponents {
   const { data } = options;
@@ -156,6 +156,7 @@ function componentsOf(
     service,
     filesPart: files?.partOf,
     watchdog: threadWatchdog(),
+    readers,
     arithmetic: isBuiltIn(options.service) ? undefined : new Arithmetic(service),
     build: isBuiltIn(options.service) ? undefined : buildOf(service),
     loopDelayMs: () => loopDelay.sampleMs(),

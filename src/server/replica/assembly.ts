@@ -107,6 +107,7 @@ export function assemble(
     branchGuard,
     files,
     work.queue,
+    work.longQueries,
     work.verdicts,
     peerConnections,
     disk,

@@ -13,6 +13,7 @@ import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { SegmentStore } from '../../platform/ports/segment-store.js';
 import type { Journal } from '../../platform/ports/journal.js';
 import type { MetadataEntry } from '../../platform/ports/replica-storage.js';
+import type { Readers } from '../../platform/ports/readers.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
 import type { Arithmetic } from '../../engine/environment/arithmetic.js';
@@ -54,7 +55,7 @@ export interface ReplicaComponents {
   readonly backlog: SegmentStore;
   readonly database: StateDatabase;
   readonly loading?: StateLoading;
-  /** Temporary storage for logs that a joiner needs, and for the indexes of scopes. @default in memory */
+  /** Temporary storage for logs that a joiner needs, the indexes of scopes, and the views of readers. @default in memory */
   readonly newSpool?: () => Spool;
   /** Returns null if the space is unknown. @default the disk never fills */
   readonly measureDisk?: () => DiskSpace | null;
@@ -68,6 +69,8 @@ export interface ReplicaComponents {
   readonly followDisturbance?: FollowDisturbance;
   /** A watchdog that can stop SQLite needs a database with `recovery`. @default service code has no limits */
   readonly watchdog?: Watchdog | undefined;
+  /** @default every query runs on the replica's thread */
+  readonly readers?: Readers | undefined;
   /** @default the service uses no function that machines round differently */
   readonly arithmetic?: Arithmetic | undefined;
   /** Absent for a built-in service, whose updates have the same effects in every build, time zone and locale. */
@@ -123,6 +126,8 @@ export interface ReplicaSettings extends Partial<ReplicaFlags> {
   readonly tuning: ReplicaTuning;
   /** Updates executed between two snapshots. @default 50,000 */
   readonly snapshotEvery?: number;
+  /** Lets a simulation move any query to a reader (rule A49). @default false */
+  readonly slicesAllQueries?: boolean;
   readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
 }
 

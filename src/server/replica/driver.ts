@@ -472,6 +472,7 @@ export class ReplicaDriver {
     if (!isForCore(message)) return partByKind.get(message.kind)?.onMessage?.(link, message);
     const nowMs = loop.nowMs();
     meter?.countMessage(link, message, state, nowMs);
+    if (message.kind === 'cancel') this.#replica.work.longQueries.cancel(link, message.requestIds);
     if (message.kind !== 'fetch') return loop.handle({ kind: 'message', link, message, nowMs });
     const fetch = withDroppedOrigins(state, message);
     disk.hold.onFetch(link, fetch);

@@ -33,7 +33,7 @@ const ofBranches =
     figures.branches.map((branch) => ({ labels: { branch: branch.name }, value: value(branch) }));
 
 const ofOperations =
-  (key: 'slowOperations' | 'stoppedOperations') =>
+  (key: 'slowOperations' | 'stoppedOperations' | 'longQueries') =>
   ({ figures }: ReplicaReading): readonly Sample[] =>
     [...figures[key]].map(([operation, value]) => ({ labels: { operation }, value }));
 
@@ -131,6 +131,23 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     'Runs of service code that were stopped at their limit of time or memory.',
     ofOperations('stoppedOperations'),
     ['operation'],
+  ),
+  counter(
+    'hearsay_long_queries_total',
+    'Queries that have begun in a reader of this replica.',
+    ofOperations('longQueries'),
+    ['operation'],
+  ),
+  gauge(
+    'hearsay_long_queries_running',
+    'Queries that run in readers of this replica. At 2, further long queries go to other replicas.',
+    ({ figures }) => figures.runningLongQueries.length,
+  ),
+  gauge(
+    'hearsay_long_query_seconds',
+    'How long the oldest of those queries has run; 0 if there is none.',
+    ({ figures }) =>
+      Math.max(0, ...figures.runningLongQueries.map(({ runningMs }) => runningMs)) / 1000,
   ),
   counter(
     'hearsay_whole_table_runs_total',

@@ -7,6 +7,9 @@ import type {
   ControlProcess,
   FollowDisturbance,
 } from '../../platform/ports/disturbance.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { Readers } from '../../platform/ports/readers.js';
+import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Transport } from '../../platform/ports/transport.js';
 import type { Service } from '../../engine/service/define.js';
 import type { Address, FrontendFlags, ReplicaFlags } from '../flags.js';
@@ -33,10 +36,18 @@ interface ProcessOptions {
   readonly wrapTransport?: (transport: Transport) => Transport;
 }
 
+/** Gets the log lines and the dropped refusals of readers. */
+export interface ReadersHost {
+  readonly sink: Pick<EventSink, 'say'>;
+  readonly faults: Pick<RecentFaults, 'add'>;
+}
+
 export type ReplicaOptions = ReplicaFlags &
   ProcessOptions & {
     /** The mistakes in the constant SQL of the service's file, for the log. */
     readonly sqlWarnings?: readonly string[];
+    /** Opens the readers of long queries. Absent if no other process can load the service. */
+    readonly openReaders?: (host: ReadersHost) => Readers & { close(): void };
   };
 
 export interface FrontendOptions extends FrontendFlags, ProcessOptions {

@@ -11,6 +11,7 @@ export const COMMANDS: Commands = {
   update: async () => (await import('./operation.js')).updateCommand,
   sql: async () => (await import('./sql.js')).sqlCommand,
   status: async () => (await import('./status.js')).statusCommand,
+  'stop-query': async () => (await import('./stop-query.js')).stopQueryCommand,
   enrol: async () => (await import('./members/enrol.js')).enrolCommand,
   retire: async () => (await import('./members/retire.js')).retireCommand,
   rebuild: async () => (await import('./members/rebuild.js')).rebuildCommand,

@@ -50,7 +50,7 @@ function operationCommand(kind: Kind): Command {
       timeoutMs: flag(
         '--timeout MS',
         `time to wait for the answer, ${DEFAULT_TIMEOUT_MS} by default`,
-        wholeNumber(1, LIMITS.timeoutMs),
+        wholeNumber(1, kind === 'query' ? LIMITS.queryTimeoutMs : LIMITS.timeoutMs),
       ),
       json: toggle('--json', 'print the result with its timestamp, or the error, as a JSON object'),
       printId: toggle(

@@ -4,6 +4,8 @@ import { checkStorageFlags, locatesCluster, REPLICA_FLAGS } from '../../server/f
 import type { ReplicaOptions } from '../../server/shared/options.js';
 import { command } from '../cli/command.js';
 import { isServiceFile, loadService, sqlWarnings } from '../service-file/own-service.js';
+import { readerBuildOf } from '../readers/reader-build.js';
+import { ReaderProcesses } from '../readers/reader-processes.js';
 import { launcherOptions } from '../cli/run-process.js';
 import { COMPILED_ENDING } from '../service-file/compiled.js';
 import { runUnlessRetired } from '../cli/stay-retired.js';
@@ -64,11 +66,15 @@ export async function replicaOptions(
   const service = await loadService(flags.service);
   // `hearsay up` has examined the file for its replicas.
   const examines = surroundings.launcher === null && isServiceFile(flags.service);
+  const { environment } = surroundings;
+  const isInMemory = flags.data === null || (flags.state ?? 'memory') === 'memory';
+  const build = await readerBuildOf(flags.service, service);
   return {
     ...flags,
     ...launcherOptions(surroundings),
     printsFaults: flags.service.endsWith(COMPILED_ENDING),
     service,
+    openReaders: (host) => new ReaderProcesses({ ...host, build, isInMemory, environment }),
     sqlWarnings: examines ? await sqlWarnings(service, flags.service) : [],
     logDirectory: flags.logDirectory ?? (flags.data === null ? null : join(flags.data, 'log')),
   };

@@ -1,10 +1,11 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { printable, printableJson } from '../../base/text/printable.js';
-import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
+import { type SqlAnswer, type SqlCell, STATEMENT_MS } from '../../base/sql-query.js';
 import { sqlTable } from '../lines/sql-table.js';
-import { runSql } from '../../client/admin/sql.js';
-import { argument, toggle, usageError } from '../../platform/flags/options.js';
+import { needsMoreTime, runSql } from '../../client/admin/sql.js';
+import { argument, flag, toggle, usageError } from '../../platform/flags/options.js';
+import { wholeNumber } from '../../platform/flags/values.js';
 import { csvLine } from '../../engine/csv/text.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { errorText, exitStatusOf } from '../cli/errors.js';
@@ -20,30 +21,51 @@ export const sqlCommand = command({
   about: 'runs one read-only SQL statement, or lists the tables',
   notes: [
     'Exit status: 0 done, 1 no administrator, 2 wrong statement or too many rows, 3 no answer.',
+    'With --all, the command downloads the whole state to a temporary file, and runs the statement on this machine.',
   ],
   options: {
     statement: argument('STATEMENT', 'one SELECT, in quotes (default: piped input)'),
     json: JSON_OUTPUT,
     csv: toggle('--csv', 'print the result as CSV'),
+    all: toggle('--all', 'print any number of rows as CSV, without a time limit'),
+    queryMs: flag(
+      '--timeout MS',
+      "time that the statement may run (default: the service's queryMs)",
+      wholeNumber(STATEMENT_MS.least, STATEMENT_MS.most),
+    ),
     cluster: CLUSTER,
   },
 
-  check({ json, csv }) {
+  check({ json, csv, all, queryMs }) {
     if (json && csv) throw usageError('choose either --json or --csv');
+    if (all && json) throw usageError('--all prints CSV: leave --json out');
+    if (all && queryMs !== undefined)
+      throw usageError('--all has no time limit: leave --timeout out');
   },
 
-  async run({ statement: given, json, csv, cluster }, surroundings) {
+  async run({ statement: given, json, csv, all, queryMs, cluster }, surroundings) {
     const { stdout, stderr } = surroundings;
     const statement = given ?? (await pipedStatement(cluster, surroundings));
+    if (all) {
+      if (statement === undefined) throw usageError('--all needs a statement');
+      const { printAllRows } = await import('./sql-all-rows.js');
+      return printAllRows(statement, cluster, surroundings);
+    }
+    let isOutOfTime = false;
     const isTerminal = stdout.isTTY === true;
     let answer: SqlAnswer | undefined;
     const exitStatus = await printAnswer({ cluster, json }, surroundings, async (client) => {
-      answer = await runSql(client, statement);
+      answer = await runSql(client, statement, { queryMs }).catch((error: unknown) => {
+        isOutOfTime = needsMoreTime(error);
+        throw error;
+      });
       if (json) return printableJson(answer);
       if (csv) return csvOf(answer, isTerminal);
       // A terminal without a size reports 0 columns.
       return sqlTable(answer, (isTerminal && stdout.columns) || undefined);
     });
+    if (isOutOfTime && !json)
+      stderr.write(`--timeout allows up to ${STATEMENT_MS.most} ms, and --all has no time limit\n`);
     for (const warning of answer?.warnings ?? []) stderr.write(`warning: ${printable(warning)}\n`);
     if (answer?.truncated !== true) return exitStatus;
     // A script must not take a part of the rows for all of them.
@@ -81,7 +103,7 @@ function truncation(count: number): HearsayError {
     count === 0
       ? `the first row exceeds ${bytes}: select fewer columns, or use substr`
       : `only the first ${count} rows are shown, because an answer holds ${LIMITS.sqlRows} rows or ${bytes}: ` +
-        'use LIMIT and OFFSET, or "hearsay export"';
+        'use --all, LIMIT and OFFSET, or "hearsay export"';
   return new HearsayError('TOO_LARGE', message);
 }
 

@@ -23,6 +23,7 @@ import {
   type WarningKind,
   warningsOf,
 } from '../../client/status/warnings.js';
+import { longQueriesIn, longQueryText } from '../../client/status/long-queries.js';
 import { hearsayVersionOf } from '../../compat/capabilities.js';
 import { printable } from '../../base/text/printable.js';
 import { sourceName, withScreenNames } from '../../base/text/screen-names.js';
@@ -96,9 +97,16 @@ export function statusTable(
     ...siteLines(status),
     ...versionLines(status),
     ...branchLines(branches, listsBranches),
+    ...longQueryLines(status),
     ...warningsOf(status).flatMap(warningLines),
   ];
   return lines.map((line) => printable(line)).join('\n');
+}
+
+function longQueryLines(status: ClusterStatus): string[] {
+  const running = longQueriesIn(status).map(longQueryText);
+  if (running.length === 0) return [];
+  return ['', `long queries: ${running.join(', ')}; "hearsay stop-query ID" stops one`];
 }
 
 /** Lists the zones and the round trips to each member, unless the cluster is one unnamed site. */

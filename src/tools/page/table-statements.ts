@@ -49,7 +49,14 @@ export const layoutsIn = ({ rows, types }: SqlAnswer): TableLayout[] =>
     types: types?.[at] ?? [],
   }));
 
-export const countOf = (table: string): string => `SELECT count(*) FROM ${quoted(table)}`;
+/** A count ends here, so that opening the page reads no large table. */
+const COUNTED_ROWS = 10_000;
+
+export const countOf = (table: string): string =>
+  `SELECT count(*) FROM (SELECT 1 FROM ${quoted(table)} LIMIT ${COUNTED_ROWS + 1})`;
+
+export const countText = (count: number): string =>
+  `${Math.min(count, COUNTED_ROWS).toLocaleString('en')}${count > COUNTED_ROWS ? '+' : ''}`;
 
 /** A row must pass every filter. The key breaks ties, so that no row appears on two pages. */
 export function selectionOf(

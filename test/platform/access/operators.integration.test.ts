@@ -93,6 +93,7 @@ const MESSAGE_ROWS: Record<string, readonly [Rank, Message?]> = {
   'renew-token': ['client'],
   follow: ['client'],
   unwatch: ['client'],
+  'abort-query': ['client'],
   'status-request': ['client'],
   'set-status': ['operator', { kind: 'set-status', requestId: 1, name, value: 'auto' }],
   'change-members': [
@@ -110,6 +111,7 @@ const MESSAGE_ROWS: Record<string, readonly [Rank, Message?]> = {
   'get-failed-updates': ['operator'],
   inspect: ['operator'],
   'get-faults': ['operator'],
+  'stop-query': ['operator'],
   'set-credential': ['operator'],
   unsettled: ['operator'],
   'get-changes': ['operator'],

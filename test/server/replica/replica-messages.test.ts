@@ -21,6 +21,7 @@ const FROM_FRONTENDS: readonly MessageKind[] = [
     'get-failed-updates',
     'inspect',
     'get-faults',
+    'stop-query',
     'set-credential',
     'unsettled',
     'get-changes',

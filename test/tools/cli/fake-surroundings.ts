@@ -118,6 +118,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     cluster: { clusterId: 'c', service: 'fake', schemaHash: '' },
     setCredential: () => Promise.reject(new Error('no enrolment was expected')),
     unsettledAt: () => Promise.reject(new Error('no unsettled updates were expected')),
+    stopQuery: () => Promise.reject(new Error('no stop of a query was expected')),
     askFile: () => Promise.reject(new Error('no files were expected')),
     failedUpdatesAt: () => Promise.reject(new Error('no failed updates were expected')),
     inspect: () => Promise.reject(new Error('no inspection was expected')),

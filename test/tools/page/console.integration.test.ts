@@ -210,6 +210,22 @@ describe('the console', () => {
     await sees('.tables [role=alert]', 'read-only');
   });
 
+  it('gives a statement more time, shows that it runs, and cancels or stops it', async () => {
+    const numbers = 'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n)';
+    await page.getByLabel('statement').fill(`${numbers} SELECT count(*) FROM n`);
+    await press('Run SQL');
+    await press('Allow 10 minutes');
+    await sees('.tables output', /^Running for \d+ s/);
+    await sees('.long-queries', 'a statement');
+    await press('Cancel');
+    await sees('.tables output', 'You cancelled the statement.');
+    await page.waitForSelector('.long-queries', { state: 'detached' });
+    await press('Run SQL');
+    await press('Allow 10 minutes');
+    await page.locator('.long-queries button').click();
+    await sees('.tables [role=alert]', 'stopped by an administrator');
+  });
+
   it('keeps tab, statement and the unfolded replicas through a reload', async () => {
     expect(await page.isVisible('[data-replica]')).to.equal(false);
     await press('Replicas');

@@ -13,7 +13,7 @@ import {
 import type { Edition, KeptState, StateDatabase } from '../../../platform/ports/database.js';
 import { ReplaceableModule } from '../replaceable-module.js';
 import { SqlDatabase } from '../sql-database.js';
-import type { SqlEngine, SqlEngineOptions } from '../sql-engine.js';
+import { loadSqlJs, type SqlEngine, type SqlEngineOptions } from '../sql-engine.js';
 import {
   fileOn,
   headOf,
@@ -70,8 +70,26 @@ export async function openPagedDatabase(
 }
 
 /** Opens an SQLite file without loading it. Writes stay in memory. */
-export async function openImage(image: ByteSource, edition?: Edition): Promise<StateDatabase> {
-  return new SqlDatabase(await engineOn(fileOn(image), false), edition);
+export async function openImage(image: ByteSource): Promise<StateDatabase> {
+  return new SqlDatabase(await engineOn(fileOn(image), false));
+}
+
+/**
+ * Opens the view of a state for a reader (rule A49). It uses the state's build of SQLite, because the two builds differ
+ * in edition 1. After an interruption, the process must not use SQLite again.
+ */
+export async function openView(
+  view: ByteSource,
+  edition: Edition,
+  isInMemory: boolean,
+): Promise<StateDatabase> {
+  const engine = isInMemory
+    ? (await loadSqlJs({ edition })).on(view)
+    : await engineOn(fileOn(view), false);
+  const database = new SqlDatabase(engine, edition);
+  if (!isInMemory) database.exec(SMALLER_CACHE);
+  database.readyForInterruption();
+  return database;
 }
 
 /** How much of a state may be in memory and nowhere else. */

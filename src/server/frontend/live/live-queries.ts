@@ -38,6 +38,7 @@ interface LiveQueriesInit extends Pick<SharedQueryHost, 'moves' | 'answer'> {
   readonly differences: Pick<Differences, 'sizeFor'>;
   /** Passes a query to the core. */
   readonly run: (client: LinkId, request: ClientQuery) => void;
+  readonly abort: (client: LinkId, requestId: number) => void;
 }
 
 interface Watch extends Watcher {
@@ -60,6 +61,8 @@ export class LiveQueries {
   readonly #outdated = new Set<Watch>();
   /** The queries that may have a watcher to remind, so that quiet watches cost no time. */
   readonly #toRemind = new Set<SharedQuery>();
+  /** Aborts the run of each query that has become long (rule A49). */
+  readonly #longRuns = new Map<SharedQuery, () => void>();
   readonly #localListeners = new Map<number, () => void>();
   /** Without a quorum, `fresh` runs last until their deadline. They must not hold up the others. */
   readonly #freshQueue = new RunQueue<SharedQuery>();
@@ -136,6 +139,7 @@ export class LiveQueries {
     this.#queries.delete(key);
     this.#toRemind.delete(query);
     this.#queueOf(query).delete(query);
+    this.#longRuns.get(query)?.();
   }
 
   /** Makes a client repeat its watches. Each then joins the shared query of the new claims. */
@@ -159,6 +163,7 @@ export class LiveQueries {
   #onRunEnded(query: SharedQuery, run: Run, outcome: ClientAnswer): void {
     assert(outcome.kind === 'answered' || outcome.kind === 'failed', 'a shared run is a query');
     const { restMs }: Partial<Postponed> = outcome.kind === 'failed' ? outcome : {};
+    this.#longRuns.delete(query);
     // The core is in the middle of a step, and the end of a run can start further queries.
     this.#init.scheduler.soon(() => {
       const queue = this.#queueOf(query);
@@ -259,7 +264,21 @@ export class LiveQueries {
   #begin(query: SharedQuery): void {
     const run = query.begin();
     const answer = (outcome: ClientAnswer): void => this.#onRunEnded(query, run, outcome);
-    this.#init.run(this.#init.callers.add({ kind: 'shared-run', answer }), run.request);
+    const abort = (): void => {
+      if (!this.#longRuns.delete(query)) return;
+      this.#queueOf(query).onEnded(query);
+      this.#advanceSoon();
+      this.#init.abort(caller, run.request.requestId);
+    };
+    const onInTransit = (): void => {
+      for (const client of query.waitingClients)
+        this.#init.links.send(client, { kind: 'in-transit' });
+      this.#longRuns.set(query, abort);
+      // The core is in the middle of a step.
+      if (!query.isWatched) this.#init.scheduler.soon(abort);
+    };
+    const caller = this.#init.callers.add({ kind: 'shared-run', answer, onInTransit });
+    this.#init.run(caller, run.request);
   }
 }
 

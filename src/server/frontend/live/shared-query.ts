@@ -16,7 +16,7 @@ import type { FollowedTables, Notice } from './followed-tables.js';
 import type { KeptValues } from './kept-values.js';
 import type { Moves } from './moves.js';
 
-/** The deadline of a run for which no request waits. */
+/** The least time of a run for which no request waits. */
 const RUN_TIMEOUT_MS = 10_000;
 
 /** An answer from a lagging replica is checked this often, for this long after the change that it lacks. */
@@ -87,6 +87,8 @@ export class SharedQuery {
   /** When the answer has to be checked. */
   #dueAtMs = Infinity;
   #timer: TimerHandle | null = null;
+  /** A long query needs the time that its watchers have allowed. */
+  #runTimeoutMs = RUN_TIMEOUT_MS;
   #isBusy = false;
   /** Since when the answers lack a reported change, without the watchers having asked for themselves. */
   #lagsSinceMs: number | null = null;
@@ -104,6 +106,11 @@ export class SharedQuery {
     return this.#watchers.size > 0;
   }
 
+  /** The clients whose requests wait for a run. */
+  get waitingClients(): Set<LinkId> {
+    return new Set([...this.#waiting.values()].map(({ client }) => client));
+  }
+
   get needsQuorum(): boolean {
     return this.#request.consistency === 'fresh';
   }
@@ -111,6 +118,7 @@ export class SharedQuery {
   ask(watcher: Watcher, asked: WatchRequest): void {
     // A watcher that listens keeps listening: its request may be a duplicate, whose answer the client ignores.
     this.#watchers.add(watcher);
+    this.#runTimeoutMs = Math.max(this.#runTimeoutMs, asked.request.timeoutMs);
     if (this.#kept !== null && serves(this.#kept, asked)) {
       this.#serve(watcher, asked, this.#kept);
       return this.#plan();
@@ -172,7 +180,7 @@ export class SharedQuery {
   begin(): Run {
     const { scheduler, tables } = this.#host;
     const waiting = new Set(this.#waiting.values());
-    let timeoutMs: number = waiting.size === 0 ? RUN_TIMEOUT_MS : LIMITS.timeoutMs;
+    let timeoutMs: number = waiting.size === 0 ? this.#runTimeoutMs : LIMITS.queryTimeoutMs;
     for (const { request } of waiting) timeoutMs = Math.min(timeoutMs, request.timeoutMs);
     this.#timer?.cancel();
     this.#isBusy = true;

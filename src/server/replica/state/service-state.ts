@@ -1,6 +1,6 @@
 /** The service's state at one replica: its engine, with shared transactions, sizes, views and the hash. */
 
-import type { ByteSource, HeldBytes } from '../../../base/byte-source.js';
+import type { ByteSource, HeldBytes, Spool } from '../../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { tableOf } from '../../../base/rows/range-names.js';
@@ -349,6 +349,11 @@ export class ServiceState {
     if (kept !== undefined) return { image: NO_DATABASE, save: kept.freeze(), close: () => {} };
     const image = this.#database.fileView();
     return { image, close: () => image.close() };
+  }
+
+  /** The database file as it is now, for a reader. */
+  fileView(spool?: Spool): HeldBytes {
+    return this.#database.fileView(spool);
   }
 
   /** The live data as an SQLite file, as they are now. */

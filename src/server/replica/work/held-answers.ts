@@ -16,7 +16,7 @@ import { declined, type ServiceState } from '../state/service-state.js';
 export interface HeldAnswersInit {
   readonly service: Pick<ServiceState, 'engine'>;
   readonly links: Pick<Links, 'send'>;
-  readonly scheduler: Scheduler;
+  readonly scheduler: Pick<Scheduler, 'after' | 'monotonicMs'>;
   readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
 
@@ -63,7 +63,11 @@ export class HeldAnswers {
     const bytes = bytesOf(reply);
     this.#bytes += bytes;
     this.#due.push(async () => {
-      const errors = await Promise.all(awaited.map((each) => this.#errorOf(each)));
+      const errors = await Promise.all(
+        awaited.map(({ operation, condition }) =>
+          errorOfCondition(this.#init, operation, condition),
+        ),
+      );
       let released = reply;
       for (const [at, { part }] of awaited.entries())
         if (errors[at]) released = without(released, part, errors[at]);
@@ -76,34 +80,38 @@ export class HeldAnswers {
   start(): void {
     if (this.#due.length > 0) for (const release of this.#due.splice(0)) void release();
   }
+}
 
-  async #errorOf({ operation, condition }: Awaited): Promise<HearsayError | null> {
-    const { scheduler, service, problems } = this.#init;
-    const { queryMs } = service.engine.service.limitsOf(operation);
-    const report = (error: unknown): void => problems.tellFault(operation, error);
-    const call: ServiceCall = {
-      part: 'a plugin',
-      operation,
-      onUncaught: (_, error) => report(error),
-      created: null,
-      mayWait: true,
-    };
-    let timer: TimerHandle | undefined;
-    const timeout = new Promise((_, reject) => {
-      const message = `a plugin's transformResult has not ended within ${queryMs} ms: declare it with keepsRows`;
-      timer = scheduler.after(queryMs, () => reject(new Error(message)));
-    });
-    try {
-      await Promise.race([runAs(call, condition), timeout]);
-      return null;
-    } catch (error) {
-      // The client retries, and the rule then runs again.
-      if (error instanceof HearsayError && error.code === 'OVERLOADED') return error;
-      report(error);
-      return serviceBug(service.engine.service.name, operation, error);
-    } finally {
-      timer?.cancel();
-    }
+/** Runs a condition. Resolves with null if it is met. */
+export async function errorOfCondition(
+  { scheduler, service, problems }: Omit<HeldAnswersInit, 'links'>,
+  operation: string,
+  condition: Condition,
+): Promise<HearsayError | null> {
+  const { queryMs } = service.engine.service.limitsOf(operation);
+  const report = (error: unknown): void => problems.tellFault(operation, error);
+  const call: ServiceCall = {
+    part: 'a plugin',
+    operation,
+    onUncaught: (_, error) => report(error),
+    created: null,
+    mayWait: true,
+  };
+  let timer: TimerHandle | undefined;
+  const timeout = new Promise((_, reject) => {
+    const message = `a plugin's transformResult has not ended within ${queryMs} ms: declare it with keepsRows`;
+    timer = scheduler.after(queryMs, () => reject(new Error(message)));
+  });
+  try {
+    await Promise.race([runAs(call, condition), timeout]);
+    return null;
+  } catch (error) {
+    // The client retries, and the rule then runs again.
+    if (error instanceof HearsayError && error.code === 'OVERLOADED') return error;
+    report(error);
+    return serviceBug(service.engine.service.name, operation, error);
+  } finally {
+    timer?.cancel();
   }
 }
 

@@ -1,15 +1,17 @@
-/** Answers queries and checks within their limits (rule A25). */
+/** Answers queries and checks within their limits (rule A25), and passes long queries to the readers (rule A49). */
 
 import { bytesOf } from '../../../base/bytes.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
-import { SQL } from '../../../base/sql-query.js';
+import { SQL, statementMsOf } from '../../../base/sql-query.js';
+import type { Supervisor } from '../../../engine/limits/supervisor.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import { queryMsWithin } from '../../../base/service-limits.js';
 import type {
   Answer,
   CallOutcome,
+  Declined,
   Outcome,
   QueryCall,
   RunDetails,
@@ -17,6 +19,8 @@ import type {
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';
 import { DryRuns, type DryRunsInit } from './dry-runs.js';
+import type { LongQueries } from './long-queries.js';
+import { NO_SLICE, type Place } from './query-places.js';
 import { WatchBudget } from './watch-budget.js';
 import { collectingConditions, type Condition } from '../../../engine/sql/running-calls.js';
 import { declinedCall, HeldAnswers, type HeldAnswersInit } from './held-answers.js';
@@ -24,6 +28,8 @@ import { declinedCall, HeldAnswers, type HeldAnswersInit } from './held-answers.
 type Read = Extract<ReplicaEffect, { kind: 'read' }>;
 
 const EXECUTED: CallOutcome = { kind: 'executed' };
+
+const LONG: Outcome = { kind: 'long' };
 
 const NO_VALUE: CallOutcome = { kind: 'value', value: null };
 
@@ -71,6 +77,14 @@ export interface QueryRunnerInit extends DryRunsInit, HeldAnswersInit {
     'answer' | 'watched' | 'withDependence' | 'read' | 'dryRun' | 'engine'
   >;
   readonly links: Pick<Links, 'send' | 'isCongested' | 'supports'>;
+  readonly longQueries: LongQueries;
+  readonly supervisor: Pick<Supervisor, 'allowQuery' | 'allowSlice'>;
+}
+
+/** The time of a call. On probation it gets less. */
+interface Allowed {
+  readonly fullMs: number;
+  readonly isOnProbation: boolean;
 }
 
 export class QueryRunner {
@@ -80,9 +94,11 @@ export class QueryRunner {
   readonly #budget = new WatchBudget();
   /** Whether the running watched query is expected to share an earlier run. */
   #isShared = false;
-  /** The time of the running call, unless it is on probation. */
-  #fullMs = 0;
-  #isOnProbation = false;
+  /** The time of the running call. */
+  readonly #allowed = { fullMs: 0, isOnProbation: false };
+  /** Whether a reader could run that call, and whether the call moves there after a slice of its time. */
+  #mayMove = false;
+  #isSliced = false;
   /** The queries that were slow in this turn. */
   #slow: QueryCall[] = [];
   #beganMs = 0;
@@ -98,8 +114,8 @@ export class QueryRunner {
     this.#answers = new HeldAnswers(init);
   }
 
-  get #probation(): Probation {
-    const magnitude = Math.clz32(this.#fullMs);
+  #probationOf({ fullMs }: Allowed): Probation {
+    const magnitude = Math.clz32(fullMs);
     let probation = this.#probations.get(magnitude);
     if (probation === undefined) this.#probations.set(magnitude, (probation = new Probation()));
     return probation;
@@ -126,30 +142,45 @@ export class QueryRunner {
     const { service } = this.#init;
     const { link, query, basis } = read;
     if (query.calls !== undefined) return this.#runGroup(read, query.calls);
-    const outcome = this.#postponementOf(link, query);
-    if (outcome !== null)
-      return this.#answers.send(link, {
-        kind: 'answer',
-        requestId: query.requestId,
-        outcome,
-        ...basis,
-      });
-    const refusal = this.#begin(link, query, query.timeoutMs);
-    if (refusal !== null) return this.decline(read, refusal);
+    const postponement = this.#postponementOf(link, query);
+    if (postponement !== null) return this.#answerWith(read, postponement);
+    const start = this.#begin(link, query, query.timeoutMs, query.isLong === true);
+    if (start === 'reader')
+      return query.isLong === true ? this.#move(read) : this.#answerWith(read, LONG);
+    if (start !== 'here') return this.decline(read, start);
     if (query.burst !== undefined) return this.#checkBurst(read);
-    if (query.wantsTables === true) {
-      const [answer, details] = service.watched(query.operation, () =>
-        service.answer(query, basis),
-      );
-      this.#answers.send(link, answer.kind === 'answer' ? Object.assign(answer, details) : answer);
-    } else this.#answers.send(link, service.answer(query, basis));
-    this.#end(link, query);
+    const answer =
+      query.wantsTables === true ? this.#answerWatched(read) : service.answer(query, basis);
+    this.#answers.send(link, answer);
+    this.#end(link, query, answer.kind === 'answer' && answer.outcome.kind === 'value');
+  }
+
+  #answerWatched({ query, basis }: Read): Answer | Declined {
+    const { service } = this.#init;
+    const [answer, details] = service.watched(query.operation, () => service.answer(query, basis));
+    return answer.kind === 'answer' ? Object.assign(answer, details) : answer;
+  }
+
+  #answerWith({ link, query: { requestId }, basis }: Read, outcome: Outcome): void {
+    this.#answers.send(link, { kind: 'answer', requestId, outcome, ...basis });
+  }
+
+  #move({ link, query, basis }: Read): void {
+    const allowed = { ...this.#allowed };
+    this.#init.longQueries.add({
+      link,
+      query,
+      basis,
+      ms: allowed.isOnProbation ? LIMITS.probationQueryMs : allowed.fullMs,
+      onOverrun: (what) => this.#errorOfOverrun(query, what, allowed),
+      onStopped: (message) => this.#beginProbation(query, message, allowed),
+    });
   }
 
   #checkBurst({ link, query, basis, areExecuted = [] }: Read): void {
     const { service } = this.#init;
     const [answer, dependsOnState] = service.withDependence(() => service.answer(query, basis));
-    this.#end(link, query);
+    this.#end(link, query, false);
     if (answer.kind !== 'answer' || answer.outcome.kind !== 'holds')
       return this.#answers.send(link, answer);
     this.#held = answer;
@@ -187,8 +218,8 @@ export class QueryRunner {
     const { link } = group.read;
     const postponement = this.#postponementOf(link, call);
     if (postponement !== null) return addResult(group, postponement);
-    const refusal = this.#begin(link, call, timeoutMs);
-    if (refusal !== null) return addResult(group, declinedCall(refusal));
+    const start = this.#begin(link, call, timeoutMs, false);
+    if (start !== 'here') return addResult(group, start === 'reader' ? LONG : declinedCall(start));
     try {
       if (call.wantsTables === true)
         addWatched(group, ...service.watched(call.operation, () => service.read(call)));
@@ -197,7 +228,7 @@ export class QueryRunner {
       if (!(error instanceof HearsayError)) throw error;
       addResult(group, declinedCall(error));
     }
-    this.#end(link, call);
+    this.#end(link, call, group.outcomes.at(-1)?.kind === 'value');
   }
 
   /** Returns the outcome of a watched query that must wait, or null. An older front end cannot wait (rule A23). */
@@ -211,26 +242,52 @@ export class QueryRunner {
     return mustWait ? { kind: 'postponed', value: restMs } : null;
   }
 
-  /** Sets the allowance of a call, or returns the reason not to run it. */
-  #begin(link: LinkId, call: QueryCall, timeoutMs: number): HearsayError | null {
-    const { scheduler, supervisor, limitsOf } = this.#init;
-    this.#fullMs = queryMsWithin(limitsOf(call.operation), timeoutMs);
+  /** Sets the allowance of a call that runs here. Otherwise returns the reason not to run it. */
+  #begin(
+    link: LinkId,
+    call: QueryCall,
+    timeoutMs: number,
+    isLong: boolean,
+  ): 'here' | 'reader' | HearsayError {
+    const { scheduler, supervisor, longQueries } = this.#init;
+    const allowed = this.#allowed;
+    this.#mayMove = longQueries.mayMove(link, call);
+    allowed.fullMs = queryMsWithin({ queryMs: this.#limitMsOf(call, this.#mayMove) }, timeoutMs);
     const nowMs = scheduler.monotonicMs();
     const refusal = this.#refusalOf(link, call, nowMs);
     if (refusal !== null) return refusal;
     this.#beganMs = nowMs;
-    this.#isOnProbation = this.#probation.applies(call, nowMs);
-    supervisor.allowQuery(
-      call.operation,
-      this.#isOnProbation ? LIMITS.probationQueryMs : this.#fullMs,
-    );
-    return null;
+    allowed.isOnProbation = this.#probationOf(allowed).applies(call, nowMs);
+    const place = this.#placeOf(call, isLong);
+    if (place === 'reader') return place;
+    const ms = allowed.isOnProbation ? LIMITS.probationQueryMs : allowed.fullMs;
+    this.#isSliced = place < ms;
+    if (this.#isSliced) supervisor.allowSlice(call.operation, place);
+    else supervisor.allowQuery(call.operation, ms);
+    return 'here';
   }
 
-  #end(link: LinkId, call: QueryCall): void {
-    const { scheduler, operations } = this.#init;
+  /** Only a reader can spare minutes, or the time that a statement asks for. */
+  #limitMsOf({ operation, args }: QueryCall, mayMove: boolean): number {
+    const { queryMs } = this.#init.limitsOf(operation);
+    if (!mayMove) return Math.min(queryMs, LIMITS.timeoutMs);
+    return operation === SQL.name ? (statementMsOf(args) ?? queryMs) : queryMs;
+  }
+
+  #placeOf(call: QueryCall, isLong: boolean): Place {
+    if (!this.#mayMove) return NO_SLICE;
+    const { places, isReaderWarm } = this.#init.longQueries;
+    // Each overrun ends a reader, and its successor would cost more than the brief time of a probation.
+    if (this.#allowed.isOnProbation) return places.isBanned(call) ? 'reader' : NO_SLICE;
+    return isLong ? 'reader' : places.placeOf(call, isReaderWarm);
+  }
+
+  #end(link: LinkId, call: QueryCall, hasValue: boolean): void {
+    const { scheduler, operations, longQueries } = this.#init;
     const nowMs = scheduler.monotonicMs();
-    if (operations.onRun(call.operation, nowMs - this.#beganMs)) this.#slow.push(call);
+    const tookMs = nowMs - this.#beganMs;
+    if (operations.onRun(call.operation, tookMs)) this.#slow.push(call);
+    if (this.#mayMove) longQueries.places.onThreadRun(call, hasValue, tookMs, nowMs);
     if (call.wantsTables === true)
       this.#budget.charge(link, call.operation, this.#isShared, this.#beganMs, nowMs);
   }
@@ -243,7 +300,7 @@ export class QueryRunner {
       const message = `${name} has too many answers waiting to be sent; try again in 1 s`;
       return new HearsayError('OVERLOADED', message);
     }
-    const message = this.#probation.refusalOf(query, nowMs);
+    const message = this.#probationOf(this.#allowed).refusalOf(query, nowMs);
     if (message !== undefined) return new HearsayError('TOO_LARGE', message);
     // One user's burst of slow queries would keep the replica from all other requests.
     if (!this.#slow.some((slow) => slow.operation === operation && slow.user === user)) return null;
@@ -251,35 +308,53 @@ export class QueryRunner {
     return new HearsayError('OVERLOADED', slow);
   }
 
-  /** Fails a query with an error that no front end retries. Returns false if the rest of its group has yet to run. */
-  onOverrun(read: Read, what: string): boolean {
+  /**
+   * Fails a query with an error that no front end retries, unless only its slice has ended. Returns false if the rest
+   * of its group has yet to run.
+   */
+  onOverrun(read: Read, what: string, isOfTime: boolean): boolean {
     if (this.#held !== null) {
       this.#dryRuns.onOverrun(what);
       this.#sendHeld(read.link, this.#held);
       return true;
     }
-    const { scheduler, operations, limitsOf } = this.#init;
+    const { scheduler, longQueries } = this.#init;
     const group = this.#group?.read === read ? this.#group : null;
     const call = (group && read.query.calls?.[group.outcomes.length]) ?? read.query;
-    const { operation, precondition } = call;
-    const nowMs = scheduler.monotonicMs();
+    if (this.#isSliced && isOfTime) {
+      longQueries.places.onSliceEnd(call, scheduler.monotonicMs());
+      if (group === null) this.#answerWith(read, LONG);
+      else addResult(group, LONG);
+      return group === null;
+    }
+    const error = this.#errorOfOverrun(call, what, this.#allowed);
+    if (group === null) this.#answers.send(read.link, declined(read.query.requestId, error));
+    else addResult(group, declinedCall(error));
+    return group === null;
+  }
+
+  #errorOfOverrun(call: QueryCall, what: string, allowed: Allowed): HearsayError {
+    const { scheduler, operations, limitsOf } = this.#init;
+    const { operation, precondition, args } = call;
+    const { fullMs, isOnProbation } = allowed;
     const name = operation === SQL.name ? 'the statement' : operation;
     const subject = `${precondition === null ? '' : 'the check of '}${name}`;
-    const why = this.#isOnProbation ? ', its limit after a recent overrun,' : '';
-    const more = this.#fullMs < limitsOf(operation).queryMs ? 'timeoutMs' : 'limits.queryMs';
+    const why = isOnProbation ? ', its limit after a recent overrun,' : '';
+    const ownMs = operation === SQL.name ? statementMsOf(args) : undefined;
+    const limit = ownMs === undefined ? 'limits.queryMs' : 'its queryMs';
+    const more = fullMs < (ownMs ?? limitsOf(operation).queryMs) ? 'timeoutMs' : limit;
     const remedy = `look for an endless loop, add an index, ask for less at a time, or raise ${more}`;
     const line = `${subject} ${what}${why} and was stopped; ${remedy}`;
     // The log omits the wait, so that repeated lines stay equal.
     operations.onStopped(operation, line);
-    const wait = retryIn(this.#probation.leftMs(call, nowMs));
-    const message = this.#isOnProbation
-      ? `${line}; for the full ${this.#fullMs} ms, ${wait}`
-      : line;
-    this.#probation.onOverrun(call, message, nowMs);
-    const error = new HearsayError('TOO_LARGE', message);
-    if (group === null) this.#answers.send(read.link, declined(read.query.requestId, error));
-    else addResult(group, declinedCall(error));
-    return group === null;
+    const wait = retryIn(this.#probationOf(allowed).leftMs(call, scheduler.monotonicMs()));
+    const message = isOnProbation ? `${line}; for the full ${fullMs} ms, ${wait}` : line;
+    return this.#beginProbation(call, message, allowed);
+  }
+
+  #beginProbation(call: QueryCall, message: string, allowed: Allowed): HearsayError {
+    this.#probationOf(allowed).onOverrun(call, message, this.#init.scheduler.monotonicMs());
+    return new HearsayError('TOO_LARGE', message);
   }
 
   decline({ link, query }: Read, error: HearsayError): void {
@@ -289,6 +364,7 @@ export class QueryRunner {
   /** A shared run serves only the requests that had arrived when it began, like a run of their own. */
   onQueueRun(): void {
     this.#answers.start();
+    this.#init.longQueries.onQueueRun();
     this.#init.service.engine.sharedRuns.clear();
     this.#init.service.engine.scopes?.onTurnEnded();
     if (this.#slow.length > 0) this.#slow = [];

@@ -1,6 +1,7 @@
 /** Connects the parts that run a replica's service code: the queue, its supervisor, and the members' verdicts. */
 
 import type { ReplicaContext } from '../components.js';
+import { LongQueries } from './long-queries.js';
 import { QueryRunner } from './query-runner.js';
 import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
 import type { Standings } from './standings.js';
@@ -20,6 +21,7 @@ export interface ServiceWorkInit
 export interface ServiceWork {
   readonly supervisor: Supervisor;
   readonly queue: WorkQueue;
+  readonly longQueries: LongQueries;
   readonly verdicts: Verdicts;
   readonly operations: SlowOperations;
 }
@@ -37,8 +39,10 @@ export function serviceWork(context: ReplicaContext, init: ServiceWorkInit): Ser
       loop.flushSoon();
     },
   });
+  const longQueries = new LongQueries(context, init.problems);
   const queries = new QueryRunner({
     ...context,
+    longQueries,
     name: context.init.name,
     limitsOf: (operation) => service.engine.service.limitsOf(operation),
     supervisor,
@@ -52,5 +56,5 @@ export function serviceWork(context: ReplicaContext, init: ServiceWorkInit): Ser
     onDue: () => loop.flushSoon(),
   });
   service.backlog = queue;
-  return { supervisor, queue, verdicts, operations };
+  return { supervisor, queue, longQueries, verdicts, operations };
 }

@@ -257,7 +257,7 @@ export class WorkQueue {
       return this.#awaitVerdict(work);
     }
     if (work?.kind === 'read') {
-      if (queries.onOverrun(work, what)) this.#next++;
+      if (queries.onOverrun(work, what, overrun === 'time')) this.#next++;
       return;
     }
     this.#next++;

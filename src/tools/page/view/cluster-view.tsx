@@ -11,6 +11,7 @@ import { DiagramView } from './diagram-view.js';
 import type { Swimlanes } from './drawing.js';
 import { ErrorsView } from './errors-view.js';
 import { InsideView } from './inside-view.js';
+import { LongQueriesView } from './long-queries-view.js';
 import { OperationsView } from './operations-view.js';
 import { ReplicasView } from './replicas-view.js';
 import { ALL_ROWS, TablesView } from './tables-view.js';
@@ -78,6 +79,7 @@ export function ClusterView({ cluster }: { cluster: Cluster }) {
           />
         ) : null}
         {isReady && tab === 'Errors' ? <ErrorsView cluster={cluster} client={client} /> : null}
+        {isReady ? <LongQueriesView client={client} status={status} /> : null}
       </div>
       <ReplicasView
         cluster={cluster}

@@ -4,6 +4,7 @@ import type { PageClient } from '../../../browser.js';
 import { runSql } from '../../../client/admin/sql.js';
 import {
   countOf,
+  countText,
   type Filter,
   layoutsIn,
   selectionOf,
@@ -84,7 +85,7 @@ export function TablesView(props: TablesProps) {
             onClick={() => open(name)}
           >
             {name}
-            <small title="rows">{counts?.get(name)?.toLocaleString('en')}</small>
+            <small title="rows">{counts?.get(name)}</small>
           </button>
         ))}
         <button
@@ -113,12 +114,12 @@ export function TablesView(props: TablesProps) {
 async function countRows(
   client: PageClient,
   tables: readonly string[],
-): Promise<Map<string, number>> {
-  const counts = new Map<string, number>();
+): Promise<Map<string, string>> {
+  const counts = new Map<string, string>();
   // Requests of one turn are answered together, and the shown rows must not wait for a count.
   await runSql(client);
   for (const table of tables)
-    counts.set(table, Number((await runSql(client, countOf(table))).rows[0]?.[0]));
+    counts.set(table, countText(Number((await runSql(client, countOf(table))).rows[0]?.[0])));
   return counts;
 }
 
@@ -133,11 +134,7 @@ function TableView({
   const { filters, sorting, offsets, refreshes } = browsing;
   const offset = offsets.at(-1) ?? 0;
   const wanted = { table, filters, sorting, offset, limit: PAGE_ROWS + 1 };
-  const read = (signal: AbortSignal) =>
-    readPage((sql) => {
-      signal.throwIfAborted();
-      return runSql(client, sql);
-    }, wanted);
+  const read = (signal: AbortSignal) => readPage((sql) => runSql(client, sql, { signal }), wanted);
   const { value: answer, problem, isLoading } = useReading(cluster, read, [wanted, refreshes]);
   // After a migration, the answer can have other columns than the layout.
   const columns = answer?.columns ?? table.columns;
