@@ -6,7 +6,11 @@ import { reservePorts } from '../lab/processes/ports.js';
 import { HOST } from './beside/peer.js';
 import type { BenchProcess } from './figures.js';
 
-interface ServeCluster {
+/** The first member may have to seed a large state, and the others copy it. */
+const READY_MS = 600_000;
+
+export interface ServeCluster {
+  readonly machines: readonly PartProcess[];
   readonly frontends: readonly string[];
   readonly allFrontends: readonly string[];
   readonly processes: readonly BenchProcess[];
@@ -37,17 +41,18 @@ export async function startServeCluster(
       log: join(data, 'log', `${name}.jsonl`),
     });
   });
-  const forAll = async (action: 'ready' | 'end' | 'kill'): Promise<void> => {
+  const forAll = async (action: 'end' | 'kill'): Promise<void> => {
     await Promise.all(machines.map((machine) => machine[action]()));
   };
   for (const machine of machines) machine.start();
   try {
-    await forAll('ready');
+    await Promise.all(machines.map((machine) => machine.ready(READY_MS)));
   } catch (error) {
     await forAll('kill');
     throw error;
   }
   return {
+    machines,
     frontends: [`ws://${clients[0]}`],
     allFrontends: clients.map((address) => `ws://${address}`),
     processes: machines.map(({ name, role, pid, address }) => ({

@@ -5,13 +5,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nanoid } from 'nanoid';
 import { assert } from '../../src/base/assert.js';
-import { startServeCluster } from '../serve-cluster.js';
+import { type ServeCluster, startServeCluster } from '../serve-cluster.js';
 import type { PeerNodes } from './peer.js';
 import { programsOf } from './peers.js';
 import { postgres } from './postgres.js';
 import { Servers } from './servers.js';
 
-interface Stores {
+export interface Stores {
+  readonly cluster: ServeCluster;
+  /** A temporary folder. */
+  readonly data: string;
   readonly frontends: readonly string[];
   readonly nodes: PeerNodes;
   /** Takes the functions that close the benchmark's own connections. */
@@ -33,7 +36,7 @@ export async function withPostgres(
     const cluster = await startServeCluster(join(data, 'hearsay'), 3, 'off', service);
     closers.push(() => cluster.kill());
     const nodes = await postgres.start({ folder, servers, program, password: nanoid() });
-    await measure({ frontends: cluster.frontends, nodes, closers });
+    await measure({ cluster, data, frontends: cluster.frontends, nodes, closers });
   } finally {
     for (const close of closers.toReversed()) await close();
     rmSync(data, { recursive: true, force: true });
