@@ -307,7 +307,7 @@ describe('the HTTP service of a front end', () => {
       [`${get}?user=a&user=b`, {}, /^400 INVALID: user is given twice/],
       [`${get}?user=100%`, {}, /^400 INVALID: user must be UTF-8 in percent-encoding/],
       [`${get}?consistency=new`, {}, /^400 INVALID: consistency must be auto, causal or/],
-      [`${get}?timeoutMs=60001`, {}, /^400 INVALID: timeoutMs must be .* from 1 to 60000/],
+      [`${get}?timeoutMs=600001`, {}, /^400 INVALID: timeoutMs must be .* from 1 to 600000/],
       [`${get}?user=${'x'.repeat(LIMITS.stringLength + 1)}`, {}, /^413 TOO_LARGE: user is/],
       [get, { body: 'key=k' }, /^400 INVALID: the arguments must be an object in JSON/],
       [get, { body: '[1]' }, /^400 INVALID: arguments must be a map/],
