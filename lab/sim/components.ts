@@ -10,6 +10,7 @@ import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
 import { withMarks } from './clients/marks.js';
 import type { PlayComponents, SimulatedService } from './play.js';
 import { withRooms } from './rows/rooms-service.js';
+import { withShops } from './rows/shops-service.js';
 import { withTenants } from './clients/tenants.js';
 import { withTickets } from './tickets/tickets-service.js';
 import { withOffice } from './transactions/office-service.js';
@@ -40,8 +41,8 @@ export async function makeComponents(): Promise<PlayComponents> {
         hungry: await simulatedHungry(inEdition2(hungry)),
       },
       3: {
-        kv: await simulated(withOffice(withTickets(recordedKv())), NO_SOURCE),
-        hungry: await simulatedHungry(withOffice(withTickets(withLoggedCalls(hungry)))),
+        kv: await simulated(withShops(withOffice(withTickets(recordedKv()))), NO_SOURCE),
+        hungry: await simulatedHungry(withShops(withOffice(withTickets(withLoggedCalls(hungry))))),
         boards: await simulatedBoards(withTickets(boardsIn(3))),
       },
     },

@@ -69,6 +69,8 @@ export interface Plan {
   readonly hasTickets: boolean;
   /** In edition 3, further clients send forced updates that read. */
   readonly hasTransactions: boolean;
+  /** With transactions, two devices create scopes, and edit rows that they have only predicted. */
+  readonly hasShops: boolean;
   /** Devices with an offline store. If there is one, two clients also send prepared updates. */
   readonly devices: number;
   /** A further device holds the rows of a scope. Only the boards have one. */
@@ -172,6 +174,7 @@ export function drawPlan(seed: number): Plan {
     hasTenants: random.child('tenants-3').chance(1, 6),
     hasTickets: random.child('tickets').chance(1, 2),
     hasTransactions: random.child('transactions').chance(2, 3),
+    hasShops: random.child('shops').chance(3, 4),
     devices,
     hasRows: service === 'boards' && random.child('rows').chance(2, 3),
     awayDays:
@@ -203,6 +206,10 @@ function drawEdition(random: Random, service: ServiceName): Edition {
 /** The model of the boards cannot follow a write time that the primary has lifted. */
 export const runsTransactions = ({ hasTransactions, edition, service }: Plan): boolean =>
   hasTransactions && edition >= 3 && (service === 'kv' || service === 'hungry');
+
+/** An older host reports no keys, so a device would send an edit to the row that has taken its number (rule N12). */
+export const runsShops = (plan: Plan): boolean =>
+  plan.hasShops && runsTransactions(plan) && plan.olderHosts.length === 0;
 
 /** Whether replicas of two zones run whenever the run requires an update to succeed. */
 const keepsTwoZones = ({ sites, healsInTwoSteps, faults }: Plan): boolean =>
@@ -245,6 +252,7 @@ export function describePlan(plan: Plan): string {
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
   const tickets = plan.hasTickets && plan.edition >= 3 ? ', tickets' : '';
   const transactions = runsTransactions(plan) ? ', transactions' : '';
+  const shops = runsShops(plan) ? ', shops' : '';
   const older = plan.olderHosts
     .map((name) => `, ${name} with protocol ${olderProtocolOf(plan)}`)
     .join('');
@@ -252,7 +260,7 @@ export function describePlan(plan: Plan): string {
   return (
     `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service} in edition ${plan.edition}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
-    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${tickets}${transactions}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
+    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${tickets}${transactions}${shops}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

@@ -23,7 +23,7 @@ import {
 import { withLosses } from './checks/losses.js';
 import { Ledger } from './offline/ledger.js';
 import { OfflineClients } from './offline/offline-clients.js';
-import { drawPlan, olderProtocolOf, type Plan, runsTransactions } from './plan.js';
+import { drawPlan, olderProtocolOf, type Plan, runsShops, runsTransactions } from './plan.js';
 import { SimulatedPlayer } from './clients/players.js';
 import { RangeWatches } from './clients/range-watches.js';
 import { HistoryRecorder } from './checks/recorder.js';
@@ -32,6 +32,7 @@ import { SimulatedScene } from './scene.js';
 import { loseSite } from './scenarios/site-loss.js';
 import { distanceMs, zoneOf } from './sites.js';
 import { RowHolders } from './rows/row-holders.js';
+import { Shopkeepers } from './rows/shopkeepers.js';
 import { speakingProtocol } from './hosts/tapped-transport.js';
 import { Tenants } from './clients/tenants.js';
 import { Inspector } from './tickets/inspector.js';
@@ -120,6 +121,7 @@ class Run {
   #offline: OfflineClients | null = null;
   readonly #deviceSqlite: SqlJs;
   #rowHolders: RowHolders | null = null;
+  #shopkeepers: Shopkeepers | null = null;
   #tenants: Tenants | null = null;
   #inspector: Inspector | null = null;
   readonly #clerks: Clerks | null;
@@ -203,6 +205,7 @@ class Run {
       const watches = this.#startWatches();
       await this.#sufferFaults(await world.client(world.officeFrontends));
       await world.until(this.#heal());
+      await this.#finishShops();
       await this.#finishWatches(watches);
       await this.#finishRangeWatches();
       await this.#finishTenants();
@@ -370,6 +373,23 @@ class Run {
     this.#offlineExemptions = [...this.#offlineExemptions, ...exemptions];
   }
 
+  async #playShops(): Promise<void> {
+    if (!runsShops(this.#plan)) return;
+    this.#shopkeepers = new Shopkeepers(
+      this.#world,
+      this.#deviceSqlite,
+      this.#random.child('shops'),
+    );
+    await this.#shopkeepers.play(() => this.#isOver());
+  }
+
+  async #finishShops(): Promise<void> {
+    if (this.#shopkeepers === null || this.#scene === null || this.#problems.length > 0) return;
+    this.#problems.push(...(await this.#world.until(this.#shopkeepers.drain())));
+    if (await this.#world.until(this.#reachesRest()))
+      this.#problems.push(...this.#shopkeepers.judge(this.#scene.lostDisks));
+  }
+
   /** Clients play and faults strike. */
   async #sufferFaults(operator: Client): Promise<void> {
     const world = this.#world;
@@ -390,6 +410,7 @@ class Run {
       ...this.#players.map((player) => player.play()),
       this.#playOffline(),
       this.#playRows(),
+      this.#playShops(),
       this.#playTenants(),
       this.#playTickets(),
       this.#playRangeWatches(),

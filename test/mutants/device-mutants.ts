@@ -1,6 +1,9 @@
-/** Bugs in the rows that devices hold (rules A40 to A47). */
+/** Bugs in the rows that devices hold (rules A40 to A47, N12). */
 
 import type { ScopeRows } from '../../src/base/rows/rows-query.js';
+import type * as written from '../../src/base/rows/written-rows.js';
+import type * as begun from '../../src/device/begun-scopes.js';
+import type * as bases from '../../src/device/prediction/bases.js';
 import type * as basis from '../../src/device/basis.js';
 import type * as held from '../../src/device/held-access.js';
 import type * as lenders from '../../src/device/storage/lenders.js';
@@ -34,6 +37,8 @@ const inFile = (name: string, title: string): DirectedTest => ({
 });
 
 const SIMULATED = { file: 'test/sim/rows.test.ts', title: "answers as the service's query would" };
+
+const SHOPS = { file: 'test/sim/shops.test.ts', title: 'write only to the rows' };
 
 export const DEVICE_MUTANTS: readonly Mutant[] = [
   {
@@ -390,5 +395,34 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: inFile('random-mark', 'while rm-2 would draw others'),
+  },
+  {
+    id: 'edit-without-bases',
+    rule: 'N12',
+    about: 'a device notes no basis of a call, as release 0.7.0',
+    wrappers: [
+      wrap<typeof bases>('src/device/prediction/bases.ts', { basesOfCall: () => () => [] }),
+    ],
+    test: SHOPS,
+  },
+  {
+    id: 'basis-with-any-key',
+    rule: 'N12',
+    about: 'a basis counts as met whatever key it has got',
+    wrappers: [
+      wrap<typeof written>('src/base/rows/written-rows.ts', { writeOfRow: () => () => 'created' }),
+    ],
+    test: SHOPS,
+  },
+  {
+    id: 'scope-without-basis',
+    rule: 'N12',
+    about: 'the updates of a new scope are sent although its name was taken',
+    wrappers: [
+      wrap<typeof begun>('src/device/begun-scopes.ts', {
+        BegunScopes: (Real) => override(Real, { basisOf: () => undefined }),
+      }),
+    ],
+    test: inFile('begun-scopes', "reveals nothing of another user's scope"),
   },
 ];

@@ -5,6 +5,7 @@ import type { Change, WrittenKey } from '../../../src/wire/history/change.js';
 import { keysOfWrites, type TableWrite } from '../../check/boards-model.js';
 import { keysInMarks } from '../clients/marks.js';
 import { keysInRooms } from '../rows/rooms-service.js';
+import { keysInShops } from '../rows/shops-service.js';
 import { keysInOffice } from '../transactions/office-service.js';
 import { keysInKv } from '../workloads/editions.js';
 
@@ -21,6 +22,7 @@ export function keysWrittenBy(change: Change, edition: Edition): unknown[] {
     ...keysInKv(operation, String(key)),
     ...keysInMarks(operation, String(key)),
     ...keysInOffice(change),
+    ...keysInShops(change),
     ...(operation === 'edit' ? [{ table: 'edits', key: { board, tag } }] : []),
     ...(ticket === undefined ? [] : [{ table: 'tickets', key: { ticket } }]),
   ];
