@@ -1,19 +1,22 @@
 import { connect, startCluster } from 'hearsay';
 import { checkConvergence, type Workload } from 'hearsay/testing';
 import { expect, test } from 'vitest';
-import { service } from './service.ts';
+import { COMMON_LIST, service } from './service.ts';
 
 /** Random updates on only a few tasks, so that they conflict. */
 const workload: Workload<typeof service> = {
   makeUpdate(random) {
+    const list = random.pick([COMMON_LIST, 'home']);
     const id = random.pick(['a', 'b', 'c']);
     const user = random.pick(['ann', 'bob']);
     return random.pick([
-      { user, operation: 'add', args: { id, title: random.pick(['Milk', 'Tea']) } },
-      { user, operation: 'mark', args: { id, done: random.pick([true, false]) } },
-      { user, operation: 'star', args: { id, starred: random.pick([true, false]) } },
-      { user, operation: 'remove', args: { id } },
-      { user, operation: 'take', args: { id } },
+      { user, operation: 'create', args: { list, name: 'Home' } },
+      { user, operation: 'invite', args: { list, user: random.pick(['ann', 'bob']) } },
+      { user, operation: 'add', args: { list, id, title: random.pick(['Milk', 'Tea']) } },
+      { user, operation: 'mark', args: { list, id, done: random.pick([true, false]) } },
+      { user, operation: 'star', args: { list, id, starred: random.pick([true, false]) } },
+      { user, operation: 'remove', args: { list, id } },
+      { user, operation: 'take', args: { list, id } },
       { user, operation: 'rename', args: { nickname: random.pick(['ace', 'bee']) } },
     ]);
   },
@@ -26,28 +29,53 @@ test('stars are personal, and only the author removes a task', async () => {
   await using cluster = await startCluster({ service, replicas: 1 });
   await using ann = await connect<typeof service>(cluster.frontends, { user: 'ann' });
   await using bob = await connect<typeof service>(cluster.frontends, { user: 'bob' });
+  const list = COMMON_LIST;
 
-  await ann.update('add', { id: 'a', title: 'Milk' });
-  await bob.update('star', { id: 'a', starred: true });
-  expect((await ann.query('list')).value).toMatchObject([{ title: 'Milk', starred: null }]);
-  expect((await bob.query('list')).value).toMatchObject([{ title: 'Milk', starred: true }]);
+  await ann.update('add', { list, id: 'a', title: 'Milk' });
+  await bob.update('star', { list, id: 'a', starred: true });
+  expect((await ann.query('list', { list })).value).toMatchObject([
+    { title: 'Milk', starred: null },
+  ]);
+  expect((await bob.query('list', { list })).value).toMatchObject([
+    { title: 'Milk', starred: true },
+  ]);
 
-  await expect(bob.update('remove', { id: 'a' })).rejects.toThrow('belongs to ann');
-  await ann.update('remove', { id: 'a' });
-  expect((await bob.query('list')).value).toEqual([]);
+  await expect(bob.update('remove', { list, id: 'a' })).rejects.toThrow('belongs to ann');
+  await ann.update('remove', { list, id: 'a' });
+  expect((await bob.query('list', { list })).value).toEqual([]);
 });
 
 test('one of two users gets a task, and a nickname is unique', async () => {
   await using cluster = await startCluster({ service, replicas: 1 });
   await using ann = await connect<typeof service>(cluster.frontends, { user: 'ann' });
   await using bob = await connect<typeof service>(cluster.frontends, { user: 'bob' });
+  const list = COMMON_LIST;
 
-  await ann.update('add', { id: 'a', title: 'Milk' });
-  const race = await Promise.allSettled([ann, bob].map((each) => each.update('take', { id: 'a' })));
+  await ann.update('add', { list, id: 'a', title: 'Milk' });
+  const race = await Promise.allSettled(
+    [ann, bob].map((each) => each.update('take', { list, id: 'a' })),
+  );
   expect(race.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
 
   await ann.update('rename', { nickname: 'ace' });
   await expect(bob.update('rename', { nickname: 'Ace' })).rejects.toMatchObject({
     issues: [{ path: ['nickname'], message: 'is already taken' }],
   });
+});
+
+test('a list is private until a member invites somebody', async () => {
+  await using cluster = await startCluster({ service, replicas: 1 });
+  await using ann = await connect<typeof service>(cluster.frontends, { user: 'ann' });
+  await using bob = await connect<typeof service>(cluster.frontends, { user: 'bob' });
+  const list = 'home';
+
+  await ann.update('create', { list, name: 'Home' });
+  await ann.update('add', { list, id: 'a', title: 'Milk' });
+  await expect(bob.query('list', { list })).rejects.toThrow('not shared');
+  await expect(bob.update('invite', { list, user: 'bob' })).rejects.toThrow('not shared');
+  await expect(bob.update('create', { list, name: 'Mine' })).rejects.toThrow('already exists');
+
+  await ann.update('invite', { list, user: 'bob' });
+  expect((await bob.query('myLists')).value).toEqual([{ list, name: 'Home' }]);
+  expect((await bob.query('list', { list })).value).toMatchObject([{ title: 'Milk' }]);
 });

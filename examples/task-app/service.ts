@@ -1,10 +1,12 @@
 // The page imports this file, so it must contain no secret and no server-only import.
 
-import { defineService, file, refuse } from 'hearsay';
+import { type Database, defineService, file, refuse } from 'hearsay';
 import { withKysely } from 'hearsay/kysely';
 import { z } from 'zod';
 
 const id = z.string().min(1).max(64);
+const list = id;
+const name = z.string().trim().min(1).max(40);
 const title = z.string().min(1).max(200);
 const nickname = z.string().trim().toLowerCase().min(1).max(30);
 export const PHOTO_LIMITS = { maxBytes: 20e6, types: ['image/jpeg', 'image/png', 'image/webp'] };
@@ -13,10 +15,17 @@ const thumbnail = file({ ...PHOTO_LIMITS, maxBytes: 200e3 })
   .nullable()
   .default(null);
 
+/** All users share this list, and nobody has to create it. */
+export const COMMON_LIST = 'everyone';
+
 const { tables, kysely, all, get } = withKysely({
   tables: {
+    lists: { ordering: 'forced', key: { list }, columns: { name } },
+    // A scope selects rows by the start of their keys, so each membership has a row for the list and a row for the user.
+    members: { ordering: 'forced', key: { list, user: z.string() } },
+    memberships: { ordering: 'forced', key: { user: z.string(), list }, columns: { name } },
     tasks: {
-      key: { id },
+      key: { list, id },
       columns: {
         title,
         author: z.string(),
@@ -25,11 +34,11 @@ const { tables, kysely, all, get } = withKysely({
         assignee: z.string().nullable().default(null),
       },
     },
-    photos: { key: { task: id }, columns: { photo, thumbnail } },
+    photos: { key: { list, task: id }, columns: { photo, thumbnail } },
     stars: {
-      key: { task: id, user: z.string() },
+      key: { list, task: id, user: z.string() },
       columns: { starred: z.boolean() },
-      removeBy: [['task']],
+      removeBy: [['list', 'task']],
     },
     // Only forced updates write this table. They run one after another, so a column can be unique.
     people: {
@@ -41,38 +50,92 @@ const { tables, kysely, all, get } = withKysely({
   },
 });
 
+function isMember(db: Database, list: string, user: string) {
+  const member = kysely.selectFrom('members').select('user').where('list', '=', list);
+  return list === COMMON_LIST || get(db, member.where('user', '=', user)) !== undefined;
+}
+
+const nameOf = (db: Database, list: string) =>
+  get(db, kysely.selectFrom('lists').select('name').where('list', '=', list))?.name;
+
+function taskOf(db: Database, { list, id }: { list: string; id: string }) {
+  const task = kysely.selectFrom('tasks').select(['author', 'assignee']);
+  return get(db, task.where('list', '=', list).where('id', '=', id));
+}
+
 export const service = defineService({
   name: 'task-app',
   version: 1,
   edition: 3,
   tables,
-  // Each user's device gets all rows of these tables. Keep private rows in other tables.
+  // A device gets all rows and columns of each scope that it may hold. Keep private rows in other tables.
   scopes: {
-    everything: {
-      by: [],
-      tables: ['tasks', 'photos', 'stars', 'people'],
-      queries: ['list', 'me'],
-      allow: () => true,
+    ofList: {
+      by: ['list'],
+      tables: ['lists', 'members', 'tasks', 'photos', 'stars'],
+      queries: ['list', 'members'],
+      allow: (db, { list }, { user }) => isMember(db, list, user),
     },
+    ofUser: {
+      by: ['user'],
+      tables: ['memberships'],
+      queries: [],
+      allow: (_db, key, { user }) => key.user === user,
+    },
+    directory: { by: [], tables: ['people'], queries: ['people', 'me'], allow: () => true },
   },
   queries: {
-    list: {
-      about: "All tasks, with the caller's stars",
+    myLists: {
+      about: "The caller's lists",
       args: z.object({}),
+      needs: (_args, { user }) => [{ ofUser: { user } }],
       run: (db, _args, { user }) =>
+        all(
+          db,
+          kysely
+            .selectFrom('memberships')
+            .select(['list', 'name'])
+            .where('user', '=', user)
+            .orderBy('name')
+            .orderBy('list'),
+        ),
+    },
+    list: {
+      about: "The tasks of a list, with the caller's stars",
+      args: z.object({ list }),
+      run: (db, { list }, { user }) =>
         all(
           db,
           kysely
             .selectFrom('tasks')
             .leftJoin('stars', (join) =>
-              join.onRef('stars.task', '=', 'tasks.id').on('stars.user', '=', user),
+              join
+                .on('stars.list', '=', list)
+                .onRef('stars.task', '=', 'tasks.id')
+                .on('stars.user', '=', user),
             )
-            .leftJoin('photos', 'photos.task', 'tasks.id')
-            .leftJoin('people', 'people.user', 'tasks.assignee')
-            .select(['id', 'title', 'author', 'done', 'starred', 'assignee', 'nickname'])
-            .select(['photo', 'thumbnail'])
+            .leftJoin('photos', (join) =>
+              join.on('photos.list', '=', list).onRef('photos.task', '=', 'tasks.id'),
+            )
+            .select(['id', 'title', 'author', 'done', 'starred', 'assignee', 'photo', 'thumbnail'])
+            .where('tasks.list', '=', list)
             .orderBy('added'),
         ),
+    },
+    members: {
+      about: 'The users who share a list',
+      args: z.object({ list }),
+      run: (db, { list }) =>
+        all(
+          db,
+          kysely.selectFrom('members').select('user').where('list', '=', list).orderBy('user'),
+        ),
+    },
+    people: {
+      about: 'All nicknames',
+      args: z.object({}),
+      run: (db) =>
+        all(db, kysely.selectFrom('people').select(['user', 'nickname']).orderBy('user')),
     },
     me: {
       about: "The caller's nickname",
@@ -82,10 +145,36 @@ export const service = defineService({
     },
   },
   updates: {
+    create: {
+      about: 'Create a list',
+      ordering: 'forced',
+      predict: true,
+      args: z.object({ list, name }),
+      // The device shows the list at once, and sends its tasks after this update has succeeded.
+      creates: ({ list }) => [{ ofList: { list } }],
+      apply(db, { list, name }, { user }) {
+        if (list === COMMON_LIST || nameOf(db, list)) return refuse('This list already exists.');
+        db.put('lists', { list, name });
+        db.put('members', { list, user });
+        return db.put('memberships', { user, list, name });
+      },
+    },
+    invite: {
+      about: 'Share a list with another user',
+      ordering: 'forced',
+      predict: true,
+      args: z.object({ list, user: z.string().min(1).max(64) }),
+      apply(db, member) {
+        const name = nameOf(db, member.list);
+        if (!name) return refuse('This list takes no invitations.');
+        db.put('members', member);
+        return db.put('memberships', { ...member, name });
+      },
+    },
     add: {
       about: 'Add a task',
       ordering: 'causal',
-      args: z.object({ id, title }),
+      args: z.object({ list, id, title }),
       // Stamps are unique, and keep the order of a device's updates. `timeMs` is only the device's clock.
       apply: (db, task, { user, stamp }) =>
         db.put('tasks', { ...task, author: user, added: stamp }),
@@ -93,35 +182,35 @@ export const service = defineService({
     mark: {
       about: 'Mark a task as done or open',
       ordering: 'causal',
-      args: z.object({ id, done: z.boolean() }),
-      apply: (db, { id, done }) => db.patch('tasks', { id }, { done }),
+      args: z.object({ list, id, done: z.boolean() }),
+      apply: (db, { done, ...key }) => db.patch('tasks', key, { done }),
     },
     star: {
       about: 'Star a task for yourself',
       ordering: 'causal',
-      args: z.object({ id, starred: z.boolean() }),
-      apply: (db, { id, starred }, { user }) => db.put('stars', { task: id, user, starred }),
+      args: z.object({ list, id, starred: z.boolean() }),
+      apply: (db, { id, ...star }, { user }) => db.put('stars', { ...star, task: id, user }),
     },
     attach: {
       about: 'Attach a photo to a task',
       ordering: 'causal',
-      args: z.object({ id, photo, thumbnail }),
-      apply: (db, { id, ...files }) => db.put('photos', { task: id, ...files }),
+      args: z.object({ list, id, photo, thumbnail }),
+      apply: (db, { id, ...row }) => db.put('photos', { ...row, task: id }),
     },
     detach: {
       about: "Remove a task's photo",
       ordering: 'causal',
-      args: z.object({ id }),
-      apply: (db, { id }) => db.remove('photos', { task: id }),
+      args: z.object({ list, id }),
+      apply: (db, { list, id }) => db.remove('photos', { list, task: id }),
     },
     remove: {
       about: 'Remove a task',
       ordering: 'causal',
-      args: z.object({ id }),
-      apply(db, { id }) {
-        db.remove('tasks', { id });
-        db.remove('photos', { task: id });
-        db.removeAll('stars', { task: id });
+      args: z.object({ list, id }),
+      apply(db, { list, id }) {
+        db.remove('tasks', { list, id });
+        db.remove('photos', { list, task: id });
+        db.removeAll('stars', { list, task: id });
       },
     },
     take: {
@@ -130,12 +219,12 @@ export const service = defineService({
       ordering: 'forced',
       // The page shows the likely result until the cluster has decided.
       predict: true,
-      args: z.object({ id }),
-      apply(db, { id }, { user }) {
-        const task = get(db, kysely.selectFrom('tasks').select('assignee').where('id', '=', id));
+      args: z.object({ list, id }),
+      apply(db, key, { user }) {
+        const task = taskOf(db, key);
         if (!task) return refuse('This task was removed.');
         if (task.assignee && task.assignee !== user) return refuse('This task is already taken.');
-        return db.patch('tasks', { id }, { assignee: user });
+        return db.patch('tasks', key, { assignee: user });
       },
     },
     rename: {
@@ -147,11 +236,10 @@ export const service = defineService({
     },
   },
   authorize(db, { call, user }) {
+    if (call.operation !== 'create' && 'list' in call.args && !isMember(db, call.args.list, user))
+      return refuse('This list is not shared with you.');
     if (call.operation !== 'add' && call.operation !== 'remove') return undefined;
-    const task = get(
-      db,
-      kysely.selectFrom('tasks').select('author').where('id', '=', call.args.id),
-    );
+    const task = taskOf(db, call.args);
     return task && task.author !== user
       ? refuse(`This task belongs to ${task.author}.`)
       : undefined;

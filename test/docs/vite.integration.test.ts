@@ -174,12 +174,12 @@ describe('the application of `hearsay new --app`', () => {
 
   it('shows a refused edit, saves its text, and sends it again', async () => {
     await page.getByText('Not saved').click();
-    await page.getByText(/^remove \{\s+"id"/).waitFor();
+    await page.getByText(/^remove \{\s+"list"/).waitFor();
     const [file] = await Promise.all([
       page.waitForEvent('download'),
       page.getByText('Save the text').click(),
     ]);
-    expect(readFileSync(await file.path(), 'utf8')).to.match(/^id: \S+\n$/);
+    expect(readFileSync(await file.path(), 'utf8')).to.match(/^list: everyone\nid: \S+\n$/);
     await sendUpdate(page, () => page.getByText('Retry').click());
     await page.getByText('Dismiss').click();
     await page.getByText('Not saved').waitFor({ state: 'detached' });
@@ -278,6 +278,45 @@ describe('the application of `hearsay new --app`', () => {
     await logIn('bob');
     await page.getByLabel('Tea').waitFor();
     expect(await page.getByLabel('Milk').isChecked()).to.equal(true);
+  });
+
+  it('creates and fills a list offline, and brings it to a colleague before that list is opened', async () => {
+    const link = page.getByRole('link', { name: 'Garden (2)' });
+    const buffer = await page.screenshot();
+    await stop();
+    await enter('New list', 'Garden');
+    await page.getByText('Shared by bob').waitFor();
+    for (const title of ['Seeds', 'Spade']) await enter('New task', title);
+    await page
+      .locator('[type=file]')
+      .first()
+      .setInputFiles({ name: 'bed.png', mimeType: 'image/png', buffer });
+    await page.locator('li img').waitFor();
+    await enter('Colleague', 'ann');
+    await page.getByText('offline, 7 pending').waitFor();
+    await page.reload();
+    await page.getByText('Shared by ann, bob').waitFor();
+    await page.locator('li img').waitFor();
+    await link.waitFor();
+    await serveBuild();
+    await allSent();
+    expect(await page.getByRole('alert').count()).to.equal(0);
+
+    await page.getByText('Log out').click();
+    await logIn('dan');
+    await page.getByText('This list is not shared with you.').waitFor();
+    await page.getByRole('link', { name: 'Everyone' }).click();
+    await page.getByText('Log out').click();
+    await logIn('ann');
+    await link.waitFor();
+    await stop();
+    await page.reload();
+    await link.click();
+    await page.getByLabel('Spade').waitFor();
+    expect(await titles()).to.deep.equal(['Seeds', 'Spade']);
+    await serveBuild();
+    await page.waitForFunction('document.querySelector("li img")?.naturalWidth > 0');
+    if (process.env['SHOT']) await page.screenshot({ path: process.env['SHOT'] });
   });
 
   it('leaves public files and the login to their servers', async () => {

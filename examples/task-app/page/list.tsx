@@ -1,9 +1,10 @@
-import { type SubmitEvent, useState } from 'react';
 import { Photo } from './photo.tsx';
 import { useQuery, useUpdate } from './store.ts';
+import { newId, TextForm } from './text-form.tsx';
 
-export function List() {
-  const { value: tasks = [], error, isMissing } = useQuery('list');
+export function List({ list }: { list: string }) {
+  const { value: tasks = [], error, isMissing } = useQuery('list', { list });
+  const { value: people = [] } = useQuery('people');
   const [mark, star, remove] = [useUpdate('mark'), useUpdate('star'), useUpdate('remove')];
   const take = useUpdate('take');
   return (
@@ -12,51 +13,41 @@ export function List() {
       {isMissing && (
         <li role="alert">The tasks are not on this device. Connect to download them.</li>
       )}
-      {tasks.map(({ id, title, author, done, starred, photo, thumbnail, assignee, nickname }) => (
+      {tasks.map(({ id, title, author, done, starred, photo, thumbnail, assignee }) => (
         <li key={id}>
           <label>
-            <input type="checkbox" checked={done} onChange={() => void mark({ id, done: !done })} />
+            <input
+              type="checkbox"
+              checked={done}
+              onChange={() => void mark({ list, id, done: !done })}
+            />
             {title}
           </label>
           <small>{author}</small>
           {assignee ? (
-            <small>→ {nickname ?? assignee}</small>
+            <small>→ {people.find(({ user }) => user === assignee)?.nickname ?? assignee}</small>
           ) : (
-            <button onClick={() => void take({ id })}>Take</button>
+            <button onClick={() => void take({ list, id })}>Take</button>
           )}
-          <Photo id={id} photo={photo} thumbnail={thumbnail} />
-          <button onClick={() => void star({ id, starred: !starred })}>
+          <Photo list={list} id={id} photo={photo} thumbnail={thumbnail} />
+          <button onClick={() => void star({ list, id, starred: !starred })}>
             {starred ? '★ Starred' : 'Star'}
           </button>
-          <button onClick={() => void remove({ id })}>Remove</button>
+          <button onClick={() => void remove({ list, id })}>Remove</button>
         </li>
       ))}
     </ul>
   );
 }
 
-/** Unlike `crypto.randomUUID`, this also works over plain HTTP. */
-const newId = () => crypto.getRandomValues(new BigUint64Array(2)).join('-');
-
-export function NewTask() {
-  const [title, setTitle] = useState('');
+export function NewTask({ list }: { list: string }) {
   const add = useUpdate('add');
-  function submit(event: SubmitEvent) {
-    event.preventDefault();
-    setTitle('');
-    // If the device cannot store the task, the text returns and the status shows the reason.
-    add({ id: newId(), title }).catch(() => setTitle(title));
-  }
   return (
-    <form onSubmit={submit}>
-      <input
-        placeholder="New task"
-        required
-        maxLength={200}
-        value={title}
-        onChange={({ target }) => setTitle(target.value)}
-      />
-      <button>Add</button>
-    </form>
+    <TextForm
+      placeholder="New task"
+      action="Add"
+      maxLength={200}
+      onText={(title) => add({ list, id: newId(), title })}
+    />
   );
 }

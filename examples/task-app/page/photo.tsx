@@ -35,30 +35,31 @@ function Transfer({ state, progress, error }: ReturnType<typeof useFile>) {
 }
 
 interface PhotoProps {
+  list: string;
   id: string;
   photo: FileReference | null;
   thumbnail: FileReference | null;
 }
 
-export function Photo({ id, photo, thumbnail }: PhotoProps) {
+export function Photo({ list, id, photo, thumbnail }: PhotoProps) {
   const store = useStore();
   const input = useRef<HTMLInputElement>(null);
   const [failure, setFailure] = useState<Error | null>(null);
   const [isEnlarged, setEnlarged] = useState(false);
-  const small = useFile(thumbnail ?? photo, 'everything', {});
+  const small = useFile(thumbnail ?? photo, 'ofList', { list });
   async function attach(chosen: File | undefined) {
     if (store === null || chosen === undefined) return;
     checkPhoto(chosen);
     setFailure(null);
     // The device keeps the bytes until the cluster has them, so this works without a network.
-    const add = (blob: Blob) => addFile(store, blob, 'everything', {});
+    const add = (blob: Blob) => addFile(store, blob, 'ofList', { list });
     // Files are sent in the order in which they were added.
     const preview = await add(await thumbnailOf(chosen));
-    await store.update('attach', { id, thumbnail: preview, photo: await add(chosen) });
+    await store.update('attach', { list, id, thumbnail: preview, photo: await add(chosen) });
   }
   function detach() {
     setEnlarged(false);
-    store?.update('detach', { id }).catch(setFailure);
+    store?.update('detach', { list, id }).catch(setFailure);
   }
   return (
     <>
@@ -74,6 +75,7 @@ export function Photo({ id, photo, thumbnail }: PhotoProps) {
       <Transfer {...small} />
       {photo && isEnlarged && (
         <Enlarged
+          list={list}
           photo={photo}
           preview={small.url}
           onClose={() => setEnlarged(false)}
@@ -97,6 +99,7 @@ export function Photo({ id, photo, thumbnail }: PhotoProps) {
 }
 
 interface EnlargedProps {
+  list: string;
   photo: FileReference;
   preview: string | undefined;
   onClose: () => void;
@@ -106,8 +109,8 @@ interface EnlargedProps {
 const showModal = (dialog: HTMLDialogElement | null) => dialog?.showModal();
 
 /** Loads the whole photo, and shows its thumbnail meanwhile. */
-function Enlarged({ photo, preview, onClose, onRemove }: EnlargedProps) {
-  const large = useFile(photo, 'everything', {});
+function Enlarged({ list, photo, preview, onClose, onRemove }: EnlargedProps) {
+  const large = useFile(photo, 'ofList', { list });
   return (
     <dialog ref={showModal} onClose={onClose} aria-label="Photo">
       <img src={large.url ?? preview} alt={photo.name ?? ''} />
