@@ -22,7 +22,7 @@ async function begin(rows: RowScene, operation = 'create') {
 
 describe('a scope that begins on the device', function () {
   this.timeout(60_000);
-  recordWarnings();
+  const warnings = recordWarnings();
 
   for (const order of ['queue', 'dependencies'] as const)
     it(
@@ -65,6 +65,7 @@ describe('a scope that begins on the device', function () {
     'shows after a crash between its acknowledgement and its rows, but not once its right has ended',
     play(async (rows) => {
       const first = await begin(rows);
+      first.tab.loses = ['answered'];
       await first.send();
       first.tab.crash();
       const ann = await openCounter(rows, ['notes'], NEW);
@@ -114,6 +115,23 @@ describe('a scope that begins on the device', function () {
       await ann.store.withdraw(id);
       await rows.becomes(shown, 'missing', isMissing);
       expect(ann.failed().map(({ operation }) => operation)).to.deep.equal(['note']);
+    }),
+  );
+
+  it(
+    "shows in the list of its user's scopes, and reaches the device, although no query opens it",
+    play(async (rows) => {
+      const first = await openCounter(rows, ['owned'], { ws: 'new' });
+      await first.call('create');
+      await first.call('open');
+      await rows.scene.becomes('the scope in the list', () => first.value().length === 1);
+      first.tab.crash();
+      const ann = await openCounter(rows, ['owned'], NEW);
+      await rows.scene.becomes('the scope after a reload', () => ann.value().length === 1);
+      await ann.send();
+      await rows.update('note', { ws: 'new', body: 'from elsewhere' });
+      await rows.scene.becomes('the rows', () => rows.holds('from elsewhere'));
+      expect(warnings).to.deep.equal([]);
     }),
   );
 

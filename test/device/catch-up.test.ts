@@ -107,7 +107,11 @@ describe('catching up with a scope', function () {
           title: 'New',
         }),
       ).writes;
-    const runs = new SharedRuns({ get: () => undefined, all: () => [] }, () => {});
+    const runs = new SharedRuns(
+      { get: () => undefined, all: () => [] },
+      () => {},
+      () => {},
+    );
     copy.predict([ensure(copy.db.get('SELECT id FROM issues')?.['id']), ensure('other')], runs);
     expect(copy.db.arrays('SELECT title FROM issues ORDER BY 1', [])).to.deep.equal([
       ['New'],

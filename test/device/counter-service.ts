@@ -55,6 +55,7 @@ export function counterOf(version: 1 | 2) {
       bags: { key: { ws, seat: int, id: text } },
       totals: { key: { ws, item: text }, columns: { sold: int, label: text.default('') } },
       notes: { key: { ws, id: text }, columns: { body: text } },
+      owned: { key: { user: text, ws } },
       rates: { key: { currency: text }, columns: { rate: int } },
     },
     scopes: {
@@ -64,6 +65,7 @@ export function counterOf(version: 1 | 2) {
         queries: ['orders', 'seats', 'notes'],
         allow: (db, key, { user }) => isIn(db, key['ws'], user),
       },
+      ofUser: { by: ['user'], tables: ['owned'], queries: [], allow: () => true },
       allRates: { by: [], tables: ['rates'], queries: ['rates'], allow: () => true },
     },
     authorize: (db, { operation, args, user }) =>
@@ -76,6 +78,11 @@ export function counterOf(version: 1 | 2) {
       bags: all('bags'),
       totals: all('totals'),
       rates: { args: z.object({ ws }), run: (db) => db.all<Row>('SELECT * FROM rates') },
+      owned: {
+        args: z.object({ ws }),
+        needs: (_, { user }) => [{ ofUser: { user } }],
+        run: (db, _, { user }) => db.all<Row>('SELECT ws FROM owned WHERE user = ?', [user]),
+      },
       both: {
         args: z.object({ ws }),
         needs: (key) => [{ ofWs: key }, { allRates: {} }],
@@ -87,8 +94,11 @@ export function counterOf(version: 1 | 2) {
         ...predicted,
         args: z.object({ ws }),
         creates: (key) => [{ ofWs: key }],
-        apply: (db, key, { user }) =>
-          found(db, key.ws) ? refuse('taken') : db.put('members', { ...key, user }),
+        apply(db, key, { user }) {
+          if (found(db, key.ws)) return refuse('taken');
+          db.put('owned', { ...key, user });
+          return db.put('members', { ...key, user });
+        },
       },
       createQuietly: {
         ...forced,

@@ -14,6 +14,7 @@ import {
   rowOf,
   type Run,
   type RunOnRows,
+  runOrNull,
   valuesIn,
   type Write,
 } from './prediction.js';
@@ -52,7 +53,7 @@ function tried(
   db.exec('SAVEPOINT trial');
   try {
     if (change !== undefined) db.arrays(...change);
-    return run(db, group);
+    return runOrNull(run(db, group));
   } finally {
     db.exec('ROLLBACK TO trial; RELEASE trial');
   }

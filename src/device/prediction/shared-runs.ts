@@ -5,7 +5,8 @@ import { LIMITS } from '../../base/limits.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { DeviceDatabase } from '../device-database.js';
 import type { Group } from '../group.js';
-import { isWriteIn, type Rerun, type Run, valuesIn } from './prediction.js';
+import { isWriteIn, type Rerun, type Run, runOrNull, valuesIn } from './prediction.js';
+import { UnshownWarnings, type Warn } from './unshown-warnings.js';
 
 /** The search for a lender nests at most so deep, because each level takes stack. */
 const NESTING_MAX = 32;
@@ -13,8 +14,10 @@ const NESTING_MAX = 32;
 /** A group may still show each pending update, and each remembered done update. */
 const RUNS_KEPT = LIMITS.outboxUpdates + LIMITS.doneUpdates;
 
-export interface OpenGroup {
+interface OpenGroup {
   readonly group: Group;
+  /** The group is reading or fetching rows. */
+  readonly isBusy: boolean;
   /** Runs the updates that the group does not show yet. */
   view(): unknown;
 }
@@ -57,9 +60,11 @@ export class SharedRuns {
   readonly #all = new Map<string, Shared>();
   readonly #versions = new WeakMap<Group, number>();
   readonly #lenders = new Set<Group>();
+  readonly #warnings: UnshownWarnings;
   #nesting = 0;
 
-  constructor(open: OpenGroups, onChange: () => void) {
+  constructor(open: OpenGroups, onChange: () => void, warn: Warn) {
+    this.#warnings = new UnshownWarnings(warn);
     this.#open = open;
     this.#onChange = onChange;
   }
@@ -70,19 +75,20 @@ export class SharedRuns {
   }
 
   /** Writes an update to a group's rows. Returns null if the update shows nothing there. */
-  runOn({ update, runOn }: Rerun, db: DeviceDatabase, group: Group): Run | null {
+  runOn(rerun: Rerun, db: DeviceDatabase, group: Group): Run | null {
+    const { update, runOn } = rerun;
     const shared = this.#sharedOf(update);
     const isElsewhere =
       shared.lender !== group &&
       shared.run?.writes[0] !== undefined &&
       !writesTo(shared.run, group);
-    const own = isElsewhere ? null : runOn(db, group);
+    const own = isElsewhere ? null : this.#runOwn(rerun, db, group);
     if (shared.lender === group || (own !== null && !this.#isOpen(shared.lender)))
       this.#lend(shared, group, own ?? undefined);
     if (own !== null) return own;
     if (shared.isBorrowed !== true) this.#findLender(shared, update);
     shared.isBorrowed = true;
-    return writesTo(shared.run, group) ? runOn(db, group, shared.run) : null;
+    return writesTo(shared.run, group) ? runOrNull(runOn(db, group, shared.run)) : null;
   }
 
   /** Lets each lender follow its rows, also if no query reads that group. */
@@ -90,6 +96,17 @@ export class SharedRuns {
     for (const lender of this.#lenders)
       if (this.#isOpen(lender)) this.#open.get(lender.name)?.view();
       else this.#lenders.delete(lender);
+    const all = this.#warnings.isDue ? this.#open.all() : [];
+    if (all.some(({ isBusy }) => isBusy)) return;
+    for (const open of all) open.view();
+    this.#warnings.flush();
+  }
+
+  #runOwn({ update: { operation }, runOn }: Rerun, db: DeviceDatabase, group: Group): Run | null {
+    const run = runOn(db, group);
+    if ('failure' in run) this.#warnings.onFailure(operation, run.failure);
+    else this.#warnings.onRun(operation);
+    return runOrNull(run);
   }
 
   #isOpen(group: Group | undefined): boolean {
